@@ -89,6 +89,7 @@ mod format;
 #[cfg(any(doc, doctest))]
 pub mod guide;
 mod health;
+mod ids;
 #[cfg(feature = "postgres")]
 mod nodes;
 mod parts;
@@ -99,6 +100,7 @@ mod rows;
 pub mod sim;
 mod store;
 mod survey;
+mod time;
 mod watch;
 mod workflow;
 

@@ -7,12 +7,11 @@ use std::time::Duration;
 use zctor::extend::guard::plain;
 
 use super::staged::{Origin, Staged};
-use crate::backend::records::{Address, Dead, Failure, Message, Write};
+use crate::backend::records::{Address, Dead, Failure, Message, RunningOn, Write};
 use crate::backoff::Backoff;
 use crate::backports::prefix;
 use crate::delivery::retries::{Retries, Setback};
 use crate::delivery::turn::{Disposition, Ticket};
-use crate::engine::clock::millis;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::format::body::Body;
@@ -20,12 +19,13 @@ use crate::format::limits::check_size;
 use crate::format::messages::TakeReply;
 use crate::parts::Parts;
 use crate::poison::crashes;
+use crate::time::{Millis, WallTime, millis};
 
 /// The delays before a message whose handler has failed is tried again.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(5 * 60));
 
 /// The delay of a message whose receiver has too many tells.
-const BACKLOG_DELAY: i64 = 1_000;
+const BACKLOG_DELAY: Millis = 1_000;
 
 /// A waiting message keeps so many bytes of its error, which may quote a whole response.
 const MAX_ERROR: usize = 2_000;
@@ -41,7 +41,7 @@ pub(crate) struct StoredAttempt<'a> {
     message: &'a Message,
     pub(crate) body: Body<'a>,
     earlier: Option<&'a Failure>,
-    pub(super) begun: i64,
+    pub(super) begun: WallTime,
 }
 
 /// An attempt without a reply. It is displayed as the end of a sentence for the log.
@@ -73,7 +73,7 @@ impl StoredAttempt<'_> {
     }
 
     /// Returns true if its deadline allows no attempt at this time.
-    pub(crate) fn is_overdue(&self, now: i64) -> bool {
+    pub(crate) fn is_overdue(&self, now: WallTime) -> bool {
         self.body.header.deadline.is_some_and(|end| end <= now)
     }
 
@@ -118,7 +118,7 @@ impl StoredAttempt<'_> {
             tenure: self.tenure,
             error,
             age: now - self.earlier.map_or(self.begun, |row| row.first_attempt),
-            next: (*disposition == Disposition::Waits).then(|| self.delay() + now - self.begun),
+            next: (*disposition == Disposition::Waits).then(|| self.delay() + (now - self.begun)),
         };
         self.retries
             .failed(self.message, variant, &setback, self.engine.uptime());
@@ -160,12 +160,12 @@ impl StoredAttempt<'_> {
     }
 
     /// Returns the first tick of a periodic timer that is more than `pause` away.
-    fn next_tick(&self, staged: &Staged, pause: i64) -> Option<Message> {
+    fn next_tick(&self, staged: &Staged, pause: Millis) -> Option<Message> {
         let (engine, message) = (&staged.kind.engine, self.message);
         message.period.map(|period| {
             // A retry has moved `due`. Ticks that were missed are skipped.
             let scheduled = self.earlier.map_or(message.due, |row| row.scheduled);
-            let late = (engine.now() + pause).saturating_sub(scheduled).max(0);
+            let late = (engine.now() + pause).saturating_since(scheduled).max(0);
             let period = period.max(1);
             Message {
                 id: engine.ids.next(),
@@ -182,7 +182,7 @@ impl StoredAttempt<'_> {
     }
 
     /// Returns the pause that follows if this attempt fails.
-    fn delay(&self) -> i64 {
+    fn delay(&self) -> Millis {
         millis(BACKOFF.nth(self.message.attempts))
     }
 
@@ -214,13 +214,14 @@ impl StoredAttempt<'_> {
         self.give_up(staged, 0, error)
     }
 
-    fn wait(&self, staged: &mut Staged, delay: i64, attempts: u32, error: &str) {
-        let (message, due) = (self.message, staged.kind.engine.now() + delay);
+    fn wait(&self, staged: &mut Staged, delay: Millis, attempts: u32, error: &str) {
+        let message = self.message;
+        let due = staged.kind.engine.now() + delay;
         let earlier = self.earlier.cloned();
         let failure = Failure {
             due,
             crashes: 0,
-            running_on: 0,
+            running_on: RunningOn::Nowhere,
             uptime: 0,
             error: prefix(error, MAX_ERROR).into(),
             ..earlier.unwrap_or_else(|| Failure::first(message, self.begun))
@@ -242,7 +243,7 @@ impl StoredAttempt<'_> {
         if let (Some(next), Some(poison)) = (&next, self.earlier) {
             let row = crashes::next_tick(poison, next.due);
             staged.write(Write::Failure(next.id, Some(row)));
-            let seconds = next.due.saturating_sub(self.begun) / 1_000;
+            let seconds = next.due.saturating_since(self.begun) / 1_000;
             error += &format!("; the timer's next tick comes in {seconds} s");
         }
         self.put(staged, next);

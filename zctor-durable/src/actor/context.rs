@@ -139,7 +139,7 @@ impl<P: Protocol> DurableContext<P> for Context<P> {
         } = staged(self);
         let store = &kind.engine.store_id;
         Some(match origin.as_ref()? {
-            Origin::Stored { id, .. } => format!("{store}-{id:x}"),
+            Origin::Stored { id, .. } => format!("{store}-{:x}", id.0),
             // The length keeps a `/` in the key apart from one in the ID.
             Origin::Request(id) => {
                 let Address { kind, key } = address;

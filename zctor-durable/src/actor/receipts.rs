@@ -18,6 +18,7 @@ use self::hashes::{Hashes, hash};
 use crate::backend::records::{Address, Receipt};
 use crate::backend::{Found, Read};
 use crate::error::StoreError;
+use crate::time::{Millis, Uptime};
 
 /// The IDs of the first page, and of any page. Pages double, so a key that is soon idle reads few.
 const FIRST_PAGE: usize = 16;
@@ -30,7 +31,7 @@ const MAX_STORED: usize = if cfg!(test) { 20_000 } else { 700_000 };
 const MAX_HASHES: usize = MAX_STORED + MAX_STORED * 3 / 10;
 
 /// The milliseconds after which a key with too many receipts counts them again.
-const RECOUNT: i64 = 60 * 60 * 1_000;
+const RECOUNT: Millis = 60 * 60 * 1_000;
 
 /// The most waiting calls of one lookup.
 pub(super) const MAX_AHEAD: usize = 512;
@@ -55,7 +56,7 @@ enum KnownIds {
     },
     Complete,
     TooMany {
-        since: i64,
+        since: Uptime,
     },
 }
 
@@ -104,7 +105,7 @@ impl Receipts {
     }
 
     /// Notes a receipt that the transaction with this number will store.
-    pub(super) fn add(&mut self, transaction: u64, id: &Arc<str>, receipt: Receipt, now: i64) {
+    pub(super) fn add(&mut self, transaction: u64, id: &Arc<str>, receipt: Receipt, now: Uptime) {
         self.open.push_back((transaction, Arc::clone(id), receipt));
         self.found = None;
         if let Some(ahead) = self.ahead.get_mut(id) {
@@ -124,7 +125,7 @@ impl Receipts {
         self.coverage = KnownIds::none();
     }
 
-    fn give_up(&mut self, now: i64) {
+    fn give_up(&mut self, now: Uptime) {
         self.hashes.clear();
         self.coverage = KnownIds::TooMany { since: now };
     }
@@ -154,7 +155,7 @@ impl Receipts {
         &mut self,
         (of, id): (&Address, Option<&Arc<str>>),
         mut waiting: Vec<Arc<str>>,
-        now: i64,
+        now: Uptime,
         reads: &mut Vec<Read>,
     ) -> ReceiptLookup {
         let mut skipped = HashSet::from_iter(self.open.iter().map(|(_, id, _)| Arc::clone(id)));
@@ -199,7 +200,7 @@ impl Receipts {
         &mut self,
         ReceiptLookup { id, waiting }: ReceiptLookup,
         mut results: impl Iterator<Item = Result<Found, StoreError>>,
-        now: i64,
+        now: Uptime,
     ) -> Result<(), StoreError> {
         if let Some(id) = id
             && let Some(Found::Receipt(receipt)) = results.next().transpose()?
@@ -227,7 +228,7 @@ impl Receipts {
         Ok(())
     }
 
-    fn add_page(&mut self, page: &[Arc<str>], now: i64) {
+    fn add_page(&mut self, page: &[Arc<str>], now: Uptime) {
         let KnownIds::Partial { limit, .. } = self.coverage else {
             return;
         };

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use zctor::extend::{self, Effects, Timer};
 
@@ -10,10 +10,11 @@ use super::outgoing::{Encoded, Outgoing, Purpose};
 use super::shared::KindState;
 use super::traits::Stored;
 use crate::backend::records::{Address, Lane, Message, Write};
-use crate::engine::clock::{millis, millis_up};
 use crate::format::body::{Asker, Body, Header, NEVER, job_key, marker};
 use crate::format::limits::check_name;
 use crate::format::messages;
+use crate::ids::MessageId;
+use crate::time::{WallTime, millis, millis_up};
 
 /// The most timers and open asks of one key. Their names are in memory while the key is active.
 const MAX_TIMERS: usize = 100_000;
@@ -43,17 +44,17 @@ pub(crate) struct Changes {
 
 #[derive(Clone, Copy)]
 struct SetTimer {
-    id: i64,
+    id: MessageId,
     /// Its time, if it was set since the key was loaded and has had no attempt.
-    fresh: Option<i64>,
+    fresh: Option<WallTime>,
 }
 
 /// The origin of the current message, if it stays the same when the message is tried again.
 pub(crate) enum Origin {
     /// A stored message, with its time if it is a timer.
     Stored {
-        id: i64,
-        due: Option<i64>,
+        id: MessageId,
+        due: Option<WallTime>,
         /// For `Traces::stamp`.
         hops: u8,
     },
@@ -74,16 +75,16 @@ pub(crate) struct Staged {
     pub(crate) changes: Changes,
     /// The timers of the key, as they will be when all its transactions are stored.
     timers: BTreeMap<Arc<str>, SetTimer>,
-    names: BTreeMap<i64, Arc<str>>,
+    names: BTreeMap<MessageId, Arc<str>>,
     /// The time and the ID of each fresh timer. The dispatcher may not know of it yet.
-    fresh: BTreeSet<(i64, i64)>,
+    fresh: BTreeSet<(WallTime, MessageId)>,
 }
 
 impl Staged {
     pub(crate) fn new(
         kind: Arc<KindState>,
         address: Address,
-        timers: Vec<(Arc<str>, i64)>,
+        timers: Vec<(Arc<str>, MessageId)>,
     ) -> Staged {
         Staged {
             kind,
@@ -113,7 +114,7 @@ impl Staged {
     }
 
     /// Returns true if a timer with an earlier time still waits for its first attempt.
-    pub(super) fn has_timer_before(&self, due: i64) -> bool {
+    pub(super) fn has_timer_before(&self, due: WallTime) -> bool {
         self.fresh.first().is_some_and(|(first, _)| *first < due)
     }
 
@@ -142,7 +143,7 @@ impl Staged {
         });
         let before = self.note_timer(&name, set);
         let lane = self.timer_lane(Arc::clone(&name));
-        self.write(Write::Message((lane, 0), timer));
+        self.write(Write::Message((lane, MessageId::ANY_TIMER), timer));
         self.changes.undo.push((name, before));
     }
 
@@ -242,13 +243,13 @@ impl Staged {
     }
 
     /// Returns the write of a new message in the lane from this key to another.
-    pub(super) fn new_tell(&self, to: Address, id: i64, body: Arc<[u8]>) -> Write {
+    pub(super) fn new_tell(&self, to: Address, id: MessageId, body: Arc<[u8]>) -> Write {
         let tell = Message::tell(&self.address, to, id, body);
         Write::Message(tell.slot(), Some(tell))
     }
 
     /// Notes an open ask. The marker's body names the receiver, for those who read the table.
-    fn set_marker(&mut self, request: i64, to: &Address) -> Result<(), String> {
+    fn set_marker(&mut self, request: MessageId, to: &Address) -> Result<(), String> {
         let name = marker(request);
         self.check_capacity(&name)?;
         let marker = Message {
@@ -277,13 +278,13 @@ impl Staged {
         if let Err(error) = self.try_timer(timer, id, message) {
             self.refuse(format!("its timer cannot be stored: {error}"));
         }
-        id.unsigned_abs()
+        id.0.unsigned_abs()
     }
 
     fn remove_timer(&mut self, number: u64) -> bool {
         let name = i64::try_from(number)
             .ok()
-            .and_then(|id| self.names.get(&id).cloned());
+            .and_then(|id| self.names.get(&MessageId(id)).cloned());
         // Each tick of a periodic timer has a new ID, but its name keeps the first one.
         let name = name.or_else(|| {
             let (name, _) = self.timers.get_key_value(&*format!("#{number}"))?;
@@ -295,19 +296,19 @@ impl Staged {
     fn try_timer(
         &mut self,
         timer: &Timer,
-        id: i64,
+        id: MessageId,
         message: Encoded<Vec<u8>>,
     ) -> Result<(), String> {
         let name = match &timer.name {
             Some(name) => check_name("its name", name).map(|()| stored_name(name))?,
-            None => format!("#{id}").into(),
+            None => format!("#{}", id.0).into(),
         };
         self.check_capacity(&name)?;
         let engine = &self.kind.engine;
         let due = match timer.at {
             Some(time) => {
                 let since = time.duration_since(UNIX_EPOCH).unwrap_or_default();
-                millis_up(since).max(engine.now())
+                WallTime(millis_up(since)).max(engine.now())
             }
             None => engine.due_after(timer.delay),
         };
@@ -350,12 +351,11 @@ impl<P: Stored> Effects<P> for Staged {
         let Some(Origin::Stored { due: Some(due), .. }) = self.origin else {
             return now;
         };
-        let due = UNIX_EPOCH.checked_add(Duration::from_millis(due.max(0).unsigned_abs()));
-        due.map_or(now, |due| due.max(now))
+        due.to_system_time().map_or(now, |due| due.max(now))
     }
 
     fn find_timer(&mut self, name: &str) -> Option<u64> {
-        Some(self.timers.get(&stored_name(name))?.id.unsigned_abs())
+        Some(self.timers.get(&stored_name(name))?.id.0.unsigned_abs())
     }
 
     fn cancel_timer(&mut self, number: u64) -> bool {

@@ -17,10 +17,12 @@ use crate::backend::records::{Address, Message, Write};
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
 use crate::format::body::{Body, MARKER};
+use crate::ids::MessageId;
 use crate::parts::Parts;
+use crate::time::Millis;
 
 /// A repair is repeated for so many milliseconds after its first failure, which outlasts a takeover.
-const PATIENCE: i64 = 15_000;
+const PATIENCE: Millis = 15_000;
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// The messages of one read.
@@ -150,7 +152,7 @@ impl Admin {
 
     pub(crate) async fn change_letter(
         &self,
-        id: i64,
+        id: MessageId,
         take: fn(Message) -> Vec<Write>,
         verb: &str,
     ) -> Result<bool, StoreError> {
@@ -170,7 +172,7 @@ impl Admin {
                 "the ID is invalid; pass the `id` of a `DeadLetterCause`",
             ));
         }
-        let (mut next, mut count) = (Some(i64::MIN), 0);
+        let (mut next, mut count) = (Some(MessageId::MIN), 0);
         while let Some(from) = next {
             let search = LetterSearch {
                 of: None,
@@ -254,7 +256,7 @@ impl Admin {
         &self,
         sender: &Address,
         kind: Arc<str>,
-        last_id: i64,
+        last_id: MessageId,
     ) -> Result<Vec<Listed>, StoreError> {
         let (mut next, mut running) = (Some(start_of_kind(kind)), Vec::new());
         while let Some(from) = next {
@@ -282,8 +284,12 @@ impl Admin {
     }
 
     /// A job may have become a dead letter before it was withdrawn.
-    async fn delete_dead_jobs(&self, sender: &Address, last_id: i64) -> Result<(), StoreError> {
-        let mut next = Some(i64::MIN);
+    async fn delete_dead_jobs(
+        &self,
+        sender: &Address,
+        last_id: MessageId,
+    ) -> Result<(), StoreError> {
+        let mut next = Some(MessageId::MIN);
         while let Some(from) = next {
             let page = self
                 .lookup()

@@ -9,6 +9,7 @@ use crate::backend::records::Address;
 use crate::error::StoreError;
 use crate::format::body::Body;
 use crate::format::json::fnv;
+use crate::ids::MessageId;
 
 const COUNTED: usize = 10_000;
 const EXAMPLES: usize = 5;
@@ -22,7 +23,7 @@ pub(crate) async fn read(
 ) -> Result<DeadLetterCauses, StoreError> {
     let search = LetterSearch {
         of: None,
-        from: i64::MIN,
+        from: MessageId::MIN,
         limit: COUNTED,
         max_body: EXAMPLE_BODY,
     };
@@ -50,7 +51,7 @@ pub(crate) async fn read(
             variant: examples[0].variant.clone(),
             error: examples[0].error.clone().unwrap_or_default(),
             count: letters.len() as u64,
-            last_failed_at: times.max().unwrap_or_default(),
+            last_failed_at: times.max().unwrap_or_default().0,
             examples,
         }
     });

@@ -11,6 +11,8 @@ use crate::backend::records::{Address, Lane, Slot};
 use crate::error::StoreError;
 use crate::format::body::{MARKER, is_job_key};
 use crate::format::json;
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// The first name behind all markers.
 const BEHIND_MARKERS: &str = "#ask.";
@@ -31,13 +33,13 @@ pub(crate) async fn read(
     store: &dyn Lookup,
     key: &Address,
     mut known: BTreeSet<Arc<str>>,
-    now: i64,
+    now: WallTime,
     with_data: bool,
 ) -> Result<KeyReport, StoreError> {
     let summary = store.summary(key.clone()).await?;
     let search = LetterSearch {
         of: Some(key.clone()),
-        from: i64::MIN,
+        from: MessageId::MIN,
         limit: LISTED + 1,
         max_body: SHOWN_BODY,
     };
@@ -91,7 +93,7 @@ pub(crate) async fn read(
         kind: key.kind.to_string(),
         key: key.key.to_string(),
         owner: summary.owner,
-        now,
+        now: now.0,
         state: summary.state.map(|(version, bytes, json)| StoredState {
             version,
             bytes,
@@ -111,7 +113,13 @@ fn request_of(
         message: marker, ..
     }: &Listed,
 ) -> Option<Slot> {
-    let id = marker.lane.name.strip_prefix(MARKER)?.parse().ok()?;
+    let id = marker
+        .lane
+        .name
+        .strip_prefix(MARKER)?
+        .parse()
+        .map(MessageId)
+        .ok()?;
     let to = Address::of_sender(str::from_utf8(&marker.body).ok()?)?;
     Some((
         Lane {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use zctor::extend::guard::lock;
 
@@ -11,6 +11,8 @@ use crate::engine::shared::Engine;
 use crate::engine::transaction::{Lost, Transaction};
 use crate::error::StoreError;
 use crate::format::body::{Body, marker};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// A stored tell, timer, outcome or detached job that is not tried any more, because its handler has failed
 /// [`max_attempts`](crate::DurableBuilder::max_attempts) times, or keeps ending the process. See
@@ -40,16 +42,15 @@ pub struct DeadLetter {
 impl From<Dead> for DeadLetter {
     fn from(Dead { message, error, at }: Dead) -> DeadLetter {
         let lane = &message.lane;
-        let since = Duration::from_millis(at.max(0).unsigned_abs());
         DeadLetter {
-            id: message.id.cast_unsigned(),
+            id: message.id.0.cast_unsigned(),
             kind: lane.to.kind.to_string(),
             key: lane.to.key.to_string(),
             message: Body::parse(&message.body).variant().to_owned(),
             sender: (!lane.is_timer).then(|| lane.name.to_string()),
             attempts: message.attempts,
             error,
-            failed_at: UNIX_EPOCH.checked_add(since).unwrap_or(UNIX_EPOCH),
+            failed_at: at.to_system_time().unwrap_or(UNIX_EPOCH),
         }
     }
 }
@@ -60,7 +61,9 @@ pub(crate) fn revive(mut message: Message) -> Vec<Write> {
         // The timer may have been set again. No sender has this lane, since none has no kind.
         message.lane.name = format!("/{}", message.lane.name).into();
     }
-    (message.due, message.period, message.attempts) = (0, None, 0);
+    message.due = WallTime::IMMEDIATELY;
+    message.period = None;
+    message.attempts = 0;
     vec![Write::Revive(message)]
 }
 
@@ -68,7 +71,7 @@ pub(crate) fn delete(message: Message) -> Vec<Write> {
     // The marker of an outcome has stayed, so that a retry could tell whether its key was deleted.
     let marker = Body::parse(&message.body).header.answers.map(|request| {
         let (to, is_timer, name) = (message.lane.to.clone(), true, marker(request));
-        Write::Message((Lane { to, is_timer, name }, 0), None)
+        Write::Message((Lane { to, is_timer, name }, MessageId::ANY_TIMER), None)
     });
     marker
         .into_iter()
@@ -78,14 +81,14 @@ pub(crate) fn delete(message: Message) -> Vec<Write> {
 
 /// The dead letters that are being retried or discarded.
 #[derive(Clone, Default)]
-pub(crate) struct Letters(Arc<Mutex<BTreeSet<i64>>>);
+pub(crate) struct Letters(Arc<Mutex<BTreeSet<MessageId>>>);
 
 impl Letters {
     /// Finds a dead letter, commits the result of `take`, and returns the letter's message.
     pub(crate) async fn take(
         &self,
         engine: &Engine,
-        id: i64,
+        id: MessageId,
         take: fn(Message) -> Vec<Write>,
     ) -> Result<Option<Message>, StoreError> {
         // Two retries at once would else both find it, and both return true.
@@ -116,10 +119,10 @@ impl Letters {
     }
 }
 
-struct LetterLock(Arc<Mutex<BTreeSet<i64>>>, i64);
+struct LetterLock(Arc<Mutex<BTreeSet<MessageId>>>, MessageId);
 
 impl LetterLock {
-    fn new(claimed: Arc<Mutex<BTreeSet<i64>>>, id: i64) -> Option<LetterLock> {
+    fn new(claimed: Arc<Mutex<BTreeSet<MessageId>>>, id: MessageId) -> Option<LetterLock> {
         let is_free = lock(&claimed).insert(id);
         is_free.then(|| LetterLock(claimed, id))
     }

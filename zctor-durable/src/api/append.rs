@@ -37,11 +37,9 @@ impl<P: Protocol> RowContext<P> for Context<P> {
             return;
         };
         let staged = staged(self);
+        let table = staged.kind.tables.get::<R::Row>();
         // These IDs rise across restarts and moves, without a read of the table.
-        let (table, seq) = (
-            staged.kind.tables.get::<R::Row>(),
-            staged.kind.engine.ids.next(),
-        );
+        let seq = staged.kind.engine.ids.next().0;
         match catch(|| table.encode(table.key_value(&staged.address.key)?, seq, &row)).flatten() {
             Ok(cells) => staged.write(Write::Table(table, TableWrite::Append(cells))),
             Err(error) => staged.refuse(format!(

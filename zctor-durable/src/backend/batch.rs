@@ -9,6 +9,8 @@ use super::records::{
 use super::roster::Change;
 use super::table::layout::Table;
 use super::table::writes::{MarkChange, TableBatch, ViewRows};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// A batch with more new lanes than this is a fan-out, whose tells would wait in memory for their turns.
 const MAX_FIRST_TELLS: usize = 1_024;
@@ -23,10 +25,10 @@ pub(crate) struct Batch {
     pub(crate) handled: BTreeSet<Slot>,
     pub(crate) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
     pub(crate) deleted_receipts: Vec<(Address, Arc<str>)>,
-    pub(crate) failures: BTreeMap<i64, Option<Failure>>,
-    pub(crate) dead: BTreeMap<i64, Option<Dead>>,
+    pub(crate) failures: BTreeMap<MessageId, Option<Failure>>,
+    pub(crate) dead: BTreeMap<MessageId, Option<Dead>>,
     /// By their IDs. They are applied before the messages and the dead letters.
-    pub(crate) revived: BTreeMap<i64, Message>,
+    pub(crate) revived: BTreeMap<MessageId, Message>,
     /// Applied after all rows. No two concern the same row.
     pub(crate) changes: Vec<Change>,
     /// In the order of their names, so that two nodes lock them in the same order.
@@ -36,11 +38,11 @@ pub(crate) struct Batch {
     /// Applied in their order, after the `changes`.
     pub(crate) marks: Vec<(Arc<Table>, MarkChange)>,
     /// The present time, by which receipts expire.
-    pub(crate) now: i64,
+    pub(crate) now: WallTime,
 }
 
 impl Batch {
-    pub(crate) fn new<'a>(writes: impl Iterator<Item = &'a Write>, now: i64) -> Batch {
+    pub(crate) fn new<'a>(writes: impl Iterator<Item = &'a Write>, now: WallTime) -> Batch {
         let mut batch = Batch {
             now,
             ..Batch::default()
@@ -116,7 +118,8 @@ impl Batch {
     /// Returns the first new tell of each lane, unless there are very many.
     pub(crate) fn first_tells(&self) -> Vec<&Message> {
         let mut firsts = Vec::<&Message>::new();
-        let is_new_tell = |message: &&Message| !message.lane.is_timer && message.due == 0;
+        let is_new_tell =
+            |message: &&Message| !message.lane.is_timer && message.due == WallTime::IMMEDIATELY;
         for tell in self.messages.values().flatten().filter(is_new_tell) {
             if firsts.len() > MAX_FIRST_TELLS {
                 return Vec::new();

@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use super::records::{Failure, Lane, Message};
 use super::roster::Shards;
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// A read leaves further lanes for the next one when its messages have this many bytes.
 pub(crate) const READ_BYTES: usize = 4 << 20;
@@ -20,7 +22,7 @@ pub(crate) struct LaneRead {
     pub(crate) kind: Arc<str>,
     pub(crate) lanes: Vec<LaneRange>,
     /// A lane ends before its first message that is due later.
-    pub(crate) now: i64,
+    pub(crate) now: WallTime,
     /// A lane ends before its first message that is larger.
     pub(crate) max_body: usize,
 }
@@ -30,7 +32,7 @@ pub(crate) struct LaneRange {
     pub(crate) lane: Lane,
     /// Tells up to this ID are known to be handled. Skipping them matters on PostgreSQL, where
     /// deleted rows stay in the index for as long as any snapshot can see them.
-    pub(crate) after: i64,
+    pub(crate) after: MessageId,
     pub(crate) limit: usize,
 }
 
@@ -56,7 +58,7 @@ pub(crate) enum Rest {
     Unread,
     /// The next message is not due. It is missing from [`ScanIndex::Retries`] if a node of an earlier
     /// release has made its last attempt.
-    Later { due: i64, is_indexed: bool },
+    Later { due: WallTime, is_indexed: bool },
 }
 
 impl LaneRead {
@@ -104,9 +106,9 @@ pub(crate) struct Scan {
     pub(crate) shards: Shards,
     pub(crate) index: ScanIndex,
     pub(crate) from: Position,
-    pub(crate) now: i64,
+    pub(crate) now: WallTime,
     /// An index by time is not read beyond this time.
-    pub(crate) horizon: i64,
+    pub(crate) horizon: WallTime,
     /// The most rows to read.
     pub(crate) limit: usize,
 }
@@ -124,24 +126,24 @@ pub(crate) enum ScanIndex {
 /// The first row of a scan. Each index uses only its own columns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Position {
-    pub(crate) due: i64,
+    pub(crate) due: WallTime,
     pub(crate) key: Arc<str>,
     pub(crate) name: Arc<str>,
-    pub(crate) id: i64,
+    pub(crate) id: MessageId,
 }
 
 impl Position {
     pub(crate) fn start() -> Position {
-        Position::at(i64::MIN)
+        Position::at(WallTime::MIN)
     }
 
     /// Returns the position before all rows with this time.
-    pub(crate) fn at(due: i64) -> Position {
+    pub(crate) fn at(due: WallTime) -> Position {
         Position {
             due,
             key: "".into(),
             name: "".into(),
-            id: i64::MIN,
+            id: MessageId::MIN,
         }
     }
 
@@ -159,8 +161,8 @@ impl Position {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) lane: Lane,
-    pub(crate) id: i64,
-    pub(crate) due: i64,
+    pub(crate) id: MessageId,
+    pub(crate) due: WallTime,
     pub(crate) condition: Condition,
 }
 
@@ -182,7 +184,7 @@ pub(crate) struct ScanPage {
     /// Set if the scan has stopped at its limit.
     pub(crate) next: Option<Position>,
     /// The earliest time of a row that is not due. Tells that are `Indexed` do not count.
-    pub(crate) next_due: Option<i64>,
+    pub(crate) next_due: Option<WallTime>,
 }
 
 impl ScanPage {
@@ -239,7 +241,7 @@ impl ScanPage {
                 if entry.due <= scan.now {
                     page.entries.push(entry);
                 } else if entry.condition != Condition::Indexed {
-                    page.next_due = Some(page.next_due.unwrap_or(i64::MAX).min(entry.due));
+                    page.next_due = Some(page.next_due.unwrap_or(WallTime::MAX).min(entry.due));
                 }
             }
             if page.next.is_some() {

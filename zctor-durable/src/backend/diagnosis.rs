@@ -4,13 +4,14 @@ use std::fmt;
 
 use super::Answer;
 use crate::error::StoreError;
+use crate::time::WallTime;
 
 pub(crate) trait Diagnosis: Send + Sync {
     fn cause(&self) -> Answer<Option<Cause>>;
     /// Returns the error of the last login, if it has failed.
     fn login_error(&self) -> Option<StoreError>;
     /// Stores the time at which commits were found missing, for each node's survey. None deletes all such times.
-    fn record_loss(&self, at: Option<i64>) -> Answer<()>;
+    fn record_loss(&self, at: Option<WallTime>) -> Answer<()>;
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

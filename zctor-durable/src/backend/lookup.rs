@@ -7,6 +7,8 @@ use std::sync::Arc;
 
 use super::Answer;
 use super::records::{Address, Failure, Lane, Message, Slot};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// The bytes of each body that a list has.
 pub(crate) const SHOWN_BODY: usize = 64 << 10;
@@ -31,7 +33,7 @@ pub(crate) trait Lookup: Send + Sync + 'static {
     fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>>;
     /// Searches the tells to the kind of `from` for those in the lane `sender`.
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>>;
-    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>>;
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>>;
 }
 
 #[derive(Debug, Default)]
@@ -52,7 +54,7 @@ pub(crate) struct Listed {
     pub(crate) bytes: u64,
     pub(crate) failure: Option<Failure>,
     /// The time and the error of a dead letter.
-    pub(crate) death: Option<(i64, String)>,
+    pub(crate) death: Option<(WallTime, String)>,
 }
 
 impl Listed {
@@ -65,7 +67,7 @@ impl Listed {
 pub(crate) struct LetterSearch {
     /// Keeps only the letters to this key and from it.
     pub(crate) of: Option<Address>,
-    pub(crate) from: i64,
+    pub(crate) from: MessageId,
     pub(crate) limit: usize,
     pub(crate) max_body: usize,
 }
@@ -101,7 +103,7 @@ impl<T, P> Matches<T, P> {
 /// Returns the slot before all messages of a lane.
 pub(crate) fn start_of(to: &Address, is_timer: bool, name: &str) -> Slot {
     let (to, name) = (to.clone(), name.into());
-    (Lane { to, is_timer, name }, i64::MIN)
+    (Lane { to, is_timer, name }, MessageId::MIN)
 }
 
 /// Returns the slot before all tells to a kind.

@@ -39,9 +39,11 @@ use self::roster::Shards;
 use self::table::layout::{Cells, Table};
 use self::table::selection::Selection;
 use crate::error::StoreError;
+use crate::ids::{CommitNumber, IdClock, MessageId, NodeId};
+use crate::time::{Millis, WallTime};
 
 /// The survey counts timers as late after this many milliseconds, and counts at most so many.
-pub(crate) const LATE: i64 = 5_000;
+pub(crate) const LATE: Millis = 5_000;
 pub(crate) const MAX_LATE: usize = 100_000;
 
 pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T, E>> + Send>>;
@@ -59,7 +61,7 @@ pub(crate) trait Backend: Lookup {
         Box::pin(std::future::ready(Ok(false)))
     }
     /// Reads a fence row, which shows whether the states in memory are still current.
-    fn fence(&self, node: i64) -> Answer<Fence>;
+    fn fence(&self, node: NodeId) -> Answer<Fence>;
     /// Returns one result for each read.
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>>;
     /// Returns one page for each lane. Unlike other reads, this and `scan` also see the commits of
@@ -69,15 +71,15 @@ pub(crate) trait Backend: Lookup {
     /// Counts the tells that wait for one actor.
     fn backlog(&self, to: Address) -> Answer<u64>;
     /// Counts the waiting work. An actor with `crowded` tells or more is listed.
-    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey>;
+    fn survey(&self, now: WallTime, crowded: u64) -> Answer<Survey>;
     /// Returns keys that have a state, in the order of their bytes.
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>>;
     /// Returns dead letters in the order of their IDs.
-    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>>;
+    fn dead_letters(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>>;
     /// Creates a user's table, or adds what `difference::plan` finds missing. Deletes the marks of a view if
     /// it creates its table or adds a column. A store with one process then carries the marks over to
     /// the fence `node`, which a shared store does with each claim.
-    fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()>;
+    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<()>;
     /// Returns rows of a user's table from one moment, which has all commits that any node has had answered.
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>>;
     /// Returns the shards whose marks are filled, and have their present epochs and this view's signature.
@@ -106,11 +108,11 @@ pub(crate) trait Backend: Lookup {
 #[derive(Clone, Debug)]
 pub(crate) struct Session {
     /// The fence row, whose commit number begins at 0.
-    pub(crate) node: i64,
+    pub(crate) node: NodeId,
     /// The lowest bits of its IDs, which no other live node has.
     pub(crate) slot: u16,
     /// Higher than the clock of each earlier node: see `engine/ids.rs`.
-    pub(crate) clock: i64,
+    pub(crate) clock: IdClock,
     /// Tells this database from all others.
     pub(crate) store_id: String,
     /// True if the store has one process, and the one before has ended without closing it.
@@ -120,32 +122,32 @@ pub(crate) struct Session {
 /// The move of a fence by one commit.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Step {
-    pub(crate) node: i64,
-    pub(crate) from: i64,
+    pub(crate) node: NodeId,
+    pub(crate) from: CommitNumber,
     /// Heartbeats may have raised the fence by up to so much above `from`.
     pub(crate) slack: i64,
-    pub(crate) to: i64,
+    pub(crate) to: CommitNumber,
     /// Stored in the fence row, for the node that takes over.
-    pub(crate) clock: i64,
+    pub(crate) clock: IdClock,
 }
 
 impl Step {
     /// Returns true if the commit may pass this fence.
     pub(crate) fn begins_at(self, fence: Fence) -> bool {
-        !fence.is_revoked && (self.from..=self.from + self.slack).contains(&fence.number)
+        !fence.is_revoked && (self.from..=self.from.raised_by(self.slack)).contains(&fence.number)
     }
 }
 
-/// A revoked row keeps its number. A row that is missing reads as revoked, with the number -1.
+/// A revoked row keeps its number. A row that is missing reads as revoked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Fence {
-    pub(crate) number: i64,
+    pub(crate) number: CommitNumber,
     pub(crate) is_revoked: bool,
 }
 
 impl Fence {
     pub(crate) const MISSING: Fence = Fence {
-        number: -1,
+        number: CommitNumber::MISSING,
         is_revoked: true,
     };
 }
@@ -160,15 +162,15 @@ pub(crate) enum Commit {
 /// A new tell that is the first of its lane behind the ID `after`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Head {
-    pub(crate) id: i64,
+    pub(crate) id: MessageId,
     /// A dead letter that was retried may wait at or before this ID, where the commit has not looked.
-    pub(crate) after: i64,
+    pub(crate) after: MessageId,
 }
 
 impl Head {
     /// Returns the head of a lane that was searched from its start.
-    fn of_whole_lane(id: i64) -> Head {
-        let after = i64::MIN;
+    fn of_whole_lane(id: MessageId) -> Head {
+        let after = MessageId::MIN;
         Head { id, after }
     }
 }
@@ -216,7 +218,7 @@ pub(crate) enum Read {
 #[derive(Debug)]
 pub(crate) enum Found {
     /// The state, and the name and ID of each timer.
-    Actor(Option<StateRow>, Vec<(Arc<str>, i64)>),
+    Actor(Option<StateRow>, Vec<(Arc<str>, MessageId)>),
     /// The actor's row has a version or a text that no commit writes.
     Unreadable(String),
     Receipt(Option<Receipt>),
@@ -232,7 +234,7 @@ pub(crate) struct Survey {
     /// By the kinds of their receivers.
     pub(crate) dead_letters: BTreeMap<Arc<str>, u64>,
     /// The last time at which a node has found commits missing, until someone acknowledges that.
-    pub(crate) loss: Option<i64>,
+    pub(crate) loss: Option<WallTime>,
     /// The size of the write-ahead log, if the database has one that can grow.
     pub(crate) log_bytes: Option<u64>,
 }
@@ -243,24 +245,12 @@ pub(crate) struct KindSurvey {
     pub(crate) tells: u64,
     pub(crate) late_timers: u64,
     /// The lowest ID of a waiting tell, and its last error, unless its next attempt has long begun.
-    pub(crate) oldest: Option<i64>,
+    pub(crate) oldest: Option<MessageId>,
     pub(crate) oldest_error: Option<Arc<str>>,
 }
 
 /// Returns the clock of a node that joins. It is at least the present time in microseconds since
 /// 2000, so that IDs are not used again after an older backup was restored.
-pub(crate) fn first_clock(highest: i64, now: i64) -> i64 {
-    (highest + 1).max(clock_at(now))
-}
-
-const YEAR_2000: i64 = 946_684_800_000;
-
-pub(crate) fn clock_at(now: i64) -> i64 {
-    // A clock that is set centuries ahead must not use up the IDs.
-    let micros = now.saturating_sub(YEAR_2000).saturating_mul(1000);
-    if micros < 1 << 52 { micros } else { 0 }
-}
-
-pub(crate) fn time_of(clock: i64) -> i64 {
-    YEAR_2000 + clock / 1000
+pub(crate) fn first_clock(highest: IdClock, now: WallTime) -> IdClock {
+    highest.next().max(IdClock::at(now))
 }

@@ -1,4 +1,4 @@
-//! The store's own records: states, messages and receipts. Times are milliseconds since 1970.
+//! The store's own records: states, messages and receipts.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,6 +8,8 @@ use zctor::extend::guard::plain;
 use super::roster::Change;
 use super::table::layout::Table;
 use super::table::writes::{self, MarkChange, TableWrite, ViewRows};
+use crate::ids::{MessageId, NodeId};
+use crate::time::{Millis, WallTime};
 
 /// One actor: the stored name of its enum, and its encoded key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -66,30 +68,28 @@ impl fmt::Display for Lane {
     }
 }
 
-/// The primary key of a stored message: its lane, and its ID if it is a tell. A timer has 0, so that
-/// setting it again replaces its row.
-pub(crate) type Slot = (Lane, i64);
+/// The primary key of a stored message: its lane, and its ID or [`MessageId::ANY_TIMER`].
+pub(crate) type Slot = (Lane, MessageId);
 
 /// A tell or a timer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Message {
     pub(crate) lane: Lane,
-    /// Unique in the store, and rising for each sender.
-    pub(crate) id: i64,
-    /// 0 for a tell, until its handler has failed.
-    pub(crate) due: i64,
-    pub(crate) period: Option<i64>,
+    pub(crate) id: MessageId,
+    /// `IMMEDIATELY` for a tell, until its handler has failed.
+    pub(crate) due: WallTime,
+    pub(crate) period: Option<Millis>,
     pub(crate) attempts: u32,
     pub(crate) body: Arc<[u8]>,
 }
 
 impl Message {
-    pub(crate) fn tell(from: &Address, to: Address, id: i64, body: Arc<[u8]>) -> Message {
+    pub(crate) fn tell(from: &Address, to: Address, id: MessageId, body: Arc<[u8]>) -> Message {
         let (is_timer, name) = (false, from.as_sender());
         Message {
             lane: Lane { to, is_timer, name },
             id,
-            due: 0,
+            due: WallTime::IMMEDIATELY,
             period: None,
             attempts: 0,
             body,
@@ -101,8 +101,12 @@ impl Message {
     }
 
     /// Returns its position in its lane.
-    pub(super) fn position(&self) -> i64 {
-        if self.lane.is_timer { 0 } else { self.id }
+    pub(super) fn position(&self) -> MessageId {
+        if self.lane.is_timer {
+            MessageId::ANY_TIMER
+        } else {
+            self.id
+        }
     }
 }
 
@@ -111,33 +115,59 @@ impl Message {
 pub(crate) struct Failure {
     pub(crate) lane: Lane,
     /// The time of the next attempt. The message has the same one, which earlier releases read.
-    pub(crate) due: i64,
+    pub(crate) due: WallTime,
     /// The time at which the message was first due. A periodic timer counts its ticks from there.
-    pub(crate) scheduled: i64,
-    pub(crate) first_attempt: i64,
+    pub(crate) scheduled: WallTime,
+    pub(crate) first_attempt: WallTime,
     /// The attempts in a row during which the process has ended: see `poison/crashes.rs`.
     pub(crate) crashes: u32,
-    /// The node that has recorded an attempt in advance, or 0. It is negated while the message waits
-    /// there for its probe.
-    pub(crate) running_on: i64,
-    /// The most milliseconds for which a node had owned the key during a recorded attempt.
-    pub(crate) uptime: i64,
+    pub(crate) running_on: RunningOn,
+    /// The longest time for which a node had owned the key during a recorded attempt.
+    pub(crate) uptime: Millis,
     /// The error of the last attempt that has failed, if there is one.
     pub(crate) error: Arc<str>,
 }
 
 impl Failure {
     /// Returns the row of a message whose first attempt has begun at this time, without an outcome.
-    pub(crate) fn first(message: &Message, begun: i64) -> Failure {
+    pub(crate) fn first(message: &Message, begun: WallTime) -> Failure {
         Failure {
             lane: message.lane.clone(),
             due: message.due,
             scheduled: message.due,
             first_attempt: begun,
             crashes: 0,
-            running_on: 0,
+            running_on: RunningOn::Nowhere,
             uptime: 0,
             error: "".into(),
+        }
+    }
+}
+
+/// The node that has recorded an attempt in advance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RunningOn {
+    Nowhere,
+    /// The message waits there for its probe.
+    Parked(NodeId),
+    Begun(NodeId),
+}
+
+impl RunningOn {
+    /// Returns the value of its column. This is a stored format.
+    pub(super) fn encode(self) -> i64 {
+        match self {
+            RunningOn::Nowhere => 0,
+            RunningOn::Parked(node) => node.0.wrapping_neg(),
+            RunningOn::Begun(node) => node.0,
+        }
+    }
+
+    pub(super) fn decode(column: i64) -> RunningOn {
+        match column {
+            0 => RunningOn::Nowhere,
+            ..0 => RunningOn::Parked(NodeId(column.wrapping_neg())),
+            1.. => RunningOn::Begun(NodeId(column)),
         }
     }
 }
@@ -148,7 +178,7 @@ pub(crate) struct Receipt {
     /// The digest of the message.
     pub(crate) digest: i64,
     pub(crate) reply: Arc<[u8]>,
-    pub(crate) expires: i64,
+    pub(crate) expires: WallTime,
 }
 
 /// A message whose handler has failed too often.
@@ -156,7 +186,7 @@ pub(crate) struct Receipt {
 pub(crate) struct Dead {
     pub(crate) message: Message,
     pub(crate) error: String,
-    pub(crate) at: i64,
+    pub(crate) at: WallTime,
 }
 
 /// A change of one row. `None` deletes the row.
@@ -170,8 +200,8 @@ pub(crate) enum Write {
     Receipt(Address, Arc<str>, Receipt),
     /// Only a purge deletes a receipt, and its key writes none meanwhile.
     DeleteReceipt(Address, Arc<str>),
-    Failure(i64, Option<Failure>),
-    Dead(i64, Option<Dead>),
+    Failure(MessageId, Option<Failure>),
+    Dead(MessageId, Option<Dead>),
     /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a
     /// letter that two nodes retry at once is handled once.
     Revive(Message),

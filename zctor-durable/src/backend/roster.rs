@@ -10,6 +10,8 @@ use std::time::Duration;
 
 use super::seen::Mark;
 use super::{Answer, Session};
+use crate::ids::{CommitNumber, Epoch, IdClock, NodeId, ProcessId};
+use crate::time::WallTime;
 
 pub(crate) const SHARDS: usize = 256;
 
@@ -23,7 +25,7 @@ pub(crate) trait Registry: Send + Sync + 'static {
     /// that have stood still for the applicant's `patience`. It may delete rows that were revoked long ago.
     fn join(&self, applicant: Applicant) -> Answer<Option<Joined>>;
     /// Stores the processes that a node cannot reach, and returns the lists of all live nodes.
-    fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached>;
+    fn exchange_links(&self, node: NodeId, unreached: Vec<ProcessId>) -> Answer<Unreached>;
     /// Connects again, to another server if there is a choice.
     fn leave_server(&self);
     /// Reads one moment of the live nodes, and of the shards if `with_shards` is true.
@@ -31,13 +33,13 @@ pub(crate) trait Registry: Send + Sync + 'static {
 }
 
 /// The processes that each node cannot reach. Nodes of an earlier release are missing.
-pub(crate) type Unreached = BTreeMap<i64, Vec<i64>>;
+pub(crate) type Unreached = BTreeMap<NodeId, Vec<ProcessId>>;
 
 /// A process that joins, for the first time or again.
 #[derive(Clone, Debug)]
 pub(crate) struct Applicant {
     /// The ID of its new fence row.
-    pub(crate) node: i64,
+    pub(crate) node: NodeId,
     pub(crate) contact: Contact,
     /// The ID of the store that it has joined before. It must not continue on another.
     pub(crate) store_id: Option<String>,
@@ -45,7 +47,7 @@ pub(crate) struct Applicant {
     pub(crate) timeline: Option<Timeline>,
     pub(crate) patience: Duration,
     /// The time, for a database that has no clock.
-    pub(crate) now: i64,
+    pub(crate) now: WallTime,
 }
 
 /// PostgreSQL's count of the promotions that have led to a server, and a commit that the server had.
@@ -61,14 +63,13 @@ pub(crate) struct Joined {
     /// The names of the database and the schema, which a fail-over does not change.
     pub(crate) place: String,
     /// The time of the database's server.
-    pub(crate) now: i64,
+    pub(crate) now: WallTime,
 }
 
 /// The way to a process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Contact {
-    /// A random number, which stays the same when the process joins again.
-    pub(crate) process: i64,
+    pub(crate) process: ProcessId,
     /// Its name in the cluster.
     pub(crate) name: String,
     pub(crate) address: String,
@@ -80,14 +81,14 @@ pub(crate) struct Contact {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Member {
     /// A random number above 0, so that none is used again after a backup was restored.
-    pub(crate) node: i64,
+    pub(crate) node: NodeId,
     pub(crate) contact: Contact,
     /// Its commit number, which is also its heartbeat.
-    pub(crate) number: i64,
+    pub(crate) number: CommitNumber,
     /// The number of its last commit with a [`Change::Claim`] or a [`Change::Release`], or 0.
-    pub(crate) moved_at: i64,
+    pub(crate) moved_at: CommitNumber,
     /// Rises with each commit that stores a message.
-    pub(crate) clock: i64,
+    pub(crate) clock: IdClock,
     /// The kinds whose shards it takes.
     pub(crate) kinds: Vec<Arc<str>>,
 }
@@ -95,10 +96,9 @@ pub(crate) struct Member {
 /// The row of a shard. One that has no row yet has the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ShardRow {
-    /// 0 after a release. The shard is also free if this node is not a member.
-    pub(crate) node: i64,
-    /// The number of claims so far.
-    pub(crate) epoch: i64,
+    /// `NONE` after a release. The shard is also free if this node is not a member.
+    pub(crate) node: NodeId,
+    pub(crate) epoch: Epoch,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -108,9 +108,9 @@ pub(crate) struct Roster {
     /// All `SHARDS` holders of each kind that has a row, if they were asked for.
     pub(crate) shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
     /// The highest clock of any node, including the revoked ones.
-    pub(crate) clock: i64,
+    pub(crate) clock: IdClock,
     /// The time of the database's server, if it has one.
-    pub(crate) now: Option<i64>,
+    pub(crate) now: Option<WallTime>,
     /// The number of the server's [`Timeline`], if it tells that.
     pub(crate) timeline: Option<i64>,
 }
@@ -126,12 +126,12 @@ pub(crate) enum Change {
     Claim {
         kind: Arc<str>,
         shard: u8,
-        epoch: i64,
+        epoch: Epoch,
     },
     /// Frees a shard, if the node has it.
     Release { kind: Arc<str>, shard: u8 },
     /// Revokes another fence, if it still has this number and is in no commit.
-    Revoke { node: i64, number: i64 },
+    Revoke { node: NodeId, number: CommitNumber },
     /// Revokes the node's own fence.
     Leave,
 }

@@ -10,12 +10,13 @@ use std::sync::Mutex;
 use zctor::extend::guard::lock;
 
 use super::{Commit, Fence, Step};
+use crate::ids::{CommitNumber, NodeId};
 
 /// A fence row, and a number that it has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Mark {
-    pub(crate) node: i64,
-    pub(crate) number: i64,
+    pub(crate) node: NodeId,
+    pub(crate) number: CommitNumber,
 }
 
 /// The last commit of this node that was answered.
@@ -28,8 +29,11 @@ impl Seen {
         *lock(&self.0)
     }
 
-    pub(crate) fn joined(&self, node: i64) {
-        *lock(&self.0) = Some(Mark { node, number: 0 });
+    pub(crate) fn joined(&self, node: NodeId) {
+        *lock(&self.0) = Some(Mark {
+            node,
+            number: CommitNumber::ZERO,
+        });
     }
 
     pub(crate) fn answered(&self, step: Step, commit: Commit) {

@@ -7,11 +7,13 @@ use super::event::{NewMessages, NewTells};
 use super::offers::Offer;
 use crate::backend::Head;
 use crate::backend::batch::Batch;
-use crate::backend::records::Message;
+use crate::backend::records::{Message, RunningOn};
 use crate::engine::shared::Engine;
-use crate::engine::tenure::{Claim, KindShards};
+use crate::engine::tenure::KindShards;
 use crate::format::body::NEVER;
 use crate::format::json::shard_of;
+use crate::ids::Claim;
+use crate::time::WallTime;
 
 /// Calls `notify` for each kind with new messages. Returns the tells to the shards of other nodes.
 pub(super) fn announce(
@@ -22,8 +24,10 @@ pub(super) fn announce(
 ) -> Vec<NewTells> {
     let mut heads = heads.iter().peekable();
     let mut kinds = BTreeMap::<&Arc<str>, (KindShards, NewMessages)>::new();
-    let (now, mut elsewhere) = (engine.now(), Vec::new());
-    let lower = |time: &mut Option<i64>, due: i64| *time = Some(time.unwrap_or(due).min(due));
+    let now = engine.now();
+    let mut elsewhere = Vec::new();
+    let lower =
+        |time: &mut Option<WallTime>, due: WallTime| *time = Some(time.unwrap_or(due).min(due));
     for message @ Message { lane, id, due, .. } in batch.new_messages() {
         if *due == NEVER {
             continue;
@@ -33,7 +37,7 @@ pub(super) fn announce(
         match (lane.is_timer, *due) {
             (true, due) if due <= now => stored.due_timers.push((lane.clone(), due)),
             (true, due) => lower(&mut stored.next_timer, due),
-            (false, 0) => {
+            (false, WallTime::IMMEDIATELY) => {
                 let head = heads.next_if(|head| head.id == *id).copied();
                 match owned.tenure(shard_of(&lane.to.key)) {
                     // A claim is a commit of this node too, so it has preceded this one.
@@ -47,7 +51,7 @@ pub(super) fn announce(
     // A timer's row is among them, so that it is deleted if the timer is cancelled.
     for failure in batch.failures.values().flatten() {
         if let Some((_, stored)) = kinds.get_mut(&failure.lane.to.kind)
-            && failure.running_on == 0
+            && failure.running_on == RunningOn::Nowhere
         {
             lower(&mut stored.next_retry, failure.due);
         }

@@ -6,7 +6,6 @@ use std::collections::{BTreeSet, HashMap};
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::SeqCst;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -16,7 +15,7 @@ use self::turns::{MIN_REST, Running};
 use super::event::Event;
 use super::finder::Finder;
 use super::floors::Floors;
-use super::keys::{Class, Keys, ListedLane};
+use super::keys::{Class, First, Keys, ListedLane};
 use super::lag::Lag;
 use super::load::Load;
 use super::offers::ReadMarks;
@@ -31,7 +30,9 @@ use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::format::json::shard_of;
+use crate::ids::MessageId;
 use crate::poison::isolation::{Parked, Suspect};
+use crate::time::{Millis, Uptime, WallTime};
 
 /// The most keys of one read. Loads of states wait for it.
 const KEYS_OF_A_READ: usize = 256;
@@ -70,18 +71,17 @@ struct Requested {
     tenure: Arc<Tenure>,
     /// From before the read: see `holds.rs`.
     edition: u32,
-    lanes: Vec<(ListedLane, i64)>,
+    lanes: Vec<(ListedLane, MessageId)>,
     is_backlog: bool,
 }
 
-/// Times are the engine's uptime.
 struct Dispatcher {
     engine: Arc<Engine>,
     delivery: Arc<Delivery>,
     kind: Arc<str>,
     inbox: Arc<dyn TicketSink>,
     events: Arc<Queue<Event>>,
-    started: i64,
+    started: Uptime,
     finder: Finder,
     keys: Keys,
     floors: Floors,
@@ -91,9 +91,9 @@ struct Dispatcher {
     reading: Option<(Vec<Requested>, bool, Answer<Vec<LanePage>>)>,
     running: HashMap<Arc<str>, Running>,
     /// The keys whose turns are looked at if they still run then.
-    reviews: BTreeSet<(i64, Arc<str>)>,
+    reviews: BTreeSet<(Uptime, Arc<str>)>,
     /// The errors of refused commits, by the IDs of their messages, until the attempt is counted.
-    refusals: HashMap<i64, Arc<str>>,
+    refusals: HashMap<MessageId, Arc<str>>,
     parked: Parked,
     is_worker: bool,
     saturation: Saturation,
@@ -176,7 +176,7 @@ impl Dispatcher {
 
     /// Waits for events and for answers of the database, but at most for `wait`. Returns false if the
     /// store has closed.
-    async fn take_news(&mut self, wait: Option<i64>) -> bool {
+    async fn take_news(&mut self, wait: Option<Millis>) -> bool {
         let wait = wait.map(|millis| Duration::from_millis(millis.max(0).unsigned_abs()));
         let (mut sleep, mut has_yielded) = (None, false);
         let (events, scans, read) = poll_fn(|cx| {
@@ -214,7 +214,7 @@ impl Dispatcher {
         for event in events {
             match event {
                 Event::Stored(stored) => self.finder.stored(stored, &mut self.keys),
-                Event::Sweep => self.finder.expect(ScanIndex::Tells, i64::MIN),
+                Event::Sweep => self.finder.expect(ScanIndex::Tells, WallTime::MIN),
                 Event::Gained => self.finder.start_again(),
                 Event::Recorded(tickets) => Arc::clone(&self.inbox).deliver(tickets),
                 Event::Ended(ended) => self.end_turn(ended),
@@ -227,7 +227,7 @@ impl Dispatcher {
         let (kind, key) = (Arc::clone(&self.kind), Arc::clone(key));
         Lane {
             to: Address { kind, key },
-            is_timer: listed.is_timer,
+            is_timer: listed.is_timer(),
             name: Arc::clone(&listed.name),
         }
     }
@@ -241,7 +241,8 @@ impl Dispatcher {
         if turns == 0 {
             return false;
         }
-        let (owned, share) = (self.engine.owned.of(&self.kind), self.load.share(turns));
+        let owned = self.engine.owned.of(&self.kind);
+        let share = self.load.share(turns);
         let (mut requested, mut ranges) = (Vec::new(), Vec::new());
         let mut begun = 0;
         while begun < turns
@@ -256,13 +257,18 @@ impl Dispatcher {
             };
             begun += 1;
             let edition = self.engine.holds.edition(&key);
-            let removed = self.engine.holds.last_removed.load(SeqCst);
+            let removed = self.engine.holds.last_removed();
             let (mut own, mut pages) = (Vec::new(), Vec::new());
             let lanes = Vec::from_iter(lanes.into_iter().map(|mut listed| {
                 let lane = self.lane(&key, &listed);
-                let after = self.floors.of(&lane, &tenure, listed.first);
+                let (after, offer) = match listed.first {
+                    First::Timer(_) => (MessageId::MIN, None),
+                    First::Tell(id) => (
+                        self.floors.of(&lane, &tenure, id),
+                        listed.offer.take().filter(|_| id > removed),
+                    ),
+                };
                 let range = LaneRange { lane, after, limit };
-                let offer = listed.offer.take().filter(|_| listed.first > removed);
                 let offer = offer.filter(|offer| self.marks.accepts(offer, &tenure, &range));
                 pages.extend(offer.map(|offer| offer.into_page(&range.lane)));
                 own.push(range);
@@ -315,7 +321,7 @@ impl Dispatcher {
     }
 
     /// Lists the suspects whose probes may begin.
-    fn release_suspects(&mut self, now: i64) {
+    fn release_suspects(&mut self, now: Uptime) {
         for Suspect { lane, id, due, .. } in self.parked.release(&self.delivery.isolation, now) {
             if lane.is_timer {
                 self.keys.list_timer(&lane, due);

@@ -3,6 +3,8 @@
 use super::offers::Offer;
 use super::turn::{Ended, Ticket};
 use crate::backend::records::Lane;
+use crate::ids::{IdClock, MessageId};
+use crate::time::WallTime;
 
 pub(crate) enum Event {
     Stored(NewMessages),
@@ -20,18 +22,18 @@ pub(crate) enum Event {
 pub(crate) struct NewMessages {
     pub(crate) tells: Vec<NewTells>,
     /// The timers that are due already, with their times.
-    pub(crate) due_timers: Vec<(Lane, i64)>,
+    pub(crate) due_timers: Vec<(Lane, WallTime)>,
     /// The earliest time of the other timers.
-    pub(crate) next_timer: Option<i64>,
+    pub(crate) next_timer: Option<WallTime>,
     /// The earliest time at which a message is tried again.
-    pub(crate) next_retry: Option<i64>,
+    pub(crate) next_retry: Option<WallTime>,
 }
 
 /// The tells that one commit has added to a lane.
 pub(crate) struct NewTells {
     pub(crate) lane: Lane,
     /// The ID of the first.
-    pub(crate) first: i64,
+    pub(crate) first: MessageId,
     pub(crate) offer: Option<Offer>,
 }
 
@@ -39,5 +41,5 @@ pub(crate) struct NewTells {
 pub(crate) struct Posted {
     pub(crate) tells: Vec<NewTells>,
     /// At least this commit's clock. Each later commit with a tell has a higher clock.
-    pub(crate) clock: i64,
+    pub(crate) clock: IdClock,
 }

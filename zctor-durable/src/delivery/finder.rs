@@ -16,6 +16,8 @@ use crate::backend::records::{Lane, Write};
 use crate::engine::shared::Engine;
 use crate::engine::transaction::Transaction;
 use crate::error::StoreError;
+use crate::ids::MessageId;
+use crate::time::{Millis, Uptime, WallTime};
 
 const INDEXES: [ScanIndex; 3] = [ScanIndex::Tells, ScanIndex::Timers, ScanIndex::Retries];
 
@@ -24,16 +26,16 @@ const PAGE: usize = 512;
 const SWEEP_PAGE: usize = 4_096;
 
 /// The milliseconds after which a scan that has failed is repeated.
-const RETRY: i64 = 250;
+const RETRY: Millis = 250;
 
 /// Timers are counted against their rate in periods of so many milliseconds.
-const PERIOD: i64 = 100;
+const PERIOD: Millis = 100;
 
 /// A sender that tells more keys than this in one commit does not delay other senders' tells.
 const FAN_OUT: usize = 64;
 
 /// The milliseconds until a sweep finds the lanes for which there was no capacity.
-const OVERFLOW_DELAY: i64 = 1_000;
+const OVERFLOW_DELAY: Millis = 1_000;
 
 /// A worker's scans continue while it has fewer jobs listed, so the others cost no memory. New jobs are
 /// listed only below half of that. So they do not overtake a backlog, which a sweep reads oldest first.
@@ -43,11 +45,11 @@ const LISTED_JOBS: usize = 2_048;
 struct Running {
     scan: Scan,
     answer: Answer<ScanPage>,
-    begun: i64,
+    begun: Uptime,
 }
 
 /// A scan that has ended, with the time at which it began.
-pub(super) struct Scanned(Scan, Result<ScanPage, StoreError>, i64);
+pub(super) struct Scanned(Scan, Result<ScanPage, StoreError>, Uptime);
 
 pub(super) struct Finder {
     engine: Arc<Engine>,
@@ -60,13 +62,13 @@ pub(super) struct Finder {
     retries: Schedule,
     /// By index.
     running: [Option<Running>; 3],
-    /// By index, in the engine's uptime.
-    paused_until: [i64; 3],
+    /// By index.
+    paused_until: [Uptime; 3],
     timers_per_period: usize,
-    /// The number of the current period, and the timers that were listed in it.
-    fired: (i64, usize),
+    /// The start of the current period, and the timers that were listed in it.
+    fired: (Uptime, usize),
     /// Timers that were stored during a scan, and were due.
-    unplaced: Vec<(Lane, i64)>,
+    unplaced: Vec<(Lane, WallTime)>,
 }
 
 impl Finder {
@@ -85,15 +87,15 @@ impl Finder {
             timers: Schedule::default(),
             retries: Schedule::default(),
             running: Default::default(),
-            paused_until: [0; 3],
+            paused_until: [Uptime::START; 3],
             timers_per_period: (timer_rate as usize).div_ceil(1_000 / PERIOD as usize),
-            fired: (0, 0),
+            fired: (Uptime::START, 0),
             unplaced: Vec::new(),
         }
     }
 
     /// Has an index looked at when a row of it is due.
-    pub(super) fn expect(&mut self, index: ScanIndex, due: i64) {
+    pub(super) fn expect(&mut self, index: ScanIndex, due: WallTime) {
         match index {
             ScanIndex::Tells => self.sweep.plan(due),
             ScanIndex::Timers => self.timers.note(due),
@@ -103,13 +105,13 @@ impl Finder {
 
     pub(super) fn start_again(&mut self) {
         // The messages of a node that has died must not wait for the pause after an earlier sweep.
-        self.paused_until[ScanIndex::Tells as usize] = 0;
+        self.paused_until[ScanIndex::Tells as usize] = Uptime::START;
         if self.concurrency.is_some() {
             // A worker's sweep lasts as long as its backlog, and has passed the jobs of the new shards.
             (self.sweep, self.running[ScanIndex::Tells as usize]) = (Sweep::default(), None);
         }
         for index in INDEXES {
-            self.expect(index, i64::MIN);
+            self.expect(index, WallTime::MIN);
         }
     }
 
@@ -156,7 +158,7 @@ impl Finder {
         &mut self,
         keys: &mut Keys,
         lane: &Lane,
-        id: i64,
+        id: MessageId,
         class: Class,
         offer: Option<Offer>,
     ) {
@@ -181,7 +183,7 @@ impl Finder {
 
     /// Resets the count of fired timers if a new period has begun.
     fn roll_period(&mut self) {
-        let period = self.engine.uptime() / PERIOD;
+        let period = self.engine.uptime().round_down(PERIOD);
         if self.fired.0 != period {
             self.fired = (period, 0);
         }
@@ -195,7 +197,7 @@ impl Finder {
 
     /// Begins the scans that are due. Returns the milliseconds until the next one, unless an event
     /// comes first.
-    pub(super) fn begin_scans(&mut self, keys: &Keys) -> Option<i64> {
+    pub(super) fn begin_scans(&mut self, keys: &Keys) -> Option<Millis> {
         let (now, uptime) = (self.engine.now(), self.engine.uptime());
         let mut waits = [None; 3];
         let wants_tells = match self.listed_jobs(keys) {
@@ -212,10 +214,10 @@ impl Finder {
             let Some(wake_at) = wake_at.filter(|_| is_free) else {
                 continue;
             };
-            let mut wait = wake_at.saturating_sub(now);
+            let mut wait = wake_at.saturating_since(now);
             wait = wait.max(self.paused_until[index as usize] - uptime);
             if index == ScanIndex::Timers && self.timer_quota() == 0 {
-                wait = wait.max(PERIOD - uptime % PERIOD);
+                wait = wait.max(uptime.round_down(PERIOD) + PERIOD - uptime);
             }
             if wait > 0 {
                 waits[index as usize] = Some(wait);
@@ -226,16 +228,16 @@ impl Finder {
         waits.into_iter().flatten().min()
     }
 
-    fn begin_scan(&mut self, index: ScanIndex, now: i64) {
+    fn begin_scan(&mut self, index: ScanIndex, now: WallTime) {
         let ((from, mut horizon), limit) = match index {
-            ScanIndex::Tells => ((self.sweep.begin(), i64::MAX), SWEEP_PAGE),
+            ScanIndex::Tells => ((self.sweep.begin(), WallTime::MAX), SWEEP_PAGE),
             ScanIndex::Timers => (self.timers.begin(now), self.timer_quota().min(PAGE)),
             ScanIndex::Retries => (self.retries.begin(now), PAGE),
         };
         let shards = self.engine.owned.of(&self.kind).shards();
         // Only a shared store keeps deleted rows. Without shards, only a gain brings work.
         if !self.engine.is_shared() || shards.is_empty() {
-            horizon = i64::MAX;
+            horizon = WallTime::MAX;
         }
         let scan = Scan {
             kind: Arc::clone(&self.kind),
@@ -274,7 +276,8 @@ impl Finder {
         if !scan.shards.is_empty() {
             self.engine.note_scan(result.as_ref().err());
         }
-        let (page, uptime) = (result.ok(), self.engine.uptime());
+        let page = result.ok();
+        let uptime = self.engine.uptime();
         let mut pause = if page.is_some() { 0 } else { RETRY };
         match scan.index {
             ScanIndex::Tells => pause += self.sweep.end(page.as_ref(), uptime - begun),

@@ -5,10 +5,11 @@
 
 use crate::backend::recent::Recent;
 use crate::backend::records::Lane;
-use crate::engine::tenure::{Claim, Tenure};
+use crate::engine::tenure::Tenure;
+use crate::ids::{Claim, MessageId};
 
 /// Another claim may follow a restore of the database, which brings handled tells back.
-type Floor = (Claim, i64);
+type Floor = (Claim, MessageId);
 
 #[derive(Default)]
 pub(super) struct Floors(Recent<Lane, Floor, 32_768>);
@@ -16,14 +17,14 @@ pub(super) struct Floors(Recent<Lane, Floor, 32_768>);
 impl Floors {
     /// Returns the ID behind which a lane is read. `lowest` is an ID that was announced, which is below
     /// the floor if a dead letter was retried.
-    pub(super) fn of(&self, lane: &Lane, tenure: &Tenure, lowest: i64) -> i64 {
+    pub(super) fn of(&self, lane: &Lane, tenure: &Tenure, lowest: MessageId) -> MessageId {
         match self.0.get(lane) {
-            Some((of, id)) if *of == tenure.claim() => lowest.saturating_sub(1).min(*id),
-            _ => i64::MIN,
+            Some((of, id)) if *of == tenure.claim() => lowest.previous().min(*id),
+            _ => MessageId::MIN,
         }
     }
 
-    pub(super) fn set(&mut self, lane: Lane, tenure: &Tenure, id: i64) {
+    pub(super) fn set(&mut self, lane: Lane, tenure: &Tenure, id: MessageId) {
         self.0.insert(lane, (tenure.claim(), id));
     }
 }

@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use super::offers::Offer;
 use crate::backend::records::Lane;
+use crate::ids::MessageId;
+use crate::time::{Millis, Uptime, WallTime};
 
 /// From this number of listed senders or timers on, only keys with few get more, and none from a
 /// fan-out. A later scan finds the others.
@@ -41,20 +43,32 @@ const CLASSES: [Class; 3] = [Class::Tell, Class::Timer, Class::Backlog];
 
 /// A lane in a turn.
 pub(super) struct ListedLane {
-    pub(super) is_timer: bool,
     pub(super) name: Arc<str>,
-    /// The time of a timer, or the lowest ID that was announced for a lane of tells.
-    pub(super) first: i64,
+    pub(super) first: First,
     pub(super) offer: Option<Offer>,
+}
+
+/// The place at which a listed lane is expected to begin.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum First {
+    Timer(WallTime),
+    /// The lowest ID that was announced.
+    Tell(MessageId),
+}
+
+impl ListedLane {
+    pub(super) fn is_timer(&self) -> bool {
+        matches!(self.first, First::Timer(_))
+    }
 }
 
 struct Key {
     /// By time. A timer that was set again can be here twice.
-    timers: BTreeSet<(i64, Arc<str>)>,
+    timers: BTreeSet<(WallTime, Arc<str>)>,
     /// The time of its first timer that was not listed. No later one is listed either.
-    skipped_from: Option<i64>,
+    skipped_from: Option<WallTime>,
     senders: VecDeque<Arc<str>>,
-    lowest_ids: HashMap<Arc<str>, i64>,
+    lowest_ids: HashMap<Arc<str>, MessageId>,
     /// The listed lanes whose tells are in memory.
     offers: Vec<(Arc<str>, Offer)>,
     /// The classes of the lanes that were listed since its last turn began.
@@ -64,7 +78,7 @@ struct Key {
     window: usize,
     timers_first: bool,
     /// The time of the first of its turns in a row that have achieved nothing.
-    stuck_since: Option<i64>,
+    stuck_since: Option<Uptime>,
 }
 
 impl Key {
@@ -81,12 +95,12 @@ pub(super) struct Keys {
     /// By class. A key can be in several, so an entry counts only while its key is ready.
     ready: [VecDeque<Arc<str>>; 3],
     last_class: usize,
-    resting: BTreeSet<(i64, Arc<str>)>,
+    resting: BTreeSet<(Uptime, Arc<str>)>,
     senders: usize,
     timers: usize,
     offers: usize,
     /// The earliest skipped timer of the keys that have worked their listed ones off.
-    skipped_from: Option<i64>,
+    skipped_from: Option<WallTime>,
 }
 
 impl Keys {
@@ -95,7 +109,7 @@ impl Keys {
     pub(super) fn list_tell(
         &mut self,
         lane: &Lane,
-        id: i64,
+        id: MessageId,
         class: Class,
         offer: Option<Offer>,
     ) -> bool {
@@ -126,7 +140,7 @@ impl Keys {
     }
 
     /// Lists a timer. Returns false if its key has too many, which must not keep other keys' out.
-    pub(super) fn list_timer(&mut self, lane: &Lane, due: i64) -> bool {
+    pub(super) fn list_timer(&mut self, lane: &Lane, due: WallTime) -> bool {
         if let Some(key) = self.keys.get_mut(&lane.to.key) {
             let is_full = self.timers >= MANY_LANES && key.timers.len() >= FEW_LANES;
             let is_last = key.timers.last().is_some_and(|(last, _)| *last <= due);
@@ -142,7 +156,7 @@ impl Keys {
     }
 
     /// Returns the time from which the index of timers must be read again.
-    pub(super) fn take_skipped_timers(&mut self) -> Option<i64> {
+    pub(super) fn take_skipped_timers(&mut self) -> Option<WallTime> {
         self.skipped_from.take()
     }
 
@@ -229,17 +243,15 @@ impl Keys {
         let for_timers = for_timers.max(window.saturating_sub(key.senders.len()));
         let (mut timers, mut names) = (Vec::new(), HashSet::new());
         while timers.len() < for_timers
-            && let Some((first, name)) = key.timers.pop_first()
+            && let Some((due, name)) = key.timers.pop_first()
         {
             self.timers -= 1;
             // A name can be listed under two times. A key's only timer needs no set to find that out.
             let is_only = key.timers.is_empty() && timers.is_empty();
             if is_only || names.insert(Arc::clone(&name)) {
-                let is_timer = true;
                 timers.push(ListedLane {
-                    is_timer,
                     name,
-                    first,
+                    first: First::Timer(due),
                     offer: None,
                 });
             }
@@ -253,8 +265,7 @@ impl Keys {
             let offer = key.take_offer(&name);
             self.offers -= usize::from(offer.is_some());
             tells.push(ListedLane {
-                is_timer: false,
-                first: key.lowest_ids.remove(&name).unwrap_or(i64::MIN),
+                first: First::Tell(key.lowest_ids.remove(&name).unwrap_or(MessageId::MIN)),
                 name,
                 offer,
             });
@@ -280,7 +291,7 @@ impl Keys {
             return;
         };
         let is_listed =
-            |lane: &&ListedLane| !lane.is_timer && key.lowest_ids.contains_key(&lane.name);
+            |lane: &&ListedLane| !lane.is_timer() && key.lowest_ids.contains_key(&lane.name);
         let twice =
             HashSet::<_>::from_iter(unserved.iter().filter(is_listed).map(|lane| &lane.name));
         let before = key.senders.len();
@@ -289,17 +300,20 @@ impl Keys {
         }
         let unserved = unserved.into_iter().rev().map(|lane| (lane, false));
         for (lane, is_served) in unserved.chain(served.into_iter().map(|lane| (lane, true))) {
-            if lane.is_timer {
-                // One that was set again may now be behind skipped ones. Their scan finds it.
-                if key.skipped_from.is_none_or(|from| lane.first < from) {
-                    key.classes[Class::Timer as usize] = true;
-                    self.timers += usize::from(key.timers.insert((lane.first, lane.name)));
+            let first = match lane.first {
+                First::Tell(id) => id,
+                First::Timer(due) => {
+                    // One that was set again may now be behind skipped ones. Their scan finds it.
+                    if key.skipped_from.is_none_or(|from| due < from) {
+                        key.classes[Class::Timer as usize] = true;
+                        self.timers += usize::from(key.timers.insert((due, lane.name)));
+                    }
+                    continue;
                 }
-                continue;
-            }
+            };
             self.offers -= usize::from(key.take_offer(&lane.name).is_some());
             let listed = key.lowest_ids.get(&lane.name).copied();
-            let lowest = lane.first.min(listed.unwrap_or(i64::MAX));
+            let lowest = first.min(listed.unwrap_or(MessageId::MAX));
             key.lowest_ids.insert(Arc::clone(&lane.name), lowest);
             if !is_served {
                 key.senders.push_front(lane.name);
@@ -323,7 +337,12 @@ impl Keys {
 
     /// Ends a turn that has failed. `pause` gets the time for which the key has been stuck, and
     /// returns how long it rests.
-    pub(super) fn rest(&mut self, name: &Arc<str>, now: i64, pause: impl FnOnce(i64) -> i64) {
+    pub(super) fn rest(
+        &mut self,
+        name: &Arc<str>,
+        now: Uptime,
+        pause: impl FnOnce(Millis) -> Millis,
+    ) {
         if let Some(key) = self.keys.get_mut(name) {
             let pause = pause(now - *key.stuck_since.get_or_insert(now));
             self.resting.insert((now + pause, Arc::clone(name)));
@@ -339,11 +358,11 @@ impl Keys {
         }
     }
 
-    pub(super) fn first_rest_end(&self) -> Option<i64> {
+    pub(super) fn first_rest_end(&self) -> Option<Uptime> {
         self.resting.first().map(|(until, _)| *until)
     }
 
-    pub(super) fn end_rests(&mut self, now: i64) {
+    pub(super) fn end_rests(&mut self, now: Uptime) {
         while self.first_rest_end().is_some_and(|until| until <= now)
             && let Some((_, name)) = self.resting.pop_first()
         {
@@ -390,8 +409,9 @@ mod tests {
     #[test]
     fn key_with_too_many_senders_keeps_no_other_key_out() {
         let mut keys = Keys::default();
-        let mut list =
-            |key, sender| keys.list_tell(&lane(key, false, sender), 1, Class::Tell, None);
+        let mut list = |key, sender| {
+            keys.list_tell(&lane(key, false, sender), MessageId(1), Class::Tell, None)
+        };
         assert!((0..MANY_LANES).all(|sender| list("slow", sender)));
         assert!(!list("slow", MANY_LANES) && list("slow", 0) && list("healthy", 0));
         assert!(keys.wants_tells());
@@ -400,20 +420,21 @@ mod tests {
     #[test]
     fn timer_that_is_moved_behind_skipped_ones_does_not_hold_up_their_scan() {
         let mut keys = Keys::default();
-        keys.list_timer(&lane("a", true, 1), 1);
-        keys.keys.get_mut("a").unwrap().skipped_from = Some(5);
+        keys.list_timer(&lane("a", true, 1), WallTime(1));
+        keys.keys.get_mut("a").unwrap().skipped_from = Some(WallTime(5));
         let (key, _) = keys.next_ready(true).unwrap();
         let (mut lanes, _) = keys.begin_turn(&key, 1);
-        lanes[0].first = 9;
+        lanes[0].first = First::Timer(WallTime(9));
         keys.put_back(&key, lanes, Vec::new());
         keys.end_turn(&key, 0, false);
-        assert_eq!(keys.take_skipped_timers(), Some(5));
+        assert_eq!(keys.take_skipped_timers(), Some(WallTime(5)));
     }
 
     #[test]
     fn key_with_too_many_timers_keeps_no_other_key_out_and_gets_the_rest_later() {
         let mut keys = Keys::default();
-        let mut list = |key, due: usize| keys.list_timer(&lane(key, true, due), due as i64);
+        let mut list =
+            |key, due: usize| keys.list_timer(&lane(key, true, due), WallTime(due as i64));
         assert!((1..=MANY_LANES).all(|due| list("slow", due)));
         assert!(
             !list("slow", MANY_LANES + 1) && list("slow", 0) && list("healthy", MANY_LANES + 2)
@@ -426,6 +447,9 @@ mod tests {
             keys.end_turn(&key, lanes.len(), false);
         }
         assert_eq!(handled, MANY_LANES + 2);
-        assert_eq!(keys.take_skipped_timers(), Some(MANY_LANES as i64 + 1));
+        assert_eq!(
+            keys.take_skipped_timers(),
+            Some(WallTime(MANY_LANES as i64 + 1))
+        );
     }
 }

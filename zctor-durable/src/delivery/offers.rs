@@ -14,8 +14,9 @@ use std::sync::Arc;
 
 use crate::backend::delivery::{LanePage, LaneRange, Rest, Waiting};
 use crate::backend::records::{Lane, Message};
-use crate::engine::ids::Ids;
-use crate::engine::tenure::{Claim, Tenure};
+use crate::engine::tenure::Tenure;
+use crate::ids::{Claim, MessageId};
+use crate::time::WallTime;
 
 /// The limits of one offer.
 const MAX_TELLS: usize = 16;
@@ -25,9 +26,9 @@ const MAX_BYTES: usize = 16 << 10;
 pub(crate) struct Offer {
     /// The claim of the shard that has preceded the commit.
     pub(crate) claim: Claim,
-    pub(crate) after: i64,
+    pub(crate) after: MessageId,
     /// The ID and the body of each.
-    pub(crate) tells: Vec<(i64, Arc<[u8]>)>,
+    pub(crate) tells: Vec<(MessageId, Arc<[u8]>)>,
 }
 
 impl Offer {
@@ -46,7 +47,7 @@ impl Offer {
             message: Message {
                 lane: lane.clone(),
                 id,
-                due: 0,
+                due: WallTime::IMMEDIATELY,
                 period: None,
                 attempts: 0,
                 body,
@@ -62,13 +63,13 @@ impl Offer {
 
 /// The highest ID of a tell that a read has returned, for each node that makes IDs.
 #[derive(Default)]
-pub(super) struct ReadMarks(BTreeMap<i64, i64>);
+pub(super) struct ReadMarks(BTreeMap<u16, MessageId>);
 
 impl ReadMarks {
     pub(super) fn note(&mut self, pages: &[LanePage]) {
         let messages = pages.iter().flat_map(|page| &page.messages);
         for Waiting { message, .. } in messages.filter(|it| !it.message.lane.is_timer) {
-            let mark = self.0.entry(Ids::slot_of(message.id)).or_default();
+            let mark = self.0.entry(message.id.node_slot()).or_default();
             *mark = message.id.max(*mark);
         }
     }
@@ -76,7 +77,7 @@ impl ReadMarks {
     /// Returns true if an offer can replace the read of `range`. No read of its lane may be under way.
     pub(super) fn accepts(&self, offer: &Offer, tenure: &Tenure, range: &LaneRange) -> bool {
         let is_unread =
-            |(id, _): &(i64, _)| self.0.get(&Ids::slot_of(*id)).is_none_or(|mark| mark < id);
+            |(id, _): &(MessageId, _)| self.0.get(&id.node_slot()).is_none_or(|mark| mark < id);
         offer.claim == tenure.claim()
             && offer.after <= range.after
             && offer.tells.len() <= range.limit

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use super::keys::ListedLane;
+use super::keys::{First, ListedLane};
 use super::turn::{Disposition, UncountedFailure};
 use crate::backend::delivery::{LanePage, Rest, Waiting};
+use crate::ids::MessageId;
 use crate::poison::crashes::{Assessment, assess};
 use crate::poison::screening::Screening;
 
@@ -12,16 +13,16 @@ use crate::poison::screening::Screening;
 pub(super) struct Part {
     pub(super) listed: ListedLane,
     /// The ID behind which it was read.
-    pub(super) after: i64,
+    pub(super) after: MessageId,
     /// The IDs of its messages in the turn.
-    pub(super) ids: Vec<i64>,
+    pub(super) ids: Vec<MessageId>,
     /// True if more messages may be due.
     pub(super) has_more: bool,
 }
 
 impl Part {
     /// Returns the ID of the last message that is gone, and whether the lane must be read again.
-    pub(super) fn outcome(&self, dispositions: &[Disposition]) -> (Option<i64>, bool) {
+    pub(super) fn outcome(&self, dispositions: &[Disposition]) -> (Option<MessageId>, bool) {
         let gone = dispositions
             .iter()
             .take_while(|disposition| **disposition == Disposition::Gone)
@@ -47,16 +48,18 @@ impl Plan<'_> {
     /// Adds the messages of a lane. `refusal` returns the error of a commit that is not counted yet.
     pub(super) fn add(
         &mut self,
-        (mut listed, after): (ListedLane, i64),
+        (mut listed, after): (ListedLane, MessageId),
         page: LanePage,
-        refusal: impl Fn(i64) -> Option<Arc<str>>,
+        refusal: impl Fn(MessageId) -> Option<Arc<str>>,
     ) {
-        let (mut has_more, mut deliveries) = (page.rest == Rest::Unread, Vec::new());
+        let mut has_more = page.rest == Rest::Unread;
+        let mut deliveries = Vec::new();
         let read = page.messages.len();
         for mut waiting in page.messages {
-            if listed.is_timer && listed.first != waiting.message.due {
+            if listed.is_timer() && listed.first != First::Timer(waiting.message.due) {
                 // It was set again, so other timers of the key may have to go first.
-                (listed.first, has_more) = (waiting.message.due, true);
+                listed.first = First::Timer(waiting.message.due);
+                has_more = true;
                 break;
             }
             let assessment = assess(&waiting, self.screening.tenure);
@@ -103,7 +106,9 @@ impl Plan<'_> {
             .position(|(_, deliveries)| !deliveries.is_empty());
         let probe = first.filter(|_| self.screening.probe.is_some());
         let lanes = &mut self.lanes[probe.map_or(0, |probe| probe + 1)..];
-        for run in lanes.chunk_by_mut(|one, next| one.0.listed.is_timer && next.0.listed.is_timer) {
+        for run in
+            lanes.chunk_by_mut(|one, next| one.0.listed.is_timer() && next.0.listed.is_timer())
+        {
             run.sort_by_key(|(_, deliveries)| {
                 let first = deliveries.first();
                 first.map(|(waiting, _)| (waiting.message.due, waiting.message.id))

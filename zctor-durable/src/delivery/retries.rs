@@ -1,6 +1,6 @@
 //! [`Retries`]: the stored messages and jobs that keep failing on this node.
 //!
-//! No caller awaits such a message, and it gives up only after minutes. Times are the engine's uptime.
+//! No caller awaits such a message, and it gives up only after minutes.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
@@ -14,17 +14,19 @@ use crate::backend::records::{Address, Message};
 use crate::backports::prefix;
 use crate::engine::tenure::Tenure;
 use crate::format::body::is_job_key;
+use crate::ids::MessageId;
+use crate::time::{Millis, Uptime};
 
 /// Failures are reported once they have lasted so many milliseconds, which is six quick attempts. A shorter fault
 /// of another service is what attempts are for.
-const MIN_TIME: i64 = 6_000;
+const MIN_TIME: Millis = 6_000;
 
 /// Messages that soon give up are reported if so many attempts in a row have failed, until none has for `QUIET`.
 const MIN_STREAK: u64 = 5;
-const QUIET: i64 = 10_000;
+const QUIET: Millis = 10_000;
 
 /// A message is forgotten when the end of its retry is so late. Its timer may have been cancelled.
-const GRACE: i64 = 5_000;
+const GRACE: Millis = 5_000;
 
 /// For each variant.
 const MAX_MESSAGES: usize = 1_000;
@@ -39,23 +41,23 @@ pub(crate) struct Retries {
 #[derive(Default)]
 struct Failing {
     /// The messages that have been failing for long, by their IDs. Each is forgotten at its time, or with its tenure.
-    messages: BTreeMap<i64, (i64, Arc<Tenure>, Arc<str>)>,
+    messages: BTreeMap<MessageId, (Uptime, Arc<Tenure>, Arc<str>)>,
     /// The failures since the last success, and the times of the first and of the last.
     streak: u64,
-    first: i64,
-    last: i64,
+    first: Uptime,
+    last: Uptime,
     last_example: Arc<str>,
     is_job: bool,
 }
 
-/// A failed attempt, in milliseconds.
+/// A failed attempt.
 pub(crate) struct Setback<'a> {
     pub(crate) tenure: &'a Arc<Tenure>,
     pub(crate) error: &'a str,
     /// The time since the message's first attempt began.
-    pub(crate) age: i64,
+    pub(crate) age: Millis,
     /// The time until its next attempt should have ended, or None if it has given up.
-    pub(crate) next: Option<i64>,
+    pub(crate) next: Option<Millis>,
 }
 
 impl Retries {
@@ -76,9 +78,10 @@ impl Retries {
         message: &Message,
         variant: &'static str,
         setback: &Setback<'_>,
-        now: i64,
+        now: Uptime,
     ) {
-        let (to, mut variants) = (&message.lane.to, lock(&self.variants));
+        let to = &message.lane.to;
+        let mut variants = lock(&self.variants);
         let failing = variants.entry((Arc::clone(&to.kind), variant)).or_default();
         if failing.streak == 0 || now - failing.last >= QUIET {
             (failing.streak, failing.first) = (0, now);
@@ -86,10 +89,8 @@ impl Retries {
         failing.is_job = is_job_key(&to.key, message.id);
         // People know a job by the key that has begun it.
         let sender = Address::of_sender(&message.lane.name).filter(|_| failing.is_job);
-        let (key, attempt) = (
-            sender.as_ref().unwrap_or(to),
-            message.attempts.saturating_add(1),
-        );
+        let key = sender.as_ref().unwrap_or(to);
+        let attempt = message.attempts.saturating_add(1);
         failing.last_example =
             format!("{} (attempt {attempt} for {key})", excerpt(setback.error)).into();
         (failing.streak, failing.last) = (failing.streak + 1, now);
@@ -123,7 +124,7 @@ impl Retries {
     }
 
     /// Returns one problem for each failing variant of a kind.
-    pub(crate) fn problems(&self, kind: &str, now: i64) -> Vec<Problem> {
+    pub(crate) fn problems(&self, kind: &str, now: Uptime) -> Vec<Problem> {
         let mut variants = lock(&self.variants);
         let own = variants
             .iter_mut()
@@ -141,7 +142,7 @@ impl Retries {
 }
 
 impl Failing {
-    fn detail(&mut self, now: i64) -> Option<String> {
+    fn detail(&mut self, now: Uptime) -> Option<String> {
         self.messages.retain(|_, (until, tenure, _)| {
             now < *until && !tenure.is_closed() && tenure.term.end.get().is_none()
         });

@@ -6,25 +6,26 @@ use std::sync::{Arc, Mutex};
 use zctor::extend::guard::{lock, plain};
 
 use crate::engine::shared::Engine;
+use crate::time::{Millis, Uptime};
 
 /// A burst is what a queue of jobs is for, so one that moves is reported only after so many milliseconds.
-pub(crate) const LONG_QUEUE: i64 = 60_000;
+pub(crate) const LONG_QUEUE: Millis = 60_000;
 
 /// The workers whose jobs wait for a free slot.
 #[derive(Default)]
-pub(crate) struct Saturated(Mutex<BTreeMap<Arc<str>, i64>>);
+pub(crate) struct Saturated(Mutex<BTreeMap<Arc<str>, Uptime>>);
 
 impl Saturated {
-    /// Returns the engine's uptime since which some job of a worker has always been waiting.
-    pub(crate) fn since(&self, kind: &str) -> Option<i64> {
+    /// Returns the time since which some job of a worker has always been waiting.
+    pub(crate) fn since(&self, kind: &str) -> Option<Uptime> {
         lock(&self.0).get(kind).copied()
     }
 }
 
 #[derive(Default)]
 pub(super) struct Saturation {
-    /// The engine's uptime since which some job has always been waiting.
-    since: Option<i64>,
+    /// The time since which some job has always been waiting.
+    since: Option<Uptime>,
     is_reported: bool,
 }
 
@@ -36,7 +37,7 @@ impl Saturation {
         saturated: &Saturated,
         kind: &Arc<str>,
         has_waiting_jobs: bool,
-    ) -> Option<i64> {
+    ) -> Option<Uptime> {
         if !has_waiting_jobs {
             if std::mem::take(self).since.is_some() {
                 lock(&saturated.0).remove(kind);

@@ -7,10 +7,11 @@
 use std::sync::Arc;
 
 use crate::backend::delivery::{Position, ScanPage};
+use crate::time::{Millis, WallTime};
 
 /// A sweep may take so many milliseconds and be repeated immediately. For the time beyond that, it
 /// pauses four times as long.
-const FREE_TIME: i64 = 20;
+const FREE_TIME: Millis = 20;
 
 pub(super) struct Sweep {
     /// The next page of the sweep that is under way.
@@ -18,9 +19,9 @@ pub(super) struct Sweep {
     /// The key at which its last page has ended.
     passed: Option<Arc<str>>,
     /// The time of the next sweep.
-    due: Option<i64>,
+    due: Option<WallTime>,
     /// The milliseconds that its scans have taken.
-    spent: i64,
+    spent: Millis,
 }
 
 impl Default for Sweep {
@@ -28,7 +29,7 @@ impl Default for Sweep {
         Sweep {
             next: None,
             passed: None,
-            due: Some(i64::MIN),
+            due: Some(WallTime::MIN),
             spent: 0,
         }
     }
@@ -36,7 +37,7 @@ impl Default for Sweep {
 
 impl Sweep {
     /// Plans a sweep that begins at this time, or immediately after the present one.
-    pub(super) fn plan(&mut self, at: i64) {
+    pub(super) fn plan(&mut self, at: WallTime) {
         self.due = Some(self.due.unwrap_or(at).min(at));
     }
 
@@ -45,8 +46,8 @@ impl Sweep {
         self.passed.as_deref().is_some_and(|passed| key < passed)
     }
 
-    pub(super) fn wake_at(&self) -> Option<i64> {
-        self.next.as_ref().map(|_| i64::MIN).or(self.due)
+    pub(super) fn wake_at(&self) -> Option<WallTime> {
+        self.next.as_ref().map(|_| WallTime::MIN).or(self.due)
     }
 
     pub(super) fn begin(&mut self) -> Position {
@@ -57,11 +58,11 @@ impl Sweep {
     }
 
     /// Takes the result of a scan, or None if it has failed. Returns the pause before the next one.
-    pub(super) fn end(&mut self, page: Option<&ScanPage>, took: i64) -> i64 {
+    pub(super) fn end(&mut self, page: Option<&ScanPage>, took: Millis) -> Millis {
         self.spent += took;
         match page {
             // From the start, so that a damaged page blocks only the keys behind it.
-            None => self.plan(i64::MIN),
+            None => self.plan(WallTime::MIN),
             Some(page) => {
                 page.next_due.into_iter().for_each(|due| self.plan(due));
                 self.next.clone_from(&page.next);

@@ -9,8 +9,10 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use zctor::System;
 
+use crate::time::{Millis, WallTime, millis};
+
 /// A difference of up to so many milliseconds is left alone, so that the time does not jitter.
-const TOLERANCE: i64 = 100;
+const TOLERANCE: Millis = 100;
 
 pub(crate) enum Clock {
     /// The one process of a store has no better time than its own.
@@ -22,27 +24,17 @@ pub(crate) enum Clock {
     },
 }
 
-/// Returns a duration in whole milliseconds, and small enough to be added to a time.
-pub(crate) fn millis(duration: Duration) -> i64 {
-    duration.as_millis().min(1 << 60) as i64
-}
-
-/// Like [`millis`], but rounded up, so that no timer fires early.
-pub(crate) fn millis_up(duration: Duration) -> i64 {
-    millis(duration.saturating_add(Duration::from_nanos(999_999)))
-}
-
-/// Returns the wall-clock time in milliseconds since 1970.
-pub(crate) fn wall_time(system: &System) -> i64 {
-    millis(Clock::Wall.since_1970(system))
+/// Returns the time of this machine, which may differ from the store's.
+pub(crate) fn wall_time(system: &System) -> WallTime {
+    WallTime(millis(Clock::Wall.since_1970(system)))
 }
 
 impl Clock {
     /// Starts at a time that the server has just sent.
-    pub(crate) fn of_server(system: &System, now: i64) -> Clock {
+    pub(crate) fn of_server(system: &System, now: WallTime) -> Clock {
         Clock::Server {
             origin: system.now(),
-            at_origin: AtomicI64::new(now),
+            at_origin: AtomicI64::new(now.0),
         }
     }
 
@@ -57,12 +49,14 @@ impl Clock {
     }
 
     /// Corrects the clock by a time that the server has read between `sent` and `answered`.
-    pub(crate) fn correct(&self, server: i64, sent: Instant, answered: Instant) {
+    pub(crate) fn correct(&self, server: WallTime, sent: Instant, answered: Instant) {
         let Clock::Server { origin, at_origin } = self else {
             return;
         };
-        let implied = |moment: Instant| server - millis(moment.saturating_duration_since(*origin));
-        let (known, earliest, latest) = (at_origin.load(Relaxed), implied(answered), implied(sent));
+        let implied =
+            |moment: Instant| server.0 - millis(moment.saturating_duration_since(*origin));
+        let known = at_origin.load(Relaxed);
+        let (earliest, latest) = (implied(answered), implied(sent));
         // A slow answer proves only that the truth is in a wide range, so it moves the clock least.
         if !(earliest - TOLERANCE..=latest + TOLERANCE).contains(&known) {
             at_origin.store(known.clamp(earliest, latest), Relaxed);
@@ -77,11 +71,11 @@ mod tests {
     use super::*;
 
     /// Returns the time of a clock at 10,000 after a reading that was under way for `took`.
-    fn corrected(server: i64, took: u64) -> i64 {
+    fn corrected(server: Millis, took: u64) -> Millis {
         let sim = Sim::new(0);
         let (system, took) = (sim.system(), Duration::from_millis(took));
-        let clock = Clock::of_server(system, 10_000);
-        clock.correct(server, system.now(), system.now() + took);
+        let clock = Clock::of_server(system, WallTime(10_000));
+        clock.correct(WallTime(server), system.now(), system.now() + took);
         millis(clock.since_1970(system))
     }
 

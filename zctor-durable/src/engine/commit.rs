@@ -98,7 +98,7 @@ impl<'a> Committer<'a> {
             node: self.term.node,
             from,
             slack,
-            to: from + slack + 1,
+            to: from.raised_by(slack + 1),
             clock: self.engine.ids.clock(),
         }
     }
@@ -280,12 +280,12 @@ impl<'a> Committer<'a> {
                 // This batch may never pass, but an earlier attempt might still land. An empty batch
                 // with another number either shuts that attempt out, or finds it.
                 Err(Failed::Refused(error)) if refusal.is_none() => {
-                    (batch, step.to) = (Arc::default(), step.to + 1);
+                    (batch, step.to) = (Arc::default(), step.to.raised_by(1));
                     refusal = Some(BatchResult::Refused(error));
                     continue;
                 }
                 Err(Failed::Table(name, error)) if refusal.is_none() => {
-                    (batch, step.to) = (Arc::default(), step.to + 1);
+                    (batch, step.to) = (Arc::default(), step.to.raised_by(1));
                     refusal = Some(BatchResult::Blocked(name, error));
                     continue;
                 }
@@ -294,7 +294,7 @@ impl<'a> Committer<'a> {
                         && (matches!(failed, Failed::Exhausted(_))
                             || is_large && took >= OVERLONG) =>
                 {
-                    (batch, step.to) = (Arc::default(), step.to + 1);
+                    (batch, step.to) = (Arc::default(), step.to.raised_by(1));
                     refusal = Some(BatchResult::Exhausted(failed.into_error()));
                     pause.get_or_insert(BACKOFF.after(None));
                     continue;
@@ -351,7 +351,7 @@ impl<'a> Committer<'a> {
         refusal: Option<BatchResult>,
     ) -> BatchResult {
         let slack = std::mem::take(&mut self.slack);
-        let outcome = match (fence.number - self.term.number(), refusal) {
+        let outcome = match (fence.number.steps_since(self.term.number()), refusal) {
             (moved, _) if moved == slack + 1 => BatchResult::Stored(heads),
             (moved, Some(refusal)) if moved == slack + 2 => refusal,
             (moved, _) if (0..=slack).contains(&moved) && fence.is_revoked => {

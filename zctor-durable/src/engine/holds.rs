@@ -15,6 +15,7 @@ use zctor::extend::guard::lock;
 
 use crate::backend::records::Address;
 use crate::format::json::fnv;
+use crate::ids::MessageId;
 
 /// Repairs are rare, so those who wait for one look again after this time, and need no waker.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -30,7 +31,7 @@ pub(crate) struct Holds {
     /// By the hash of the key. A collision costs only a read.
     editions: [AtomicU32; 1024],
     /// The highest ID of a tell that a repair has removed. An offer of it may still be on its way.
-    pub(crate) last_removed: AtomicI64,
+    last_removed: AtomicI64,
 }
 
 struct Flags {
@@ -43,12 +44,20 @@ impl Default for Holds {
         Holds {
             keys: Mutex::default(),
             editions: [const { AtomicU32::new(0) }; _],
-            last_removed: AtomicI64::new(i64::MIN),
+            last_removed: AtomicI64::new(MessageId::MIN.0),
         }
     }
 }
 
 impl Holds {
+    pub(crate) fn last_removed(&self) -> MessageId {
+        MessageId(self.last_removed.load(SeqCst))
+    }
+
+    pub(crate) fn note_removed(&self, id: MessageId) {
+        self.last_removed.fetch_max(id.0, SeqCst);
+    }
+
     fn counter(&self, key: &str) -> &AtomicU32 {
         &self.editions[fnv(key.bytes()) as usize % self.editions.len()]
     }

@@ -8,51 +8,35 @@
 //!
 //! Each tell first raises the clock to the present time, in microseconds since 2000.
 
-use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicI64, AtomicU16};
 
-use crate::backend::{Session, time_of};
-
-/// A SQLite store has one node, whose bits are 0.
-const NODE_BITS: u32 = 10;
+use crate::backend::Session;
+use crate::ids::{IdClock, MessageId};
 
 #[derive(Default)]
 pub(crate) struct Ids {
     clock: AtomicI64,
-    slot: AtomicI64,
+    slot: AtomicU16,
 }
 
 impl Ids {
     pub(crate) fn begin(&self, session: &Session) {
-        self.slot.store(session.slot.into(), Relaxed);
+        self.slot.store(session.slot, Relaxed);
         self.pass(session.clock);
     }
 
     /// Makes the next IDs higher than those of a node with this clock.
-    pub(crate) fn pass(&self, clock: i64) {
-        self.clock.fetch_max(clock, Relaxed);
+    pub(crate) fn pass(&self, clock: IdClock) {
+        self.clock.fetch_max(clock.0, Relaxed);
     }
 
-    pub(crate) fn next(&self) -> i64 {
-        (self.clock.fetch_add(1, Relaxed) + 1) << NODE_BITS | self.slot.load(Relaxed)
+    pub(crate) fn next(&self) -> MessageId {
+        let clock = IdClock(self.clock.fetch_add(1, Relaxed)).next();
+        MessageId::new(clock, self.slot.load(Relaxed))
     }
 
-    /// Returns the highest ID that any node can have made with this clock.
-    pub(crate) fn highest(clock: i64) -> i64 {
-        clock << NODE_BITS | ((1 << NODE_BITS) - 1)
-    }
-
-    /// Returns roughly the time at which a tell was sent: see `health/ages.rs`.
-    pub(crate) fn time_of(id: i64) -> i64 {
-        time_of(id >> NODE_BITS)
-    }
-
-    /// Returns the bits of an ID that tell the nodes apart.
-    pub(crate) fn slot_of(id: i64) -> i64 {
-        id & ((1 << NODE_BITS) - 1)
-    }
-
-    pub(crate) fn clock(&self) -> i64 {
-        self.clock.load(Relaxed)
+    pub(crate) fn clock(&self) -> IdClock {
+        IdClock(self.clock.load(Relaxed))
     }
 }

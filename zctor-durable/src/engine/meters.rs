@@ -1,4 +1,4 @@
-//! [`Meters`]: how this node's statements fare. Times are the engine's uptime.
+//! [`Meters`]: how this node's statements fare.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -8,19 +8,20 @@ use zctor::extend::guard::lock;
 
 use crate::backend::diagnosis::Cause;
 use crate::error::StoreError;
+use crate::time::{Millis, Uptime, WallTime};
 
 /// A commit is considered slow from this time on.
 pub(crate) const SLOW: Duration = Duration::from_millis(500);
 
 /// A statement without an answer for so many milliseconds is a problem. A lock on PostgreSQL gives an error
 /// before, and the inspector would blame the waiting actors after 5 s.
-const STALL: i64 = 4_000;
+const STALL: Millis = 4_000;
 
 /// Failed loads and slow statements are forgotten after this time, because no further one may follow.
-const MEMORY: i64 = 10_000;
+const MEMORY: Millis = 10_000;
 
 /// Two errors that alternate are each logged once in this time.
-const REPETITION: i64 = 60_000;
+const REPETITION: Millis = 60_000;
 
 /// One task has at most one statement of each activity under way.
 #[derive(Clone, Copy)]
@@ -42,59 +43,62 @@ pub(crate) struct Counts {
     /// Moving averages over about the last ten commits.
     pub(crate) recent_seconds: f64,
     pub(crate) recent_rows: f64,
-    slow_at: i64,
+    slow_at: Uptime,
     /// The last error, until a commit succeeds.
     error: Option<StoreError>,
     /// True if a heartbeat has met that error too, so that a heartbeat can end it.
     is_routine: bool,
     /// The time of the first refused transaction since the last commit.
-    refused_since: Option<i64>,
+    refused_since: Option<Uptime>,
     /// The last error of a scan, until a scan succeeds.
     scan_error: Option<StoreError>,
-    load_error: Option<(StoreError, i64)>,
+    load_error: Option<(StoreError, Uptime)>,
     /// Has the time of the first failure in a row.
-    survey_error: Option<(StoreError, i64)>,
+    survey_error: Option<(StoreError, Uptime)>,
     /// By activity.
     pub(crate) paces: [StatementPace; 3],
     pub(crate) cause: Option<Cause>,
     /// The errors of the present outage without their digits, and when each was last met.
-    logged: BTreeMap<String, i64>,
-    /// The store's time at which this node has found commits missing, until the database has that record.
-    loss: Option<i64>,
+    logged: BTreeMap<String, Uptime>,
+    /// The time at which this node has found commits missing, until the database has that record.
+    loss: Option<WallTime>,
     /// Two earlier readings of `commits`, with their times.
-    readings: [(i64, u64); 2],
+    readings: [(Uptime, u64); 2],
 }
 
 #[derive(Clone, Copy, Default)]
 pub(crate) struct StatementPace {
-    pending_since: Option<i64>,
-    ended_at: i64,
+    pending_since: Option<Uptime>,
+    ended_at: Uptime,
     /// The moving average of a statement's milliseconds, and its lowest value so far.
     pub(crate) recent: f64,
     pub(crate) best: Option<f64>,
 }
 
 impl Counts {
-    pub(crate) fn error(&self, now: i64) -> Option<&StoreError> {
-        let of_load = self.load_error.as_ref().filter(|(_, at)| now - at < MEMORY);
+    pub(crate) fn error(&self, now: Uptime) -> Option<&StoreError> {
+        let of_load = self
+            .load_error
+            .as_ref()
+            .filter(|(_, at)| now - *at < MEMORY);
         (self.error.as_ref())
             .or(self.scan_error.as_ref())
             .or(of_load.map(|(error, _)| error))
     }
 
     /// Returns for how long the oldest commit or load has had no answer.
-    pub(crate) fn wait(&self, now: i64) -> i64 {
+    pub(crate) fn wait(&self, now: Uptime) -> Millis {
         let since = self.paces[..Activity::Survey as usize]
             .iter()
             .filter_map(|pace| pace.pending_since);
         now - since.min().unwrap_or(now)
     }
 
-    pub(crate) fn is_failing(&self, now: i64) -> bool {
+    pub(crate) fn is_failing(&self, now: Uptime) -> bool {
         self.error(now).is_some() || self.wait(now) >= STALL
     }
 
-    pub(crate) fn is_slow(&self, now: i64) -> bool {
+    pub(crate) fn is_slow(&self, now: Uptime) -> bool {
         // One slow commit must not weigh more in a new process, whose first commits meet cold caches.
         let seconds = self.recent_seconds * self.commits.min(10) as f64 / 10.0;
         // The average follows a slow link only after ten commits, by when actors seem stuck.
@@ -104,7 +108,7 @@ impl Counts {
 
     /// Returns the pace of commits or loads if it is far worse than it has been. Load alone can do that, so this
     /// is only a reason to look for a cause.
-    pub(crate) fn sluggish(&self, now: i64) -> Option<&StatementPace> {
+    pub(crate) fn sluggish(&self, now: Uptime) -> Option<&StatementPace> {
         self.paces[..Activity::Survey as usize].iter().find(|pace| {
             now - pace.ended_at < MEMORY
                 && pace
@@ -114,12 +118,12 @@ impl Counts {
     }
 
     /// Returns the reason why the last survey is out of date.
-    pub(crate) fn blindness(&self, now: i64) -> Option<String> {
+    pub(crate) fn blindness(&self, now: Uptime) -> Option<String> {
         match (
             &self.survey_error,
             self.paces[Activity::Survey as usize].pending_since,
         ) {
-            (Some((error, since)), _) if now - since >= STALL => Some(error.to_string()),
+            (Some((error, since)), _) if now - *since >= STALL => Some(error.to_string()),
             (_, Some(since)) if now - since >= MEMORY => Some(format!(
                 "the count has been running for {} s",
                 (now - since) / 1_000
@@ -129,7 +133,7 @@ impl Counts {
     }
 
     /// Returns true if an error is to be logged.
-    fn is_news(&mut self, error: &StoreError, now: i64) -> bool {
+    fn is_news(&mut self, error: &StoreError, now: Uptime) -> bool {
         if self.error(now).is_none() && self.refused_since.is_none() {
             self.logged.clear();
         }
@@ -153,11 +157,11 @@ impl Meters {
         lock(&self.0).clone()
     }
 
-    pub(crate) fn begin(&self, activity: Activity, now: i64) {
+    pub(crate) fn begin(&self, activity: Activity, now: Uptime) {
         lock(&self.0).paces[activity as usize].pending_since = Some(now);
     }
 
-    pub(crate) fn end(&self, activity: Activity, now: i64) {
+    pub(crate) fn end(&self, activity: Activity, now: Uptime) {
         let pace = &mut lock(&self.0).paces[activity as usize];
         let took = (now - pace.pending_since.take().unwrap_or(now)) as f64;
         pace.recent += (took - pace.recent) * if pace.best.is_some() { 0.1 } else { 1.0 };
@@ -165,7 +169,7 @@ impl Meters {
     }
 
     /// Returns true if this ends a failure.
-    pub(crate) fn committed(&self, took: Duration, rows: usize, now: i64) -> bool {
+    pub(crate) fn committed(&self, took: Duration, rows: usize, now: Uptime) -> bool {
         let counts = &mut *lock(&self.0);
         if rows == 0 {
             return counts.error.take_if(|_| counts.is_routine).is_some();
@@ -184,7 +188,7 @@ impl Meters {
     }
 
     /// Notes a failed commit. Like the next three, it returns true if the error is to be logged.
-    pub(crate) fn failed(&self, error: &StoreError, is_routine: bool, now: i64) -> bool {
+    pub(crate) fn failed(&self, error: &StoreError, is_routine: bool, now: Uptime) -> bool {
         let counts = &mut *lock(&self.0);
         let is_news = counts.is_news(error, now);
         (counts.error, counts.is_routine) = (Some(error.clone()), is_routine);
@@ -192,7 +196,7 @@ impl Meters {
     }
 
     /// Notes a transaction whose own rows are refused. The store fails only if no other one passes.
-    pub(crate) fn refused(&self, error: &StoreError, now: i64) -> bool {
+    pub(crate) fn refused(&self, error: &StoreError, now: Uptime) -> bool {
         let counts = &mut *lock(&self.0);
         let is_news = counts.is_news(error, now);
         if now - *counts.refused_since.get_or_insert(now) >= STALL {
@@ -201,21 +205,21 @@ impl Meters {
         is_news
     }
 
-    pub(crate) fn scanned(&self, error: Option<&StoreError>, now: i64) -> bool {
+    pub(crate) fn scanned(&self, error: Option<&StoreError>, now: Uptime) -> bool {
         let counts = &mut *lock(&self.0);
         let is_news = error.is_some_and(|error| counts.is_news(error, now));
         counts.scan_error = error.cloned();
         is_news
     }
 
-    pub(crate) fn loaded(&self, error: Option<&StoreError>, now: i64) -> bool {
+    pub(crate) fn loaded(&self, error: Option<&StoreError>, now: Uptime) -> bool {
         let counts = &mut *lock(&self.0);
         let is_news = error.is_some_and(|error| counts.is_news(error, now));
         counts.load_error = error.map(|error| (error.clone(), now));
         is_news
     }
 
-    pub(crate) fn surveyed(&self, error: Option<&StoreError>, now: i64) {
+    pub(crate) fn surveyed(&self, error: Option<&StoreError>, now: Uptime) {
         let known = &mut lock(&self.0).survey_error;
         let since = known.as_ref().map_or(now, |(_, since)| *since);
         *known = error.map(|error| (error.clone(), since));
@@ -227,7 +231,7 @@ impl Meters {
     }
 
     /// Returns true if statements fail or hang, which explains any other trouble.
-    pub(crate) fn is_failing(&self, now: i64) -> bool {
+    pub(crate) fn is_failing(&self, now: Uptime) -> bool {
         lock(&self.0).is_failing(now)
     }
 
@@ -235,16 +239,16 @@ impl Meters {
         lock(&self.0).cause = cause;
     }
 
-    pub(crate) fn loss(&self) -> Option<i64> {
+    pub(crate) fn loss(&self) -> Option<WallTime> {
         lock(&self.0).loss
     }
 
-    pub(crate) fn set_loss(&self, at: Option<i64>) {
+    pub(crate) fn set_loss(&self, at: Option<WallTime>) {
         lock(&self.0).loss = at;
     }
 
     /// Returns the commits per second, over the last 5 to 10 s if it is called that often.
-    pub(crate) fn commit_rate(&self, now: i64) -> f64 {
+    pub(crate) fn commit_rate(&self, now: Uptime) -> f64 {
         let Counts {
             readings, commits, ..
         } = &mut *lock(&self.0);
@@ -259,11 +263,12 @@ impl Meters {
 mod tests {
     use super::*;
 
-    fn is_sluggish(best: i64, recent: i64) -> bool {
-        let (meters, mut now) = (Meters::default(), 0);
+    fn is_sluggish(best: Millis, recent: Millis) -> bool {
+        let meters = Meters::default();
+        let mut now = Uptime::START;
         for millis in [best].into_iter().chain([recent; 50]) {
             meters.begin(Activity::Commit, now);
-            now += millis;
+            now = now + millis;
             meters.end(Activity::Commit, now);
         }
         meters.counts().sluggish(now).is_some()
@@ -273,8 +278,8 @@ mod tests {
     fn new_process_is_slow_after_several_slow_commits_and_not_after_its_first() {
         let meters = Meters::default();
         let verdicts = [(); 3].map(|()| {
-            meters.committed(4 * SLOW, 1, 0);
-            meters.counts().is_slow(0)
+            meters.committed(4 * SLOW, 1, Uptime::START);
+            meters.counts().is_slow(Uptime::START)
         });
         assert_eq!(verdicts, [false, false, true]);
     }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use zctor::System;
 use zctor::extend::LogEntry;
 
-use super::clock::{Clock, millis, millis_up};
+use super::clock::Clock;
 use super::holds::Holds;
 use super::ids::Ids;
 use super::meters::{Activity, Meters};
@@ -16,8 +16,10 @@ use super::tenure::{OwnedShards, Term};
 use super::traces::Traces;
 use super::transaction::{Chain, Lost, Transaction};
 use crate::backend::records::Write;
-use crate::backend::{Backend, Found, Read, Session, clock_at};
+use crate::backend::{Backend, Found, Read, Session};
 use crate::error::StoreError;
+use crate::ids::{IdClock, MessageId};
+use crate::time::{Uptime, WallTime, millis, millis_up};
 
 /// An actor waits for a commit when so many bytes are queued.
 const MAX_QUEUED: usize = 32 << 20;
@@ -82,23 +84,24 @@ impl Engine {
     }
 
     /// Returns the time on which the nodes of the store agree.
-    pub(crate) fn now(&self) -> i64 {
-        millis(self.clock.since_1970(&self.system))
+    pub(crate) fn now(&self) -> WallTime {
+        WallTime(millis(self.clock.since_1970(&self.system)))
     }
 
-    /// Returns the milliseconds since the store was opened, by a clock that never jumps.
-    pub(crate) fn uptime(&self) -> i64 {
-        millis(self.system.now().saturating_duration_since(self.opened))
+    pub(crate) fn uptime(&self) -> Uptime {
+        Uptime::START + millis(self.system.now().saturating_duration_since(self.opened))
     }
 
     /// Returns the time at which a delay expires, rounded up so that no timer fires early.
-    pub(crate) fn due_after(&self, delay: Duration) -> i64 {
-        millis_up(self.clock.since_1970(&self.system).saturating_add(delay))
+    pub(crate) fn due_after(&self, delay: Duration) -> WallTime {
+        WallTime(millis_up(
+            self.clock.since_1970(&self.system).saturating_add(delay),
+        ))
     }
 
     /// Returns the ID of a new tell, from which a survey can tell its age.
-    pub(crate) fn tell_id(&self) -> i64 {
-        self.ids.pass(clock_at(self.now()));
+    pub(crate) fn tell_id(&self) -> MessageId {
+        self.ids.pass(IdClock::at(self.now()));
         self.ids.next()
     }
 

@@ -13,13 +13,15 @@ use zctor::extend::guard::lock;
 
 use crate::backend::roster::Shards;
 use crate::error::StoreError;
+use crate::ids::{Claim, CommitNumber, Epoch, MessageId, NodeId};
+use crate::time::{Uptime, WallTime};
 
 /// The reason why a call waits while its shard changes hands.
 pub(crate) const MOVING: &str = "its key is moving to another node";
 
 /// The life of one fence row of this process.
 pub(crate) struct Term {
-    pub(crate) node: i64,
+    pub(crate) node: NodeId,
     /// The number in the row. Only the committer changes it.
     number: AtomicI64,
     /// The last heartbeat that was sent beside a long commit.
@@ -29,22 +31,21 @@ pub(crate) struct Term {
 }
 
 impl Term {
-    pub(crate) fn new(node: i64) -> Arc<Term> {
-        let (number, end) = (AtomicI64::new(0), OnceLock::new());
+    pub(crate) fn new(node: NodeId) -> Arc<Term> {
         Arc::new(Term {
             node,
-            number,
+            number: AtomicI64::new(0),
             beaten_at: Mutex::default(),
-            end,
+            end: OnceLock::new(),
         })
     }
 
-    pub(crate) fn number(&self) -> i64 {
-        self.number.load(Relaxed)
+    pub(crate) fn number(&self) -> CommitNumber {
+        CommitNumber(self.number.load(Relaxed))
     }
 
-    pub(super) fn set_number(&self, number: i64) {
-        self.number.store(number, Relaxed);
+    pub(super) fn set_number(&self, number: CommitNumber) {
+        self.number.store(number.0, Relaxed);
     }
 }
 
@@ -55,20 +56,16 @@ const CLOSED: usize = 1 << (usize::BITS - 1);
 #[derive(Clone, Copy)]
 pub(crate) struct Inheritance {
     /// No message with a higher ID was stored by then.
-    pub(crate) last_id: i64,
+    pub(crate) last_id: MessageId,
     /// The time at which its shard was taken over.
-    pub(crate) at: i64,
+    pub(crate) at: WallTime,
 }
-
-/// The node and the epoch of a tenure, by which other nodes know it.
-pub(crate) type Claim = (i64, i64);
 
 /// The ownership of one shard, from its claim until its release or the end of the term.
 pub(crate) struct Tenure {
     pub(crate) term: Arc<Term>,
-    pub(crate) epoch: i64,
-    /// The engine's uptime at its start.
-    pub(crate) since: i64,
+    pub(crate) epoch: Epoch,
+    pub(crate) since: Uptime,
     /// None if the owner before has released the shard.
     pub(crate) inheritance: Option<Inheritance>,
     /// The number of handlers that are running, and `CLOSED`.
@@ -78,8 +75,8 @@ pub(crate) struct Tenure {
 impl Tenure {
     pub(crate) fn new(
         term: &Arc<Term>,
-        epoch: i64,
-        since: i64,
+        epoch: Epoch,
+        since: Uptime,
         inheritance: Option<Inheritance>,
     ) -> Arc<Tenure> {
         Arc::new(Tenure {

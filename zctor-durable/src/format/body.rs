@@ -17,6 +17,8 @@ use serde::{Deserialize, Serialize};
 use zctor_codec::{decode_value, encode_value};
 
 use super::continuation;
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// The name of a marker is this, and the ID of its request.
 pub(crate) const MARKER: &str = "#ask-";
@@ -24,7 +26,7 @@ pub(crate) const MARKER: &str = "#ask-";
 const TAG: &[u8] = b"\x0b\xffstored ask";
 
 /// A marker's due time. A timer with the longest delay has the same one.
-pub(crate) const NEVER: i64 = 1 << 60;
+pub(crate) const NEVER: WallTime = WallTime(1 << 60);
 
 /// Unknown fields are skipped, so a field that a reader must obey needs another tag.
 #[derive(Default, Serialize, Deserialize)]
@@ -32,9 +34,9 @@ pub(crate) struct Header {
     /// Set in a request that wants an answer.
     pub(crate) asker: Option<Asker>,
     /// No attempt of a request begins from this time on.
-    pub(crate) deadline: Option<i64>,
+    pub(crate) deadline: Option<WallTime>,
     /// Set in an answer, to the ID of its request.
-    pub(crate) answers: Option<i64>,
+    pub(crate) answers: Option<MessageId>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -91,7 +93,7 @@ impl<'a> Body<'a> {
     }
 
     /// Returns the bytes of the answer to the request with this ID.
-    pub(crate) fn answer(request: i64, message: &[u8]) -> Arc<[u8]> {
+    pub(crate) fn answer(request: MessageId, message: &[u8]) -> Arc<[u8]> {
         let header = Header {
             answers: Some(request),
             ..Header::default()
@@ -117,18 +119,18 @@ fn split_part(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
 
 /// Returns the name of the marker of the request with this ID. A user's timer with such a name is stored
 /// with a second `#`.
-pub(crate) fn marker(request: i64) -> Arc<str> {
-    format!("{MARKER}{request}").into()
+pub(crate) fn marker(request: MessageId) -> Arc<str> {
+    format!("{MARKER}{}", request.0).into()
 }
 
 /// Returns the key under which a job is stored. Each job has its own, so jobs spread over the worker's
 /// shards, and none waits for another. The keys sort by time, so a sweep finds the oldest jobs first.
-pub(crate) fn job_key(now: i64, id: i64) -> Arc<str> {
-    format!("{now:013}-{id:016x}").into()
+pub(crate) fn job_key(now: WallTime, id: MessageId) -> Arc<str> {
+    format!("{:013}-{:016x}", now.0, id.0).into()
 }
 
 /// Returns true if this is the key of the job with this ID.
-pub(crate) fn is_job_key(key: &str, id: i64) -> bool {
+pub(crate) fn is_job_key(key: &str, id: MessageId) -> bool {
     key.split_once('-')
-        .is_some_and(|(_, own)| own.len() == 16 && i64::from_str_radix(own, 16) == Ok(id))
+        .is_some_and(|(_, own)| own.len() == 16 && i64::from_str_radix(own, 16) == Ok(id.0))
 }

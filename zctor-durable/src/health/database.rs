@@ -11,6 +11,7 @@ use crate::backend::diagnosis::Cause;
 use crate::engine::meters::Counts;
 use crate::engine::shared::Engine;
 use crate::parts::Parts;
+use crate::time::Uptime;
 
 /// The write-ahead log is normally reset at 16 MiB.
 const LARGE_LOG: u64 = 512 << 20;
@@ -146,7 +147,7 @@ fn with_cause(cause: Option<&Cause>, symptom: String) -> String {
     }
 }
 
-fn outage(engine: &Engine, counts: &Counts, now: i64) -> Option<Problem> {
+fn outage(engine: &Engine, counts: &Counts, now: Uptime) -> Option<Problem> {
     // A snapshot makes nothing fail or hang.
     let cause = counts
         .cause
@@ -178,7 +179,7 @@ fn outage(engine: &Engine, counts: &Counts, now: i64) -> Option<Problem> {
     )
 }
 
-fn slowness(counts: &Counts, now: i64) -> Option<Problem> {
+fn slowness(counts: &Counts, now: Uptime) -> Option<Problem> {
     let cause = counts.cause.as_ref();
     if counts.is_slow(now) {
         let symptom = format!(
@@ -239,7 +240,7 @@ fn letters(survey: &Survey) -> Option<Problem> {
 fn loss(engine: &Engine, survey: &Survey) -> Option<Problem> {
     let ago = age(engine
         .now()
-        .saturating_sub(engine.meters.loss().or(survey.loss)?));
+        .saturating_since(engine.meters.loss().or(survey.loss)?));
     let detail = format!(
         "{ago} ago, the database went back in time, after a restore or a fail-over to a standby that was behind; \
          check the changes from before then, and acknowledge this in the inspector, or empty the table `zctor_losses`"

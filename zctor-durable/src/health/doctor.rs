@@ -7,28 +7,32 @@ use std::time::Duration;
 use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::engine::shared::Engine;
 use crate::parts::Parts;
+use crate::time::{Millis, Uptime};
 
 const TICK: Duration = Duration::from_secs(1);
 
 /// The milliseconds after which a statement's wait is looked into. A wait for a row ends after 3 s, and only
 /// until then does the server show who has the lock.
-const WAIT: i64 = 1_000;
+const WAIT: Millis = 1_000;
 
 /// The look may have to wait behind two statements that each wait for a lock.
 const SILENCE: Duration = Duration::from_secs(7);
 
 /// A cause is kept for so many milliseconds after it was last seen, because a look may fall between two attempts.
-const MEMORY: i64 = 4_000;
+const MEMORY: Millis = 4_000;
 
 pub(super) async fn run(parts: Arc<Parts>) {
     let engine = &parts.engine;
     let Some(database) = engine.backend.diagnosis() else {
         return;
     };
-    let (mut known, mut seen_at, mut logged) = (None, 0, None);
+    let mut known = None;
+    let mut seen_at = Uptime::START;
+    let mut logged = None;
     while !engine.is_closed() && !engine.system.has_ended() {
         engine.system.sleep(TICK).await;
-        let (counts, now) = (engine.meters.counts(), engine.uptime());
+        let counts = engine.meters.counts();
+        let now = engine.uptime();
         let is_troubled = counts.is_failing(now)
             || counts.is_slow(now)
             || counts.sluggish(now).is_some()

@@ -10,6 +10,7 @@ use super::text::{age, duration, rate};
 use super::work::{BACKLOG, CALLS, KindFacts, ROWS, TIMERS};
 use crate::engine::meters::Activity;
 use crate::parts::Parts;
+use crate::time::Millis;
 
 const KINDS: Panel = Panel::new("Durable actors", &["Kind", "Waiting tells", "Late timers"]);
 const OVERVIEW: Panel = Panel::new(
@@ -74,7 +75,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
     let unreadable = parts.delivery.unreadable.all();
     let is_blind = counts.blindness(now).is_some();
     // Only reports request surveys, so after a pause in the reports, the old work may be long done.
-    let interval = 2_500 + 10 * counts.paces[Activity::Survey as usize].recent as i64;
+    let interval = 2_500 + 10 * counts.paces[Activity::Survey as usize].recent as Millis;
     let is_stale = ages
         .surveyed_at
         .is_none_or(|at| engine.now() - at > interval);

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-pub(crate) fn age(millis: i64) -> String {
+use crate::time::Millis;
+
+pub(crate) fn age(millis: Millis) -> String {
     match millis.max(0) / 1_000 {
         seconds @ ..120 => format!("{seconds} s"),
         seconds @ ..7_200 => format!("{} min", seconds / 60),

@@ -13,6 +13,7 @@ use crate::call::traffic::{Oldest, Reading, Traffic};
 use crate::delivery::retries::excerpt;
 use crate::delivery::saturation::LONG_QUEUE;
 use crate::parts::Parts;
+use crate::time::Millis;
 
 pub(super) const BACKLOG: Check = Check::new(
     "store_backlog",
@@ -46,7 +47,7 @@ pub(super) struct KindFacts<'a> {
     pub(super) kind: &'a Arc<str>,
     pub(super) stored: Option<&'a KindSurvey>,
     /// See `Ages::of`.
-    pub(super) ages: Option<(i64, i64)>,
+    pub(super) ages: Option<(Millis, Millis)>,
     /// None if this node neither runs nor calls it.
     pub(super) traffic: Option<(&'a Traffic, Reading)>,
 }

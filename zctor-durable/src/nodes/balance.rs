@@ -3,6 +3,8 @@
 //! Nodes may see different hosts, and need not agree, because a claim that comes second is skipped.
 //! The host with the fewest shards always deals the first free shard to itself, so none stays free.
 
+use crate::ids::NodeId;
+
 /// The most shards that a node releases at a time. Their keys pause until another node has claimed
 /// them, and are then loaded again.
 const STEP: usize = 8;
@@ -15,7 +17,7 @@ pub(super) struct ShardPlan {
 
 /// `owners` has the live owner of each shard. `hosts` are the nodes that can take shards, in order,
 /// including `me`. The shards of other owners stay where they are.
-pub(super) fn plan(me: i64, hosts: &[i64], owners: &[Option<i64>]) -> ShardPlan {
+pub(super) fn plan(me: NodeId, hosts: &[NodeId], owners: &[Option<NodeId>]) -> ShardPlan {
     let count = |host| owners.iter().filter(|owner| **owner == Some(host)).count();
     let mut counts = Vec::from_iter(hosts.iter().map(|host| (count(*host), *host)));
     let mut plan = ShardPlan::default();
@@ -31,7 +33,7 @@ pub(super) fn plan(me: i64, hosts: &[i64], owners: &[Option<i64>]) -> ShardPlan 
     plan
 }
 
-fn surplus(own: (usize, i64), counts: &[(usize, i64)]) -> usize {
+fn surplus(own: (usize, NodeId), counts: &[(usize, NodeId)]) -> usize {
     let (Some((fewest, _)), Some(richest)) = (counts.iter().min(), counts.iter().max()) else {
         return 0;
     };
@@ -47,7 +49,7 @@ mod tests {
     use super::*;
 
     /// Lets all hosts act on the same view, round after round. Returns the number of claims.
-    fn settle(hosts: &[i64], owners: &mut [Option<i64>]) -> usize {
+    fn settle(hosts: &[NodeId], owners: &mut [Option<NodeId>]) -> usize {
         let mut claims = 0;
         for _ in 0..1_000 {
             let plans = Vec::from_iter(hosts.iter().map(|me| (*me, plan(*me, hosts, owners))));
@@ -71,7 +73,7 @@ mod tests {
     fn each_new_host_gets_an_even_share_with_hardly_a_needless_move() {
         let mut owners = [None; 256];
         for size in 1..=40 {
-            let hosts = Vec::from_iter(1..=size);
+            let hosts = Vec::from_iter((1..=size).map(NodeId));
             let claims = settle(&hosts, &mut owners);
             let share = 256 / size as usize;
             assert!(claims <= share + 1, "{claims} claims for {size} hosts");
@@ -84,9 +86,9 @@ mod tests {
 
     #[test]
     fn shards_of_a_node_that_cannot_be_reached_stay_with_it() {
-        let mut owners = [Some(9); 256];
-        owners[..56].fill(Some(1));
-        assert_eq!(settle(&[1, 2], &mut owners), 28);
-        assert_eq!(owners[56..], [Some(9); 200]);
+        let mut owners = [Some(NodeId(9)); 256];
+        owners[..56].fill(Some(NodeId(1)));
+        assert_eq!(settle(&[NodeId(1), NodeId(2)], &mut owners), 28);
+        assert_eq!(owners[56..], [Some(NodeId(9)); 200]);
     }
 }

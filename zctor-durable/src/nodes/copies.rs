@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
 use crate::backend::seen::Mark;
+use crate::ids::{CommitNumber, IdClock, NodeId, ProcessId};
 
 /// A node whose fence is gone can still learn the outcome of this many commits.
 const LATE_ANSWERS: i64 = 2;
@@ -37,8 +38,8 @@ pub(super) struct Rank {
     /// The number of nodes that run actors on this copy.
     pub(super) hosts: u64,
     /// The first clock of the node's fence, which is about the time at which it joined.
-    pub(super) joined_at: i64,
-    pub(super) node: i64,
+    pub(super) joined_at: IdClock,
+    pub(super) node: NodeId,
 }
 
 impl Rank {
@@ -61,20 +62,20 @@ struct Missing {
     latest: Mark,
     changed_at: Instant,
     /// The number in the second mark, which was taken after the roster had lacked the first.
-    second: Option<i64>,
+    second: Option<CommitNumber>,
 }
 
 /// By process.
 #[derive(Default)]
-pub(super) struct Copies(BTreeMap<i64, Missing>);
+pub(super) struct Copies(BTreeMap<ProcessId, Missing>);
 
 impl Copies {
     /// `shown` is the number of the mark's fence in a roster that was read after the mark was taken.
     pub(super) fn judge(
         &mut self,
-        process: i64,
+        process: ProcessId,
         mark: Mark,
-        shown: Option<i64>,
+        shown: Option<CommitNumber>,
         now: Instant,
     ) -> Finding {
         let known = self.0.remove(&process);
@@ -90,7 +91,12 @@ impl Copies {
         };
         let finding = if now.saturating_duration_since(missing.changed_at) >= STALLED {
             Finding::Stalled
-        } else if mark.number > missing.second.unwrap_or(mark.number) + LATE_ANSWERS {
+        } else if mark.number
+            > missing
+                .second
+                .unwrap_or(mark.number)
+                .raised_by(LATE_ANSWERS)
+        {
             Finding::Elsewhere
         } else {
             Finding::Doubtful
@@ -100,7 +106,7 @@ impl Copies {
     }
 
     /// Forgets the processes that no longer answer.
-    pub(super) fn retain(&mut self, answers: impl Fn(i64) -> bool) {
+    pub(super) fn retain(&mut self, answers: impl Fn(ProcessId) -> bool) {
         self.0.retain(|process, _| answers(*process));
     }
 }
@@ -115,9 +121,17 @@ mod tests {
     /// Judges a node's numbers, a second apart, against a roster that always shows `shown`.
     fn findings<const N: usize>(numbers: [i64; N], shown: Option<i64>) -> [Finding; N] {
         let (mut copies, mut now) = (Copies::default(), Sim::new(0).system().now());
-        numbers.map(|number| {
+        numbers.map(CommitNumber).map(|number| {
             now += Duration::from_secs(1);
-            copies.judge(1, Mark { node: 7, number }, shown, now)
+            copies.judge(
+                ProcessId(1),
+                Mark {
+                    node: NodeId(7),
+                    number,
+                },
+                shown.map(CommitNumber),
+                now,
+            )
         })
     }
 

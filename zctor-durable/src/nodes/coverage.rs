@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use super::directory::Directory;
 use super::wire::Notice;
 use crate::backend::roster::Member;
+use crate::ids::{IdClock, NodeId};
 
 /// The time for which a notice may be behind the roster.
 const PATIENCE: Duration = Duration::from_millis(250);
@@ -23,17 +24,17 @@ struct Peer {
     /// The number of its last notice, unless it has sent none.
     serial: Option<u64>,
     /// All of its tells up to this clock were announced or swept.
-    covered: i64,
+    covered: IdClock,
     /// A higher clock that the roster has shown, and the time of that.
-    awaited: Option<(i64, Instant)>,
+    awaited: Option<(IdClock, Instant)>,
 }
 
 /// Its methods return true if the node must sweep.
 #[derive(Default)]
 pub(super) struct Coverage {
-    peers: BTreeMap<i64, Peer>,
+    peers: BTreeMap<NodeId, Peer>,
     /// The highest clock in the last roster, including the revoked nodes.
-    highest: i64,
+    highest: IdClock,
     trusted_since: Option<Instant>,
     /// The last time that a member's clock has risen although it sends no notices, like an earlier release.
     pub(super) unannounced_at: Option<Instant>,
@@ -52,8 +53,8 @@ impl Coverage {
     pub(super) fn observe(
         &mut self,
         others: &[&Member],
-        own: i64,
-        highest: i64,
+        own: IdClock,
+        highest: IdClock,
         now: Instant,
     ) -> bool {
         let before = self.peers.len();
@@ -96,9 +97,9 @@ mod tests {
 
     fn receive(coverage: &mut Coverage, serial: u64, clock: i64, claims: i64) -> bool {
         let notice = Notice {
-            node: 7,
+            node: NodeId(7),
             serial,
-            clock,
+            clock: IdClock(clock),
             claims,
             lanes: Vec::new(),
             offers: Vec::new(),
@@ -118,12 +119,13 @@ mod tests {
     fn clock_that_no_notice_reaches_causes_one_sweep() {
         let (mut coverage, start) = (Coverage::default(), Sim::new(0).system().now());
         let observe = |coverage: &mut Coverage, clock, ticks: u32| {
+            let clock = IdClock(clock);
             let member = Member {
-                node: 7,
+                node: NodeId(7),
                 clock,
                 ..Member::default()
             };
-            coverage.observe(&[&member], 0, clock, start + ticks * PATIENCE)
+            coverage.observe(&[&member], IdClock(0), clock, start + ticks * PATIENCE)
         };
         assert!(
             observe(&mut coverage, 1, 0),
@@ -134,6 +136,9 @@ mod tests {
         receive(&mut coverage, 2, 2, 0);
         let sweeps = [2, 3, 4].map(|ticks| observe(&mut coverage, 3, ticks));
         assert_eq!(sweeps, [false, true, false]);
-        assert!(coverage.observe(&[], 0, 3, start), "it has left");
+        assert!(
+            coverage.observe(&[], IdClock(0), IdClock(3), start),
+            "it has left"
+        );
     }
 }

@@ -13,6 +13,7 @@ use super::node::Node;
 use super::shards::Handovers;
 use super::status::Comparison;
 use crate::backend::roster::{Change, Member, SHARDS};
+use crate::ids::{NodeId, ProcessId};
 
 /// A node that reaches at most half of the hosts leaves free shards to them for this time, because
 /// most callers could not reach those shards here.
@@ -39,7 +40,7 @@ impl Decisions {
     /// Returns the changes for the fence row `me`, and closes the shards that are to leave.
     pub(super) fn decide(
         &mut self,
-        me: i64,
+        me: NodeId,
         directory: &Directory,
         handovers: &Handovers,
     ) -> Vec<Change> {
@@ -66,7 +67,8 @@ impl Decisions {
         };
         let is_given_up = |kind: &Arc<str>| {
             let mut hosts = directory.hosts(kind).map(|host| host.contact.process);
-            let is_hosted_in = |group: &BTreeSet<i64>| hosts.any(|host| group.contains(&host));
+            let is_hosted_in =
+                |group: &BTreeSet<ProcessId>| hosts.any(|host| group.contains(&host));
             matches!(comparison, Comparison::Failed(_))
                 || excluded_by.as_ref().is_some_and(is_hosted_in)
         };

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::backend::roster::{Member, SHARDS, ShardRow};
+use crate::ids::{Epoch, NodeId};
 
 #[derive(Default)]
 pub(super) struct Directory {
@@ -20,7 +21,7 @@ impl Directory {
         members: Vec<Member>,
         shards: Arc<BTreeMap<Arc<str>, Vec<ShardRow>>>,
     ) -> Directory {
-        let epochs = shards.values().flatten().map(|row| row.epoch);
+        let epochs = shards.values().flatten().map(|row| row.epoch.0);
         let claims = epochs.fold(0, i64::wrapping_add);
         Directory {
             members,
@@ -29,7 +30,7 @@ impl Directory {
         }
     }
 
-    pub(super) fn member(&self, node: i64) -> Option<&Member> {
+    pub(super) fn member(&self, node: NodeId) -> Option<&Member> {
         let place = self.members.binary_search_by_key(&node, |it| it.node);
         self.members.get(place.ok()?)
     }
@@ -41,12 +42,12 @@ impl Directory {
     }
 
     /// Returns the live owner of a shard, and the epoch of its claim.
-    pub(super) fn owner(&self, kind: &str, shard: u8) -> Option<(&Member, i64)> {
+    pub(super) fn owner(&self, kind: &str, shard: u8) -> Option<(&Member, Epoch)> {
         let holder = self.holder(kind, shard);
         Some((self.member(holder.node)?, holder.epoch))
     }
 
-    pub(super) fn owners(&self, kind: &str) -> [Option<i64>; SHARDS] {
+    pub(super) fn owners(&self, kind: &str) -> [Option<NodeId>; SHARDS] {
         std::array::from_fn(|shard| Some(self.owner(kind, shard as u8)?.0.node))
     }
 
@@ -58,7 +59,7 @@ impl Directory {
 
     /// Returns true if both have the same members, with the same kinds and shards.
     pub(super) fn has_same_roles(&self, other: &Directory) -> bool {
-        fn role(member: &Member) -> (i64, &[Arc<str>]) {
+        fn role(member: &Member) -> (NodeId, &[Arc<str>]) {
             (member.node, &member.kinds)
         }
         self.shards == other.shards
@@ -69,7 +70,7 @@ impl Directory {
                 .eq(other.members.iter().map(role))
     }
 
-    pub(super) fn has_shards(&self, node: i64) -> bool {
+    pub(super) fn has_shards(&self, node: NodeId) -> bool {
         self.shards.values().flatten().any(|it| it.node == node)
     }
 

@@ -22,6 +22,7 @@ use crate::delivery::event::{Event, NewMessages, NewTells};
 use crate::delivery::offers::Offer;
 use crate::engine::tenure::MOVING;
 use crate::format::json::shard_of;
+use crate::ids::{Claim, NodeId};
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::protocol::{Exchange, Updates};
 
@@ -116,7 +117,7 @@ impl GatewayActor for GatewayState {
         self.0.review.notify_one();
     }
 
-    fn standing(&mut self, asker: i64) -> Option<Standing> {
+    fn standing(&mut self, asker: NodeId) -> Option<Standing> {
         let lists_asker = self.0.directory().member(asker).is_some();
         if !lists_asker {
             self.0.review.notify_one();
@@ -152,7 +153,7 @@ impl GatewayActor for GatewayState {
         &mut self,
         kind: String,
         key: String,
-        claim: (i64, i64),
+        claim: Claim,
         repair: Repair,
         reply: Reply<Result<Repaired, String>>,
     ) {

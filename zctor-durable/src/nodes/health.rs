@@ -12,8 +12,9 @@ use zctor_health::{Check, Panel, Problem, Registration, Report, Series, Severity
 use super::directory::Directory;
 use super::node::Node;
 use super::wire::Gateway;
-use crate::engine::clock::millis;
 use crate::health::text::age;
+use crate::ids::{Epoch, ProcessId};
+use crate::time::millis;
 
 /// A shard is without an owner, or a new node without its links, for a moment in any move.
 const GRACE: Duration = Duration::from_secs(5);
@@ -54,20 +55,25 @@ const OPEN: Series = Series::gauge(
 struct Missing {
     /// None stands for a whole node.
     shard: Option<u8>,
-    /// The epoch of the shard, or the process of the node.
-    incarnation: i64,
+    incarnation: Incarnation,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Incarnation {
+    Shard(Epoch),
+    Node(ProcessId),
 }
 
 /// The consecutive reports that have missed one shard or node.
 #[derive(Clone, Copy)]
 struct Absence {
     since: Instant,
-    incarnation: i64,
+    incarnation: Incarnation,
     reports: u32,
 }
 
 impl Absence {
-    fn new(since: Instant, incarnation: i64) -> Absence {
+    fn new(since: Instant, incarnation: Incarnation) -> Absence {
         Absence {
             since,
             incarnation,
@@ -79,7 +85,7 @@ impl Absence {
     ///
     /// Reports can be minutes apart, so two that miss different incarnations may each have met a brief
     /// move. Three in a row are a node that keeps crashing.
-    fn note(&mut self, incarnation: i64, now: Instant) -> Duration {
+    fn note(&mut self, incarnation: Incarnation, now: Instant) -> Duration {
         self.reports = self.reports.saturating_add(1);
         if incarnation != self.incarnation && self.reports < 3 {
             return Duration::ZERO;
@@ -249,7 +255,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
                 detail,
                 missing: vec![Missing {
                     shard: None,
-                    incarnation: member.contact.process,
+                    incarnation: Incarnation::Node(member.contact.process),
                 }],
                 kinds: member.kinds.iter().filter(|_| total > 0).cloned().collect(),
             });
@@ -259,7 +265,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
         let free = (0..=u8::MAX).filter(|shard| owners[usize::from(*shard)].is_none());
         let shards = Vec::from_iter(free.map(|shard| Missing {
             shard: Some(shard),
-            incarnation: directory.holder(kind, shard).epoch,
+            incarnation: Incarnation::Shard(directory.holder(kind, shard).epoch),
         }));
         // Without the database, no node can claim them.
         if !shards.is_empty() && !node.engine.meters.is_failing(node.engine.uptime()) {

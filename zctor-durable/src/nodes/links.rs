@@ -13,6 +13,7 @@ use super::loopback::is_out_of_reach;
 use super::node::Node;
 use super::wire::{Gateway, gateway_name};
 use crate::backend::roster::{Contact, Member};
+use crate::ids::ProcessId;
 
 /// The time after which the cluster is asked again to connect.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -23,7 +24,7 @@ pub(super) struct Links {
     node: Arc<Node>,
     cluster: Cluster,
     /// By process. Dropping a sender ends the task of its link.
-    tasks: BTreeMap<i64, oneshot::Sender<()>>,
+    tasks: BTreeMap<ProcessId, oneshot::Sender<()>>,
 }
 
 impl Links {
@@ -37,7 +38,8 @@ impl Links {
     }
 
     pub(super) fn follow(&mut self, members: &[Member]) {
-        let is_member = |process: &i64| members.iter().any(|it| it.contact.process == *process);
+        let is_member =
+            |process: &ProcessId| members.iter().any(|it| it.contact.process == *process);
         self.tasks.retain(|process, _| is_member(process));
         let mut gateways = lock(&self.node.gateways);
         let all = std::mem::take(&mut *gateways).into_iter();

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::backend::roster::Member;
+use crate::ids::{CommitNumber, NodeId};
 
 /// The time between two heartbeats of an idle node, and between two looks at the roster.
 pub(super) const TICK: Duration = Duration::from_millis(300);
@@ -14,7 +15,7 @@ const SUSPECT: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Default)]
 struct Pulse {
-    number: i64,
+    number: CommitNumber,
     /// The time for which the number has stood still.
     still: Duration,
     has_risen: bool,
@@ -22,7 +23,7 @@ struct Pulse {
 
 /// By member.
 #[derive(Default)]
-pub(super) struct Liveness(BTreeMap<i64, Pulse>);
+pub(super) struct Liveness(BTreeMap<NodeId, Pulse>);
 
 impl Liveness {
     /// `elapsed` is the time since the last look, if this node could commit meanwhile, and else zero.
@@ -46,22 +47,22 @@ impl Liveness {
         self.0 = seen.collect();
     }
 
-    fn still_for(&self, node: i64) -> Duration {
+    fn still_for(&self, node: NodeId) -> Duration {
         self.0
             .get(&node)
             .map_or(Duration::ZERO, |pulse| pulse.still)
     }
 
     /// Returns true if the member has been seen to commit to this database, and recently.
-    pub(super) fn is_committing(&self, node: i64) -> bool {
+    pub(super) fn is_committing(&self, node: NodeId) -> bool {
         self.0.get(&node).is_some_and(|pulse| pulse.has_risen) && self.is_lively(node)
     }
 
-    pub(super) fn is_lively(&self, node: i64) -> bool {
+    pub(super) fn is_lively(&self, node: NodeId) -> bool {
         self.still_for(node) < SUSPECT
     }
 
-    pub(super) fn is_dead(&self, node: i64, is_linked: bool, failure_timeout: Duration) -> bool {
+    pub(super) fn is_dead(&self, node: NodeId, is_linked: bool, failure_timeout: Duration) -> bool {
         let limit = if is_linked { failure_timeout } else { SUSPECT };
         self.still_for(node) >= limit.max(SUSPECT)
     }
@@ -74,10 +75,10 @@ mod tests {
     const LIMIT: Duration = Duration::from_secs(5);
 
     fn member(number: i64) -> [Member; 1] {
-        let node = 7;
+        let node = NodeId(7);
         [Member {
             node,
-            number,
+            number: CommitNumber(number),
             ..Member::default()
         }]
     }
@@ -87,7 +88,7 @@ mod tests {
         let mut liveness = Liveness::default();
         let mut verdicts = |looks, number| {
             (0..looks).for_each(|_| liveness.observe(&member(number), TICK));
-            [false, true].map(|is_linked| liveness.is_dead(7, is_linked, LIMIT))
+            [false, true].map(|is_linked| liveness.is_dead(NodeId(7), is_linked, LIMIT))
         };
         assert_eq!(verdicts(4, 1), [false, false]);
         assert_eq!(verdicts(1, 1), [true, false]);
@@ -100,6 +101,6 @@ mod tests {
         let mut liveness = Liveness::default();
         liveness.observe(&member(1), TICK);
         liveness.observe(&member(1), 100 * LIMIT);
-        assert!(liveness.is_lively(7) && !liveness.is_dead(7, false, LIMIT));
+        assert!(liveness.is_lively(NodeId(7)) && !liveness.is_dead(NodeId(7), false, LIMIT));
     }
 }

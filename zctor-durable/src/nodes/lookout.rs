@@ -20,6 +20,7 @@ use super::outage::Outage;
 use super::status::{Comparison, Status};
 use super::wire::{Gateway, Report, Standing, witness_name};
 use crate::backend::roster::{MAX_NODES, Registry};
+use crate::ids::ProcessId;
 
 /// The pause between two rounds, and the timeout of each wait in one.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -50,7 +51,7 @@ pub(super) struct Lookout {
     copies: Copies,
     waiting: Option<Round>,
     /// The latest processes that have been in this node's roster.
-    members: VecDeque<i64>,
+    members: VecDeque<ProcessId>,
     /// The times at which nodes were found to have no part in this store.
     unrelated: BTreeMap<String, Instant>,
     /// The number of the last comparison, and the time at which it began.

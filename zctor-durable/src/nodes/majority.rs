@@ -4,12 +4,14 @@
 
 use std::collections::BTreeSet;
 
+use crate::ids::ProcessId;
+
 pub(super) struct Peer<'a> {
-    pub(super) process: i64,
+    pub(super) process: ProcessId,
     /// True if it has or takes shards.
     pub(super) is_host: bool,
     /// The processes that it cannot reach, or None if its release does not say.
-    pub(super) unreached: Option<&'a [i64]>,
+    pub(super) unreached: Option<&'a [ProcessId]>,
 }
 
 impl Peer<'_> {
@@ -24,7 +26,7 @@ impl Peer<'_> {
 }
 
 /// Returns more than half of the processes, if so many all reach one another and one is a host.
-pub(super) fn connected(peers: &[Peer<'_>]) -> Option<BTreeSet<i64>> {
+pub(super) fn connected(peers: &[Peer<'_>]) -> Option<BTreeSet<ProcessId>> {
     let gaps = |peer: &Peer<'_>| {
         peers
             .iter()
@@ -55,12 +57,15 @@ mod tests {
 
     /// The processes are numbered from 1. Those from `callers` on have no shards.
     fn majority(lists: &[Option<&[i64]>], callers: i64) -> Option<Vec<i64>> {
-        let peers = (1..).zip(lists).map(|(process, unreached)| Peer {
-            process,
+        let ids = |list: &[i64]| Vec::from_iter(list.iter().copied().map(ProcessId));
+        let lists = Vec::from_iter(lists.iter().map(|list| list.map(ids)));
+        let peers = (1..).zip(&lists).map(|(process, unreached)| Peer {
+            process: ProcessId(process),
             is_host: process < callers,
-            unreached: *unreached,
+            unreached: unreached.as_deref(),
         });
-        connected(&Vec::from_iter(peers)).map(Vec::from_iter)
+        let group = connected(&Vec::from_iter(peers))?;
+        Some(group.iter().map(|process| process.0).collect())
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::directory::Directory;
+use crate::ids::Epoch;
 
 const KEPT: usize = 20;
 
@@ -23,7 +24,7 @@ pub(super) struct Move {
 #[derive(Default)]
 pub(super) struct Moves {
     /// The epoch and the name of the last owner of each shard.
-    owners: BTreeMap<(Arc<str>, u8), (i64, Arc<str>)>,
+    owners: BTreeMap<(Arc<str>, u8), (Epoch, Arc<str>)>,
     has_looked: bool,
     /// The latest first.
     pub(super) latest: VecDeque<Move>,

@@ -18,6 +18,7 @@ use crate::backend::roster::{Contact, Member};
 use crate::call::route::Inbox;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{MOVING, Term};
+use crate::ids::{Epoch, NodeId, ProcessId};
 use crate::parts::Parts;
 use crate::poison::calls::Quarantine;
 
@@ -39,7 +40,7 @@ pub(super) struct Node {
     pub(super) called: Mutex<BTreeSet<Arc<str>>>,
     pub(super) directory: Mutex<Arc<Directory>>,
     /// The gateways that can be reached, by their processes.
-    pub(super) gateways: Mutex<BTreeMap<i64, GatewayHandle>>,
+    pub(super) gateways: Mutex<BTreeMap<ProcessId, GatewayHandle>>,
     /// Wakes the calls that wait, when a shard has moved or a link has changed.
     pub(super) changed: Notify,
     /// Wakes the shard manager before its next tick.
@@ -130,7 +131,7 @@ impl Node {
         directory: &'a Directory,
         kind: &str,
         shard: u8,
-    ) -> Result<(&'a Member, i64, GatewayHandle), String> {
+    ) -> Result<(&'a Member, Epoch, GatewayHandle), String> {
         if let Some(refusal) = lock(&self.status).refusal() {
             return Err(refusal);
         }
@@ -157,7 +158,7 @@ impl Node {
 
     /// Waits until a node's fence is revoked. Its link may outlast that, if only its way to the
     /// database is cut.
-    pub(super) async fn replaced(&self, owner: i64) {
+    pub(super) async fn replaced(&self, owner: NodeId) {
         loop {
             let changed = self.changed.notified();
             if self.directory().member(owner).is_none() {

@@ -12,8 +12,8 @@ use bytes::Bytes;
 use super::node::Node;
 use super::wire::{Notice, OfferedLane};
 use crate::delivery::event::{NewTells, Posted};
-use crate::engine::ids::Ids;
 use crate::format::json::shard_of;
+use crate::ids::{IdClock, MessageId, NodeId};
 
 /// The nodes that got no tell learn of a new clock after this time.
 const FLUSH: Duration = Duration::from_millis(100);
@@ -27,16 +27,16 @@ const MAX_OFFERED: usize = 64 << 10;
 #[derive(Default)]
 struct Sent {
     serial: u64,
-    clock: i64,
+    clock: IdClock,
 }
 
 #[derive(Default)]
 struct Sender {
-    peers: BTreeMap<i64, Sent>,
-    clock: i64,
+    peers: BTreeMap<NodeId, Sent>,
+    clock: IdClock,
     claims: i64,
     /// A tell with a higher ID was committed after all of those claims.
-    last_id_before: i64,
+    last_id_before: MessageId,
 }
 
 /// The task that sends notices.
@@ -73,9 +73,9 @@ impl Sender {
                 .values_mut()
                 .filter(|sent| sent.clock < self.clock);
             laggards.for_each(|sent| sent.serial += 1);
-            self.last_id_before = Ids::highest(node.engine.ids.clock());
+            self.last_id_before = node.engine.ids.clock().highest_id();
         }
-        let mut lanes = BTreeMap::<i64, BTreeMap<Arc<str>, Vec<_>>>::new();
+        let mut lanes = BTreeMap::<NodeId, BTreeMap<Arc<str>, Vec<_>>>::new();
         for Posted { tells, clock } in posted {
             self.clock = clock;
             for mut new in tells {
@@ -93,7 +93,8 @@ impl Sender {
         }
         self.peers
             .retain(|peer, _| directory.member(*peer).is_some());
-        let (mut has_laggards, own) = (false, node.term().node);
+        let mut has_laggards = false;
+        let own = node.term().node;
         for member in &directory.members {
             let kinds = lanes.remove(&member.node).unwrap_or_default();
             if node.is(member) {
@@ -137,7 +138,7 @@ impl Sender {
     }
 }
 
-fn entry(NewTells { lane, first, .. }: &NewTells) -> (String, String, i64) {
+fn entry(NewTells { lane, first, .. }: &NewTells) -> (String, String, MessageId) {
     (lane.to.key.to_string(), lane.name.to_string(), *first)
 }
 
@@ -149,7 +150,8 @@ fn offers(lanes: &[NewTells]) -> Vec<OfferedLane> {
         if bytes > MAX_OFFERED {
             break;
         }
-        let share = |(id, body): &(i64, Arc<[u8]>)| (*id, Bytes::from_owner(Arc::clone(body)));
+        let share =
+            |(id, body): &(MessageId, Arc<[u8]>)| (*id, Bytes::from_owner(Arc::clone(body)));
         offers.push(OfferedLane {
             claim: offer.claim,
             after: offer.after,

@@ -13,6 +13,7 @@ use super::node::Node;
 use super::wire::{GatewayHandle, Report};
 use crate::backend::seen::Mark;
 use crate::error::StoreError;
+use crate::ids::ProcessId;
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -21,7 +22,7 @@ pub(super) struct Outage {
     links: Arc<Mutex<Links>>,
     failure_timeout: Duration,
     /// Each other process's last mark, and the time of its first commit during this node's outage.
-    progress: BTreeMap<i64, (Mark, Option<Instant>)>,
+    progress: BTreeMap<ProcessId, (Mark, Option<Instant>)>,
 }
 
 impl Outage {

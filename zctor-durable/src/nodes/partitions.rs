@@ -13,6 +13,7 @@ use super::directory::Directory;
 use super::majority::{self, Peer};
 use super::node::Node;
 use crate::backend::roster::{Member, Registry, Unreached};
+use crate::ids::ProcessId;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -72,7 +73,7 @@ fn is_host(directory: &Directory, member: &Member) -> bool {
     !member.kinds.is_empty() || directory.has_shards(member.node)
 }
 
-fn majority_of(directory: &Directory, lists: &Unreached) -> Option<BTreeSet<i64>> {
+fn majority_of(directory: &Directory, lists: &Unreached) -> Option<BTreeSet<ProcessId>> {
     let peers = directory.members.iter().map(|member| Peer {
         process: member.contact.process,
         is_host: is_host(directory, member),
@@ -82,7 +83,7 @@ fn majority_of(directory: &Directory, lists: &Unreached) -> Option<BTreeSet<i64>
 }
 
 /// Steps out in favour of a group of processes, or back in.
-fn step(node: &Node, group: Option<BTreeSet<i64>>) {
+fn step(node: &Node, group: Option<BTreeSet<ProcessId>>) {
     let is_out = group.is_some();
     let was_out = std::mem::replace(&mut lock(&node.status).excluded_by, group).is_some();
     match (was_out, is_out) {

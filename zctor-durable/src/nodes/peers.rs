@@ -11,6 +11,7 @@ use super::wire::{GatewayHandle, Request};
 use crate::backend::records::Address;
 use crate::engine::tenure::Term;
 use crate::format::json::shard_of;
+use crate::ids::NodeId;
 use crate::watch::peers::{Broken, PeerFuture, Peers};
 use crate::watch::protocol::{Content, Exchange, Query, Updates};
 
@@ -20,7 +21,7 @@ const OUTAGE: Duration = Duration::from_secs(3);
 const UNREACHABLE: &str = "the node of its key cannot be reached";
 
 impl Node {
-    fn gateway_of(&self, node: i64) -> Result<GatewayHandle, String> {
+    fn gateway_of(&self, node: NodeId) -> Result<GatewayHandle, String> {
         let directory = self.directory();
         let member = directory
             .member(node)
@@ -47,7 +48,7 @@ impl Peers for Node {
         })
     }
 
-    fn owner(&self, to: &Address) -> Result<i64, String> {
+    fn owner(&self, to: &Address) -> Result<NodeId, String> {
         let (owned, shard) = (self.engine.owned.of(&to.kind), shard_of(&to.key));
         match owned.tenure(shard) {
             Some(tenure) if tenure.term.end.get().is_none() => Ok(tenure.term.node),
@@ -55,7 +56,7 @@ impl Peers for Node {
         }
     }
 
-    fn check(&self, node: i64) -> Result<(), String> {
+    fn check(&self, node: NodeId) -> Result<(), String> {
         lock(&self.status).refusal().map_or(Ok(()), Err)?;
         if Node::term(self).node == node {
             return Ok(());
@@ -65,7 +66,7 @@ impl Peers for Node {
 
     fn exchange(
         &self,
-        node: i64,
+        node: NodeId,
         session: u64,
         exchange: Exchange,
     ) -> PeerFuture<Result<Updates, Broken>> {

@@ -15,6 +15,8 @@ use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::format::body::is_job_key;
 use crate::format::json::shard_of;
+use crate::ids::Epoch;
+use crate::time::Uptime;
 
 pub(super) fn on_owner(node: Arc<Node>) -> OnOwner {
     Arc::new(move |key, repair| {
@@ -41,7 +43,7 @@ async fn attempt(node: &Node, key: Address, repair: Repair) -> Result<Repaired, 
     {
         return start(
             &node.parts,
-            Tenure::new(&node.term(), 0, 0, None),
+            Tenure::new(&node.term(), Epoch::default(), Uptime::START, None),
             key,
             repair,
         )

@@ -19,6 +19,7 @@ use crate::backend::roster::Member;
 use crate::backoff::Backoff;
 use crate::call::route::{Call, CallId, Miss, Replier};
 use crate::format::json::shard_of;
+use crate::ids::NodeId;
 use crate::poison::calls::MAX_LOST_OWNERS;
 
 /// A call without a timeout is repeated for this time.
@@ -45,7 +46,7 @@ impl SilentOwner {
 
     /// Returns true if its process has shut down in order, or still runs, as one does that was taken
     /// over because it had no database. The cluster ends the wait if the process is dead.
-    async fn has_survived(&self, asker: i64, limit: Duration) -> bool {
+    async fn has_survived(&self, asker: NodeId, limit: Duration) -> bool {
         match self.gateway.standing(asker).timeout(limit).await {
             // An earlier release answers that it does not know the variant.
             Ok(_) | Err(AskError::Encoding { .. }) => true,
@@ -133,7 +134,7 @@ impl OpenCall {
             return None;
         }
         // No ID of a user's has this process's random number.
-        let automatic = || format!("~{:x}-{:x}", self.node.contact.process, self.number).into();
+        let automatic = || format!("~{:x}-{:x}", self.node.contact.process.0, self.number).into();
         Some(match &self.call.id {
             Some(id) => CallId::Given(Arc::clone(id)),
             None if is_forwarded || self.doubt.is_some() => CallId::Automatic(automatic()),

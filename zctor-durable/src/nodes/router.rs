@@ -32,9 +32,9 @@ use super::retries::OpenCall;
 use super::wire::{GatewayHandle, Request};
 use crate::backend::roster::Member;
 use crate::call::route::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
-use crate::engine::clock::millis;
 use crate::engine::queue::Queue;
 use crate::engine::tenure::Tenure;
+use crate::time::millis;
 
 pub(super) struct Router {
     node: Arc<Node>,

@@ -27,6 +27,7 @@ use crate::backend::seen::Mark;
 use crate::engine::tenure::Term;
 use crate::engine::transaction::Chain;
 use crate::error::StoreError;
+use crate::ids::{CommitNumber, IdClock, NodeId};
 
 enum Round {
     Calm,
@@ -44,7 +45,7 @@ pub(super) struct ShardManager {
     handovers: Handovers,
     decisions: Decisions,
     /// The commit number at the last tick, and the time of that tick.
-    beaten: (i64, Instant),
+    beaten: (CommitNumber, Instant),
     /// True if this node's fence has moved in the last tick.
     can_commit: bool,
     read_at: Instant,
@@ -79,7 +80,7 @@ impl ShardManager {
             failure_timeout,
             handovers: Handovers::new(Arc::clone(&node)),
             decisions: Decisions::new(Arc::clone(&node), failure_timeout),
-            beaten: (0, system.now()),
+            beaten: (CommitNumber::ZERO, system.now()),
             can_commit: true,
             read_at: system.now(),
             node,
@@ -178,7 +179,7 @@ impl ShardManager {
             ..
         } = &*self.node;
         let applicant = Applicant {
-            node: new_id(&engine.system),
+            node: NodeId(new_id(&engine.system)),
             contact: contact.clone(),
             store_id: Some(engine.store_id.clone()),
             timeline: lock(&self.node.status).timeline,
@@ -284,7 +285,9 @@ impl ShardManager {
         }
         let (own, others): (Vec<_>, Vec<_>) =
             directory.members.iter().partition(|member| node.is(member));
-        let own = own.first().map_or(0, |member| member.clock);
+        let own = own
+            .first()
+            .map_or(IdClock::default(), |member| member.clock);
         if lock(&node.coverage).observe(&others, own, roster.clock, at) {
             node.parts.delivery.sweep_all();
         }

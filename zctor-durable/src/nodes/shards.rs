@@ -8,8 +8,8 @@ use super::directory::Directory;
 use super::node::Node;
 use crate::backend::roster::Change;
 use crate::delivery::event::Event;
-use crate::engine::ids::Ids;
 use crate::engine::tenure::{Inheritance, Tenure, TenureByShard, Term};
+use crate::ids::{IdClock, NodeId};
 
 /// Only the shard manager changes it, and each change is passed on to the engine.
 pub(super) struct Handovers {
@@ -31,16 +31,18 @@ impl Handovers {
         directory: &Directory,
         known: &Directory,
         term: &Arc<Term>,
-        clock: i64,
+        clock: IdClock,
     ) {
         let engine = &self.node.engine;
-        let (since, at, last_id) = (engine.uptime(), engine.now(), Ids::highest(clock));
+        let since = engine.uptime();
+        let at = engine.now();
+        let last_id = clock.highest_id();
         for (kind, holders) in directory.shards.iter() {
             let tenures = self.kinds.entry(Arc::clone(kind)).or_default();
             let before = tenures.len();
             for (shard, holder) in (0..=u8::MAX).zip(holders) {
                 if holder.node == term.node {
-                    let is_released = known.holder(kind, shard).node == 0;
+                    let is_released = known.holder(kind, shard).node == NodeId::NONE;
                     let inheritance = (!is_released).then_some(Inheritance { last_id, at });
                     let begin = || Tenure::new(term, holder.epoch, since, inheritance);
                     tenures.entry(shard).or_insert_with(begin);

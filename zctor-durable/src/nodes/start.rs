@@ -31,6 +31,7 @@ use crate::engine::clock::{Clock, wall_time};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{OwnedShards, Term};
 use crate::error::StoreError;
+use crate::ids::{NodeId, ProcessId};
 use crate::parts::Parts;
 use crate::watch::owner::publisher::Publisher;
 
@@ -50,7 +51,7 @@ pub(crate) async fn join(
 ) -> Result<StartedNode, StoreError> {
     let system = cluster.system();
     let contact = Contact {
-        process: new_id(system),
+        process: ProcessId(new_id(system)),
         name: cluster.name().to_owned(),
         address: cluster.address(),
         host,
@@ -128,7 +129,7 @@ async fn enter(
 ) -> Result<Joined, StoreError> {
     let (system, patience) = (cluster.system(), cluster.failure_timeout());
     let applicant = || Applicant {
-        node: new_id(system),
+        node: NodeId(new_id(system)),
         contact: contact.clone(),
         store_id: None,
         timeline: None,

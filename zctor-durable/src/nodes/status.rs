@@ -9,6 +9,7 @@ use zctor::extend::guard::lock;
 use super::copies::Rank;
 use crate::backend::roster::Timeline;
 use crate::engine::tenure::Term;
+use crate::ids::{IdClock, ProcessId};
 
 /// A healthy node commits and reads several times in this time.
 const OUTAGE: Duration = Duration::from_secs(1);
@@ -29,7 +30,7 @@ pub(super) enum Comparison {
 pub(super) struct Status {
     pub(super) term: Arc<Term>,
     /// The first clock of the term, which is about the time at which it began.
-    pub(super) joined_at: i64,
+    pub(super) joined_at: IdClock,
     pub(super) timeline: Option<Timeline>,
     /// The number of nodes that run actors and commit to this node's database.
     pub(super) hosts: u64,
@@ -48,11 +49,11 @@ pub(super) struct Status {
     /// True if the database fails only for this node: see `outage.rs`.
     pub(super) lacks_database: bool,
     /// The processes of a majority that this node is cut off from.
-    pub(super) excluded_by: Option<BTreeSet<i64>>,
+    pub(super) excluded_by: Option<BTreeSet<ProcessId>>,
 }
 
 impl Status {
-    pub(super) fn new(term: Arc<Term>, joined_at: i64, now: Instant) -> Status {
+    pub(super) fn new(term: Arc<Term>, joined_at: IdClock, now: Instant) -> Status {
         Status {
             term,
             joined_at,

@@ -16,6 +16,7 @@ use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
 use crate::call::route::Miss;
 use crate::format::json::fnv;
+use crate::ids::{Claim, CommitNumber, Epoch, IdClock, MessageId, NodeId, ProcessId};
 use crate::watch::protocol::{Exchange, Updates};
 
 #[actor(remote, evolvable)]
@@ -33,7 +34,7 @@ pub(super) enum Gateway {
     Review,
     /// None while the receiver does not serve. Nodes that know this variant have a `witness_name`.
     #[reply(Option<Standing>)]
-    Standing { asker: i64 },
+    Standing { asker: NodeId },
     #[reply(Listing)]
     Directory,
     /// None if the receiver does not have the session. Earlier releases do not know this variant.
@@ -44,7 +45,7 @@ pub(super) enum Gateway {
     Repair {
         kind: String,
         key: String,
-        claim: (i64, i64),
+        claim: Claim,
         repair: Repair,
     },
     #[internal]
@@ -52,8 +53,8 @@ pub(super) enum Gateway {
 }
 
 /// Returns the name under which a process has its gateway in the cluster.
-pub(super) fn gateway_name(process: i64) -> String {
-    format!("zctor-durable/{process:x}")
+pub(super) fn gateway_name(process: ProcessId) -> String {
+    format!("zctor-durable/{:x}", process.0)
 }
 
 /// Returns a second name of a node's gateway, which needs no row of that node to be found.
@@ -67,14 +68,14 @@ pub(super) fn witness_name(store_id: &str, node: &str) -> String {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Notice {
     /// The sender's fence row.
-    pub(super) node: i64,
+    pub(super) node: NodeId,
     pub(super) serial: u64,
     /// All of the sender's tells to the receiver up to this clock have been announced.
-    pub(super) clock: i64,
+    pub(super) clock: IdClock,
     /// The `claims` of the directory by which they were.
     pub(super) claims: i64,
     /// The key, the sender, and the ID of the first new tell.
-    pub(super) lanes: Vec<(String, String, i64)>,
+    pub(super) lanes: Vec<(String, String, MessageId)>,
     /// The tells of some of the lanes, in the same order.
     pub(super) offers: Vec<OfferedLane>,
 }
@@ -83,18 +84,18 @@ pub(super) struct Notice {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct OfferedLane {
     /// The receiver's fence row, and the epoch of the shard.
-    pub(super) claim: (i64, i64),
-    pub(super) after: i64,
+    pub(super) claim: Claim,
+    pub(super) after: MessageId,
     /// The ID and the body of each tell.
-    pub(super) tells: Vec<(i64, Bytes)>,
+    pub(super) tells: Vec<(MessageId, Bytes)>,
 }
 
 /// The last commit of a node that was answered.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Standing {
-    pub(super) process: i64,
-    pub(super) node: i64,
-    pub(super) number: i64,
+    pub(super) process: ProcessId,
+    pub(super) node: NodeId,
+    pub(super) number: CommitNumber,
     /// True if its roster has the fence of the node that asks.
     pub(super) lists_asker: bool,
     pub(super) rank: Rank,
@@ -120,13 +121,13 @@ impl Standing {
 pub(super) struct Listing {
     members: Vec<ListedMember>,
     /// For each kind, the node and the epoch of each shard.
-    shards: Vec<(String, Vec<(i64, i64)>)>,
+    shards: Vec<(String, Vec<Claim>)>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 struct ListedMember {
-    node: i64,
-    process: i64,
+    node: NodeId,
+    process: ProcessId,
     name: String,
     address: String,
     host: String,
@@ -166,9 +167,9 @@ impl From<Listing> for Directory {
             },
             kinds: member.kinds.into_iter().map(Arc::from).collect(),
             // No row has these, so no decision rests on them, and the shard manager reads the shards again.
-            number: -1,
-            moved_at: -1,
-            clock: -1,
+            number: CommitNumber::MISSING,
+            moved_at: CommitNumber::MISSING,
+            clock: IdClock(-1),
         });
         let shards = listing.shards.into_iter().map(|(kind, holders)| {
             let holders = holders
@@ -187,8 +188,8 @@ pub(super) struct Request {
     /// With the epoch, the one tenure under which it may be handled, so it cannot be applied after its
     /// repetition on the next owner. On the same owner a repetition comes second, because it follows
     /// the end of a session, and a cluster handles no frame of a session that has ended.
-    pub(super) node: i64,
-    pub(super) epoch: i64,
+    pub(super) node: NodeId,
+    pub(super) epoch: Epoch,
     pub(super) id: Option<String>,
     pub(super) is_id_automatic: bool,
     /// The milliseconds since an attempt of unknown outcome was sent.

@@ -24,31 +24,32 @@
 //!   crash counts only once the cooldowns have grown to 15 s.
 
 use crate::backend::delivery::Waiting;
-use crate::backend::records::Failure;
+use crate::backend::records::{Failure, RunningOn};
 use crate::engine::tenure::Tenure;
+use crate::time::{Millis, WallTime};
 
 /// The crashes that make a dead letter. The first exit of a process is not recorded.
 pub(super) const MAX_CRASHES: u32 = 4;
 
 /// The milliseconds after which a probe's record gets the node's present uptime.
-pub(crate) const REFRESH: i64 = 250;
+pub(crate) const REFRESH: Millis = 250;
 
 /// The uptime that a suspect is given if its node has died during its cooldown.
-const UPTIME_AFTER_UNRELATED_EXIT: i64 = 3_750;
+const UPTIME_AFTER_UNRELATED_EXIT: Millis = 3_750;
 
 /// The uptime from which a last probe counts, however long it has run.
-const CONCLUSIVE_UPTIME: i64 = 15_000;
+const CONCLUSIVE_UPTIME: Millis = 15_000;
 
-const MAX_COOLDOWN: i64 = 5 * 60 * 1_000;
+const MAX_COOLDOWN: Millis = 5 * 60 * 1_000;
 
 /// The limits of a periodic timer's pause after a tick that has kept ending the process.
-const MIN_PAUSE: i64 = 60 * 1_000;
-const MAX_PAUSE: i64 = 24 * 60 * 60 * 1_000;
+const MIN_PAUSE: Millis = 60 * 1_000;
+const MAX_PAUSE: Millis = 24 * 60 * 60 * 1_000;
 
 /// The `error` of a suspect.
 const CRASHED: &str = "its process has ended during the attempt";
 
-/// What the exits of earlier processes say about a stored message.
+/// The verdict on a stored message, from the exits of earlier processes.
 #[derive(Clone, Copy)]
 pub(crate) enum Assessment {
     Clear,
@@ -73,7 +74,8 @@ pub(crate) fn assess(waiting: &Waiting, tenure: &Tenure) -> Assessment {
 fn crashes(waiting: &Waiting, tenure: &Tenure) -> u32 {
     waiting.failure.as_ref().map_or(0, |failure| {
         // After a clean handover, a record is from an attempt that has not begun or was cancelled.
-        let is_foreign = failure.running_on > 0 && failure.running_on != tenure.term.node;
+        let is_foreign =
+            matches!(failure.running_on, RunningOn::Begun(node) if node != tenure.term.node);
         let has_crashed = is_foreign && tenure.inheritance.is_some();
         failure.crashes.saturating_add(has_crashed.into())
     })
@@ -86,7 +88,7 @@ fn is_inherited(waiting: &Waiting, tenure: &Tenure) -> bool {
 }
 
 /// Returns the milliseconds for which a node must have owned a suspect's key before its probe.
-pub(super) fn cooldown(crashes: u32, last_uptime: i64) -> i64 {
+pub(super) fn cooldown(crashes: u32, last_uptime: Millis) -> Millis {
     let least = match crashes {
         ..=1 => return 0,
         2 => 1_000,
@@ -98,13 +100,14 @@ pub(super) fn cooldown(crashes: u32, last_uptime: i64) -> i64 {
 }
 
 /// Returns the row of a message that waits on this node, after so many crashes.
-pub(super) fn record(waiting: &Waiting, crashes: u32, tenure: &Tenure, now: i64) -> Failure {
+pub(super) fn record(waiting: &Waiting, crashes: u32, tenure: &Tenure, now: WallTime) -> Failure {
     let Waiting { message, failure } = waiting;
     let mut row = failure
         .clone()
         .unwrap_or_else(|| Failure::first(message, now));
-    let parked_here = -tenure.term.node;
-    if row.running_on < 0 && row.running_on != parked_here && tenure.inheritance.is_some() {
+    let here = tenure.term.node;
+    let was_parked_elsewhere = matches!(row.running_on, RunningOn::Parked(node) if node != here);
+    if was_parked_elsewhere && tenure.inheritance.is_some() {
         row.uptime = row.uptime.max(UPTIME_AFTER_UNRELATED_EXIT);
     }
     if crashes > 0 {
@@ -113,22 +116,25 @@ pub(super) fn record(waiting: &Waiting, crashes: u32, tenure: &Tenure, now: i64)
     Failure {
         due: message.due,
         crashes,
-        running_on: parked_here,
+        running_on: RunningOn::Parked(here),
         ..row
     }
 }
 
 /// Returns the row of an attempt that begins, from its row in waiting.
-pub(super) fn begun(row: &Failure, uptime: i64) -> Failure {
+pub(super) fn begun(row: &Failure, uptime: Millis) -> Failure {
     Failure {
-        running_on: -row.running_on,
+        running_on: match row.running_on {
+            RunningOn::Parked(node) => RunningOn::Begun(node),
+            other => other,
+        },
         uptime: uptime.max(row.uptime),
         ..row.clone()
     }
 }
 
 /// Like [`begun`], for a probe that has been running for a while.
-pub(crate) fn refreshed(row: &Failure, uptime: i64) -> Failure {
+pub(crate) fn refreshed(row: &Failure, uptime: Millis) -> Failure {
     let is_inconclusive = row.crashes + 1 == MAX_CRASHES && uptime < CONCLUSIVE_UPTIME;
     Failure {
         crashes: row.crashes - u32::from(is_inconclusive),
@@ -138,12 +144,12 @@ pub(crate) fn refreshed(row: &Failure, uptime: i64) -> Failure {
 
 /// Returns the row of a periodic timer's next tick, after `poison` has become a dead letter. The tick
 /// runs the same handler with the same message, so one more crash is proof enough.
-pub(crate) fn next_tick(poison: &Failure, due: i64) -> Failure {
+pub(crate) fn next_tick(poison: &Failure, due: WallTime) -> Failure {
     Failure {
         due,
         scheduled: due,
         crashes: MAX_CRASHES - 1,
-        running_on: 0,
+        running_on: RunningOn::Nowhere,
         uptime: CONCLUSIVE_UPTIME / 2,
         error: "the timer pauses, because its last tick has ended the process".into(),
         ..poison.clone()
@@ -151,9 +157,9 @@ pub(crate) fn next_tick(poison: &Failure, due: i64) -> Failure {
 }
 
 /// Returns the pause before the next tick of a poison timer. It grows with each such tick.
-pub(crate) fn tick_pause(row: Option<&Failure>, now: i64) -> i64 {
+pub(crate) fn tick_pause(row: Option<&Failure>, now: WallTime) -> Millis {
     let first = row.map_or(now, |row| row.first_attempt);
-    let pause = now.saturating_sub(first).saturating_mul(3);
+    let pause = now.saturating_since(first).saturating_mul(3);
     pause.clamp(MIN_PAUSE, MAX_PAUSE)
 }
 

@@ -7,35 +7,37 @@ use zctor::extend::guard::lock;
 
 use super::crashes::MAX_CRASHES;
 use crate::backend::records::Lane;
+use crate::ids::MessageId;
+use crate::time::{Millis, Uptime, WallTime};
 
 /// The milliseconds between two looks at suspects that wait for the probes of others.
-const PAUSE: i64 = 20;
+const PAUSE: Millis = 20;
 
 /// The uptime of a first probe includes at most this much of its wait for others. The next cooldown
 /// would else grow with the number of harmless suspects. Later probes include all of it, so that kills
 /// at a fixed interval cannot outlast a cooldown.
-const COUNTED_WAIT: i64 = 5_000;
+const COUNTED_WAIT: Millis = 5_000;
 
 /// The first probes that may begin in one second, however few suspects wait.
 const MIN_FIRST_PROBES: usize = 8;
 
 /// A job's probe delays the probes of tells and timers for at most this time, because a job may run
 /// for hours.
-const JOB_ALONE: i64 = 10_000;
+const JOB_ALONE: Millis = 10_000;
 
 /// An attempt of a suspect, until it is dropped.
 pub(crate) struct Probe {
     crashes: u32,
-    begun: i64,
+    begun: Uptime,
     /// The time for which the node has lived without the message.
-    lived: i64,
+    lived: Millis,
     is_job: bool,
 }
 
 impl Probe {
     /// Returns the `uptime` for its row.
-    pub(crate) fn uptime(&self, now: i64) -> i64 {
-        self.lived + now - self.begun
+    pub(crate) fn uptime(&self, now: Uptime) -> Millis {
+        self.lived + (now - self.begun)
     }
 }
 
@@ -48,7 +50,7 @@ struct Running {
     probes: Vec<Weak<Probe>>,
     /// A last probe waits for the others to end, so until then no other begins. The second time is for
     /// jobs, and the first for all other messages.
-    reserved_until: [i64; 2],
+    reserved_until: [Uptime; 2],
     /// The numbers of the suspects that wait, by enum and by their crashes.
     parked: BTreeMap<Arc<str>, [usize; MAX_CRASHES as usize]>,
 }
@@ -56,7 +58,7 @@ struct Running {
 impl Isolation {
     /// Returns how many suspects with so many crashes may begin their probes. One that must wait asks
     /// again after `PAUSE`.
-    pub(crate) fn capacity(&self, crashes: u32, is_job: bool, now: i64) -> usize {
+    pub(crate) fn capacity(&self, crashes: u32, is_job: bool, now: Uptime) -> usize {
         lock(&self.0).capacity(crashes, is_job, now)
     }
 
@@ -64,9 +66,9 @@ impl Isolation {
     pub(crate) fn begin(
         &self,
         crashes: u32,
-        (cooldown, waited): (i64, i64),
+        (cooldown, waited): (Millis, Millis),
         is_job: bool,
-        now: i64,
+        now: Uptime,
     ) -> Option<Arc<Probe>> {
         let running = &mut *lock(&self.0);
         (running.capacity(crashes, is_job, now) > 0).then(|| {
@@ -94,7 +96,7 @@ impl Isolation {
 }
 
 impl Running {
-    fn capacity(&mut self, crashes: u32, is_job: bool, now: i64) -> usize {
+    fn capacity(&mut self, crashes: u32, is_job: bool, now: Uptime) -> usize {
         self.probes.retain(|probe| probe.strong_count() > 0);
         let counts = |probe: &Arc<Probe>| is_job || !probe.is_job || now - probe.begun < JOB_ALONE;
         let probes = Vec::from_iter(self.probes.iter().filter_map(Weak::upgrade).filter(counts));
@@ -122,11 +124,11 @@ impl Running {
 /// A suspect that waits for its probe.
 pub(crate) struct Suspect {
     pub(crate) lane: Lane,
-    pub(crate) id: i64,
-    pub(crate) due: i64,
+    pub(crate) id: MessageId,
+    pub(crate) due: WallTime,
     pub(crate) crashes: u32,
-    /// The engine's uptime at which its cooldown ends.
-    pub(crate) from: i64,
+    /// The time at which its cooldown ends.
+    pub(crate) from: Uptime,
 }
 
 /// The suspects of one enum that wait.
@@ -135,8 +137,8 @@ pub(crate) struct Parked {
     kind: Arc<str>,
     are_jobs: bool,
     /// By their crashes, and then by the end of the cooldown and by ID.
-    queues: [BTreeMap<(i64, i64), Suspect>; MAX_CRASHES as usize],
-    paused_until: i64,
+    queues: [BTreeMap<(Uptime, MessageId), Suspect>; MAX_CRASHES as usize],
+    paused_until: Uptime,
 }
 
 impl Parked {
@@ -161,11 +163,11 @@ impl Parked {
 
     /// Ends the pause, because a probe has ended.
     pub(crate) fn wake(&mut self) {
-        self.paused_until = 0;
+        self.paused_until = Uptime::START;
     }
 
     /// Takes the suspects whose probes may begin.
-    pub(crate) fn release(&mut self, isolation: &Isolation, now: i64) -> Vec<Suspect> {
+    pub(crate) fn release(&mut self, isolation: &Isolation, now: Uptime) -> Vec<Suspect> {
         let mut released = Vec::new();
         if self.next_release().is_none_or(|time| time > now) {
             return released;
@@ -187,7 +189,7 @@ impl Parked {
         released
     }
 
-    pub(crate) fn next_release(&self) -> Option<i64> {
+    pub(crate) fn next_release(&self) -> Option<Uptime> {
         let firsts = self.queues.iter().filter_map(|queue| queue.values().next());
         Some(firsts.map(|first| first.from).min()?.max(self.paused_until))
     }

@@ -7,22 +7,24 @@ use zctor::extend::guard::plain;
 use super::crashes;
 use super::isolation::{Isolation, Probe, Suspect};
 use crate::backend::delivery::Waiting;
-use crate::backend::records::{Failure, Message, Write};
+use crate::backend::records::{Failure, Message, RunningOn, Write};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::format::body::Body;
+use crate::ids::MessageId;
+use crate::time::{Millis, Uptime};
 
 pub(crate) struct Screening<'a> {
     engine: &'a Engine,
     isolation: &'a Isolation,
     pub(crate) tenure: &'a Tenure,
-    /// The engine's uptime from which this node could handle the key's messages.
-    since: i64,
+    /// The time from which this node could handle the key's messages.
+    since: Uptime,
     is_job: bool,
     /// The rows to commit before any handler runs.
     pub(crate) records: Vec<Write>,
     /// The probe of the turn's first message, and that message's ID and its row in waiting.
-    pub(crate) probe: Option<(Arc<Probe>, i64, Failure)>,
+    pub(crate) probe: Option<(Arc<Probe>, MessageId, Failure)>,
     pub(crate) parked: Vec<Suspect>,
 }
 
@@ -31,7 +33,7 @@ impl<'a> Screening<'a> {
         engine: &'a Engine,
         isolation: &'a Isolation,
         tenure: &'a Tenure,
-        since: i64,
+        since: Uptime,
         is_job: bool,
     ) -> Screening<'a> {
         Screening {
@@ -51,7 +53,7 @@ impl<'a> Screening<'a> {
         self.record_attempt(waiting, &row, 0);
     }
 
-    fn record_attempt(&mut self, waiting: &mut Waiting, row: &Failure, uptime: i64) {
+    fn record_attempt(&mut self, waiting: &mut Waiting, row: &Failure, uptime: Millis) {
         let row = crashes::begun(row, uptime);
         let earlier = waiting.failure.replace(row.clone());
         // An earlier turn may have recorded it, and have ended before its handler. The record of a probe
@@ -64,7 +66,8 @@ impl<'a> Screening<'a> {
 
     /// Returns false if the suspect must wait.
     pub(crate) fn begin_probe(&mut self, waiting: &mut Waiting, crashes: u32) -> bool {
-        let (now, id) = (self.engine.uptime(), waiting.message.id);
+        let now = self.engine.uptime();
+        let id = waiting.message.id;
         let mut row = crashes::record(waiting, crashes, self.tenure, self.engine.now());
         let earlier = waiting.failure.as_ref();
         if crashes > 1 && earlier.is_some_and(|earlier| earlier.crashes < crashes) {
@@ -75,7 +78,8 @@ impl<'a> Screening<'a> {
             row.uptime = 0;
         }
         // This node has passed the cooldown if it has begun a probe before.
-        let is_own = earlier.is_some_and(|earlier| earlier.running_on == self.tenure.term.node);
+        let here = RunningOn::Begun(self.tenure.term.node);
+        let is_own = earlier.is_some_and(|earlier| earlier.running_on == here);
         let cooldown = crashes::cooldown(crashes, row.uptime);
         let from = self.since + if is_own { 0 } else { cooldown };
         let waited = (now - self.since - cooldown).max(0);

@@ -28,12 +28,13 @@ use crate::backend::table::layout::Table;
 use crate::backend::{Backend, Session};
 use crate::call::route::Access;
 use crate::engine::clock::{Clock, wall_time};
-use crate::engine::ids::Ids;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{Inheritance, OwnedShards, Tenure, Term};
 use crate::error::{Pending, StoreError};
 use crate::health;
+use crate::ids::{Epoch, NodeId};
 use crate::parts::Parts;
+use crate::time::Uptime;
 use crate::watch::client::watcher::Watches;
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::peers::Alone;
@@ -132,10 +133,10 @@ impl Store {
     fn on(system: &System, backend: Box<dyn Backend>, session: &Session) -> Store {
         let term = Term::new(session.node);
         let inheritance = session.follows_crash.then(|| Inheritance {
-            last_id: Ids::highest(session.clock),
+            last_id: session.clock.highest_id(),
             at: wall_time(system),
         });
-        let tenure = Tenure::new(&term, 0, 0, inheritance);
+        let tenure = Tenure::new(&term, Epoch::default(), Uptime::START, inheritance);
         let owned = OwnedShards::all(&tenure);
         let parts = Parts::new(Engine::new(system, backend, session, owned, Clock::Wall));
         parts.start(system, &term, health::register(system, &parts));
@@ -184,7 +185,7 @@ impl Store {
             .owned
             .sole
             .as_ref()
-            .map_or(0, |tenure| tenure.term.node);
+            .map_or(NodeId::NONE, |tenure| tenure.term.node);
         for table in tables {
             self.engine.backend.prepare_table(table, node).await?;
         }

@@ -9,14 +9,15 @@ use crate::admin::report::{DeadLetterCauses, KeyReport};
 use crate::admin::{causes, key};
 use crate::backend::records::{Message, Write};
 use crate::error::{Pending, StoreError};
+use crate::ids::MessageId;
 
 impl Store {
     /// Returns a page of dead letters: at most `limit`, in the order of their IDs, beginning after
     /// the ID `after`. They stay until you retry or discard them.
     pub fn dead_letters(&self, after: Option<u64>, limit: usize) -> Pending<Vec<DeadLetter>> {
         let engine = Arc::clone(&self.engine);
-        let from = after.map_or(0, |id| {
-            i64::try_from(id).unwrap_or(i64::MAX).saturating_add(1)
+        let from = after.map_or(MessageId(0), |id| {
+            i64::try_from(id).map_or(MessageId::MAX, MessageId).next()
         });
         Pending::named(
             &self.system,
@@ -116,7 +117,9 @@ impl Store {
     ) -> Pending<bool> {
         let name = format!("the change of dead letter {id}");
         self.administer(&name, async move |admin| {
-            admin.change_letter(id.cast_signed(), take, verb).await
+            admin
+                .change_letter(MessageId(id.cast_signed()), take, verb)
+                .await
         })
     }
 

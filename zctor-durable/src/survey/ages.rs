@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::backend::Survey;
-use crate::engine::ids::Ids;
+use crate::ids::MessageId;
+use crate::time::{Millis, WallTime};
 
-/// Times are the store's.
 #[derive(Clone, Default)]
 pub(crate) struct Ages {
-    pub(crate) surveyed_at: Option<i64>,
+    pub(crate) surveyed_at: Option<WallTime>,
     /// True while a node of an earlier release may be sending. Only a message that stays the oldest ages then.
     pub(crate) doubts_ids: bool,
     kinds: BTreeMap<Arc<str>, Oldest>,
@@ -20,14 +20,14 @@ pub(crate) struct Ages {
 
 #[derive(Clone, Copy)]
 struct Oldest {
-    id: i64,
-    sent: i64,
+    id: MessageId,
+    sent: WallTime,
     /// The time since which each survey has found some message.
-    busy_since: i64,
+    busy_since: WallTime,
 }
 
 impl Ages {
-    pub(crate) fn update(&mut self, survey: &Survey, now: i64) {
+    pub(crate) fn update(&mut self, survey: &Survey, now: WallTime) {
         let kinds = survey.kinds.iter().filter_map(|kind| {
             let (id, known) = (kind.oldest?, self.kinds.get(&kind.kind));
             let earliest = known
@@ -36,7 +36,7 @@ impl Ages {
                 .or(self.surveyed_at);
             let sent = match known {
                 Some(known) if known.id == id => known.sent,
-                _ => Ids::time_of(id).max(earliest.unwrap_or(i64::MIN)).min(now),
+                _ => id.sent_at().max(earliest.unwrap_or(WallTime::MIN)).min(now),
             };
             let busy_since = known.map_or(now, |known| known.busy_since);
             Some((
@@ -52,7 +52,7 @@ impl Ages {
     }
 
     /// Returns the age in milliseconds at the last survey, and for how long this node has seen messages wait.
-    pub(crate) fn of(&self, kind: &str) -> Option<(i64, i64)> {
+    pub(crate) fn of(&self, kind: &str) -> Option<(Millis, Millis)> {
         let (oldest, at) = (self.kinds.get(kind)?, self.surveyed_at?);
         Some(((at - oldest.sent).max(0), at - oldest.busy_since))
     }
@@ -61,18 +61,19 @@ impl Ages {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::backend::{KindSurvey, clock_at};
+    use crate::backend::KindSurvey;
+    use crate::ids::IdClock;
 
     #[test]
     fn flowing_tells_of_an_earlier_release_stay_young_and_a_backlog_ages() {
-        const START: i64 = 1_800_000_000_000;
+        const START: WallTime = WallTime(1_800_000_000_000);
         for (doubts_ids, step, age) in [(true, 1, 1_000), (true, 0, 20_000), (false, 1, 20_000)] {
             let mut ages = Ages {
                 doubts_ids,
                 ..Ages::default()
             };
             for second in 0..=20 {
-                let oldest = Some(Ids::highest(clock_at(START) + second * step));
+                let oldest = Some(IdClock(IdClock::at(START).0 + second * step).highest_id());
                 let kinds = vec![KindSurvey {
                     kind: "K".into(),
                     tells: 1,

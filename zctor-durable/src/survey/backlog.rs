@@ -19,6 +19,7 @@ use crate::engine::hook::CommitHook;
 use crate::engine::queue::Queue;
 use crate::engine::shared::Engine;
 use crate::format::json::shard_of;
+use crate::time::WallTime;
 
 pub(crate) struct Backlogs {
     engine: Arc<Engine>,
@@ -103,7 +104,10 @@ impl CommitHook for Backlogs {
     fn stored(&self, batch: &Batch, _: &[Head]) {
         let mut unsampled = lock(&self.unsampled);
         let mut limits = BTreeMap::new();
-        for tell in batch.new_messages().filter(|message| message.due == 0) {
+        for tell in batch
+            .new_messages()
+            .filter(|message| message.due == WallTime::IMMEDIATELY)
+        {
             let Address { kind, key } = &tell.lane.to;
             let interval = *limits
                 .entry(kind)

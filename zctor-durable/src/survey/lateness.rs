@@ -7,30 +7,30 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::backend::Survey;
+use crate::time::{Millis, WallTime};
 
 /// The milliseconds for which a move excuses new lateness, and for which that lateness may then last.
-const CATCH_UP: i64 = 10_000;
+const CATCH_UP: Millis = 10_000;
 
-/// Times are the store's.
 #[derive(Default)]
 pub(super) struct Lateness {
-    moved_at: Option<i64>,
-    surveyed_at: i64,
+    moved_at: Option<WallTime>,
+    surveyed_at: WallTime,
     /// The kinds with late timers, and the time from which a survey that still finds some is reported.
-    excused_until: BTreeMap<Arc<str>, i64>,
+    excused_until: BTreeMap<Arc<str>, WallTime>,
 }
 
 impl Lateness {
-    pub(super) fn note_move(&mut self, now: i64) {
+    pub(super) fn note_move(&mut self, now: WallTime) {
         self.moved_at = Some(now);
     }
 
-    pub(super) fn update(&mut self, survey: &Survey, now: i64) {
+    pub(super) fn update(&mut self, survey: &Survey, now: WallTime) {
         let follows_move = self.moved_at.is_some_and(|at| now - at < CATCH_UP);
         let new = if follows_move {
             now + CATCH_UP
         } else {
-            i64::MIN
+            WallTime::MIN
         };
         let late = survey.kinds.iter().filter(|kind| kind.late_timers > 0);
         // Further moves extend no excuse, or a node that keeps restarting would hide the problem.

@@ -14,12 +14,12 @@ use super::lateness::Lateness;
 use crate::backend::batch::Batch;
 use crate::backend::records::Address;
 use crate::backend::{Head, Survey};
-use crate::engine::clock::millis;
 use crate::engine::hook::CommitHook;
 use crate::engine::meters::Activity;
 use crate::engine::queue::Queue;
 use crate::engine::shared::Engine;
 use crate::format::body::NEVER;
+use crate::time::{Uptime, WallTime, millis};
 
 /// The time in which a program is expected to start all its durable enums.
 const GRACE: Duration = Duration::from_secs(30);
@@ -66,8 +66,8 @@ impl Surveyor {
     /// Like [`request`](Surveyor::request), but at most once a second.
     pub(crate) fn refresh(&self) {
         let now = self.engine.now();
-        if now.abs_diff(self.refreshed_at.load(Relaxed)) >= FRESH {
-            self.refreshed_at.store(now, Relaxed);
+        if now.0.abs_diff(self.refreshed_at.load(Relaxed)) >= FRESH {
+            self.refreshed_at.store(now.0, Relaxed);
             self.request();
         }
     }
@@ -95,13 +95,13 @@ impl Surveyor {
         lock(&self.lateness).is_problem(kind)
     }
 
-    pub(crate) fn note_loss(&self, at: i64) {
+    pub(crate) fn note_loss(&self, at: WallTime) {
         Arc::make_mut(&mut lock(&self.survey)).loss = Some(at);
     }
 
     /// Returns true while the program may still be starting its enums.
     pub(crate) fn is_starting(&self) -> bool {
-        self.engine.uptime() < millis(GRACE)
+        self.engine.uptime() < Uptime::START + millis(GRACE)
     }
 
     /// Returns true if an enum with this stored name runs on any node, or its only node may be restarting.

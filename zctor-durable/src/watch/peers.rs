@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::protocol::{Content, Exchange, Query, Updates};
 use crate::backend::records::Address;
 use crate::engine::tenure::Term;
+use crate::ids::NodeId;
 
 pub(crate) type PeerFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
@@ -30,15 +31,15 @@ pub(crate) trait Peers: Send + Sync {
     /// Returns the reason why this node cannot be sure that it still has its shards.
     fn doubt(&self) -> Option<String>;
 
-    fn owner(&self, to: &Address) -> Result<i64, String>;
+    fn owner(&self, to: &Address) -> Result<NodeId, String>;
 
     /// Fails if a node can no longer be the owner of any key.
-    fn check(&self, node: i64) -> Result<(), String>;
+    fn check(&self, node: NodeId) -> Result<(), String>;
 
     /// Sends a message to another node.
     fn exchange(
         &self,
-        node: i64,
+        node: NodeId,
         session: u64,
         exchange: Exchange,
     ) -> PeerFuture<Result<Updates, Broken>>;
@@ -61,15 +62,15 @@ impl Peers for Alone {
         None
     }
 
-    fn owner(&self, _: &Address) -> Result<i64, String> {
+    fn owner(&self, _: &Address) -> Result<NodeId, String> {
         Ok(self.0.node)
     }
 
-    fn check(&self, _: i64) -> Result<(), String> {
+    fn check(&self, _: NodeId) -> Result<(), String> {
         Ok(())
     }
 
-    fn exchange(&self, _: i64, _: u64, _: Exchange) -> PeerFuture<Result<Updates, Broken>> {
+    fn exchange(&self, _: NodeId, _: u64, _: Exchange) -> PeerFuture<Result<Updates, Broken>> {
         Box::pin(ready(Err(Broken::Failed(NO_PEER.to_owned()))))
     }
 

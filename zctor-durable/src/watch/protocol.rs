@@ -14,6 +14,7 @@ use zctor::extend::RouteError;
 
 use crate::backend::records::Address;
 use crate::call::route::Miss;
+use crate::ids::NodeId;
 
 /// A message is full at this size, far below a cluster's limit. A larger reply is sent in parts.
 pub(super) const BATCH: usize = 64 << 10;
@@ -44,7 +45,7 @@ impl Query {
 pub(crate) enum Exchange {
     /// Begins the session with this fence row of the owner. It ends with that row.
     Open {
-        node: i64,
+        node: NodeId,
     },
     Send(Vec<Request>),
     /// Waits for updates.

@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use zctor::sim::Sim;
 
 use super::*;
+use crate::time::{Uptime, WallTime};
 
 /// One key whose commits lag behind its calls.
 struct Key {
@@ -14,11 +15,11 @@ struct Key {
     settled: usize,
     lookups: usize,
     reads: usize,
-    now: i64,
+    now: Uptime,
 }
 
 fn receipt() -> Receipt {
-    let (digest, expires, reply) = (0, i64::MAX, Arc::default());
+    let (digest, expires, reply) = (0, WallTime::MAX, Arc::default());
     Receipt {
         digest,
         expires,
@@ -35,7 +36,7 @@ impl Key {
             settled: 0,
             lookups: 0,
             reads: 0,
-            now: 0,
+            now: Uptime::START,
         }
     }
 
@@ -167,7 +168,7 @@ fn each_repetition_is_recognized_whatever_the_key_has_read_or_forgotten() {
             }
             if below(5_000) == 0 {
                 // Old receipts expire, so that the next count can be complete.
-                key.now += RECOUNT;
+                key.now = key.now + RECOUNT;
                 let expired = Vec::from_iter(key.stored.iter().take(5_000).cloned());
                 let recent = &key.handled[key.handled.len().saturating_sub(200)..];
                 for id in expired.iter().filter(|id| !recent.contains(id)) {

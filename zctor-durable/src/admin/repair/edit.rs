@@ -1,7 +1,5 @@
 //! [`Edit`]: the commits of one repair.
 
-use std::sync::atomic::Ordering::SeqCst;
-
 use zctor::extend::guard::plain;
 
 use crate::admin::report::Locator;
@@ -53,7 +51,7 @@ impl<'a> Edit<'a> {
         }: &Listed,
     ) {
         if !message.lane.is_timer {
-            self.engine.holds.last_removed.fetch_max(message.id, SeqCst);
+            self.engine.holds.note_removed(message.id);
             self.writes.push(Write::Handled(message.slot()));
         }
         self.writes.push(Write::Message(message.slot(), None));

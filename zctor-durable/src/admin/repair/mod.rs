@@ -17,6 +17,7 @@ use crate::backend::records::{Address, Failure, Message, Write};
 use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::parts::Parts;
+use crate::time::WallTime;
 
 /// Makes one attempt of a repair on the owner of its key.
 pub(crate) type OnOwner = Arc<dyn Fn(Address, Repair) -> Answer<Repaired> + Send + Sync>;
@@ -102,7 +103,7 @@ fn due_now(
     Listed {
         message, failure, ..
     }: &Listed,
-    now: i64,
+    now: WallTime,
 ) -> Vec<Write> {
     let due = message.due.min(now);
     let failure = failure.clone().map(|failure| Failure { due, ..failure });

@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::admin::report::{Locator, Purged};
+use crate::ids::MessageId;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Repair {
@@ -25,7 +26,7 @@ pub(crate) struct Repaired {
     /// False if the message was gone.
     pub(crate) is_done: bool,
     /// A message of the key with a higher ID follows its purge.
-    pub(crate) last_id: i64,
+    pub(crate) last_id: MessageId,
     pub(crate) purged: Purged,
     /// True if nothing was changed, because the message is a running job.
     pub(crate) is_running: bool,

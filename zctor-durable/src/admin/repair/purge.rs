@@ -15,6 +15,7 @@ use crate::backend::table::writes::{TableWrite, ViewRows};
 use crate::backend::{Found, Read};
 use crate::delivery::unreadable::Record;
 use crate::error::StoreError;
+use crate::ids::MessageId;
 use crate::rows::paging;
 
 /// The rows of one commit, which all keys share.
@@ -25,7 +26,7 @@ const BATCH: usize = 256;
 pub(super) async fn purge(
     mut edit: Edit<'_>,
     keeps_state: bool,
-    last_id: i64,
+    last_id: MessageId,
     purged: &mut Purged,
 ) -> Result<(), StoreError> {
     let (engine, key) = (edit.engine, edit.key);
@@ -37,7 +38,7 @@ pub(super) async fn purge(
             // If the key moves meanwhile, later rows may belong to its next life.
             let rows = Segment {
                 equal: vec![value],
-                range: Some((Unbounded, Included(Value::Integer(last_id)))),
+                range: Some((Unbounded, Included(Value::Integer(last_id.0)))),
             };
             paging::delete(engine, Selection::new(table, None, rows, false, 0), None).await?;
         }
@@ -53,7 +54,7 @@ pub(super) async fn purge(
 }
 
 async fn remove_letters(edit: &mut Edit<'_>, purged: &mut Purged) -> Result<(), StoreError> {
-    let mut next = Some(i64::MIN);
+    let mut next = Some(MessageId::MIN);
     while let Some(from) = next {
         let search = LetterSearch {
             of: Some(edit.key.clone()),
@@ -80,7 +81,7 @@ async fn remove_letters(edit: &mut Edit<'_>, purged: &mut Purged) -> Result<(), 
 /// Returns the slot at which the next page begins.
 fn behind(page: &[Listed]) -> Option<Slot> {
     let (lane, position) = page.get(BATCH - 1)?.message.slot();
-    Some((lane, position.saturating_add(1)))
+    Some((lane, position.next()))
 }
 
 async fn remove_tells(edit: &mut Edit<'_>, purged: &mut Purged) -> Result<(), StoreError> {

@@ -9,6 +9,8 @@ use crate::backend::records::{Address, Lane, Message};
 use crate::backend::table::text::{hex, unhex};
 use crate::error::StoreError;
 use crate::format::body::{Body, is_job_key};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// The most messages of each list.
 pub(crate) const LISTED: usize = 100;
@@ -219,18 +221,18 @@ impl StoredMessage {
             json: (with_data && row.is_whole())
                 .then(|| fields::as_json(body.message))
                 .flatten(),
-            due: (message.due != 0).then_some(message.due),
+            due: (message.due != WallTime::IMMEDIATELY).then_some(message.due.0),
             period: message.period,
             attempts: message.attempts,
             error: error.filter(|error| !error.is_empty()),
-            failed_at,
+            failed_at: failed_at.map(|time| time.0),
         }
     }
 }
 
 /// The ID of a message, and the kind, key, `timer` and name of its lane.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Locator(i64, String, String, bool, String);
+pub(crate) struct Locator(MessageId, String, String, bool, String);
 
 impl Locator {
     pub(crate) fn of(row: &Listed) -> Locator {
@@ -268,7 +270,7 @@ impl Locator {
                 is_timer,
                 name: name.into(),
             },
-            if is_timer { 0 } else { id },
+            if is_timer { MessageId::ANY_TIMER } else { id },
         );
         Ok(store
             .at(vec![slot], WHOLE_BODY)
@@ -277,7 +279,7 @@ impl Locator {
             .filter(|row| row.message.id == id))
     }
 
-    pub(crate) fn id(&self) -> i64 {
+    pub(crate) fn id(&self) -> MessageId {
         self.0
     }
 }

@@ -40,7 +40,7 @@ impl Audit {
                 shard.node == step.node && loaded == Some(shard),
                 "a bug in zctor-durable: the node {} writes {address}, which it has loaded under \
                  {loaded:?}, and whose shard is now {shard:?}",
-                step.node
+                step.node.0
             );
         }
     }

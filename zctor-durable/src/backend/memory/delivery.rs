@@ -8,10 +8,15 @@ use crate::backend::delivery::{
 };
 use crate::backend::records::{Address, Lane, Message};
 use crate::format::json::shard_of;
+use crate::ids::MessageId;
 
 impl Records {
-    fn messages_of<'a>(&'a self, lane: &'a Lane, after: i64) -> impl Iterator<Item = &'a Message> {
-        let tells = self.tells.range((lane.clone(), after.saturating_add(1))..);
+    fn messages_of<'a>(
+        &'a self,
+        lane: &'a Lane,
+        after: MessageId,
+    ) -> impl Iterator<Item = &'a Message> {
+        let tells = self.tells.range((lane.clone(), after.next())..);
         let tells = tells.map(|(_, tell)| tell);
         let timer = self.timers.get(lane).into_iter();
         timer.chain(tells.take_while(move |tell| tell.lane == *lane))
@@ -43,7 +48,9 @@ impl Records {
         };
         let rows: Box<dyn Iterator<Item = Entry>> = match scan.index {
             ScanIndex::Tells => {
-                let tells = self.tells.range((lane(&at(key), false, &name), i64::MIN)..);
+                let tells = self
+                    .tells
+                    .range((lane(&at(key), false, &name), MessageId::MIN)..);
                 Box::new(tells.map(|(_, tell)| {
                     let condition = match self.failures.get(&tell.id) {
                         Some(failure) if failure.due == tell.due => Condition::Indexed,
@@ -64,7 +71,7 @@ impl Records {
                 let retries = self.retries.range((kind.clone(), due, id)..);
                 Box::new(retries.map(|(_, due, id)| {
                     let lane = &self.failures[id].lane;
-                    let condition = match self.messages_of(lane, id - 1).next() {
+                    let condition = match self.messages_of(lane, id.previous()).next() {
                         Some(message) if message.id == *id => Condition::Normal,
                         _ => Condition::Orphaned,
                     };
@@ -79,7 +86,9 @@ impl Records {
     }
 
     pub(super) fn backlog(&self, to: &Address) -> u64 {
-        let tells = self.tells.range((lane(to, false, &"".into()), i64::MIN)..);
+        let tells = self
+            .tells
+            .range((lane(to, false, &"".into()), MessageId::MIN)..);
         tells.take_while(|(_, tell)| tell.lane.to == *to).count() as u64
     }
 }

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use super::records::Records;
 use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
 use crate::backend::records::{Address, Message, Slot};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 impl Records {
     pub(super) fn summary(&self, of: &Address) -> Summary {
@@ -16,7 +18,7 @@ impl Records {
         let mut members = self.nodes.roster(false).members.into_iter();
         let owner = members
             .find(|member| self.nodes.is_shared() && member.node == self.nodes.shard_of(of).node);
-        let kinds = self.survey(0, u64::MAX).kinds.into_iter();
+        let kinds = self.survey(WallTime::default(), u64::MAX).kinds.into_iter();
         Summary {
             state,
             owner: owner.map(|member| member.contact.name),
@@ -58,7 +60,7 @@ impl Records {
         matches
     }
 
-    pub(super) fn letters(&self, search: &LetterSearch) -> Matches<Listed, i64> {
+    pub(super) fn letters(&self, search: &LetterSearch) -> Matches<Listed, MessageId> {
         let rows = self.dead.range(search.from..).map(|(id, dead)| {
             let lane = &dead.message.lane;
             let concerns =
@@ -67,7 +69,7 @@ impl Records {
                 death: Some((dead.at, dead.error.chars().take(SHOWN_ERROR).collect())),
                 ..self.listed(
                     &Message {
-                        due: 0,
+                        due: WallTime::IMMEDIATELY,
                         period: None,
                         ..dead.message.clone()
                     },

@@ -31,6 +31,8 @@ use super::table::selection::Selection;
 use super::table::writes::MarkChange;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
+use crate::ids::{MessageId, NodeId, ProcessId};
+use crate::time::WallTime;
 
 /// The rows and the faults, which outlive the processes of a simulation.
 #[derive(Default)]
@@ -52,7 +54,7 @@ pub(crate) struct MemoryDatabase {
 
 impl MemoryDatabase {
     /// Joins as the one process of the store.
-    pub(crate) fn join(&mut self, now: i64) -> Session {
+    pub(crate) fn join(&mut self, now: WallTime) -> Session {
         self.rows.nodes.take_over(now)
     }
 }
@@ -252,7 +254,7 @@ impl Backend for Memory {
         self.on_primary(move |rows| rows.nodes.beat(step))
     }
 
-    fn fence(&self, node: i64) -> Answer<Fence> {
+    fn fence(&self, node: NodeId) -> Answer<Fence> {
         self.on_primary(move |rows| rows.nodes.fence(node))
     }
 
@@ -279,7 +281,7 @@ impl Backend for Memory {
         self.query(move |rows| rows.backlog(&to))
     }
 
-    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
+    fn survey(&self, now: WallTime, crowded: u64) -> Answer<Survey> {
         self.query(move |rows| rows.survey(now, crowded))
     }
 
@@ -287,12 +289,12 @@ impl Backend for Memory {
         self.query(move |rows| rows.keys(&kind, after, limit))
     }
 
-    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
+    fn dead_letters(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>> {
         self.query(move |rows| rows.dead_letters(from, limit))
     }
 
     /// This meets no fault, because simulations expect the start of an enum to succeed.
-    fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()> {
+    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<()> {
         let Records { tables, nodes, .. } = &mut lock(&self.tables).rows;
         let prepared = tables.prepare(&table);
         if prepared.is_ok() && !nodes.is_shared() {
@@ -347,7 +349,7 @@ impl Registry for Memory {
         })
     }
 
-    fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached> {
+    fn exchange_links(&self, node: NodeId, unreached: Vec<ProcessId>) -> Answer<Unreached> {
         self.on_primary(move |rows| rows.nodes.exchange_links(node, unreached))
     }
 
@@ -375,7 +377,7 @@ impl Lookup for Memory {
         self.query_on(false, move |rows| rows.sent(&sender, &from, limit))
     }
 
-    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {
         self.query_on(false, move |rows| rows.letters(&search))
     }
 }

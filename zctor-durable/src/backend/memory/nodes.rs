@@ -11,6 +11,8 @@ use crate::backend::roster::{
 use crate::backend::{Fence, Session, Step, first_clock};
 use crate::error::StoreError;
 use crate::format::json::shard_of;
+use crate::ids::{CommitNumber, Epoch, IdClock, NodeId, ProcessId};
+use crate::time::{Millis, WallTime};
 
 #[derive(Clone)]
 struct NodeRow {
@@ -18,8 +20,8 @@ struct NodeRow {
     slot: u16,
     is_revoked: bool,
     /// The commit number that a joining node has seen, and the time at which one first saw it.
-    sighting: (i64, i64),
-    unreached: Vec<i64>,
+    sighting: (CommitNumber, WallTime),
+    unreached: Vec<ProcessId>,
 }
 
 #[derive(Clone, Default)]
@@ -27,18 +29,23 @@ pub(super) struct Nodes {
     /// The ID of a shared store, after its first join.
     store_id: Option<String>,
     pub(super) timeline: i64,
-    rows: BTreeMap<i64, NodeRow>,
+    rows: BTreeMap<NodeId, NodeRow>,
     shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
 }
 
 impl Nodes {
     /// Revokes all fences, and adds one, as the one process of a file does.
-    pub(super) fn take_over(&mut self, now: i64) -> Session {
+    pub(super) fn take_over(&mut self, now: WallTime) -> Session {
         let follows_crash = self.live().next().is_some();
         self.rows.values_mut().for_each(|row| row.is_revoked = true);
         Session {
             follows_crash,
-            ..self.add(self.rows.len() as i64 + 1, 0, Contact::default(), now)
+            ..self.add(
+                NodeId(self.rows.len() as i64 + 1),
+                0,
+                Contact::default(),
+                now,
+            )
         }
     }
 
@@ -48,7 +55,7 @@ impl Nodes {
         } = applicant;
         let store_id = self
             .store_id
-            .get_or_insert_with(|| format!("memory{node:x}"));
+            .get_or_insert_with(|| format!("memory{:x}", node.0));
         if applicant.store_id.is_some_and(|known| known != *store_id) {
             let other = "the simulated database has another store than at the start of this node";
             return Err(StoreError::new(other));
@@ -61,7 +68,7 @@ impl Nodes {
             ));
         }
         let owners = BTreeSet::from_iter(self.shards.values().flatten().map(|holder| holder.node));
-        let patience = i64::try_from(applicant.patience.as_millis()).unwrap_or(i64::MAX);
+        let patience = Millis::try_from(applicant.patience.as_millis()).unwrap_or(Millis::MAX);
         for (id, row) in &mut self.rows {
             if row.sighting.0 != row.member.number {
                 row.sighting = (row.member.number, now);
@@ -79,7 +86,7 @@ impl Nodes {
         }))
     }
 
-    pub(super) fn exchange_links(&mut self, node: i64, unreached: Vec<i64>) -> Unreached {
+    pub(super) fn exchange_links(&mut self, node: NodeId, unreached: Vec<ProcessId>) -> Unreached {
         if let Some(row) = self.rows.get_mut(&node) {
             row.unreached = unreached;
         }
@@ -87,13 +94,13 @@ impl Nodes {
         self.live().map(list).collect()
     }
 
-    fn add(&mut self, node: i64, slot: u16, contact: Contact, now: i64) -> Session {
+    fn add(&mut self, node: NodeId, slot: u16, contact: Contact, now: WallTime) -> Session {
         let clock = first_clock(self.clock(), now);
         let member = Member {
             node,
             contact,
-            number: 0,
-            moved_at: 0,
+            number: CommitNumber::ZERO,
+            moved_at: CommitNumber::ZERO,
             clock,
             kinds: Vec::new(),
         };
@@ -104,7 +111,7 @@ impl Nodes {
                 member,
                 slot,
                 is_revoked,
-                sighting: (0, now),
+                sighting: (CommitNumber::ZERO, now),
                 unreached: Vec::new(),
             },
         );
@@ -121,12 +128,12 @@ impl Nodes {
         self.rows.values().filter(|row| !row.is_revoked)
     }
 
-    fn clock(&self) -> i64 {
+    fn clock(&self) -> IdClock {
         let clocks = self.rows.values().map(|row| row.member.clock);
-        clocks.max().unwrap_or(0)
+        clocks.max().unwrap_or_default()
     }
 
-    pub(super) fn fence(&self, node: i64) -> Fence {
+    pub(super) fn fence(&self, node: NodeId) -> Fence {
         self.rows.get(&node).map_or(Fence::MISSING, |row| Fence {
             number: row.member.number,
             is_revoked: row.is_revoked,
@@ -147,9 +154,9 @@ impl Nodes {
 
     pub(super) fn beat(&mut self, step: Step) -> bool {
         let fence = self.fence(step.node);
-        let has_room = step.begins_at(fence) && fence.number < step.from + step.slack;
+        let has_room = step.begins_at(fence) && fence.number < step.from.raised_by(step.slack);
         if has_room {
-            self.own(step).member.number += 1;
+            self.own(step).member.number = fence.number.raised_by(1);
         }
         has_room
     }
@@ -162,15 +169,17 @@ impl Nodes {
             Change::Claim { kind, shard, epoch } => {
                 let holder = *self.holder(kind, *shard);
                 if holder.epoch == *epoch && self.fence(holder.node).is_revoked {
-                    let (node, epoch) = (step.node, epoch + 1);
-                    *self.holder(kind, *shard) = ShardRow { node, epoch };
+                    *self.holder(kind, *shard) = ShardRow {
+                        node: step.node,
+                        epoch: epoch.next(),
+                    };
                 }
                 self.own(step).member.moved_at = step.to;
             }
             Change::Release { kind, shard } => {
                 let holder = self.holder(kind, *shard);
                 if holder.node == step.node {
-                    holder.node = 0;
+                    holder.node = NodeId::NONE;
                 }
                 self.own(step).member.moved_at = step.to;
             }
@@ -200,9 +209,13 @@ impl Nodes {
 
     /// Returns each shard of a kind. The one process of a store has them all, with its ID as their epoch.
     pub(super) fn shards_of(&self, kind: &str) -> impl Iterator<Item = (u8, ShardRow)> {
-        let (rows, sole) = (self.shards.get(kind), self.rows.len() as i64);
-        let node = if self.is_shared() { 0 } else { sole };
-        let unlisted = ShardRow { node, epoch: node };
+        let rows = self.shards.get(kind);
+        let sole = NodeId(self.rows.len() as i64);
+        let node = if self.is_shared() { NodeId::NONE } else { sole };
+        let unlisted = ShardRow {
+            node,
+            epoch: Epoch::of_sole(node),
+        };
         (0..=u8::MAX).map(move |shard| {
             (
                 shard,

@@ -12,9 +12,11 @@ use crate::backend::{
     Commit, Failed, Found, Head, Heads, KindSurvey, LATE, MAX_LATE, Read, Step, Survey,
 };
 use crate::error::StoreError;
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// The kind, the time, the key and the name of a timer.
-type DueEntry = (Arc<str>, i64, Arc<str>, Arc<str>);
+type DueEntry = (Arc<str>, WallTime, Arc<str>, Arc<str>);
 
 #[derive(Clone, Default)]
 pub(crate) struct Records {
@@ -24,12 +26,12 @@ pub(crate) struct Records {
     pub(crate) timers: BTreeMap<Lane, Message>,
     /// The timers by kind and time.
     pub(super) due: BTreeSet<DueEntry>,
-    pub(super) failures: BTreeMap<i64, Failure>,
+    pub(super) failures: BTreeMap<MessageId, Failure>,
     /// The kind, the time and the ID of each failure.
-    pub(super) retries: BTreeSet<(Arc<str>, i64, i64)>,
+    pub(super) retries: BTreeSet<(Arc<str>, WallTime, MessageId)>,
     receipts: BTreeMap<(Address, Arc<str>), Receipt>,
-    expiries: BTreeSet<(i64, Address, Arc<str>)>,
-    pub(super) dead: BTreeMap<i64, Dead>,
+    expiries: BTreeSet<(WallTime, Address, Arc<str>)>,
+    pub(super) dead: BTreeMap<MessageId, Dead>,
     pub(crate) tables: UserTables,
     /// The names of the tables that another program has locked.
     pub(crate) locked: BTreeSet<String>,
@@ -137,7 +139,10 @@ impl Records {
 
     pub(super) fn heads(&self, batch: &Batch) -> Heads {
         let is_head = |tell: &&Message| {
-            let first = self.tells.range((tell.lane.clone(), i64::MIN)..).next();
+            let first = self
+                .tells
+                .range((tell.lane.clone(), MessageId::MIN)..)
+                .next();
             first.is_some_and(|(_, first)| first.id == tell.id)
         };
         let heads = batch.first_tells().into_iter().filter(is_head);
@@ -184,12 +189,12 @@ impl Records {
             .collect()
     }
 
-    pub(super) fn dead_letters(&self, from: i64, limit: usize) -> Vec<Dead> {
+    pub(super) fn dead_letters(&self, from: MessageId, limit: usize) -> Vec<Dead> {
         let dead = self.dead.range(from..).take(limit);
         dead.map(|(_, dead)| dead.clone()).collect()
     }
 
-    pub(super) fn survey(&self, now: i64, crowded: u64) -> Survey {
+    pub(super) fn survey(&self, now: WallTime, crowded: u64) -> Survey {
         let mut kinds: BTreeMap<&Arc<str>, (u64, u64)> = BTreeMap::new();
         let mut actors: BTreeMap<&Address, u64> = BTreeMap::new();
         kinds.extend(self.states.keys().map(|address| (&address.kind, (0, 0))));

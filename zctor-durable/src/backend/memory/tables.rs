@@ -11,6 +11,7 @@ use crate::backend::table::selection::{Segment, Selection};
 use crate::backend::table::value::Value;
 use crate::backend::table::writes::{MarkChange, TableBatch};
 use crate::error::StoreError;
+use crate::ids::{Epoch, NodeId};
 
 /// Sorts after each value that a column holds.
 const LAST: Value = Value::Time(i64::MAX);
@@ -32,7 +33,7 @@ struct Stored {
 
 #[derive(Clone, PartialEq)]
 struct Mark {
-    epoch: i64,
+    epoch: Epoch,
     signature: String,
     is_filled: bool,
 }
@@ -133,7 +134,7 @@ impl UserTables {
     pub(super) fn change_marks(
         &mut self,
         nodes: &Nodes,
-        node: i64,
+        node: NodeId,
         view: &Table,
         change: &MarkChange,
     ) {
@@ -156,7 +157,7 @@ impl UserTables {
                 MarkChange::Finish(shards) if shards.contains(&shard) && is(row.epoch, false) => {
                     true
                 }
-                MarkChange::Carry if is(row.epoch - 1, true) => true,
+                MarkChange::Carry if is(row.epoch.previous(), true) => true,
                 _ => continue,
             };
             marks.insert(shard, mark(row.epoch, is_filled));

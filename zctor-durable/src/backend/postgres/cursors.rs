@@ -6,36 +6,41 @@
 use crate::backend::batch::Batch;
 use crate::backend::recent::Recent;
 use crate::backend::records::Lane;
+use crate::ids::MessageId;
+use crate::time::{Millis, WallTime};
 
 /// The milliseconds after which a purge begins with the oldest receipt again.
-const PURGE_ROUND: u64 = 10_000;
+const PURGE_ROUND: Millis = 10_000;
 
 #[derive(Default)]
 pub(super) struct Cursors {
     pub(super) purge: Purge,
     /// For each lane into which this node has recently told, the first tell that was waiting then.
-    pub(super) firsts: Recent<Lane, i64, 16_384>,
+    pub(super) firsts: Recent<Lane, MessageId, 16_384>,
 }
 
 /// The deletion of expired receipts.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Purge {
     /// The expiry time at which it begins.
-    pub(super) from: i64,
+    pub(super) from: WallTime,
     /// The time of the last purge from the start, which finds the receipts that were skipped.
-    round_began: Option<i64>,
+    round_began: Option<WallTime>,
 }
 
 impl Purge {
     /// Returns the purge of the next commit.
     pub(super) fn next(self, batch: &Batch) -> Purge {
-        let is_recent = |began: i64| began.abs_diff(batch.now) < PURGE_ROUND;
+        let is_recent =
+            |began: WallTime| batch.now.saturating_since(began).saturating_abs() < PURGE_ROUND;
         if !self.round_began.is_some_and(is_recent) {
-            let (from, round_began) = (i64::MIN, Some(batch.now));
-            return Purge { from, round_began };
+            return Purge {
+                from: WallTime::MIN,
+                round_began: Some(batch.now),
+            };
         }
         let expiries = batch.receipts.values().map(|receipt| receipt.expires);
-        let from = expiries.fold(self.from, i64::min);
+        let from = expiries.fold(self.from, WallTime::min);
         Purge { from, ..self }
     }
 }

@@ -12,8 +12,9 @@ use crate::backend::delivery::{
     Condition, Entry, LANE_BYTES, LanePage, LaneRead, Position, READ_BYTES, Rest, Scan, ScanIndex,
     ScanPage, Waiting,
 };
-use crate::backend::records::{Address, Failure, Lane, Message};
+use crate::backend::records::{Address, Failure, Lane, Message, RunningOn};
 use crate::backend::roster::SHARDS;
+use crate::time::WallTime;
 
 pub(super) async fn lanes(
     connection: &Connection,
@@ -40,7 +41,7 @@ pub(super) async fn lanes(
         match (row.try_get::<_, Option<&[u8]>>(5)?, row.try_get(2)?) {
             (Some(_), _) => page.messages.push(waiting(&range.lane, &row)?),
             (None, Some(due)) if due > read.now => {
-                let is_indexed = row.try_get::<_, Option<i64>>(6)? == Some(due);
+                let is_indexed = row.try_get::<_, Option<WallTime>>(6)? == Some(due);
                 page.rest = Rest::Later { due, is_indexed };
             }
             (None, _) => page.rest = Rest::Unread,
@@ -66,7 +67,7 @@ pub(super) fn waiting(lane: &Lane, row: &Row) -> Result<Waiting, Error> {
             scheduled: row.try_get(7)?,
             first_attempt: row.try_get(8)?,
             crashes: attempts(row, 9)?,
-            running_on: row.try_get(10)?,
+            running_on: RunningOn::decode(row.try_get(10)?),
             uptime: row.try_get(11)?,
             error: unescape(row.try_get(12)?),
         }),

@@ -9,6 +9,7 @@ use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::Statement;
 use crate::backend::diagnosis::Cause;
+use crate::time::WallTime;
 
 const SLOW_TRIP: Duration = Duration::from_millis(200);
 
@@ -64,7 +65,7 @@ pub(super) fn session(row: &Row) -> Result<String, Error> {
 pub(super) async fn record_loss(
     connection: &Connection,
     schema: &str,
-    at: Option<i64>,
+    at: Option<WallTime>,
 ) -> Result<(), Fault> {
     let mut statement = Statement::new(match at {
         Some(_) => format!("INSERT INTO {schema}.zctor_losses VALUES ($1) ON CONFLICT DO NOTHING"),

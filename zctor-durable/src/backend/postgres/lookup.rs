@@ -15,6 +15,7 @@ use crate::backend::lookup::{
 };
 use crate::backend::records::{Address, Dead, Lane, Slot};
 use crate::format::json::shard_of;
+use crate::ids::MessageId;
 
 pub(super) async fn summary(
     connection: &Connection,
@@ -102,7 +103,7 @@ pub(super) async fn letters(
     connection: &Connection,
     scope: Scope<'_>,
     search: LetterSearch,
-) -> Result<Matches<Listed, i64>, Fault> {
+) -> Result<Matches<Listed, MessageId>, Fault> {
     let (of, sender) = (
         search.of.as_ref(),
         search.of.as_ref().map(Address::as_sender),

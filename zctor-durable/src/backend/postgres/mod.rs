@@ -12,6 +12,7 @@ mod diagnosis;
 mod endpoint;
 mod errors;
 mod hosts;
+mod integers;
 mod io_thread;
 mod lookup;
 pub(crate) mod naming;
@@ -54,6 +55,8 @@ use super::table::layout::{Cells, Table};
 use super::table::selection::Selection;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
 use crate::error::StoreError;
+use crate::ids::{MessageId, NodeId, ProcessId};
+use crate::time::WallTime;
 
 #[derive(Clone)]
 pub(crate) struct Postgres {
@@ -238,7 +241,7 @@ impl Backend for Postgres {
         })
     }
 
-    fn fence(&self, node: i64) -> Answer<Fence> {
+    fn fence(&self, node: NodeId) -> Answer<Fence> {
         self.ask(ConnectionUse::Write, "read", move |connection, shared| {
             nodes::fence(connection, &shared.schema, node).boxed()
         })
@@ -278,7 +281,7 @@ impl Backend for Postgres {
         })
     }
 
-    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
+    fn survey(&self, now: WallTime, crowded: u64) -> Answer<Survey> {
         self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             reads::survey(connection, shared.scope(), now, crowded).boxed()
         })
@@ -292,13 +295,13 @@ impl Backend for Postgres {
         })
     }
 
-    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
+    fn dead_letters(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>> {
         self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             reads::dead_letters(connection, shared.scope(), from, limit).boxed()
         })
     }
 
-    fn prepare_table(&self, table: Arc<Table>, _: i64) -> Answer<()> {
+    fn prepare_table(&self, table: Arc<Table>, _: NodeId) -> Answer<()> {
         self.ask(
             Via::Tables,
             "prepare a table in",
@@ -367,7 +370,7 @@ impl Registry for Postgres {
         })
     }
 
-    fn exchange_links(&self, node: i64, unreached: Vec<i64>) -> Answer<Unreached> {
+    fn exchange_links(&self, node: NodeId, unreached: Vec<ProcessId>) -> Answer<Unreached> {
         self.ask(
             ConnectionUse::Write,
             "write to",

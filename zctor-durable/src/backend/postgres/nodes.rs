@@ -11,6 +11,7 @@ use crate::backend::roster::{
     Applicant, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
 use crate::backend::{Fence, Session, Step};
+use crate::ids::{CommitNumber, Epoch, NodeId, ProcessId};
 
 pub(super) async fn join(
     connection: &Connection,
@@ -49,14 +50,14 @@ pub(super) async fn join(
 pub(super) async fn fence(
     connection: &Connection,
     schema: &str,
-    node: i64,
+    node: NodeId,
 ) -> Result<Fence, Fault> {
     // Each query waits for this, so it calls one function that makes its own check.
     let mut select = Statement::new(format!("SELECT {schema}.zctor_fence_2($1)"));
     let row = connection.query_one(select.bind(node)).await?;
     Ok(match row.try_get::<_, Option<Vec<i64>>>(0)?.as_deref() {
         Some(&[number, revoked]) => Fence {
-            number,
+            number: CommitNumber(number),
             is_revoked: revoked != 0,
         },
         _ => Fence::MISSING,
@@ -72,8 +73,8 @@ pub(super) async fn beat(connection: &Connection, schema: &str, step: Step) -> R
 pub(super) async fn links(
     connection: &Connection,
     scope: Scope<'_>,
-    node: i64,
-    unreached: Vec<i64>,
+    node: NodeId,
+    unreached: Vec<ProcessId>,
 ) -> Result<Unreached, Fault> {
     let mut call = Statement::call(scope, "zctor_links_1");
     call.bind(node).bind_array(Some(unreached));
@@ -124,7 +125,8 @@ fn member(row: &Row) -> Result<Member, Error> {
 
 fn holders(row: &Row) -> Result<Vec<ShardRow>, Error> {
     let shards: Vec<i16> = row.try_get("shards")?;
-    let (nodes, epochs): (Vec<i64>, Vec<i64>) = (row.try_get("holders")?, row.try_get("epochs")?);
+    let nodes: Vec<NodeId> = row.try_get("holders")?;
+    let epochs: Vec<Epoch> = row.try_get("epochs")?;
     let mut holders = vec![ShardRow::default(); SHARDS];
     for ((shard, node), epoch) in shards.into_iter().zip(nodes).zip(epochs) {
         if let Some(holder) = holders.get_mut(shard as usize) {

@@ -11,6 +11,8 @@ use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint, escape, unescape};
 use crate::backend::records::{Address, Dead, Lane, Message, Receipt, StateRow};
 use crate::backend::{Found, KindSurvey, LATE, MAX_LATE, Read, Survey};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 /// A survey counts every waiting tell before it answers.
 pub(super) const SURVEY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -91,7 +93,7 @@ fn actor(row: &Row) -> Result<Found, Error> {
         }
     };
     let names: Option<Vec<&str>> = row.try_get(2)?;
-    let ids: Option<Vec<i64>> = row.try_get(3)?;
+    let ids: Option<Vec<MessageId>> = row.try_get(3)?;
     let names = names.into_iter().flatten().map(unescape);
     let timers = names.zip(ids.into_iter().flatten());
     Ok(Found::Actor(state, timers.collect()))
@@ -111,7 +113,7 @@ fn receipt(row: &Row) -> Result<Found, Error> {
 pub(super) async fn survey(
     connection: &Connection,
     scope: Scope<'_>,
-    now: i64,
+    now: WallTime,
     crowded: u64,
 ) -> Result<Survey, Fault> {
     let mut call = Statement::call(scope, "zctor_survey_2");
@@ -158,7 +160,7 @@ pub(super) async fn keys(
 pub(super) async fn dead_letters(
     connection: &Connection,
     scope: Scope<'_>,
-    from: i64,
+    from: MessageId,
     limit: usize,
 ) -> Result<Vec<Dead>, Fault> {
     let mut call = Statement::call(scope, "zctor_dead_letters_1");
@@ -174,7 +176,7 @@ pub(super) fn dead_letter(row: &Row) -> Result<Dead, Error> {
     let message = Message {
         lane: Lane { to, is_timer, name },
         id: row.try_get(0)?,
-        due: 0,
+        due: WallTime::IMMEDIATELY,
         period: None,
         attempts: attempts(row, 5)?,
         body: bytes(row, 8)?,

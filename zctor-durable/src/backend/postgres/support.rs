@@ -12,6 +12,8 @@ use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use crate::backend::records::{Address, Slot};
 use crate::error::StoreError;
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 impl Postgres {
     /// Connects to a store that exists, without writing to it.
@@ -46,7 +48,7 @@ impl Lookup for Postgres {
         })
     }
 
-    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {
         self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
             lookup::letters(connection, shared.scope(), search).boxed()
         })
@@ -64,7 +66,7 @@ impl Diagnosis for Postgres {
         self.shared.pool.login_error()
     }
 
-    fn record_loss(&self, at: Option<i64>) -> Answer<()> {
+    fn record_loss(&self, at: Option<WallTime>) -> Answer<()> {
         self.ask(
             ConnectionUse::Survey,
             "write to",

@@ -20,6 +20,8 @@ use crate::backend::records::Lane;
 use crate::backend::roster::Change;
 use crate::backend::{Commit, Fence, Head, Heads, Step};
 use crate::format::json::shard_of;
+use crate::ids::{MessageId, NodeId};
+use crate::time::WallTime;
 
 pub(super) async fn commit(
     connection: &Connection,
@@ -28,28 +30,28 @@ pub(super) async fn commit(
     batch: &Batch,
     cursors: &Mutex<Cursors>,
 ) -> Result<(Commit, Heads), Fault> {
-    let (scope, mut purge) = (
-        Scope { schema, seen: None },
-        lock(cursors).purge.next(batch),
-    );
+    let scope = Scope { schema, seen: None };
+    let mut purge = lock(cursors).purge.next(batch);
     if step.slack == 0 && is_plain(batch) {
         let firsts = batch.first_tells();
         let floors = {
             let known = &lock(cursors).firsts;
-            let floor = |lane| known.get(lane).copied().unwrap_or(i64::MIN);
+            let floor = |lane| known.get(lane).copied().unwrap_or(MessageId::MIN);
             Vec::from_iter(firsts.iter().map(|tell| (&tell.lane, floor(&tell.lane))))
         };
         let call = plain_call(scope, step, batch, purge, &floors);
         let row = send(connection, schema, step, batch, call).await?;
         // If the fence has moved, the other function answers with it.
         if let Some([from, found @ ..]) = row.try_get::<_, Option<Vec<i64>>>(0)?.as_deref() {
-            let (cursors, mut heads) = (&mut *lock(cursors), Heads::new());
-            purge.from = *from;
+            let cursors = &mut *lock(cursors);
+            let mut heads = Heads::new();
+            purge.from = WallTime(*from);
             cursors.purge = purge;
             for ((tell, (_, floor)), first) in firsts.into_iter().zip(floors).zip(found) {
-                cursors.firsts.insert(tell.lane.clone(), *first);
-                let (id, after) = (tell.id, floor.saturating_sub(1));
-                heads.extend((*first == id).then_some(Head { id, after }));
+                let id = MessageId(*first);
+                cursors.firsts.insert(tell.lane.clone(), id);
+                let after = floor.previous();
+                heads.extend((id == tell.id).then_some(Head { id, after }));
             }
             return Ok((Commit::Applied, heads));
         }
@@ -61,7 +63,7 @@ pub(super) async fn commit(
         (false, Some(number), Some(is_revoked)) => Commit::Fenced(Fence { number, is_revoked }),
         (false, ..) => Commit::Fenced(Fence::MISSING),
     };
-    purge.from = row.try_get::<_, Option<i64>>(3)?.unwrap_or(purge.from);
+    purge.from = row.try_get::<_, Option<WallTime>>(3)?.unwrap_or(purge.from);
     lock(cursors).purge = purge;
     Ok((commit, Heads::new()))
 }
@@ -87,7 +89,7 @@ fn plain_call<'a>(
     step: Step,
     batch: &'a Batch,
     purge: Purge,
-    floors: &[(&'a Lane, i64)],
+    floors: &[(&'a Lane, MessageId)],
 ) -> Statement<'a> {
     let mut call = Statement::call(scope, "zctor_commit_2").scalar();
     fence(&mut call, step);
@@ -195,7 +197,7 @@ async fn has_locked_table(connection: &Connection, schema: &str) -> bool {
 async fn end_stalled_attempt(
     connection: &Connection,
     schema: &str,
-    node: i64,
+    node: NodeId,
 ) -> Result<(), Fault> {
     let mut end = Statement::new(format!(
         "SELECT {schema}.zctor_end_stalled_1(xmax) FROM {schema}.zctor_nodes WHERE id = $1"
@@ -278,7 +280,7 @@ fn failures<'a>(call: &mut Statement<'a>, batch: &'a Batch) {
         .column(&put, |(_, failure)| failure.scheduled)
         .column(&put, |(_, failure)| failure.first_attempt)
         .column(&put, |(_, failure)| i64::from(failure.crashes))
-        .column(&put, |(_, failure)| failure.running_on)
+        .column(&put, |(_, failure)| failure.running_on.encode())
         .column(&put, |(_, failure)| failure.uptime)
         .column(&put, |(_, failure)| escape(&failure.error))
         .column(&deleted, |id| **id);

@@ -9,7 +9,8 @@ use super::reads::{blob, count, lossy};
 use crate::backend::delivery::{
     Condition, Entry, LanePage, LaneRead, Position, Scan, ScanIndex, ScanPage, Waiting,
 };
-use crate::backend::records::{Address, Failure, Lane, Message};
+use crate::backend::records::{Address, Failure, Lane, Message, RunningOn};
+use crate::ids::MessageId;
 
 pub(super) fn lanes(connection: &Connection, read: &LaneRead) -> Result<Vec<LanePage>> {
     // One transaction takes the file's locks once.
@@ -23,7 +24,7 @@ pub(super) fn lanes(connection: &Connection, read: &LaneRead) -> Result<Vec<Lane
     )?;
     read.collect(|range, take| {
         let Lane { to, is_timer, name } = &range.lane;
-        let mut rows = select.query((&to.kind, is_timer, &to.key, name, range.after))?;
+        let mut rows = select.query((&to.kind, is_timer, &to.key, name, range.after.0))?;
         while let Some(row) = rows.next()?
             && take(waiting(&range.lane, row)?)
         {}
@@ -43,7 +44,7 @@ pub(super) fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
     };
     // After an edit by hand, the message's slot may differ from its row's primary key. No commit
     // would delete the row, so it would be handled forever. Without a body, it waits as unreadable.
-    if row.get::<_, i64>(5)? != message.position() {
+    if row.get::<_, MessageId>(5)? != message.position() {
         message.body = Arc::default();
     }
     let failure = match row.get(6)? {
@@ -54,7 +55,7 @@ pub(super) fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
             scheduled: row.get(7)?,
             first_attempt: row.get(8)?,
             crashes: small(9)?,
-            running_on: row.get(10)?,
+            running_on: RunningOn::decode(row.get(10)?),
             uptime: row.get(11)?,
             error: lossy(row, 12)?,
         }),
@@ -71,13 +72,13 @@ pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<ScanPage> {
              (SELECT 1 FROM zctor_failures f WHERE f.id = m.id AND f.due = m.due) END
              FROM zctor_messages m WHERE kind = ? AND timer = 0 AND (key, lane) >= (?, ?)
              ORDER BY key, lane, position",
-            &[&scan.now, kind, key, name],
+            &[&scan.now.0, kind, key, name],
             Condition::Indexed,
         ),
         ScanIndex::Timers => (
             "SELECT key, lane, timer, id, due, 0 FROM zctor_messages INDEXED BY zctor_timers
              WHERE kind = ? AND timer = 1 AND (due, key, lane) >= (?, ?, ?) ORDER BY due, key, lane",
-            &[kind, due, key, name],
+            &[kind, &due.0, key, name],
             Condition::Normal,
         ),
         ScanIndex::Retries => (
@@ -85,7 +86,7 @@ pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<ScanPage> {
              WHERE m.kind = f.kind AND m.timer = f.timer AND m.key = f.key AND m.lane = f.lane
              AND m.position = iif(f.timer, 0, f.id) AND m.id = f.id)
              FROM zctor_failures f WHERE kind = ? AND (due, id) >= (?, ?) ORDER BY due, id",
-            &[kind, due, id],
+            &[kind, &due.0, &id.0],
             Condition::Orphaned,
         ),
     };

@@ -10,6 +10,8 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
 use super::mistakes;
 use crate::backend::{Session, first_clock};
 use crate::error::StoreError;
+use crate::ids::NodeId;
+use crate::time::WallTime;
 
 /// The bytes "zctr", in SQLite's header.
 const APPLICATION: i64 = 0x7a63_7472;
@@ -83,7 +85,7 @@ pub(super) fn connect(path: &Path, may_create: bool) -> rusqlite::Result<Connect
     Ok(connection)
 }
 
-pub(super) fn open(path: &Path, now: i64) -> Result<Opened, StoreError> {
+pub(super) fn open(path: &Path, now: WallTime) -> Result<Opened, StoreError> {
     check_version(path, rusqlite::version_number())?;
     let path = resolve(path)?;
     let failed = |error| explain(&path, "open", error);
@@ -241,7 +243,7 @@ pub(super) fn beside(path: &Path, suffix: &str) -> PathBuf {
 }
 
 /// Revokes the fences of all earlier processes, in case one of them still runs, and adds one.
-fn join(connection: &mut Connection, is_new: bool, now: i64) -> rusqlite::Result<Session> {
+fn join(connection: &mut Connection, is_new: bool, now: WallTime) -> rusqlite::Result<Session> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     if is_new {
         transaction.execute_batch(include_str!("schema.sql"))?;
@@ -259,9 +261,9 @@ fn join(connection: &mut Connection, is_new: bool, now: i64) -> rusqlite::Result
     let unclosed =
         transaction.execute("UPDATE zctor_nodes SET revoked = 1 WHERE revoked = 0", [])?;
     let insert = "INSERT INTO zctor_nodes (commit_number, clock, revoked) VALUES (0, ?, 0)";
-    transaction.execute(insert, [clock])?;
-    let node = transaction.last_insert_rowid();
-    transaction.execute("DELETE FROM zctor_nodes WHERE id < ? - 100", [node])?;
+    transaction.execute(insert, [clock.0])?;
+    let node = NodeId(transaction.last_insert_rowid());
+    transaction.execute("DELETE FROM zctor_nodes WHERE id < ? - 100", [node.0])?;
     transaction.commit()?;
     Ok(Session {
         slot: 0,
@@ -338,7 +340,7 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("zctor-file-{}", std::process::id()));
         let _ = fs::remove_dir_all(&folder);
         fs::create_dir(&folder).unwrap();
-        let opened = open(&folder.join("db"), 0).unwrap();
+        let opened = open(&folder.join("db"), WallTime(0)).unwrap();
         for connection in [&opened.reader, &opened.surveyor] {
             let error = connection.pragma_update(None, "user_version", 2);
             let code = error.unwrap_err().sqlite_error_code();

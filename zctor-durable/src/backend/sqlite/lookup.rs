@@ -7,6 +7,7 @@ use super::reads::{count, dead_letter, kinds, lossy};
 use crate::backend::delivery::Waiting;
 use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
 use crate::backend::records::{Address, Dead, Lane, Slot};
+use crate::ids::MessageId;
 
 pub(super) fn summary(connection: &Connection, of: &Address) -> Result<Summary> {
     let mut select = connection
@@ -39,7 +40,14 @@ pub(super) fn messages(
     let mut found = Vec::new();
     for (first @ Lane { to, is_timer, name }, position) in from {
         let rows = select.query_map(
-            (max_body as i64, &to.kind, is_timer, &to.key, name, position),
+            (
+                max_body as i64,
+                &to.kind,
+                is_timer,
+                &to.key,
+                name,
+                position.0,
+            ),
             |row| {
                 let lane = Lane {
                     name: lossy(row, 13)?,
@@ -70,7 +78,7 @@ pub(super) fn sent(
          WHERE kind = ? AND timer = 0 AND (key, lane, position) >= (?, ?, ?) ORDER BY key, lane, position",
     )?;
     let rows = select.query_map(
-        (&first.to.kind, &first.to.key, &first.name, position),
+        (&first.to.kind, &first.to.key, &first.name, position.0),
         |row| {
             let mut slot = (first.clone(), row.get(2)?);
             (slot.0.to.key, slot.0.name) = (lossy(row, 0)?, lossy(row, 1)?);
@@ -84,7 +92,7 @@ pub(super) fn sent(
 pub(super) fn letters(
     connection: &Connection,
     search: &LetterSearch,
-) -> Result<Matches<Listed, i64>> {
+) -> Result<Matches<Listed, MessageId>> {
     // The two statements must see the same rows.
     let transaction = connection.unchecked_transaction()?;
     let mut ids = transaction.prepare_cached(
@@ -95,8 +103,8 @@ pub(super) fn letters(
         "SELECT id, kind, timer, key, lane, attempts, failed_at, substr(error, 1, ?),
          coalesce(substr(body, 1, ?), x''), length(body) FROM zctor_dead_letters WHERE id = ?",
     )?;
-    let mut read = |id: i64| {
-        letter.query_row((SHOWN_ERROR as i64, search.max_body as i64, id), |row| {
+    let mut read = |id: MessageId| {
+        letter.query_row((SHOWN_ERROR as i64, search.max_body as i64, id.0), |row| {
             let Dead { message, error, at } = dead_letter(row)?;
             Ok(Listed {
                 message,
@@ -111,10 +119,10 @@ pub(super) fn letters(
         of.map(|of| &of.kind),
         of.map(|of| &of.key),
         of.map(Address::as_sender),
-        search.from,
+        search.from.0,
     );
     let rows = ids.query_map(parameters, |row| {
-        let (id, is_match): (i64, bool) = row.try_into()?;
+        let (id, is_match): (MessageId, bool) = row.try_into()?;
         Ok((id, is_match.then(|| read(id)).transpose()?))
     })?;
     Matches::of(rows, search.limit)

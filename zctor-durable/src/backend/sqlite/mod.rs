@@ -12,6 +12,7 @@
 
 mod delivery;
 mod file;
+mod integers;
 pub(crate) mod location;
 mod lookup;
 mod mistakes;
@@ -42,6 +43,8 @@ use super::table::selection::Selection;
 use super::table::writes::altered;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
+use crate::ids::{MessageId, NodeId};
+use crate::time::WallTime;
 
 /// None after the store is closed.
 type Shared = Arc<Mutex<Option<Connection>>>;
@@ -64,7 +67,7 @@ impl Sqlite {
     pub(crate) fn open(
         system: System,
         path: &Path,
-        now: i64,
+        now: WallTime,
     ) -> Result<(Sqlite, Session), StoreError> {
         let opened = file::open(path, now)?;
         let files = OpenFiles::new([opened.path.clone(), file::beside(&opened.path, "-wal")]);
@@ -235,7 +238,7 @@ impl Backend for Sqlite {
         Box::pin(async move { done.await.map_err(Failed::Unknown)? })
     }
 
-    fn fence(&self, node: i64) -> Answer<Fence> {
+    fn fence(&self, node: NodeId) -> Answer<Fence> {
         self.query(&self.writer, move |connection, _| {
             writes::fence(connection, node)
         })
@@ -274,7 +277,7 @@ impl Backend for Sqlite {
         })
     }
 
-    fn survey(&self, now: i64, crowded: u64) -> Answer<Survey> {
+    fn survey(&self, now: WallTime, crowded: u64) -> Answer<Survey> {
         self.query(&self.surveyor, move |connection, path| {
             let log = std::fs::metadata(file::beside(path, "-wal"));
             Ok(Survey {
@@ -290,13 +293,13 @@ impl Backend for Sqlite {
         })
     }
 
-    fn dead_letters(&self, from: i64, limit: usize) -> Answer<Vec<Dead>> {
+    fn dead_letters(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>> {
         self.query(&self.surveyor, move |connection, _| {
             reads::dead_letters(connection, from, limit)
         })
     }
 
-    fn prepare_table(&self, table: Arc<Table>, node: i64) -> Answer<()> {
+    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<()> {
         let writer = Arc::clone(&self.writer);
         self.blocking(move |path| {
             let mut writer = lock(&writer);
@@ -372,7 +375,7 @@ impl Lookup for Sqlite {
         })
     }
 
-    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, i64>> {
+    fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {
         self.query(&self.surveyor, move |connection, _| {
             lookup::letters(connection, &search)
         })

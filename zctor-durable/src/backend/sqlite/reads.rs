@@ -7,6 +7,8 @@ use rusqlite::{Connection, OptionalExtension, Result, Row};
 
 use crate::backend::records::{Address, Dead, Lane, Message, Receipt, StateRow};
 use crate::backend::{Found, KindSurvey, LATE, MAX_LATE, Read, Survey};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 pub(super) fn read(connection: &Connection, read: &Read) -> Result<Found> {
     match read {
@@ -75,7 +77,8 @@ pub(super) fn backlog(connection: &Connection, to: &Address) -> Result<u64> {
     select.query_row((&to.kind, &to.key), |row| count(row, 0))
 }
 
-pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<Survey> {
+pub(super) fn survey(connection: &Connection, now: WallTime, crowded: u64) -> Result<Survey> {
+    let overdue = now - LATE;
     let mut survey = Survey::default();
     let mut tells = connection.prepare_cached(
         "SELECT count(*), min(position) FROM zctor_messages WHERE kind = ? AND timer = 0",
@@ -91,9 +94,10 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
          GROUP BY key HAVING count(*) >= ? ORDER BY key",
     )?;
     for kind in kinds(connection)? {
-        let (tells, oldest) = tells.query_row([&kind], |row| Ok((count(row, 0)?, row.get(1)?)))?;
+        let (tells, oldest): (_, Option<MessageId>) =
+            tells.query_row([&kind], |row| Ok((count(row, 0)?, row.get(1)?)))?;
         let late_timers =
-            late.query_row((&kind, now - LATE, MAX_LATE as i64), |row| count(row, 0))?;
+            late.query_row((&kind, overdue.0, MAX_LATE as i64), |row| count(row, 0))?;
         if tells >= crowded {
             let rows = actors.query_map((&kind, crowded as i64), |row| {
                 let (kind, key) = (Arc::clone(&kind), lossy(row, 0)?);
@@ -107,7 +111,7 @@ pub(super) fn survey(connection: &Connection, now: i64, crowded: u64) -> Result<
             late_timers,
             oldest,
             oldest_error: error
-                .query_row((oldest, now - LATE), |row| lossy(row, 0))
+                .query_row((oldest.map(|id| id.0), overdue.0), |row| lossy(row, 0))
                 .optional()?,
         });
     }
@@ -147,12 +151,19 @@ pub(super) fn keys(
     keys.take(limit).collect()
 }
 
-pub(super) fn dead_letters(connection: &Connection, from: i64, limit: usize) -> Result<Vec<Dead>> {
+pub(super) fn dead_letters(
+    connection: &Connection,
+    from: MessageId,
+    limit: usize,
+) -> Result<Vec<Dead>> {
     let mut select = connection.prepare_cached(
         "SELECT id, kind, timer, key, lane, attempts, failed_at, error, body
          FROM zctor_dead_letters WHERE id >= ? ORDER BY id",
     )?;
-    select.query_map([from], dead_letter)?.take(limit).collect()
+    select
+        .query_map([from.0], dead_letter)?
+        .take(limit)
+        .collect()
 }
 
 pub(super) fn dead_letter(row: &Row<'_>) -> Result<Dead> {
@@ -161,7 +172,7 @@ pub(super) fn dead_letter(row: &Row<'_>) -> Result<Dead> {
     let message = Message {
         lane: Lane { to, is_timer, name },
         id: row.get(0)?,
-        due: 0,
+        due: WallTime::IMMEDIATELY,
         period: None,
         attempts: row.get(5)?,
         body: blob(row, 8)?,

@@ -9,6 +9,7 @@ use crate::backend::records::{Address, Dead, Failure, Lane, Message, Slot};
 use crate::backend::roster::Change;
 use crate::backend::{Commit, Fence, Head, Heads, Step};
 use crate::format::json::shard_of;
+use crate::ids::{MessageId, NodeId};
 
 /// Writes a batch in the open transaction, unless the fence is not where `step` begins.
 pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Result<(Commit, Heads)> {
@@ -16,7 +17,7 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
         "UPDATE zctor_nodes SET commit_number = ?, clock = ?
          WHERE id = ? AND commit_number = ? AND revoked = 0",
     )?;
-    if raise.execute([step.to, step.clock, step.node, step.from])? == 0 {
+    if raise.execute([step.to.0, step.clock.0, step.node.0, step.from.0])? == 0 {
         return Ok((Commit::Fenced(fence(connection, step.node)?), Heads::new()));
     }
     for slot in &batch.handled {
@@ -24,7 +25,7 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
     }
     states(connection, batch)?;
     for (id, message) in &batch.revived {
-        if connection.execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id])? > 0 {
+        if connection.execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id.0])? > 0 {
             messages(
                 connection,
                 &[(message.slot(), Some(message.clone()))].into(),
@@ -51,7 +52,7 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
     if batch.changes.contains(&Change::Leave) {
         connection.execute(
             "UPDATE zctor_nodes SET revoked = 1 WHERE id = ?",
-            [step.node],
+            [step.node.0],
         )?;
     }
     Ok((Commit::Applied, heads(connection, batch)?))
@@ -64,7 +65,7 @@ fn heads(connection: &Connection, batch: &Batch) -> Result<Heads> {
             "SELECT 1 FROM zctor_messages
              WHERE kind = ? AND timer = 0 AND key = ? AND lane = ? AND position < ?",
         )?;
-        if !earlier.exists((&lane.to.kind, &lane.to.key, &lane.name, id))? {
+        if !earlier.exists((&lane.to.kind, &lane.to.key, &lane.name, id.0))? {
             heads.push(Head::of_whole_lane(*id));
         }
     }
@@ -77,7 +78,7 @@ fn require_tell(connection: &Connection, (Lane { to, name, .. }, id): &Slot) -> 
         "SELECT 1 FROM zctor_messages
          WHERE kind = ? AND timer = 0 AND key = ? AND lane = ? AND position = ?",
     )?;
-    if select.exists((&to.kind, &to.key, name, id))? {
+    if select.exists((&to.kind, &to.key, name, id.0))? {
         return Ok(());
     }
     let code = rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_CONSTRAINT);
@@ -85,10 +86,12 @@ fn require_tell(connection: &Connection, (Lane { to, name, .. }, id): &Slot) -> 
     Err(rusqlite::Error::SqliteFailure(code, Some(text)))
 }
 
-pub(super) fn fence(connection: &Connection, node: i64) -> Result<Fence> {
+pub(super) fn fence(connection: &Connection, node: NodeId) -> Result<Fence> {
     let mut select =
         connection.prepare_cached("SELECT commit_number, revoked FROM zctor_nodes WHERE id = ?")?;
-    let found = select.query_row([node], |row| row.try_into()).optional()?;
+    let found = select
+        .query_row([node.0], |row| row.try_into())
+        .optional()?;
     Ok(found.map_or(Fence::MISSING, |(number, is_revoked)| Fence {
         number,
         is_revoked,
@@ -123,7 +126,7 @@ fn messages(connection: &Connection, messages: &BTreeMap<Slot, Option<Message>>)
     )?;
     for ((Lane { to, is_timer, name }, position), message) in messages {
         let Some(message) = message else {
-            delete.execute((&to.kind, is_timer, &to.key, name, position))?;
+            delete.execute((&to.kind, is_timer, &to.key, name, position.0))?;
             continue;
         };
         put.execute(params![
@@ -131,10 +134,10 @@ fn messages(connection: &Connection, messages: &BTreeMap<Slot, Option<Message>>)
             is_timer,
             to.key,
             name,
-            position,
+            position.0,
             shard_of(&to.key),
-            message.id,
-            message.due,
+            message.id.0,
+            message.due.0,
             message.period,
             message.attempts,
             &*message.body,
@@ -150,7 +153,7 @@ fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
          (SELECT kind, key, id FROM zctor_receipts WHERE expires <= ? ORDER BY expires LIMIT 1)",
     )?;
     for _ in 0..batch.receipts_to_purge() {
-        if purge.execute([batch.now])? == 0 {
+        if purge.execute([batch.now.0])? == 0 {
             break;
         }
     }
@@ -164,17 +167,17 @@ fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
             key,
             id,
             receipt.digest,
-            receipt.expires,
+            receipt.expires.0,
             &*receipt.reply,
         ))?;
     }
     Ok(())
 }
 
-fn failure(connection: &Connection, id: i64, failure: Option<&Failure>) -> Result<()> {
+fn failure(connection: &Connection, id: MessageId, failure: Option<&Failure>) -> Result<()> {
     let Some(failure) = failure else {
         let mut delete = connection.prepare_cached("DELETE FROM zctor_failures WHERE id = ?")?;
-        return delete.execute([id]).map(drop);
+        return delete.execute([id.0]).map(drop);
     };
     let Lane { to, is_timer, name } = &failure.lane;
     let mut put = connection.prepare_cached(
@@ -183,27 +186,27 @@ fn failure(connection: &Connection, id: i64, failure: Option<&Failure>) -> Resul
          VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
     )?;
     put.execute(params![
-        id,
+        id.0,
         to.kind,
         is_timer,
         to.key,
         name,
         shard_of(&to.key),
-        failure.due,
-        failure.scheduled,
-        failure.first_attempt,
+        failure.due.0,
+        failure.scheduled.0,
+        failure.first_attempt.0,
         failure.crashes,
-        failure.running_on,
+        failure.running_on.encode(),
         failure.uptime,
         failure.error,
     ])?;
     Ok(())
 }
 
-fn dead_letter(connection: &Connection, id: i64, dead: Option<&Dead>) -> Result<()> {
+fn dead_letter(connection: &Connection, id: MessageId, dead: Option<&Dead>) -> Result<()> {
     let Some(Dead { message, error, at }) = dead else {
         return connection
-            .execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id])
+            .execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id.0])
             .map(drop);
     };
     let Lane { to, is_timer, name } = &message.lane;
@@ -214,13 +217,13 @@ fn dead_letter(connection: &Connection, id: i64, dead: Option<&Dead>) -> Result<
     )?;
     let body = &*message.body;
     put.execute((
-        id,
+        id.0,
         &to.kind,
         is_timer,
         &to.key,
         name,
         message.attempts,
-        at,
+        at.0,
         error,
         body,
     ))?;

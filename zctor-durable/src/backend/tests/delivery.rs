@@ -5,6 +5,8 @@ use crate::backend::delivery::{
     Condition, LANE_BYTES, LanePage, LaneRead, Position, READ_BYTES, Rest, Scan, ScanIndex, Waiting,
 };
 use crate::backend::records::{Message, Write};
+use crate::ids::MessageId;
+use crate::time::WallTime;
 
 suite!(on_memory_and_sqlite, on_postgres:
     sweep_finds_the_first_tell_of_each_lane_and_jumps_over_the_rest,
@@ -43,13 +45,13 @@ fn commit_names_the_new_tells_that_are_first_in_their_lanes(join: Join) {
 
 fn retry(key: &str, id: i64, due: i64) -> Message {
     Message {
-        due,
+        due: WallTime(due),
         ..tell("K", key, "s", id)
     }
 }
 
 fn outline(pages: &[LanePage]) -> Vec<(Vec<i64>, Rest)> {
-    let ids = |page: &LanePage| Vec::from_iter(page.messages.iter().map(|row| row.message.id));
+    let ids = |page: &LanePage| Vec::from_iter(page.messages.iter().map(|row| row.message.id.0));
     pages.iter().map(|page| (ids(page), page.rest)).collect()
 }
 
@@ -101,7 +103,7 @@ fn sweep_names_the_next_retry_that_no_index_has(join: Join) {
         .map(put),
     );
     let page = node.scan(scan(ScanIndex::Tells, 10));
-    assert_eq!((ids(&page), page.next_due), (vec![5], Some(30)));
+    assert_eq!((ids(&page), page.next_due), (vec![5], Some(WallTime(30))));
 }
 
 fn scan_of_timers_is_in_the_order_of_time_and_names_the_next_one(join: Join) {
@@ -130,14 +132,17 @@ fn scan_of_timers_is_in_the_order_of_time_and_names_the_next_one(join: Join) {
             ..scan(ScanIndex::Timers, now)
         })
     };
-    assert_eq!(page(9, Position::start(), 10).next_due, Some(10));
-    assert_eq!(page(9, Position::start(), 9).next_due, None);
-    let first = page(20, Position::start(), 99);
+    assert_eq!(
+        page(9, Position::start(), WallTime(10)).next_due,
+        Some(WallTime(10))
+    );
+    assert_eq!(page(9, Position::start(), WallTime(9)).next_due, None);
+    let first = page(20, Position::start(), WallTime(99));
     assert_eq!((ids(&first), first.next_due), (vec![1, 2], None));
-    let second = page(20, first.next.unwrap(), 99);
+    let second = page(20, first.next.unwrap(), WallTime(99));
     assert_eq!(
         (ids(&second), second.next, second.next_due),
-        (vec![3], None, Some(21))
+        (vec![3], None, Some(WallTime(21)))
     );
     assert_eq!(node.messages(scan(ScanIndex::Timers, 21)), timers);
 }
@@ -165,7 +170,7 @@ fn scan_of_retries_is_in_the_order_of_time_and_marks_orphans(join: Join) {
     let found = first
         .entries
         .iter()
-        .map(|entry| (entry.id, entry.condition));
+        .map(|entry| (entry.id.0, entry.condition));
     assert_eq!(
         Vec::from_iter(found),
         [(5, Orphaned), (6, Orphaned), (3, Normal), (1, Normal)]
@@ -175,10 +180,13 @@ fn scan_of_retries_is_in_the_order_of_time_and_marks_orphans(join: Join) {
         from,
         ..scan(ScanIndex::Retries, 20)
     });
-    assert_eq!((ids(&second), second.next_due), (vec![2], Some(21)));
+    assert_eq!(
+        (ids(&second), second.next_due),
+        (vec![2], Some(WallTime(21)))
+    );
     node.write(&[
-        Write::Failure(5, None),
-        Write::Failure(3, None),
+        Write::Failure(MessageId(5), None),
+        Write::Failure(MessageId(3), None),
         failed(&retry("b", 1, 22)),
     ]);
     assert_eq!(ids(&node.scan(scan(ScanIndex::Retries, 99))), [6, 2, 4, 1]);
@@ -201,10 +209,10 @@ fn lane_is_read_behind_an_id_up_to_a_limit_or_a_later_time(join: Join) {
     assert_eq!(
         outline(&node.lanes(&lanes, i64::MIN, 2, 19)),
         [
-            later(20, true),
+            later(WallTime(20), true),
             (vec![1, 2], Rest::Unread),
             (vec![], Rest::Empty),
-            later(30, false),
+            later(WallTime(30), false),
             (vec![8], Rest::Empty)
         ]
     );

@@ -3,6 +3,7 @@
 use super::rig::{Join, at, dead, failed, failure, put, receipt, state, tell, timer};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_STATE, start_of, start_of_kind};
 use crate::backend::records::{Message, Write};
+use crate::ids::MessageId;
 
 suite! {
     on_memory_and_sqlite, on_postgres:
@@ -13,7 +14,7 @@ suite! {
 }
 
 fn ids(rows: &[Listed]) -> Vec<i64> {
-    rows.iter().map(|row| row.message.id).collect()
+    rows.iter().map(|row| row.message.id.0).collect()
 }
 
 fn summary_has_a_state_unless_it_is_large(join: Join) {
@@ -96,11 +97,11 @@ fn searches_continue_where_they_have_stopped(join: Join) {
     let (mut next, mut pages) = (Some(start_of_kind("W".into())), Vec::new());
     while let Some(from) = next {
         let page = node.wait(node.backend.sent("K/a".into(), from, 2));
-        pages.push(Vec::from_iter(page.found.iter().map(|slot| slot.1)));
+        pages.push(Vec::from_iter(page.found.iter().map(|slot| slot.1.0)));
         next = page.next;
     }
     assert_eq!(pages, [&[1, 2][..], &[3], &[], &[13]]);
-    let (mut next, mut pages) = (Some(0), Vec::new());
+    let (mut next, mut pages) = (Some(MessageId(0)), Vec::new());
     while let Some(from) = next {
         let page = node.wait(node.backend.letters(LetterSearch {
             of: Some(at("K", "a")),

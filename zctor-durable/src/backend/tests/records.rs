@@ -6,6 +6,8 @@ use super::rig::{Join, at, dead, put, receipt, scan, state, tell, timer};
 use crate::backend::delivery::{Position, Scan, ScanIndex};
 use crate::backend::records::{Dead, Receipt, Write};
 use crate::backend::{Commit, Failed, Fence, Found, LATE, Read};
+use crate::ids::{CommitNumber, MessageId};
+use crate::time::WallTime;
 
 suite!(on_memory_and_sqlite, on_postgres:
     batch_that_is_sent_again_is_not_applied,
@@ -28,7 +30,13 @@ fn batch_that_is_sent_again_is_not_applied(join: Join) {
     let (number, is_revoked) = (1, false);
     for from in [0, 2] {
         let commit = node.commit(from, 0, &[state("K", "b", "1")]);
-        assert_eq!(commit, Commit::Fenced(Fence { number, is_revoked }));
+        assert_eq!(
+            commit,
+            Commit::Fenced(Fence {
+                number: CommitNumber(number),
+                is_revoked
+            })
+        );
     }
     assert_eq!(node.keys(None, 9), "a");
 }
@@ -37,12 +45,18 @@ fn join_revokes_the_earlier_fence_and_begins_above_its_clock(join: Join) {
     let old = join();
     old.write(&[state("K", "a", "1")]);
     let (new, number, is_revoked) = (join(), 1, true);
-    assert_eq!(old.fence(), Fence { number, is_revoked });
+    assert_eq!(
+        old.fence(),
+        Fence {
+            number: CommitNumber(number),
+            is_revoked
+        }
+    );
     assert_eq!(
         old.commit(1, 0, &[state("K", "b", "1")]),
         Commit::Fenced(old.fence())
     );
-    assert!(new.session.clock > old.session.clock + 1_000);
+    assert!(new.session.clock.0 > old.session.clock.0 + 1_000);
     assert_eq!(new.session.store_id, old.session.store_id);
     assert_eq!(new.commit(0, 0, &[state("K", "c", "1")]), Commit::Applied);
     assert_eq!(new.keys(None, 9), "a,c");
@@ -63,7 +77,7 @@ fn read_finds_the_last_state_and_the_timers_of_one_actor(join: Join) {
     };
     assert_eq!(
         (row.version, &*row.json, timers),
-        (3, "2", vec![("".into(), 2)])
+        (3, "2", vec![("".into(), MessageId(2))])
     );
     let timer = timer("K", "a", "", 2, 0).slot();
     node.write(&[
@@ -92,11 +106,11 @@ fn commit_with_a_receipt_purges_some_expired_ones_and_no_other(join: Join) {
         let read = |id: &i64| node.read(Read::Receipt(at("K", "a"), id.to_string().into()));
         Vec::from_iter((1..=30).filter(|id| matches!(read(id), Found::Receipt(Some(_)))))
     };
-    node.write(&Vec::from_iter((1..=30).map(|id| put(id, id))));
-    node.write(&[put(1, 1_000)]);
-    node.commit(2, 25, &[put(100, 1_000)]);
+    node.write(&Vec::from_iter((1..=30).map(|id| put(id, WallTime(id)))));
+    node.write(&[put(1, WallTime(1_000))]);
+    node.commit(2, 25, &[put(100, WallTime(1_000))]);
     assert_eq!(first(), Vec::from_iter([1].into_iter().chain(20..=30)));
-    node.commit(3, 25, &[put(101, 1_000)]);
+    node.commit(3, 25, &[put(101, WallTime(1_000))]);
     assert_eq!(first(), [1, 26, 27, 28, 29, 30]);
 }
 
@@ -123,17 +137,26 @@ fn keys_and_dead_letters_come_in_pages(join: Join) {
     let letters = [1, 2, 3].map(|id| Dead {
         message: tell("K", "a", "s", id),
         error: "why".to_owned(),
-        at: 5,
+        at: WallTime(5),
     });
     node.write(
         &letters
             .clone()
             .map(|dead| Write::Dead(dead.message.id, Some(dead))),
     );
-    assert_eq!(node.wait(node.backend.dead_letters(2, 1)), letters[1..2]);
-    node.write(&[Write::Dead(1, None)]);
-    assert_eq!(node.wait(node.backend.dead_letters(0, 9)), letters[1..]);
-    assert_eq!(node.wait(node.backend.survey(0, 1)).dead_letters["K"], 2);
+    assert_eq!(
+        node.wait(node.backend.dead_letters(MessageId(2), 1)),
+        letters[1..2]
+    );
+    node.write(&[Write::Dead(MessageId(1), None)]);
+    assert_eq!(
+        node.wait(node.backend.dead_letters(MessageId(0), 9)),
+        letters[1..]
+    );
+    assert_eq!(
+        node.wait(node.backend.survey(WallTime(0), 1)).dead_letters["K"],
+        2
+    );
 }
 
 fn survey_counts_each_kind_and_lists_crowded_actors(join: Join) {
@@ -148,7 +171,7 @@ fn survey_counts_each_kind_and_lists_crowded_actors(join: Join) {
         .map(put),
     );
     node.write(&[timer("L", "a", "t", 4, 10), timer("L", "a", "u", 5, 11)].map(put));
-    let survey = node.wait(node.backend.survey(10 + LATE, 2));
+    let survey = node.wait(node.backend.survey(WallTime(10 + LATE), 2));
     let kinds = survey
         .kinds
         .iter()
@@ -172,7 +195,7 @@ fn revived_message_is_stored_only_if_it_was_a_dead_letter(join: Join) {
     node.write(&writes);
     assert_eq!(node.tells(), [1, 3, 4, 5]);
     assert_eq!(node.messages(scan(ScanIndex::Tells, 0))[2], later);
-    assert_eq!(node.wait(node.backend.dead_letters(0, 9)), []);
+    assert_eq!(node.wait(node.backend.dead_letters(MessageId(0), 9)), []);
 
     node.write(&[Write::Message(tells[0].slot(), None)]);
     node.write(&[revive(0)]);
@@ -201,7 +224,7 @@ fn reads_of_one_call_are_answered_in_their_order(join: Join) {
         .into_iter()
         .map(|found| match found.unwrap() {
             Found::Actor(Some(row), _) => row.json.to_string(),
-            Found::Receipt(Some(receipt)) => receipt.expires.to_string(),
+            Found::Receipt(Some(receipt)) => receipt.expires.0.to_string(),
             _ => "-".to_owned(),
         });
     assert_eq!(Vec::from_iter(found), ["-", "2", "7", "-", "1", "2"]);
@@ -227,7 +250,7 @@ fn names_and_errors_may_have_any_character(join: Join) {
     );
     node.write(&Vec::from_iter(timers.iter().cloned().map(put)));
     let after = |name: Option<&str>| {
-        let mut from = Position::at(0);
+        let mut from = Position::at(WallTime(0));
         if let Some(name) = name {
             (from.key, from.name) = ("\u{1}".into(), format!("{name}\0").into());
         }
@@ -243,15 +266,18 @@ fn names_and_errors_may_have_any_character(join: Join) {
         let letter = Dead {
             message: tell("K", "a", name, 1),
             error: name.to_owned(),
-            at: 0,
+            at: WallTime(0),
         };
         node.write(&[
             receipt("a", name, 9),
-            Write::Dead(1, Some(letter.clone())),
+            Write::Dead(MessageId(1), Some(letter.clone())),
             Write::Message(timer.slot(), None),
         ]);
         assert!(node.has_receipt("a", name));
-        assert_eq!(node.wait(node.backend.dead_letters(0, 9)), [letter]);
+        assert_eq!(
+            node.wait(node.backend.dead_letters(MessageId(0), 9)),
+            [letter]
+        );
     }
     assert_eq!(after(None), []);
 }
@@ -306,5 +332,5 @@ fn batch_with_a_handled_tell_that_has_no_row_is_refused(join: Join) {
     let again = node.send(2, 0, &handle("second"));
     let failed = node.wait(Box::pin(async { again.await.err().ok_or(()) }));
     assert!(matches!(failed, Failed::Refused(_)), "{failed:?}");
-    assert_eq!((&*node.keys(None, 9), node.fence().number), ("first", 2));
+    assert_eq!((&*node.keys(None, 9), node.fence().number.0), ("first", 2));
 }

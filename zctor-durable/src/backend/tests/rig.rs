@@ -18,10 +18,14 @@ use crate::backend::delivery::{
     LanePage, LaneRange, LaneRead, Position, Scan, ScanIndex, ScanPage,
 };
 use crate::backend::memory::{Memory, MemoryDatabase};
-use crate::backend::records::{Address, Dead, Failure, Lane, Message, Receipt, StateRow, Write};
+use crate::backend::records::{
+    Address, Dead, Failure, Lane, Message, Receipt, RunningOn, StateRow, Write,
+};
 use crate::backend::roster::{Applicant, Change, Contact, Registry, Roster, ShardRow, Shards};
 use crate::backend::sqlite::Sqlite;
 use crate::backend::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step};
+use crate::ids::{CommitNumber, Epoch, IdClock, MessageId, NodeId, ProcessId};
+use crate::time::WallTime;
 
 /// A process that has joined.
 pub(super) struct Node<'a, B: ?Sized = dyn Backend> {
@@ -72,8 +76,8 @@ impl<B: Backend + ?Sized> Node<'_, B> {
     }
 
     pub(super) fn heads(&self, writes: &[Write]) -> Vec<i64> {
-        let (_, heads) = self.wait(self.begin_commit(self.fence().number, 0, writes));
-        heads.iter().map(|head| head.id).collect()
+        let (_, heads) = self.wait(self.begin_commit(self.fence().number.0, 0, writes));
+        heads.iter().map(|head| head.id.0).collect()
     }
 
     fn begin_commit(
@@ -82,16 +86,15 @@ impl<B: Backend + ?Sized> Node<'_, B> {
         now: i64,
         writes: &[Write],
     ) -> Answer<(Commit, Heads), Failed> {
-        let (node, to, clock) = (self.session.node, from + 1, self.session.clock + 1_000);
         let step = Step {
-            node,
-            from,
+            node: self.session.node,
+            from: CommitNumber(from),
             slack: 0,
-            to,
-            clock,
+            to: CommitNumber(from + 1),
+            clock: IdClock(self.session.clock.0 + 1_000),
         };
         self.backend
-            .commit(step, Arc::new(Batch::new(writes.iter(), now)))
+            .commit(step, Arc::new(Batch::new(writes.iter(), WallTime(now))))
     }
 
     pub(super) fn commit(&self, from: i64, now: i64, writes: &[Write]) -> Commit {
@@ -99,7 +102,10 @@ impl<B: Backend + ?Sized> Node<'_, B> {
     }
 
     pub(super) fn write(&self, writes: &[Write]) {
-        assert_eq!(self.commit(self.fence().number, 0, writes), Commit::Applied);
+        assert_eq!(
+            self.commit(self.fence().number.0, 0, writes),
+            Commit::Applied
+        );
     }
 
     pub(super) fn read(&self, read: Read) -> Found {
@@ -135,7 +141,7 @@ impl<B: Backend + ?Sized> Node<'_, B> {
 
     /// Returns all messages of the lanes that a scan finds.
     pub(super) fn messages(&self, scan: Scan) -> Vec<Message> {
-        let now = scan.now;
+        let now = scan.now.0;
         let entries = self.scan(scan).entries.into_iter();
         let pages = entries.flat_map(|entry| self.lanes(&[&entry.lane], i64::MIN, 99, now));
         Vec::from_iter(
@@ -148,7 +154,7 @@ impl<B: Backend + ?Sized> Node<'_, B> {
     /// Returns the IDs of the tells to the kind `K`.
     pub(super) fn tells(&self) -> Vec<i64> {
         let tells = self.messages(scan(ScanIndex::Tells, 0)).into_iter();
-        tells.map(|tell| tell.id).collect()
+        tells.map(|tell| tell.id.0).collect()
     }
 }
 
@@ -159,7 +165,7 @@ pub(super) fn on_memory_and_sqlite(case: fn(Join)) {
     let tables = Arc::<Mutex<MemoryDatabase>>::default();
     case(&|| {
         let (system, tables) = (system(), Arc::clone(&tables));
-        let session = lock(&tables).join(0);
+        let session = lock(&tables).join(WallTime(0));
         let backend = Box::new(Memory::new(system, tables));
         Node {
             sim,
@@ -174,7 +180,7 @@ pub(super) fn on_memory_and_sqlite(case: fn(Join)) {
     case(&|| {
         // Without its lock file, only the fence protects the store.
         let _ = std::fs::remove_file(folder.join("db-lock"));
-        let (sqlite, session) = Sqlite::open(system(), &folder.join("db"), 0).unwrap();
+        let (sqlite, session) = Sqlite::open(system(), &folder.join("db"), WallTime(0)).unwrap();
         let backend = Box::new(sqlite);
         Node {
             sim,
@@ -200,8 +206,8 @@ pub(super) fn tell(kind: &str, key: &str, name: &str, id: i64) -> Message {
     let (lane, body) = (Lane { to, is_timer, name }, [0, 255].into());
     Message {
         lane,
-        id,
-        due: 0,
+        id: MessageId(id),
+        due: WallTime::IMMEDIATELY,
         period: None,
         attempts: 2,
         body,
@@ -210,7 +216,9 @@ pub(super) fn tell(kind: &str, key: &str, name: &str, id: i64) -> Message {
 
 pub(super) fn timer(kind: &str, key: &str, name: &str, id: i64, due: i64) -> Message {
     let mut timer = tell(kind, key, name, id);
-    (timer.lane.is_timer, timer.due, timer.period) = (true, due, Some(7));
+    timer.lane.is_timer = true;
+    timer.due = WallTime(due);
+    timer.period = Some(7);
     timer
 }
 
@@ -225,8 +233,8 @@ pub(super) fn scan(index: ScanIndex, now: i64) -> Scan {
         shards: Shards::ALL,
         index,
         from: Position::start(),
-        now,
-        horizon: i64::MAX,
+        now: WallTime(now),
+        horizon: WallTime::MAX,
         limit: 99,
     }
 }
@@ -234,30 +242,30 @@ pub(super) fn scan(index: ScanIndex, now: i64) -> Scan {
 pub(super) fn lane_read(lanes: &[&Lane], after: i64, limit: usize, now: i64) -> LaneRead {
     let range = |lane: &&Lane| LaneRange {
         lane: (*lane).clone(),
-        after,
+        after: MessageId(after),
         limit,
     };
     LaneRead {
         kind: Arc::clone(&lanes[0].to.kind),
         lanes: lanes.iter().map(range).collect(),
-        now,
+        now: WallTime(now),
         max_body: usize::MAX,
     }
 }
 
 pub(super) fn ids(page: &ScanPage) -> Vec<i64> {
-    page.entries.iter().map(|entry| entry.id).collect()
+    page.entries.iter().map(|entry| entry.id.0).collect()
 }
 
 /// Returns the row of a message whose next attempt is at its `due`.
 pub(super) fn failure(message: &Message) -> Failure {
     Failure {
-        scheduled: 1,
+        scheduled: WallTime(1),
         crashes: 2,
-        running_on: i64::MAX,
+        running_on: RunningOn::Begun(NodeId(i64::MAX)),
         uptime: 4,
         error: "why\0".into(),
-        ..Failure::first(message, 3)
+        ..Failure::first(message, WallTime(3))
     }
 }
 
@@ -267,7 +275,14 @@ pub(super) fn failed(message: &Message) -> Write {
 
 pub(super) fn dead(message: Message) -> Write {
     let (error, at) = ("why".to_owned(), 5);
-    Write::Dead(message.id, Some(Dead { message, error, at }))
+    Write::Dead(
+        message.id,
+        Some(Dead {
+            message,
+            error,
+            at: WallTime(at),
+        }),
+    )
 }
 
 pub(super) fn receipt(key: &str, id: &str, expires: i64) -> Write {
@@ -278,7 +293,7 @@ pub(super) fn receipt(key: &str, id: &str, expires: i64) -> Write {
         Receipt {
             digest,
             reply,
-            expires,
+            expires: WallTime(expires),
         },
     )
 }
@@ -293,7 +308,7 @@ pub(super) type JoinAs<'a> = &'a dyn Fn(i64) -> Node<'a, dyn Shared>;
 
 pub(super) fn contact(process: i64) -> Contact {
     Contact {
-        process,
+        process: ProcessId(process),
         name: format!("node-{process}"),
         address: format!("127.0.0.1:{process}"),
         host: "host".to_owned(),
@@ -307,16 +322,16 @@ pub(super) fn applicant(process: i64) -> Applicant {
         store_id: None,
         timeline: None,
         patience: Duration::from_secs(3_600),
-        now: 0,
+        now: WallTime(0),
     }
 }
 
 /// Returns IDs of nodes that fall, so that their order is not the order of joining.
-pub(super) fn new_node() -> i64 {
+pub(super) fn new_node() -> NodeId {
     // Another range in each run, because a stored dump has the IDs of an earlier one.
     static NEXT: LazyLock<AtomicI64> =
         LazyLock::new(|| AtomicI64::new(i64::MAX - (RandomState::new().hash_one(0) >> 2) as i64));
-    NEXT.fetch_sub(1, Relaxed)
+    NodeId(NEXT.fetch_sub(1, Relaxed))
 }
 
 impl<B: Shared + ?Sized> Node<'_, B> {
@@ -329,22 +344,29 @@ impl<B: Shared + ?Sized> Node<'_, B> {
     }
 
     /// Returns the node and the epoch of a shard of the kind `K`.
-    pub(super) fn holder(&self, shard: u8) -> (i64, i64) {
+    pub(super) fn holder(&self, shard: u8) -> (NodeId, i64) {
         let holders = self.roster().shards.remove("K");
         let holder = holders.map_or_else(ShardRow::default, |all| all[usize::from(shard)]);
-        (holder.node, holder.epoch)
+        (holder.node, holder.epoch.0)
     }
 
     /// Returns the change that revokes this node at a commit number.
     pub(super) fn revoke(&self, number: i64) -> Change {
         let node = self.session.node;
-        Change::Revoke { node, number }
+        Change::Revoke {
+            node,
+            number: CommitNumber(number),
+        }
     }
 }
 
 pub(super) fn claim(shard: u8, epoch: i64) -> Change {
     let kind = "K".into();
-    Change::Claim { kind, shard, epoch }
+    Change::Claim {
+        kind,
+        shard,
+        epoch: Epoch(epoch),
+    }
 }
 
 pub(super) fn on_memory(case: fn(JoinAs)) {

@@ -12,6 +12,8 @@ use crate::backend::roster::{Applicant, Change, Member, SHARDS, ShardRow, Shards
 use crate::backend::seen::Mark;
 use crate::backend::{Commit, Fence, Step, first_clock};
 use crate::format::json::shard_of;
+use crate::ids::{CommitNumber, Epoch, IdClock, NodeId, ProcessId};
+use crate::time::WallTime;
 
 suite!(on_memory, shared_on_postgres:
     join_takes_the_lowest_free_slot_and_revokes_only_its_own_process,
@@ -51,18 +53,21 @@ fn join_takes_the_lowest_free_slot_and_revokes_only_its_own_process(join: JoinAs
 fn join_begins_above_the_clock_of_each_node(join: JoinAs) {
     let old = join(1);
     old.change([Change::Leave]);
-    assert_eq!(old.roster().clock, old.session.clock + 1_000);
-    let (ahead, clock) = (join(2), first_clock(0, 4_000_000_000_000));
-    assert!(ahead.session.clock > old.session.clock + 1_000);
+    assert_eq!(old.roster().clock, IdClock(old.session.clock.0 + 1_000));
+    let (ahead, clock) = (
+        join(2),
+        first_clock(IdClock(0), WallTime(4_000_000_000_000)),
+    );
+    assert!(ahead.session.clock > IdClock(old.session.clock.0 + 1_000));
     let step = Step {
         node: ahead.session.node,
-        from: 0,
+        from: CommitNumber(0),
         slack: 0,
-        to: 1,
+        to: CommitNumber(1),
         clock,
     };
     ahead.wait(ahead.backend.commit(step, Default::default()));
-    assert_eq!(join(3).session.clock, clock + 1);
+    assert_eq!(join(3).session.clock, clock.next());
     assert_eq!(ahead.session.store_id, old.session.store_id);
 }
 
@@ -114,18 +119,25 @@ fn join_refuses_an_earlier_timeline_that_lacks_a_commit(join: JoinAs) {
         });
         node.wait(Box::pin(async { Ok::<_, ()>(joined.await.err()) }))
     };
-    assert!(refusal(present, 1).is_none() && refusal(present + 1, 0).is_none());
-    let error = refusal(present + 1, 1).unwrap();
+    assert!(
+        refusal(present, CommitNumber(1)).is_none()
+            && refusal(present + 1, CommitNumber(0)).is_none()
+    );
+    let error = refusal(present + 1, CommitNumber(1)).unwrap();
     assert!(error.to_string().contains("former primary"), "{error}");
 }
 
 fn links_are_those_that_live_nodes_have_stored(join: JoinAs) {
     let [first, second, gone] = [1, 2, 3].map(join);
-    first.wait(first.backend.exchange_links(first.session.node, vec![2, 3]));
+    first.wait(
+        first
+            .backend
+            .exchange_links(first.session.node, vec![ProcessId(2), ProcessId(3)]),
+    );
     gone.change([Change::Leave]);
     let lists = second.wait(second.backend.exchange_links(second.session.node, vec![]));
     let expected = [
-        (first.session.node, vec![2, 3]),
+        (first.session.node, vec![ProcessId(2), ProcessId(3)]),
         (second.session.node, vec![]),
     ];
     assert_eq!(lists, expected.into());
@@ -144,35 +156,36 @@ fn roster_shows_the_live_nodes_in_order(join: JoinAs) {
         Member {
             node: last.session.node,
             contact: contact(3),
-            number: 0,
-            moved_at: 0,
+            number: CommitNumber(0),
+            moved_at: CommitNumber(0),
             clock: last.session.clock,
             kinds: vec![],
         },
         Member {
             node: first.session.node,
             contact: contact(1),
-            number: 3,
-            moved_at: 2,
-            clock: first.session.clock + 1_000,
+            number: CommitNumber(3),
+            moved_at: CommitNumber(2),
+            clock: IdClock(first.session.clock.0 + 1_000),
             kinds: vec!["K".into(), "{L,\"".into()],
         },
     ];
     let (roster, mut holders) = (last.roster(), vec![ShardRow::default(); SHARDS]);
-    (holders[255].node, holders[255].epoch) = (first.session.node, 1);
+    holders[255].node = first.session.node;
+    holders[255].epoch = Epoch(1);
     assert_eq!(roster.members, members);
     assert_eq!(roster.shards, [("K".into(), holders)].into());
     assert!(last.wait(last.backend.roster(false)).shards.is_empty());
 
     first.change([Change::Host(vec![]), release(255)]);
     let member = last.roster().members.remove(1);
-    assert_eq!((member.moved_at, member.kinds), (4, vec![]));
+    assert_eq!((member.moved_at, member.kinds), (CommitNumber(4), vec![]));
 }
 
 fn claim_needs_the_epoch_and_a_shard_without_a_live_holder(join: JoinAs) {
     let [a, b] = [1, 2].map(join);
     a.change([claim(0, 1)]);
-    assert_eq!(a.holder(0), (0, 0));
+    assert_eq!(a.holder(0), (NodeId::NONE, 0));
     a.change([claim(0, 0), claim(1, 0)]);
     b.change([claim(0, 0), claim(1, 1), claim(2, 0)]);
     b.change([release(0)]);
@@ -185,7 +198,7 @@ fn claim_needs_the_epoch_and_a_shard_without_a_live_holder(join: JoinAs) {
 
     a.change([release(0)]);
     b.change([claim(0, 0)]);
-    assert_eq!(a.holder(0), (0, 1));
+    assert_eq!(a.holder(0), (NodeId::NONE, 1));
     a.change([Change::Leave]);
     b.change([claim(0, 1), claim(1, 1)]);
     assert_eq!([0, 1].map(|shard| b.holder(shard)), [(of_b, 2); 2]);
@@ -202,7 +215,13 @@ fn revoke_needs_the_number_and_shuts_the_victim_out(join: JoinAs) {
     assert_eq!(other.holder(7), (other.session.node, 2));
     let (number, is_revoked) = (1, true);
     let commit = victim.commit(1, 0, &[state("K", "a", "1")]);
-    assert_eq!(commit, Commit::Fenced(Fence { number, is_revoked }));
+    assert_eq!(
+        commit,
+        Commit::Fenced(Fence {
+            number: CommitNumber(number),
+            is_revoked
+        })
+    );
     assert_eq!(other.keys(None, 9), "");
 }
 
@@ -210,7 +229,13 @@ fn node_that_leaves_stores_its_last_batch(join: JoinAs) {
     let node = join(1);
     node.write(&[state("K", "a", "1"), Write::Change(Change::Leave)]);
     let (number, is_revoked) = (1, true);
-    assert_eq!(node.fence(), Fence { number, is_revoked });
+    assert_eq!(
+        node.fence(),
+        Fence {
+            number: CommitNumber(number),
+            is_revoked
+        }
+    );
     assert_eq!(node.keys(None, 9), "a");
     assert_eq!(node.roster().members, []);
 }
@@ -224,7 +249,10 @@ fn fenced_commit_makes_no_change(join: JoinAs) {
     node.session.node = new_node();
     assert_eq!(node.fence(), Fence::MISSING);
     assert_eq!(node.commit(0, 0, &changes), Commit::Fenced(Fence::MISSING));
-    assert_eq!((node.roster().members, node.holder(0)), (before, (0, 0)));
+    assert_eq!(
+        (node.roster().members, node.holder(0)),
+        (before, (NodeId::NONE, 0))
+    );
 }
 
 fn scan_passes_over_other_shards(join: JoinAs) {
@@ -257,7 +285,7 @@ fn scan_passes_over_other_shards(join: JoinAs) {
     };
     assert_eq!(scan(&["b", "d"], ScanIndex::Tells, 0), (vec![2, 4], None));
     for index in [ScanIndex::Timers, ScanIndex::Retries] {
-        assert_eq!(scan(&["b", "d"], index, 2), (vec![12], Some(4)));
+        assert_eq!(scan(&["b", "d"], index, 2), (vec![12], Some(WallTime(4))));
         assert_eq!(scan(&["b", "d"], index, 4), (vec![12, 14], None));
         assert_eq!(scan(&[], index, 4), (vec![], None));
     }
@@ -268,18 +296,21 @@ fn heartbeats_move_the_fence_only_within_the_slack_of_a_commit(join: JoinAs) {
     node.write(&[put(first.clone())]);
     let step = Step {
         node: node.session.node,
-        from: 1,
+        from: CommitNumber(1),
         slack: 2,
-        to: 4,
+        to: CommitNumber(4),
         clock: node.session.clock,
     };
     let beats = [(); 3].map(|()| node.wait(node.backend.beat(step)));
-    assert_eq!((beats, node.fence().number), ([true, true, false], 3));
+    assert_eq!(
+        (beats, node.fence().number),
+        ([true, true, false], CommitNumber(3))
+    );
     other.change([node.revoke(1)]);
     let commit = |step, writes: &[Write]| {
         node.wait(
             node.backend
-                .commit(step, Batch::new(writes.iter(), 0).into()),
+                .commit(step, Batch::new(writes.iter(), WallTime(0)).into()),
         )
         .0
     };
@@ -294,15 +325,15 @@ fn heartbeats_move_the_fence_only_within_the_slack_of_a_commit(join: JoinAs) {
     assert_eq!(commit(step, &again), Commit::Fenced(node.fence()));
     other.change([node.revoke(4)]);
     let step = Step {
-        from: 4,
-        to: 7,
+        from: CommitNumber(4),
+        to: CommitNumber(7),
         ..step
     };
     assert!(!node.wait(node.backend.beat(step)), "it is revoked");
     assert_eq!(
         commit(step, &again),
         Commit::Fenced(Fence {
-            number: 4,
+            number: CommitNumber(4),
             is_revoked: true
         })
     );

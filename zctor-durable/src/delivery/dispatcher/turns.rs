@@ -7,28 +7,31 @@ use super::{Dispatcher, Requested};
 use crate::backend::delivery::{LanePage, Rest, ScanIndex};
 use crate::backend::records::{Failure, Write};
 use crate::delivery::event::Event;
+use crate::delivery::keys::First;
 use crate::delivery::load::Weight;
 use crate::delivery::plan::{Part, Plan};
 use crate::delivery::turn::{Disposition, Ended, Ticket, Turn};
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Transaction};
+use crate::ids::MessageId;
 use crate::poison::crashes::{self, REFRESH};
 use crate::poison::isolation::Probe;
 use crate::poison::screening::Screening;
+use crate::time::{Millis, Uptime};
 
 /// The milliseconds for which a key rests after a turn that has failed. The rest grows with the time
 /// for which the key has been stuck.
-pub(super) const MIN_REST: i64 = 250;
-const MAX_REST: i64 = 5_000;
+pub(super) const MIN_REST: Millis = 250;
+const MAX_REST: Millis = 5_000;
 
 /// The least rest of a key whose next timer is still on its way to the dispatcher.
-const SHORT_REST: i64 = 4;
+const SHORT_REST: Millis = 4;
 
 /// A turn is slow once its handlers have run for `SLOW_HANDLER`, or once it has waited for its actor for
 /// `SLOW_ACTOR` milliseconds. A brisk one is looked at after each `REVIEW` milliseconds.
 const SLOW_HANDLER: Duration = Duration::from_millis(20);
-const SLOW_ACTOR: i64 = 250;
-const REVIEW: i64 = 25;
+const SLOW_ACTOR: Millis = 250;
+const REVIEW: Millis = 25;
 
 /// A refusal stays behind if its key moves away. Forgetting one only repeats an attempt.
 const MAX_REFUSALS: usize = 100_000;
@@ -40,11 +43,11 @@ pub(super) struct Running {
     parts: Vec<Part>,
     weight: Weight,
     is_brisk: bool,
-    probe: Option<(Arc<Probe>, i64, Failure)>,
-    begun: i64,
+    probe: Option<(Arc<Probe>, MessageId, Failure)>,
+    begun: Uptime,
     /// The times of its next review, and of the next refresh of its probe's record.
-    review_at: i64,
-    refresh_at: i64,
+    review_at: Uptime,
+    refresh_at: Uptime,
 }
 
 impl Dispatcher {
@@ -70,7 +73,7 @@ impl Dispatcher {
         };
         for (lane, page) in lanes.into_iter().zip(pages) {
             if let Rest::Later { due, is_indexed } = page.rest {
-                let index = match (lane.0.is_timer, is_indexed) {
+                let index = match (lane.0.is_timer(), is_indexed) {
                     (true, _) => ScanIndex::Timers,
                     (false, true) => ScanIndex::Retries,
                     (false, false) => ScanIndex::Tells,
@@ -194,10 +197,10 @@ impl Dispatcher {
             let floor = gone.unwrap_or(part.after);
             // The lane of a job is not used again.
             let keeps_floors = self.engine.is_shared() && !self.is_worker;
-            if !part.listed.is_timer && floor > i64::MIN && keeps_floors {
+            if !part.listed.is_timer() && floor > MessageId::MIN && keeps_floors {
                 let lane = self.lane(&key, &part.listed);
                 self.floors.set(lane, &running.tenure, floor);
-                part.listed.first = i64::MAX;
+                part.listed.first = First::Tell(MessageId::MAX);
             }
             match (has_more, gone) {
                 (false, _) => {}
@@ -232,7 +235,7 @@ impl Dispatcher {
 
     /// Lets a key rest. The time is random, so that keys whose common commit has failed because of one
     /// of them do not meet again.
-    pub(super) fn rest(&mut self, key: &Arc<str>, least: i64) {
+    pub(super) fn rest(&mut self, key: &Arc<str>, least: Millis) {
         let random = self.engine.system.random();
         self.keys.rest(key, self.engine.uptime(), |stuck| {
             let pause = (stuck / 2).clamp(least, MAX_REST);
@@ -241,7 +244,7 @@ impl Dispatcher {
     }
 
     /// Finds the turns that have become slow, and refreshes the records of probes.
-    pub(super) fn review_turns(&mut self, now: i64) {
+    pub(super) fn review_turns(&mut self, now: Uptime) {
         while self.reviews.first().is_some_and(|(at, _)| *at <= now)
             && let Some((_, key)) = self.reviews.pop_first()
         {
@@ -249,7 +252,7 @@ impl Dispatcher {
         }
     }
 
-    fn review_turn(&mut self, key: Arc<str>, now: i64) {
+    fn review_turn(&mut self, key: Arc<str>, now: Uptime) {
         let running = self.running.get_mut(&key);
         let Some((turn, running)) = running.and_then(|run| Some((run.turn.upgrade()?, run))) else {
             return;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
+use crate::ids::NodeId;
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::peers::{Broken, PeerFuture};
 use crate::watch::protocol::{
@@ -44,7 +45,7 @@ pub(super) struct Link {
 
 struct ClientSession {
     publisher: Arc<Publisher>,
-    node: i64,
+    node: NodeId,
     number: u64,
 }
 
@@ -82,7 +83,7 @@ type Read = (u64, Arc<Query>);
 type Unsent = RoundRobin<Option<Read>>;
 
 impl Link {
-    pub(super) fn open(publisher: Arc<Publisher>, node: i64, now: Instant) -> Link {
+    pub(super) fn open(publisher: Arc<Publisher>, node: NodeId, now: Instant) -> Link {
         let number = publisher.engine.system.random();
         let session = ClientSession {
             publisher,

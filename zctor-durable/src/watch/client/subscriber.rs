@@ -15,6 +15,7 @@ use super::link::Link;
 use super::registry::{ClientEvent, Feeds};
 use crate::backoff::Backoff;
 use crate::call::traffic::AllTraffic;
+use crate::ids::NodeId;
 use crate::watch::owner::publisher::Publisher;
 use crate::watch::protocol::{Content, Update};
 use crate::watch::task::{Alarm, SLICE, next_slice};
@@ -52,7 +53,7 @@ struct Entry {
     feed: Arc<Feed>,
     /// The owner, and the serial of the first read there. An update with a lower serial is from an earlier
     /// subscription, and may be older than the feed's value.
-    subscription: Option<(i64, u64)>,
+    subscription: Option<(NodeId, u64)>,
     serial: u64,
     is_reading: bool,
     /// Set from the first attempt of a read until its answer.
@@ -70,7 +71,7 @@ struct Subscriber {
     backlog: VecDeque<ClientEvent>,
     /// By the IDs of their feeds. An entry is boxed, because the nodes of the tree are half empty.
     entries: BTreeMap<u64, Box<Entry>>,
-    links: BTreeMap<i64, Link>,
+    links: BTreeMap<NodeId, Link>,
     timers: BTreeSet<(Instant, u64, Timer)>,
     alarm: Alarm,
     now: Instant,
@@ -263,7 +264,7 @@ impl Subscriber {
         }
     }
 
-    fn poll_link(&mut self, node: i64, is_tick: bool, cx: &mut Context<'_>) {
+    fn poll_link(&mut self, node: NodeId, is_tick: bool, cx: &mut Context<'_>) {
         let Some(link) = self.links.get_mut(&node) else {
             return;
         };
@@ -290,7 +291,7 @@ impl Subscriber {
         }
     }
 
-    fn feeds_of(&self, node: i64) -> Vec<u64> {
+    fn feeds_of(&self, node: NodeId) -> Vec<u64> {
         let is_there = |entry: &Entry| entry.subscription.is_some_and(|(owner, _)| owner == node);
         self.entries
             .iter()
@@ -301,7 +302,7 @@ impl Subscriber {
 
     fn update(
         &mut self,
-        node: i64,
+        node: NodeId,
         Update {
             id,
             serial,

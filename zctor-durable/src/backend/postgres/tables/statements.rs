@@ -15,13 +15,14 @@ use crate::backend::table::selection::Selection;
 use crate::backend::table::sql::list;
 use crate::backend::table::value::{Type, Value};
 use crate::backend::table::writes::{MarkChange, altered};
+use crate::ids::NodeId;
 
 /// Lets the batch's rows and marks follow the call of a commit, if its result `c` meets `is_applied`.
 pub(in crate::backend::postgres) fn add_to_commit<'a>(
     call: &mut Statement<'a>,
     scope: Scope<'_>,
     is_applied: &str,
-    node: i64,
+    node: NodeId,
     batch: &'a Batch,
 ) {
     for rows in &batch.tables {

@@ -5,14 +5,16 @@ use rusqlite::{Connection, Result};
 use crate::backend::roster::Shards;
 use crate::backend::table::layout::Table;
 use crate::backend::table::writes::MarkChange;
+use crate::ids::{Epoch, NodeId};
 
 pub(crate) fn change(
     connection: &Connection,
-    node: i64,
+    node: NodeId,
     view: &Table,
     change: &MarkChange,
 ) -> Result<()> {
     let (name, signature) = (&view.name, view.signature());
+    let epoch = Epoch::of_sole(node);
     let (sql, shards) = match change {
         MarkChange::Begin(shards) => (
             "REPLACE INTO zctor_view_marks (name, signature, epoch, shard, is_filled) VALUES (?, ?, ?, ?, 0)",
@@ -25,13 +27,17 @@ pub(crate) fn change(
         MarkChange::Carry => {
             let carry = "UPDATE zctor_view_marks SET epoch = epoch + 1
                 WHERE name = ? AND signature = ? AND epoch = ? - 1 AND is_filled";
-            return connection.execute(carry, (name, signature, node)).map(drop);
+            return connection
+                .execute(carry, (name, signature, epoch.0))
+                .map(drop);
         }
     };
     let mut statement = connection.prepare(sql)?;
-    shards
-        .iter()
-        .try_for_each(|shard| statement.execute((name, &signature, node, shard)).map(drop))
+    shards.iter().try_for_each(|shard| {
+        statement
+            .execute((name, &signature, epoch.0, shard))
+            .map(drop)
+    })
 }
 
 pub(crate) fn filled_shards(connection: &Connection, view: &Table) -> Result<Shards> {

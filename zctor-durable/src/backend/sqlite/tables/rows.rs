@@ -71,11 +71,14 @@ mod tests {
     use super::*;
     use crate::backend::sqlite::tables::schema::prepare;
     use crate::backend::tests::tables::{all_types, later_pages};
+    use crate::ids::NodeId;
 
     #[test]
     fn later_pages_search_an_index_and_sort_nothing() {
         let (mut connection, table) = (Connection::open_in_memory().unwrap(), all_types(None));
-        prepare(&mut connection, &table, 1).unwrap().unwrap();
+        prepare(&mut connection, &table, NodeId(1))
+            .unwrap()
+            .unwrap();
         for selection in later_pages(&table) {
             for (sql, _) in selection
                 .segments

@@ -10,12 +10,13 @@ use crate::backend::table::layout::{Column, Table};
 use crate::backend::table::sql::list;
 use crate::backend::table::value::Type;
 use crate::backend::table::writes::MarkChange;
+use crate::ids::NodeId;
 
 /// The inner error is the reason why the table cannot be used. The file is then unchanged.
 pub(crate) fn prepare(
     connection: &mut Connection,
     table: &Table,
-    node: i64,
+    node: NodeId,
 ) -> Result<Result<(), String>> {
     let (file, name) = (
         connection.transaction_with_behavior(TransactionBehavior::Immediate)?,

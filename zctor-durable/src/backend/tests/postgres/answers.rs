@@ -12,6 +12,8 @@ use crate::backend::roster::Registry;
 use crate::backend::tests::rig::{Node, applicant, at, block_on, lane_read, scan, state, tell};
 use crate::backend::{Backend, Failed, Found, Read, first_clock};
 use crate::error::StoreError;
+use crate::ids::{IdClock, MessageId};
+use crate::time::WallTime;
 
 /// Returns the error of each call that reads rows.
 fn errors_of_reads(node: &Node<'_, Postgres>) -> Vec<Option<StoreError>> {
@@ -24,9 +26,9 @@ fn errors_of_reads(node: &Node<'_, Postgres>) -> Vec<Option<StoreError>> {
         block_on(backend.lanes(lane_read(&[&lane], 0, 9, 0))).err(),
         block_on(backend.backlog(at("K", "a"))).err(),
         block_on(backend.roster(true)).err(),
-        block_on(backend.survey(0, 9)).err(),
+        block_on(backend.survey(WallTime(0), 9)).err(),
         block_on(backend.keys("K".into(), None, 9)).err(),
-        block_on(backend.dead_letters(0, 9)).err(),
+        block_on(backend.dead_letters(MessageId(0), 9)).err(),
         block_on(backend.exchange_links(node.session.node, vec![])).err(),
     ]
 }
@@ -147,6 +149,6 @@ fn join_takes_the_time_from_the_server() {
     let joined = node.wait(node.backend.join(applicant(2))).unwrap();
     let after = node.roster().now.unwrap();
     assert!((before..=after).contains(&joined.now));
-    let clocks = first_clock(0, before - 1)..=first_clock(0, after + 1);
+    let clocks = first_clock(IdClock(0), before - 1)..=first_clock(IdClock(0), after + 1);
     assert!(clocks.contains(&joined.session.clock));
 }

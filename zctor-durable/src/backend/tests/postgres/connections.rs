@@ -13,6 +13,7 @@ use crate::backend::postgres::Postgres;
 use crate::backend::roster::Registry;
 use crate::backend::tests::rig::{Node, at, block_on, state};
 use crate::backend::{Backend, Commit, Failed, Fence, Found, Read};
+use crate::ids::NodeId;
 
 /// A node with three connections, whose role and schema have the same name.
 struct Connected {
@@ -139,7 +140,7 @@ impl Drop for Proxy {
 fn notices_the_ends(connected: &Connected) {
     let backend = &connected.node.backend;
     eventually(|| {
-        block_on(backend.fence(0)).is_ok()
+        block_on(backend.fence(NodeId(0))).is_ok()
             & block_on(backend.read(Vec::new())).is_ok()
             & block_on(backend.keys("K".into(), None, 1)).is_ok()
     });
@@ -189,7 +190,7 @@ fn only_one_call_fails_if_all_connections_are_silent() {
     let proxy = Proxy::start();
     let connected = Connected::at(proxy.port);
     proxy.rules.silent_below.store(3, SeqCst);
-    let error = block_on(connected.node.backend.fence(0)).unwrap_err();
+    let error = block_on(connected.node.backend.fence(NodeId(0))).unwrap_err();
     assert_says(&error, &["has not answered"]);
     connected.commits_loads_and_lists();
     eventually(|| {
@@ -205,7 +206,7 @@ fn silence_of_one_connection_does_not_cost_the_others() {
     let connected = Connected::at(proxy.port);
     connected.alter_role("NOLOGIN");
     proxy.rules.silent_below.store(1, SeqCst);
-    let error = block_on(connected.node.backend.fence(0)).unwrap_err();
+    let error = block_on(connected.node.backend.fence(NodeId(0))).unwrap_err();
     assert_says(&error, &["has not answered"]);
     connected.commits_loads_and_lists();
 }

@@ -10,6 +10,7 @@ use super::rig::{SERVER, assert_says, eventually, join, new_schema, new_store};
 use super::support::Server;
 use crate::backend::tests::rig::{at, block_on, put, state, tell};
 use crate::backend::{Backend, Commit, Failed, Fence, Found, Read};
+use crate::ids::{CommitNumber, NodeId};
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -22,7 +23,7 @@ fn cancelled_wait_for_a_standby_is_unknown_and_so_is_the_repetition() {
             "ALTER SYSTEM SET synchronous_standby_names = '{standby}'; SELECT pg_reload_conf()"
         ));
         server.restart();
-        eventually(|| block_on(node.backend.fence(0)).is_ok());
+        eventually(|| block_on(node.backend.fence(NodeId(0))).is_ok());
     };
     require("absent");
     let cancel = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
@@ -38,7 +39,10 @@ fn cancelled_wait_for_a_standby_is_unknown_and_so_is_the_repetition() {
     let (number, is_revoked) = (1, false);
     assert_eq!(
         node.commit(0, 0, &[]),
-        Commit::Fenced(Fence { number, is_revoked })
+        Commit::Fenced(Fence {
+            number: CommitNumber(number),
+            is_revoked
+        })
     );
 }
 
@@ -49,7 +53,7 @@ fn calls_fail_while_the_server_is_down_and_then_work_again() {
     let node = join(&server.url(), 1);
     node.write(&[state("K", "a", "1")]);
     server.stop();
-    assert_says(&block_on(node.backend.fence(0)).unwrap_err(), &[]);
+    assert_says(&block_on(node.backend.fence(NodeId(0))).unwrap_err(), &[]);
     assert!(matches!(
         block_on(node.send(1, 0, &[])),
         Err(Failed::Unavailable(_))
@@ -109,12 +113,15 @@ fn errors_of_the_server_are_told_apart() {
         assert_eq!(found, outcome, "{error}");
         assert_says(&error, &[text]);
     }
-    assert_eq!(node.fence().number, 0);
+    assert_eq!(node.fence().number, CommitNumber(0));
     let name = String::from_iter((0..9_000u64).map(|n| (n * n * n % 7_919).to_string()));
     let too_long = block_on(node.send(0, 0, &[put(tell("K", "a", &name, 1))]));
     assert!(matches!(too_long, Err(Failed::Refused(_))), "{too_long:?}");
     SERVER.sql(&format!("DROP SCHEMA {schema} CASCADE"));
-    assert_says(&block_on(node.backend.fence(0)).unwrap_err(), &["missing"]);
+    assert_says(
+        &block_on(node.backend.fence(NodeId(0))).unwrap_err(),
+        &["missing"],
+    );
 }
 
 #[test]
@@ -150,7 +157,7 @@ fn fence_on_a_standby_fails_even_if_its_row_is_missing() {
         "CREATE FUNCTION {schema}.pg_is_in_recovery() RETURNS boolean LANGUAGE sql AS 'SELECT true';
          ALTER FUNCTION {schema}.zctor_check_1 SET work_mem = '4MB' -- drops its cached plans"
     ));
-    for id in [0, node.session.node] {
+    for id in [NodeId::NONE, node.session.node] {
         assert_says(&block_on(node.backend.fence(id)).unwrap_err(), &["standby"]);
     }
 }
@@ -223,5 +230,8 @@ fn connections_end_when_the_backend_is_closed_or_dropped() {
     closed.wait(closed.backend.close());
     drop(dropped);
     eventually(|| SERVER.sql(&count) == "0");
-    assert_says(&block_on(closed.backend.fence(0)).unwrap_err(), &["closed"]);
+    assert_says(
+        &block_on(closed.backend.fence(NodeId(0))).unwrap_err(),
+        &["closed"],
+    );
 }

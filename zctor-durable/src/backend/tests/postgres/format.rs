@@ -11,6 +11,7 @@ use crate::backend::roster::Change;
 use crate::backend::tests::rig::{at, claim, dead, put, receipt, scan, state, tell, timer};
 use crate::backend::{Backend, Found, Read};
 use crate::format::json::shard_of;
+use crate::ids::{MessageId, ProcessId};
 
 const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/postgres/format-1.sql");
 
@@ -62,7 +63,7 @@ fn dump_of_format_1_keeps_opening() {
         panic!("no state");
     };
     assert_eq!((row.version, &*row.json), (3, r#"{"cents":70}"#));
-    assert_eq!(timers, [(timer.lane.name.clone(), 2)]);
+    assert_eq!(timers, [(timer.lane.name.clone(), MessageId(2))]);
     assert!(node.has_receipt("a", "r\0"));
     let shards = [shard_of("é")].into_iter().collect();
     assert_eq!(
@@ -74,12 +75,14 @@ fn dump_of_format_1_keeps_opening() {
     );
     assert_eq!(node.messages(scan(ScanIndex::Timers, 20)), [timer]);
     assert_eq!(
-        node.wait(node.backend.dead_letters(0, 9))[0].message,
+        node.wait(node.backend.dead_letters(MessageId(0), 9))[0].message,
         failed
     );
 
     let mut members = node.roster().members.into_iter();
-    let old = members.find(|member| member.contact.process == 1).unwrap();
+    let old = members
+        .find(|member| member.contact.process == ProcessId(1))
+        .unwrap();
     assert!(node.session.clock > old.clock);
     let revoke = Change::Revoke {
         node: old.node,

@@ -6,9 +6,13 @@ use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store};
 use crate::backend::roster::Change;
 use crate::backend::tests::rig::{block_on, claim, receipt, state};
 use crate::backend::{Commit, Failed};
+use crate::ids::{CommitNumber, NodeId};
 
-fn lock_fence(schema: &str, node: i64) -> Frozen {
-    let raise = format!("UPDATE {schema}.zctor_nodes SET commit_number = 1 WHERE id = {node}");
+fn lock_fence(schema: &str, node: NodeId) -> Frozen {
+    let raise = format!(
+        "UPDATE {schema}.zctor_nodes SET commit_number = 1 WHERE id = {}",
+        node.0
+    );
     Frozen::after(&SERVER, &raise)
 }
 
@@ -25,7 +29,7 @@ fn revoke_ends_the_transaction_of_a_frozen_victim() {
         victim.fence().is_revoked
     });
     assert!(!frozen.runs("COMMIT"));
-    assert_eq!(victim.fence().number, 0);
+    assert_eq!(victim.fence().number, CommitNumber(0));
 }
 
 #[test]
@@ -88,13 +92,13 @@ fn claim_skips_what_a_frozen_node_is_claiming() {
     };
     let first_of_its_kind = freeze(0);
     node.change([claim(1, 0)]);
-    assert_eq!(node.holder(1), (0, 0));
+    assert_eq!(node.holder(1), (NodeId::NONE, 0));
     assert!(first_of_its_kind.runs("COMMIT"));
     let _later = freeze(1);
     node.change([claim(1, 0), claim(2, 0), Change::Beat]);
     assert_eq!(
         [node.holder(1), node.holder(2)],
-        [(0, 0), (node.session.node, 1)]
+        [(NodeId::NONE, 0), (node.session.node, 1)]
     );
 }
 

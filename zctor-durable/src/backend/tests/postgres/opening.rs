@@ -12,6 +12,8 @@ use crate::backend::records::Write;
 use crate::backend::roster::{Change, Registry};
 use crate::backend::tests::rig::{applicant, block_on, claim, put, receipt, state, tell};
 use crate::backend::{Backend, Failed};
+use crate::ids::{CommitNumber, NodeId};
+use crate::time::WallTime;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -52,7 +54,10 @@ fn store_works_through_pgbouncer() {
                     assert!(node.has_receipt(key, request));
                     assert!(node.tells().contains(&id));
                     assert!(node.keys(None, 9).contains(key));
-                    assert_eq!(node.wait(node.backend.survey(0, 9)).kinds.len(), 1);
+                    assert_eq!(
+                        node.wait(node.backend.survey(WallTime(0), 9)).kinds.len(),
+                        1
+                    );
                     node.write(&[Write::Message(message.slot(), None)]);
                 }
                 // A claim is skipped while another node inserts the rows of the kind's shards.
@@ -147,7 +152,7 @@ fn stricter_isolation_is_refused_also_when_it_is_set_later() {
     ));
     assert_says(&refusal(&url), &["serializable", "ALTER ROLE"]);
     // The first call may still find the old connection.
-    let _ = block_on(node.backend.fence(0));
+    let _ = block_on(node.backend.fence(NodeId(0)));
     let Err(Failed::Unavailable(error)) = block_on(node.send(0, 0, &[])) else {
         panic!("the commit was not refused");
     };
@@ -170,14 +175,17 @@ fn join_fails_without_a_free_slot_and_keeps_the_latest_revoked_rows() {
             .unwrap()
             .is_none()
     );
-    oldest.change((1..1024).map(|node| Change::Revoke { node, number: 0 }));
+    oldest.change((1..1024).map(|node| Change::Revoke {
+        node: NodeId(node),
+        number: CommitNumber(0),
+    }));
     oldest.change([Change::Leave]);
     assert_eq!(join(&url, 2).session.slot, 0);
     assert_eq!(
         SERVER.sql(&format!("SELECT count(*) FROM {name}.zctor_nodes")),
         "101"
     );
-    assert_eq!(oldest.fence().number, 2);
+    assert_eq!(oldest.fence().number, CommitNumber(2));
 }
 
 #[test]

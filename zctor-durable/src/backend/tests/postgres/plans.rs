@@ -7,6 +7,7 @@ use crate::backend::postgres::Postgres;
 use crate::backend::records::Write;
 use crate::backend::tests::rig::{Node, at, dead, failed, put, receipt, scan, state, tell, timer};
 use crate::backend::{Backend, Read};
+use crate::ids::MessageId;
 
 /// More than the calls after which the server keeps a plan.
 const ROUNDS: i64 = 8;
@@ -44,14 +45,17 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
             9,
         );
         node.wait(node.backend.backlog(at("K", "z")));
-        node.write(&[Write::Failure(id, None), Write::Failure(-id, None)]);
+        node.write(&[
+            Write::Failure(MessageId(id), None),
+            Write::Failure(MessageId(-id), None),
+        ]);
         node.wait(node.backend.summary(at("K", "5")));
         let starts = [false, true].map(|is_timer| start_of(&at("K", "5"), is_timer, ""));
         node.wait(node.backend.sent("K/5".into(), starts[0].clone(), 2));
         node.wait(node.backend.messages(starts.into(), 2, 9));
         node.wait(node.backend.letters(LetterSearch {
             of: Some(at("K", "5")),
-            from: 2_000,
+            from: MessageId(2_000),
             limit: 2,
             max_body: 9,
         }));
@@ -59,10 +63,10 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
         node.keys(Some("5"), 2);
         node.write(&[
             Write::Revive(letters[0].clone()),
-            Write::Dead(200 + id, None),
+            Write::Dead(MessageId(200 + id), None),
         ]);
         node.write(&[Write::Handled(messages[0].slot()), state("K", "z", "2")]);
-        node.wait(node.backend.dead_letters(2_000, 2));
+        node.wait(node.backend.dead_letters(MessageId(2_000), 2));
         let other = tell("K", "5", "s", 300 + id);
         node.write(&[put(other.clone())]);
         node.write(&[

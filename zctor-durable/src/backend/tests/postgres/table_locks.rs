@@ -5,6 +5,7 @@ use crate::backend::tests::orders::{filling, order, orders};
 use crate::backend::tests::rig::{block_on, claim, state};
 use crate::backend::{Backend, Failed};
 use crate::error::StoreError;
+use crate::ids::NodeId;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -17,7 +18,7 @@ fn locked_table_fails_only_its_commits_and_delays_no_start() {
         let holder = Frozen::after(&SERVER, &sql.replace('?', &format!("{schema}.orders")));
         node.start(&view);
         let writes = [state("K", "1", "2"), order(&view, 1, &[2])];
-        let Err(Failed::Table(_, error)) = block_on(node.send(node.fence().number, 0, &writes))
+        let Err(Failed::Table(_, error)) = block_on(node.send(node.fence().number.0, 0, &writes))
         else {
             panic!("the table was not blamed after {sql}");
         };
@@ -77,7 +78,7 @@ fn column_that_waits_for_a_reader_lets_commits_pass() {
         &format!("SELECT FROM {schema}.orders, {schema}.gate"),
     );
     let wider = orders(&["status", "more"]);
-    let start = node.backend.prepare_table(wider.clone(), 0);
+    let start = node.backend.prepare_table(wider.clone(), NodeId(0));
     let pauses = format!(
         "SELECT count(*) FROM pg_locks WHERE relation = '{schema}.gate'::regclass AND NOT granted"
     );
@@ -99,7 +100,10 @@ fn add_column_after(failures: u32) -> Result<(), StoreError> {
          CREATE OR REPLACE FUNCTION {schema}.zctor_lock_table_1(of_table regclass) RETURNS void LANGUAGE plpgsql
          AS $$ BEGIN IF nextval('{schema}.attempts') <= {failures} THEN RAISE lock_not_available; END IF; END $$"
     ));
-    block_on(node.backend.prepare_table(orders(&["status", "more"]), 0))
+    block_on(
+        node.backend
+            .prepare_table(orders(&["status", "more"]), NodeId(0)),
+    )
 }
 
 #[test]

@@ -10,6 +10,7 @@ use crate::backend::table::selection::{Segment, Selection};
 use crate::backend::tests::orders::{filling, order, orders};
 use crate::backend::tests::rig::{block_on, claim};
 use crate::backend::{Backend, Failed};
+use crate::ids::NodeId;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -23,7 +24,7 @@ fn nodes_that_start_together_create_and_widen_one_table() {
     for view in [orders(&["status"]), orders(&["status", "more"])] {
         let starts = nodes
             .each_ref()
-            .map(|node| node.backend.prepare_table(Arc::clone(&view), 0));
+            .map(|node| node.backend.prepare_table(Arc::clone(&view), NodeId(0)));
         for start in starts {
             block_on(start).unwrap();
         }
@@ -82,7 +83,7 @@ fn hidden_rows_refuse_a_start_and_missing_right_fails_the_table() {
     SERVER.sql(&format!(
         "ALTER TABLE {name}.orders ENABLE ROW LEVEL SECURITY"
     ));
-    let error = block_on(node.backend.prepare_table(Arc::clone(&view), 0)).unwrap_err();
+    let error = block_on(node.backend.prepare_table(Arc::clone(&view), NodeId(0))).unwrap_err();
     assert_says(&error, &["row-level security", "orders", "USING (true)"]);
     SERVER.sql(&format!(
         "CREATE POLICY every ON {name}.orders USING (true)"

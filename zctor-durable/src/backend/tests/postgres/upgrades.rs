@@ -6,6 +6,7 @@ use super::rig::{
 use crate::backend::postgres::schema;
 use crate::backend::roster::Registry;
 use crate::backend::tests::rig::state;
+use crate::ids::ProcessId;
 
 /// Creates the store of the first release, with one state.
 fn create_released(schema: &str) {
@@ -38,7 +39,10 @@ fn role_without_the_right_to_upgrade_starts_after_the_printed_sql_alone() {
     ));
     let node = join(&url, 2);
     node.write(&[state("K", "b", "1")]);
-    node.wait(node.backend.exchange_links(node.session.node, vec![1]));
+    node.wait(
+        node.backend
+            .exchange_links(node.session.node, vec![ProcessId(1)]),
+    );
     assert_eq!(node.keys(None, 9), "a,b");
 }
 

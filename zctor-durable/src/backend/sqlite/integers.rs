@@ -1,0 +1,20 @@
+//! The store's own types that are an `INTEGER` in SQL.
+//!
+//! They lack `ToSql`, because its method differs between the versions of rusqlite that we support.
+
+use rusqlite::types::{FromSql, FromSqlResult, ValueRef};
+
+use crate::ids::{CommitNumber, IdClock, MessageId};
+use crate::time::WallTime;
+
+macro_rules! integers {
+    ($($name:ident),*) => {$(
+        impl FromSql for $name {
+            fn column_result(value: ValueRef<'_>) -> FromSqlResult<Self> {
+                i64::column_result(value).map($name)
+            }
+        }
+    )*};
+}
+
+integers!(CommitNumber, IdClock, MessageId, WallTime);
