@@ -4,7 +4,7 @@ use std::fmt;
 
 use zctor::extend::guard::catch;
 use zctor::extend::remote::Actor;
-use zctor::extend::{Envelope, TypedPort, Unanswered, is_awaited, settle, waits_for};
+use zctor::extend::{Envelope, TypedPort, Unanswered, is_awaited, refuse, settle, waits_for};
 
 use crate::error::CodecError;
 use crate::remote::{PortSink, Remote};
@@ -51,7 +51,13 @@ impl WaitingCaller {
     /// Answers the caller: for `Ok` with the decoded reply, and for `Err` with that error. If no
     /// reply was decoded, `Ok` is the same as [`Unanswered::NoReply`].
     pub fn settle(self, result: Result<(), Unanswered>) {
-        self.0.settle(result);
+        self.0.settle(result, 0);
+    }
+
+    /// Answers with an error that has a code: see `zctor::extend::refuse`.
+    #[doc(hidden)]
+    pub fn refuse(self, why: Unanswered, code: u8) {
+        self.0.settle(Err(why), code);
     }
 }
 
@@ -65,7 +71,7 @@ trait AnyCaller: Send {
     fn is_withdrawn(&self) -> bool;
     fn waits_for(&self, actor: Option<&Actor>);
     fn decode(&mut self, bytes: &[u8]) -> Result<(), CodecError>;
-    fn settle(self: Box<Self>, result: Result<(), Unanswered>);
+    fn settle(self: Box<Self>, result: Result<(), Unanswered>, code: u8);
 }
 
 struct TypedCaller<T: TypedPort> {
@@ -88,9 +94,12 @@ impl<T: TypedPort> AnyCaller for TypedCaller<T> {
         Ok(())
     }
 
-    fn settle(self: Box<Self>, result: Result<(), Unanswered>) {
+    fn settle(self: Box<Self>, result: Result<(), Unanswered>, code: u8) {
         let TypedCaller { port, reply, .. } = *self;
-        settle(port, result.and_then(|()| reply.ok_or(Unanswered::NoReply)));
+        match result.and_then(|()| reply.ok_or(Unanswered::NoReply)) {
+            Ok(reply) => settle(port, Ok(reply)),
+            Err(why) => refuse(port, why, code),
+        }
     }
 }
 

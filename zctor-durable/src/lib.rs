@@ -121,7 +121,7 @@ pub use api::durable::Durable;
 pub use api::handled::DurableHandled;
 #[cfg(feature = "tracing")]
 pub use engine::traces::TracePropagator;
-pub use error::{Pending, StoreError};
+pub use error::{ErrorKind, Pending, StoreError};
 pub use format::bounds::{DurableKey, DurableState};
 pub use rows::convert::row::{Index, Row};
 pub use rows::read::{Page, Rows, StoredRow};

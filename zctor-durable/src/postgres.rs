@@ -37,7 +37,7 @@ use crate::error::{Pending, StoreError};
 /// # Ok::<(), zctor_durable::StoreError>(())
 /// ```
 pub fn schema_sql(schema: &str) -> Result<String, StoreError> {
-    check_schema(schema).map_err(StoreError::new)?;
+    check_schema(schema).map_err(StoreError::configuration)?;
     Ok(schema::sql(schema))
 }
 
@@ -52,7 +52,7 @@ pub fn schema_sql(schema: &str) -> Result<String, StoreError> {
 ///
 /// Fails like [`schema_sql`], and if a type of a row cannot have its table.
 pub fn tables_sql<P: DurableActor>(schema: &str) -> Result<String, StoreError> {
-    check_schema(schema).map_err(StoreError::new)?;
+    check_schema(schema).map_err(StoreError::configuration)?;
     Ok(ddl::sql(
         schema,
         tables_of::<P>()?.all().map(|table| &**table),
@@ -110,7 +110,7 @@ pub fn copy(
                 naming::check_before_copy(target.clone()).await?;
                 postgres::copy::copy(path, target).await
             }
-            _ => Err(StoreError::new(
+            _ => Err(StoreError::configuration(
                 "a copy needs a SQLite file first, and a `postgres://` URL second",
             )),
         }

@@ -12,6 +12,9 @@ use crate::failure::Failure;
 pub(crate) struct AskNote {
     /// Replaces the variant's answer to `may_have_been_handled`.
     pub(crate) may_have_been_handled: Option<bool>,
+    /// The code of `extend::refuse`, or 0.
+    #[cfg(feature = "extend")]
+    pub(crate) code: u8,
     /// The error of the ask that this one was forwarded as. It is never changed, so a label stays
     /// unwind safe.
     pub(crate) forward_error: Option<AssertUnwindSafe<Failure>>,

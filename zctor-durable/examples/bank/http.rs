@@ -9,6 +9,7 @@ use axum::routing::{get, post};
 use serde::Deserialize;
 use zctor::Ask;
 use zctor::prelude::*;
+use zctor_durable::ErrorKind;
 use zctor_durable::prelude::*;
 
 use super::wallet::Wallet;
@@ -81,18 +82,22 @@ where
 }
 
 fn failure<E: Debug>(error: AskError<E>) -> Error {
-    let status = match error {
-        // The wallet has refused: `Overdrawn` or `Overflow`.
-        AskError::Failed(refusal) => return (StatusCode::CONFLICT, format!("{refusal:?}\n")),
-        // Nothing was applied, for example because the ID was used for another message.
-        AskError::Rejected { .. } => StatusCode::UNPROCESSABLE_ENTITY,
-        // The request cannot be stored, for example because its ID is too long.
-        AskError::Encoding { .. } if !error.may_have_been_handled() => StatusCode::BAD_REQUEST,
-        // The store is unavailable, or the outcome is unknown. The client repeats the request with
-        // the same `Idempotency-Key`, which is safe in both cases.
-        _ => StatusCode::SERVICE_UNAVAILABLE,
+    let text = match &error {
+        AskError::Failed(refusal) => format!("{refusal:?}\n"),
+        error => format!("{error}\n"),
     };
-    (status, format!("{error}\n"))
+    (status_of(ErrorKind::of(&error)), text)
+}
+
+/// After status 503, a client repeats its request with the same `Idempotency-Key`.
+pub fn status_of(kind: ErrorKind) -> StatusCode {
+    match kind {
+        ErrorKind::Declared => StatusCode::CONFLICT,
+        ErrorKind::InvalidInput => StatusCode::BAD_REQUEST,
+        ErrorKind::ReusedId | ErrorKind::Unstorable => StatusCode::UNPROCESSABLE_ENTITY,
+        ErrorKind::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
+        _ => StatusCode::INTERNAL_SERVER_ERROR,
+    }
 }
 
 pub fn account(name: String) -> Result<String, Error> {

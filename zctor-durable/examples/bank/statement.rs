@@ -2,13 +2,12 @@
 
 use axum::Router;
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use axum::routing::get;
 use serde::Deserialize;
 use zctor_durable::prelude::*;
 
-use crate::http::{Error, account};
+use crate::http::{Error, account, status_of};
 use crate::wallet::{Entry, Wallet};
 
 pub fn router(wallets: Durable<Wallet>) -> Router {
@@ -31,14 +30,7 @@ async fn statement(
 ) -> Result<impl IntoResponse, Error> {
     let entries = wallets.rows::<Entry>().of(account(key)?).descending();
     let page = entries.after(paging.after).page(20).await;
-    let page = page.map_err(|error| {
-        let status = if error.is_invalid_input() {
-            StatusCode::BAD_REQUEST
-        } else {
-            StatusCode::SERVICE_UNAVAILABLE
-        };
-        (status, format!("{error}\n"))
-    })?;
+    let page = page.map_err(|error| (status_of(error.kind()), format!("{error}\n")))?;
     let json = serde_json::json!(page);
     Ok((
         [("content-type", "application/json")],

@@ -1,7 +1,6 @@
 //! The routes. Each command can be repeated without harm, so a client retries after status 202 or 503.
 
 use std::convert::Infallible;
-use std::fmt::Debug;
 use std::time::Duration;
 
 use axum::Router;
@@ -12,9 +11,9 @@ use axum::response::{Html, IntoResponse};
 use axum::routing::{get, post};
 use futures_util::StreamExt;
 use futures_util::future::{BoxFuture, Shared};
-use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
+use crate::errors::failure;
 use crate::event::{Event, EventState};
 use crate::lists;
 use crate::order::{Cart, Order, Status};
@@ -111,13 +110,4 @@ async fn webhook(State(shop): State<Shop>, Path((order, is_paid)): Path<(u64, bo
         .await
         .map_err(failure)?;
     Ok(String::new())
-}
-
-fn failure<E: Debug>(error: AskError<E>) -> (StatusCode, String) {
-    match error {
-        AskError::Failed(refusal) => (StatusCode::CONFLICT, format!("{refusal:?}\n")),
-        // Nothing was applied, for example because the address is too long for its index.
-        AskError::Rejected { .. } => (StatusCode::UNPROCESSABLE_ENTITY, format!("{error}\n")),
-        error => (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n")),
-    }
 }

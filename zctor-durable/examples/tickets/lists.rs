@@ -2,13 +2,13 @@
 
 use axum::Router;
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use zctor_durable::{Durable, StoreError};
 
+use crate::errors::status_of;
 use crate::order::{Order, OrderRow, Step};
 
 const PAGE: usize = 20;
@@ -66,14 +66,6 @@ fn json(page: Result<impl Serialize, StoreError>) -> Response {
             let body = format!("{:#}\n", serde_json::json!(page));
             ([("content-type", "application/json")], body).into_response()
         }
-        Err(error) => {
-            let status = if error.is_invalid_input() {
-                StatusCode::BAD_REQUEST
-            } else {
-                StatusCode::SERVICE_UNAVAILABLE
-            };
-            (status, format!("{error}\n"))
-        }
-        .into_response(),
+        Err(error) => (status_of(error.kind()), format!("{error}\n")).into_response(),
     }
 }

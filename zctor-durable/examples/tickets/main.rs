@@ -21,6 +21,7 @@
 //! `http.rs` watches orders and events, on whichever node they run, and `lists.rs` searches the orders.
 
 mod calendar;
+mod errors;
 mod event;
 mod http;
 mod lists;

@@ -15,6 +15,7 @@ use super::typed::Typed;
 use crate::backend::records::{Receipt, Write};
 use crate::call::route::{Access, Attempt, CallId, Miss, Replier};
 use crate::engine::transaction::Lost;
+use crate::error::ErrorKind;
 use crate::format::limits::check_name;
 use crate::format::messages::TakeReply;
 use crate::time::millis;
@@ -44,7 +45,7 @@ impl Entity {
                 let message = typed.message();
                 if let Err(error) = route::send(router, engine, traffic, to, id, message, None) {
                     let caller = message.take_caller().map(|caller| Box::new(caller) as _);
-                    self.refuse(variant, caller, Miss::Final(error), typed);
+                    self.refuse(variant, caller, Miss::of(error), typed);
                 }
                 return;
             }
@@ -74,7 +75,7 @@ impl Entity {
                 self.handle_call(attempt, take_reply, typed).await;
             }
             Err(error) => {
-                let miss = Miss::Final(RouteError::MessageEncoding(error));
+                let miss = Miss::of(RouteError::MessageEncoding(error));
                 self.refuse(variant, caller, miss, typed);
             }
         }
@@ -97,9 +98,9 @@ impl Entity {
         let result = match self.answer(variant, &mut attempt, take_reply, typed).await {
             Ok(()) => Ok(()),
             // A handler's failure may follow from changes that are not stored yet. Other errors do not.
-            Err(Miss::Final(error @ RouteError::Rejected(_))) => {
+            Err(Miss::Final(error @ RouteError::Rejected(_), kind)) => {
                 self.report_unapplied(variant, &error, typed);
-                Err(Miss::Final(error))
+                Err(Miss::Final(error, kind))
             }
             Err(miss) => return self.refuse(variant, attempt.caller, miss, typed),
         };
@@ -109,9 +110,7 @@ impl Entity {
                 Err(Lost::Unknown(error)) if !variant.is_query() => {
                     Err(Miss::Unknown(error.to_string()))
                 }
-                Err(Lost::Refused(error)) => {
-                    Err(Miss::Final(RouteError::Unavailable(error.to_string())))
-                }
+                Err(Lost::Refused(error)) => Err(Miss::unapplied(&error)),
                 Err(Lost::Aborted(error) | Lost::Unknown(error)) => {
                     Err(Miss::Retryable(error.to_string()))
                 }
@@ -148,7 +147,7 @@ impl Entity {
         take_reply: Option<TakeReply>,
         typed: &mut dyn Typed,
     ) -> Result<(), Miss> {
-        let invalid = |error| Miss::Final(RouteError::MessageEncoding(error));
+        let invalid = |error| Miss::of(RouteError::MessageEncoding(error));
         // Repeating a query changes nothing.
         let id = attempt.id.take().filter(|_| !variant.is_query());
         let (given, keep) = match &id {
@@ -168,7 +167,7 @@ impl Entity {
         {
             if let Some(receipt) = self.receipt(id).await? {
                 let caller = attempt.caller.as_deref_mut();
-                return repeat(&receipt, digest, id, caller).map_err(Miss::Final);
+                return repeat(&receipt, digest, id, caller);
             }
             // The other half is the margin for delays, and for clocks that differ.
             if let Some(doubt) = attempt.doubt
@@ -191,8 +190,8 @@ impl Entity {
         let caller = attempt.caller.as_deref_mut();
         let reply = self.transact(typed, || hold_reply(take_reply, caller));
         let reply = reply.await.map_err(|refusal| match refusal {
-            Refusal::Invalid(error) => Miss::Final(RouteError::Rejected(error)),
-            Refusal::Backlog(reason) => Miss::Final(RouteError::Unavailable(reason)),
+            Refusal::Invalid(error) => Miss::rejected(&error),
+            Refusal::Backlog(reason) => Miss::of(RouteError::Unavailable(reason)),
         })?;
         if let (Some((id, digest)), Some(loaded)) = (record, &mut self.loaded) {
             let receipt = Receipt {
@@ -266,18 +265,21 @@ fn repeat(
     digest: i64,
     id: &str,
     caller: Option<&mut (dyn Replier + 'static)>,
-) -> Result<(), RouteError> {
+) -> Result<(), Miss> {
     if receipt.digest != digest {
         let reason = format!(
             "the ID {id:?} was used for another message; give each request its own{NO_HANDLER}"
         );
-        return Err(RouteError::Rejected(reason));
+        return Err(Miss::Final(
+            RouteError::Rejected(reason),
+            ErrorKind::ReusedId,
+        ));
     }
     caller
         .map_or(Ok(()), |caller| caller.hold(&receipt.reply))
         .map_err(|error| {
-            RouteError::Encoding(format!(
+            Miss::of(RouteError::Encoding(format!(
                 "it was handled earlier, but its reply cannot be decoded: {error}"
-            ))
+            )))
         })
 }

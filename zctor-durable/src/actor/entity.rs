@@ -29,6 +29,7 @@ use crate::delivery::unreadable::Record;
 use crate::engine::holds::Pass;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::{Chain, Lost, Transaction};
+use crate::error::{ErrorKind, StoreError};
 use crate::rows::view::{AskView, Digest};
 use crate::survey::backlog::Backlogs;
 
@@ -160,7 +161,7 @@ impl Entity {
             orphans,
             ..
         } = &*self.kind;
-        let address = typed.address(name).map_err(Miss::Final)?;
+        let address = typed.address(name).map_err(Miss::of)?;
         // A repair may be waiting for the old pass.
         self.pass = None;
         self.pass = Some(engine.holds.pass(&address, None, &engine.system).await);
@@ -223,7 +224,12 @@ impl Entity {
         };
         let unreadable = &self.kind.parts.delivery.unreadable;
         unreadable.report(&self.kind.engine, address, Record::State, &text);
-        Miss::Final(RouteError::Unavailable(text))
+        let kind = if has_row {
+            ErrorKind::Unreadable
+        } else {
+            ErrorKind::Panic
+        };
+        Miss::Final(RouteError::Unavailable(text), kind)
     }
 
     /// Calls the handler and then `reply`, and stages the new state. After a failure, the state and
@@ -249,12 +255,12 @@ impl Entity {
         let result = handled.map_err(Refusal::Invalid).and_then(|()| {
             let changes = &mut typed.staged().changes;
             changes.refusal.take().map_or(Ok(()), Err)?;
-            let reply = reply().map_err(Refusal::Invalid)?;
+            let reply = reply().map_err(|error| Refusal::Invalid(StoreError::unstorable(error)))?;
             if !variant.is_query() {
                 self.stage_state(&mut loaded, typed).map_err(Refusal::Invalid)?;
             } else if changes.writes.len() > before || changes.is_deleted {
                 let error = "a query cannot tell, set a timer or delete, nor store an ask or a job, nor append a row; remove `#[query]` from its variant";
-                return Err(Refusal::Invalid(error.to_owned()));
+                return Err(Refusal::Invalid(StoreError::of_kind(ErrorKind::Other, error)));
             }
             Ok(reply)
         });
@@ -271,7 +277,7 @@ impl Entity {
         result
     }
 
-    async fn call_handler(&mut self, typed: &mut dyn Typed) -> Result<(), String> {
+    async fn call_handler(&mut self, typed: &mut dyn Typed) -> Result<(), StoreError> {
         let system = typed.is_async().then(|| typed.system());
         let handler = guarded(typed.call_handler());
         match system {
@@ -282,13 +288,19 @@ impl Entity {
         }
     }
 
-    fn stage_state(&self, loaded: &mut Loaded, typed: &mut dyn Typed) -> Result<(), String> {
+    fn stage_state(&self, loaded: &mut Loaded, typed: &mut dyn Typed) -> Result<(), StoreError> {
         let row = if typed.staged().changes.is_deleted {
             let restored = typed.restore(&self.kind, None);
-            restored.map_err(|error| format!("its factory {error}"))?;
+            restored.map_err(|error| {
+                StoreError::of_kind(ErrorKind::Panic, format!("its factory {error}"))
+            })?;
             None
         } else {
-            Some(typed.encode_state(&self.kind)?)
+            Some(
+                typed
+                    .encode_state(&self.kind)
+                    .map_err(StoreError::unstorable)?,
+            )
         };
         if row == loaded.row {
             return Ok(());

@@ -8,13 +8,20 @@ use std::time::Duration;
 use zctor::extend::guard::{catch, plain};
 use zctor::{Failure, System};
 
+use crate::error::{ErrorKind, StoreError};
+
 pub(crate) async fn guarded(
     handler: impl Future<Output = Result<(), Failure>>,
-) -> Result<(), String> {
+) -> Result<(), StoreError> {
     let mut handler = pin!(handler);
     poll_fn(|cx| match catch(|| handler.as_mut().poll(cx)) {
-        Ok(polled) => polled.map_err(|failure| plain(&failure)),
-        Err(panic) => Poll::Ready(Err(format!("it {panic}"))),
+        Ok(polled) => {
+            polled.map_err(|failure| StoreError::of_kind(ErrorKind::HandlerFailed, plain(&failure)))
+        }
+        Err(panic) => Poll::Ready(Err(StoreError::of_kind(
+            ErrorKind::Panic,
+            format!("it {panic}"),
+        ))),
     })
     .await
 }
@@ -22,12 +29,11 @@ pub(crate) async fn guarded(
 pub(crate) async fn with_timeout(
     system: &System,
     limit: Duration,
-    handler: impl Future<Output = Result<(), String>>,
-) -> Result<(), String> {
+    handler: impl Future<Output = Result<(), StoreError>>,
+) -> Result<(), StoreError> {
     let late = |_| {
-        Err(format!(
-            "it took longer than the `handler_timeout` of {limit:?}"
-        ))
+        let text = format!("it took longer than the `handler_timeout` of {limit:?}");
+        Err(StoreError::of_kind(ErrorKind::HandlerFailed, text))
     };
     system.timeout(limit, handler).await.unwrap_or_else(late)
 }

@@ -179,7 +179,7 @@ fn unreadable(error: &str, receiver: Option<&str>) -> Miss {
         Some(name) => Miss::Retryable(format!(
             "its key is on the node `{name}`, whose version cannot read it: {error}"
         )),
-        None => Miss::Final(RouteError::MessageEncoding(format!(
+        None => Miss::of(RouteError::MessageEncoding(format!(
             "the message cannot be decoded: {error}"
         ))),
     }

@@ -81,7 +81,7 @@ impl KindState {
         let engine = Arc::clone(&store.engine);
         let name = Arc::from(name);
         if !parts.surveyor.kinds.claim(&name, settings.max_backlog) {
-            return Err(StoreError::new(format_args!(
+            return Err(StoreError::configuration(format_args!(
                 "the store already has actors of the kind `{name}`; clone their `Durable`, or give \
                  another enum of that name a `#[tag(\"…\")]`"
             )));

@@ -10,6 +10,7 @@ use super::outgoing::{Encoded, Outgoing, Purpose};
 use super::shared::KindState;
 use super::traits::Stored;
 use crate::backend::records::{Address, Lane, Message, Write};
+use crate::error::StoreError;
 use crate::format::body::{Asker, Body, Header, NEVER, job_key, marker};
 use crate::format::limits::check_name;
 use crate::format::messages;
@@ -21,9 +22,9 @@ const MAX_TIMERS: usize = 100_000;
 
 pub(super) type Callback = Box<dyn FnOnce() + Send>;
 
-/// The reason why a transaction fails although its handler has returned.
+/// The reason why a transaction is rolled back.
 pub(crate) enum Refusal {
-    Invalid(String),
+    Invalid(StoreError),
     /// A receiver has too many tells. The message may succeed later.
     Backlog(String),
 }
@@ -186,7 +187,8 @@ impl Staged {
 
     /// Fails the transaction when the handler has returned. The first reason stays.
     pub(crate) fn refuse(&mut self, reason: String) {
-        self.changes.refusal.get_or_insert(Refusal::Invalid(reason));
+        let refusal = Refusal::Invalid(StoreError::unstorable(reason));
+        self.changes.refusal.get_or_insert(refusal);
     }
 
     /// Stores a tell or a request, or fails the transaction.

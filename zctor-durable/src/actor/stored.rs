@@ -39,7 +39,7 @@ impl Entity {
             // A request must give up even if the state cannot be read. That is the last resort, because
             // it takes a read and a commit for each request, so later ones would expire behind them.
             needs_no_state =
-                matches!(prepared, Err(Miss::Final(_))) && attempt.is_overdue(engine.now());
+                matches!(prepared, Err(Miss::Final(..))) && attempt.is_overdue(engine.now());
         }
         if needs_no_state {
             prepared = Box::pin(self.prepare_without_state(&tenure, typed)).await;
@@ -84,7 +84,9 @@ impl Entity {
                         attempt.send(typed.staged(), answer);
                         None
                     }
-                    Err(Refusal::Invalid(error)) => Some(attempt.fail(typed.staged(), &error)),
+                    Err(Refusal::Invalid(error)) => {
+                        Some(attempt.fail(typed.staged(), &error.to_string()))
+                    }
                     Err(Refusal::Backlog(reason)) => {
                         attempt.postpone(typed.staged(), &reason);
                         return self.end_stored(ticket, Disposition::Waits, typed);

@@ -149,6 +149,6 @@ where
             view::ask(&mut state, query, applier.actor(), applier.context())
         });
         dispose(state);
-        rows
+        rows.map_err(|error| error.to_string())
     })
 }

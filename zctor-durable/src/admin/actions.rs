@@ -136,11 +136,11 @@ impl Admin {
         verb: &str,
     ) -> Result<bool, StoreError> {
         let repaired = self.on_owner(&message.lane.to, repair).await;
-        let failed = |error| {
-            StoreError::caused(
-                format_args!("{} may not have been {verb}", describe(message)),
-                error,
-            )
+        let failed = |error: StoreError| {
+            error.context(format_args!(
+                "{} may not have been {verb}",
+                describe(message)
+            ))
         };
         let is_done = repaired.map_err(failed)?.is_done;
         if is_done {
@@ -209,12 +209,9 @@ impl Admin {
         let mut purged = Purged::default();
         if let Err(error) = self.try_purge(key, &mut purged).await {
             let tells = purged.discarded_tells;
-            let error = StoreError::caused(
-                format_args!(
-                    "the purge of {key} is incomplete, so repeat it (tells discarded so far: {tells})"
-                ),
-                error,
-            );
+            let error = error.context(format_args!(
+                "the purge of {key} is incomplete, so repeat it (tells discarded so far: {tells})"
+            ));
             self.engine.warn(format_args!("{error}"));
             return Err(error);
         }
@@ -331,7 +328,7 @@ impl Admin {
                 repaired
                     .interruption
                     .take()
-                    .map(StoreError::new)
+                    .map(StoreError::unavailable)
                     .map_or(Ok(repaired), Err)
             });
             let now = engine.uptime();

@@ -111,9 +111,7 @@ impl Letters {
         match outcome.await {
             Ok(Ok(())) => Ok(Some(dead.message)),
             Ok(Err(Lost::Aborted(error) | Lost::Refused(error))) => Err(error),
-            Ok(Err(Lost::Unknown(error))) => {
-                Err(StoreError::caused("the outcome is unknown", error))
-            }
+            Ok(Err(Lost::Unknown(error))) => Err(error.context("the outcome is unknown")),
             Err(_) => Err(engine.end()),
         }
     }

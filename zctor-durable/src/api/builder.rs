@@ -90,7 +90,7 @@ fn client<P: DurableActor>(store: &Store) -> Pending<Durable<P>> {
     let (owned, call) = (store.clone(), format!("the client of `{}`", P::NAME));
     Pending::named(&store.system, call, async move {
         let Access::Shared(router) = owned.access.clone() else {
-            return Err(StoreError::new(format_args!(
+            return Err(StoreError::configuration(format_args!(
                 "this store has one process, so no other runs the actors of `{0}`; start them \
                  with `{0}::durable`, or open a `postgres://` URL",
                 P::NAME

@@ -153,12 +153,12 @@ impl<P: DurableActor> Durable<P> {
         );
         let call = format!("listing the keys of `{}`", P::NAME);
         Pending::named(&self.0.store.engine.system, call, async move {
-            let after = after.transpose().map_err(StoreError::new)?;
+            let after = after.transpose().map_err(StoreError::invalid_input)?;
             let keys = engine.backend.keys(P::KIND.into(), after, limit).await?;
             let decode = |key: &Arc<str>| {
                 catch(|| json::decode_key(key)).flatten().map_err(|error| {
                     let (key, name) = (plain(key), P::NAME);
-                    StoreError::new(format_args!(
+                    StoreError::unreadable(format_args!(
                         "the stored key {key} of `{name}` cannot be decoded: {error}"
                     ))
                 })

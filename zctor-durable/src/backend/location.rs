@@ -29,13 +29,13 @@ impl Location {
             None if path.as_deref().is_ok_and(is_in_use) || has_file_scheme(text) => false,
             None if has_settings(text) => true,
             None if has_login(text) => {
-                return Err(StoreError::new(
+                return Err(StoreError::configuration(
                     "the store looks like a URL with a password, but does not begin with \
                      `postgres://`; if it is a file, put `./` before its name",
                 ));
             }
             None if is_variable(text) => {
-                return Err(StoreError::new(format_args!(
+                return Err(StoreError::configuration(format_args!(
                     "the store `{text}` is a variable that was not replaced; check that it is set"
                 )));
             }
@@ -43,7 +43,7 @@ impl Location {
         };
         match is_for_postgres {
             false => path.map(Location::File),
-            true if location.to_str().is_none() => Err(StoreError::new(
+            true if location.to_str().is_none() => Err(StoreError::configuration(
                 "the PostgreSQL URL is not UTF-8; save the file that sets it as UTF-8",
             )),
             #[cfg(feature = "postgres")]
@@ -52,7 +52,7 @@ impl Location {
                 None => Target::from_settings(text).map(Location::Postgres),
             },
             #[cfg(not(feature = "postgres"))]
-            true => Err(StoreError::new(
+            true => Err(StoreError::configuration(
                 "a store in PostgreSQL needs the feature `postgres` of zctor-durable; add \
                  `features = [\"postgres\"]` to that dependency",
             )),

@@ -17,6 +17,7 @@ use zctor_codec::WaitingCaller;
 use super::traffic::Metered;
 use crate::backend::records::Address;
 use crate::engine::tenure::Tenure;
+use crate::error::{ErrorKind, StoreError};
 
 /// The actors of one kind, as the router sees them.
 pub(crate) trait Inbox: Send + Sync {
@@ -102,13 +103,34 @@ pub(crate) enum Miss {
     /// It may have been applied, so only an attempt with the same ID may follow.
     Unknown(String),
     /// Another attempt would not help.
-    Final(RouteError),
+    Final(RouteError, ErrorKind),
 }
 
 impl Miss {
     /// Returns the miss of an attempt that was dropped before its transaction was queued.
     pub(crate) fn dropped() -> Miss {
         Miss::Retryable("its actor has stopped, or its mailbox is full".to_owned())
+    }
+
+    /// Returns the miss of a call whose transaction was rolled back, or whose ID was refused.
+    pub(crate) fn rejected(error: &StoreError) -> Miss {
+        Miss::Final(RouteError::Rejected(error.to_string()), error.kind())
+    }
+
+    /// Returns the miss of a call that was not applied, and that this node should not repeat.
+    pub(crate) fn unapplied(error: &StoreError) -> Miss {
+        Miss::Final(RouteError::Unavailable(error.to_string()), error.kind())
+    }
+
+    /// Returns the miss of an error whose variant says all that is known of its cause.
+    pub(crate) fn of(error: RouteError) -> Miss {
+        let kind = match error {
+            RouteError::MessageEncoding(_) => ErrorKind::InvalidInput,
+            RouteError::Encoding(_) => ErrorKind::Unreadable,
+            RouteError::Rejected(_) => ErrorKind::Other,
+            _ => ErrorKind::Unavailable,
+        };
+        Miss::Final(error, kind)
     }
 }
 
@@ -117,8 +139,17 @@ impl From<Miss> for RouteError {
         match miss {
             Miss::Retryable(reason) => RouteError::Unavailable(reason),
             Miss::Unknown(reason) => RouteError::OutcomeUnknown(reason),
-            Miss::Final(error) => error,
+            Miss::Final(error, _) => error,
         }
+    }
+}
+
+/// Ends a call with the reply that its caller holds, or with an error and its kind.
+pub(crate) fn answer(caller: WaitingCaller, result: Result<(), Miss>) {
+    match result {
+        Ok(()) => caller.settle(Ok(())),
+        Err(Miss::Final(error, kind)) => caller.refuse(Unanswered::Route(error), kind.code()),
+        Err(miss) => caller.settle(Err(Unanswered::Route(miss.into()))),
     }
 }
 
@@ -150,8 +181,7 @@ impl Replier for WaitingCaller {
     }
 
     fn settle(self: Box<Self>, result: Result<(), Miss>) {
-        let unanswered = |miss: Miss| Unanswered::Route(miss.into());
-        WaitingCaller::settle(*self, result.map_err(unanswered));
+        answer(*self, result);
     }
 }
 
@@ -167,7 +197,6 @@ impl Replier for (WaitingCaller, Metered) {
 
     fn settle(mut self: Box<Self>, result: Result<(), Miss>) {
         self.1.end(result.is_err());
-        self.0
-            .settle(result.map_err(|miss| Unanswered::Route(miss.into())));
+        answer(self.0, result);
     }
 }

@@ -370,7 +370,7 @@ impl<'a> Committer<'a> {
     /// joins again. The only process of a store stops permanently.
     fn give_up(&self, fence: Fence) -> StoreError {
         let is_sole = !self.engine.is_shared();
-        let mut error = StoreError::new(match (is_sole, fence.is_revoked) {
+        let error = StoreError::lost_fence(match (is_sole, fence.is_revoked) {
             (true, true) => {
                 "another process has taken the store over; this one must be restarted, or stopped"
             }
@@ -388,7 +388,6 @@ impl<'a> Committer<'a> {
                  states from memory, and joins again"
             }
         });
-        error.is_lost_fence = true;
         if is_sole {
             self.engine.fail(&error);
         }

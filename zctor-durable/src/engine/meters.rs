@@ -118,15 +118,14 @@ impl Counts {
     }
 
     /// Returns the reason why the last survey is out of date.
-    pub(crate) fn blindness(&self, now: Uptime) -> Option<String> {
+    pub(crate) fn blindness(&self, now: Uptime) -> Option<StoreError> {
         match (
             &self.survey_error,
             self.paces[Activity::Survey as usize].pending_since,
         ) {
-            (Some((error, since)), _) if now - *since >= STALL => Some(error.to_string()),
-            (_, Some(since)) if now - since >= MEMORY => Some(format!(
-                "the count has been running for {} s",
-                (now - since) / 1_000
+            (Some((error, since)), _) if now - *since >= STALL => Some(error.clone()),
+            (_, Some(since)) if now - since >= MEMORY => Some(StoreError::unavailable(
+                format_args!("the count has been running for {} s", (now - since) / 1_000),
             )),
             _ => None,
         }
@@ -139,10 +138,7 @@ impl Counts {
         }
         self.failures += 1;
         self.logged.retain(|_, at| now - *at < REPETITION);
-        // Reads and writes meet the same cause.
-        let text = error
-            .to_string()
-            .replacen("cannot write to", "cannot read", 1);
+        let text = error.without_action();
         self.logged
             .insert(
                 text.replace(|letter: char| letter.is_ascii_digit(), ""),

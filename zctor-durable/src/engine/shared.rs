@@ -172,7 +172,8 @@ impl Engine {
 
     /// Returns the reason why the store takes no more work.
     pub(crate) fn end(&self) -> StoreError {
-        let closed = || StoreError::new("the store is closed, because its system has shut down");
+        let closed =
+            || StoreError::unavailable("the store is closed, because its system has shut down");
         self.failure().cloned().unwrap_or_else(closed)
     }
 

@@ -136,7 +136,7 @@ impl Transaction {
         Some(Lost::Aborted(if self.is_blocked {
             cause
         } else {
-            StoreError::caused(earlier, cause)
+            cause.context(earlier)
         }))
     }
 
@@ -163,7 +163,8 @@ impl Transaction {
 impl Drop for Transaction {
     fn drop(&mut self) {
         if self.then.is_some() {
-            let error = StoreError::new("the system has shut down before the store answered");
+            let error =
+                StoreError::unavailable("the system has shut down before the store answered");
             self.settle(Err(Lost::Unknown(error)));
         }
     }

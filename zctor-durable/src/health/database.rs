@@ -10,6 +10,7 @@ use crate::backend::Survey;
 use crate::backend::diagnosis::Cause;
 use crate::engine::meters::Counts;
 use crate::engine::shared::Engine;
+use crate::error::StoreError;
 use crate::parts::Parts;
 use crate::time::Uptime;
 
@@ -140,11 +141,16 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
 /// Puts the cause first, because a page may cut the detail.
 fn with_cause(cause: Option<&Cause>, symptom: String) -> String {
     match cause {
-        Some(Cause::Unknown(_)) if symptom.starts_with("cannot ") => symptom,
         Some(cause @ Cause::Unknown(_)) => format!("{symptom}; {cause}"),
         Some(cause) => format!("{cause} ({symptom})"),
         None => symptom,
     }
+}
+
+fn error_with_cause(cause: Option<&Cause>, error: &StoreError) -> String {
+    // The search for the cause has then met the same error.
+    let is_repeated = error.is_from_database() && matches!(cause, Some(Cause::Unknown(_)));
+    with_cause(cause.filter(|_| !is_repeated), error.to_string())
 }
 
 fn outage(engine: &Engine, counts: &Counts, now: Uptime) -> Option<Problem> {
@@ -153,28 +159,26 @@ fn outage(engine: &Engine, counts: &Counts, now: Uptime) -> Option<Problem> {
         .cause
         .as_ref()
         .filter(|cause| !matches!(cause, Cause::Snapshot { .. }));
-    let (text, symptom) = match engine.failure().or(counts.error(now)) {
-        Some(error) => ("the durable store fails", error.to_string()),
+    let (text, detail) = match engine.failure().or(counts.error(now)) {
+        Some(error) => ("the durable store fails", error_with_cause(cause, error)),
         None if counts.is_failing(now) => {
             let text = match cause {
                 Some(Cause::Standby(_)) => "the durable store waits for a synchronous standby",
                 Some(Cause::Lock { .. }) => "the durable store waits for a lock",
                 _ => "the durable store gets no answer from its database",
             };
-            (
-                text,
-                format!(
-                    "{} has not answered for {}",
-                    engine.backend.name(),
-                    age(counts.wait(now))
-                ),
-            )
+            let symptom = format!(
+                "{} has not answered for {}",
+                engine.backend.name(),
+                age(counts.wait(now))
+            );
+            (text, with_cause(cause, symptom))
         }
         None => return None,
     };
     Some(
         Problem::critical(text)
-            .detail(with_cause(cause, symptom))
+            .detail(detail)
             .explains_unreachable(),
     )
 }
@@ -219,7 +223,7 @@ fn risk(engine: &Engine, counts: &Counts, survey: &Survey) -> Option<Problem> {
     } else {
         (
             "the store's waiting work cannot be checked",
-            with_cause(counts.cause.as_ref(), counts.blindness(engine.uptime())?),
+            error_with_cause(counts.cause.as_ref(), &counts.blindness(engine.uptime())?),
         )
     };
     Some(Problem::warning(text).detail(detail))

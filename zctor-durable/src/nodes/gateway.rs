@@ -68,6 +68,7 @@ impl GatewayActor for GatewayState {
                 bytes,
                 reply: Some(reply),
                 held: Bytes::new(),
+                kinds: request.kinds,
             })),
         };
         inbox.attempt(&request.key, attempt, Some(&contact.name));
@@ -211,6 +212,7 @@ struct Forwarded {
     bytes: usize,
     reply: Option<Reply<Answer>>,
     held: Bytes,
+    kinds: bool,
 }
 
 impl Replier for Forwarded {
@@ -226,7 +228,10 @@ impl Replier for Forwarded {
     fn settle(mut self: Box<Self>, result: Result<(), Miss>) {
         let held = std::mem::take(&mut self.held);
         if let Some(reply) = self.reply.take() {
-            reply.send(result.map_or_else(Answer::from, |()| Answer::Reply(held)));
+            reply.send(result.map_or_else(
+                |miss| Answer::of(miss, self.kinds),
+                |()| Answer::Reply(held),
+            ));
         }
     }
 }
@@ -235,7 +240,7 @@ impl Drop for Forwarded {
     fn drop(&mut self) {
         self.node.counts.received.remove(self.bytes);
         if let Some(reply) = self.reply.take() {
-            reply.send(Miss::dropped().into());
+            reply.send(Answer::of(Miss::dropped(), self.kinds));
         }
     }
 }

@@ -34,7 +34,9 @@ pub(crate) async fn cluster(system: &System) -> Result<Cluster, StoreError> {
     // The largest message of a durable actor, with its key and its ID.
     let config = Config::new(name, link).message_limit(17 << 20);
     let joined = Cluster::join(system, config.leave_at_shutdown()).await;
-    joined.map_err(|error| StoreError::caused("the store cannot listen for other nodes", error))
+    joined.map_err(|error| {
+        StoreError::configuration("the store cannot listen for other nodes").caused_by(error)
+    })
 }
 
 fn is_on_loopback(contact: &Contact) -> bool {
@@ -66,7 +68,7 @@ pub(super) async fn check(
         for member in members {
             if *numbers.entry(member.node).or_insert(member.number) != member.number {
                 let (name, host) = (plain(&member.contact.name), plain(&member.contact.host));
-                return Err(StoreError::new(format_args!(
+                return Err(StoreError::configuration(format_args!(
                     "the store is in use by the node `{name}` on the host `{host}`, which cannot \
                      reach this process, because it listens only on loopback; to run on several \
                      machines or pods, give each process a `Cluster` with an address and TLS, and \

@@ -103,7 +103,7 @@ impl Outage {
         let directory = Directory::from(listing);
         if directory.member(term.node).is_none() {
             let lost = "other nodes have taken this node's shards over, because it has no database";
-            term.end.get_or_init(|| StoreError::new(lost));
+            term.end.get_or_init(|| StoreError::unavailable(lost));
         }
         lock(&self.links).follow(&directory.members);
         *lock(&node.directory) = Arc::new(directory);

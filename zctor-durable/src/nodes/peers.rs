@@ -93,6 +93,7 @@ impl Peers for Node {
                 is_id_automatic: false,
                 doubt: None,
                 body: body.clone(),
+                kinds: true,
             };
             (gateway, request)
         });

@@ -51,7 +51,7 @@ async fn attempt(node: &Node, key: Address, repair: Repair) -> Result<Repaired, 
     }
     let (owner, epoch, gateway) = node
         .route(&directory, &key.kind, shard)
-        .map_err(StoreError::new)?;
+        .map_err(StoreError::unavailable)?;
     let ask = gateway.repair(
         key.kind.to_string(),
         key.key.to_string(),
@@ -59,14 +59,14 @@ async fn attempt(node: &Node, key: Address, repair: Repair) -> Result<Repaired, 
         repair,
     );
     let trouble = match select(pin!(ask), pin!(node.replaced(owner.node))).await {
-        Either::Left((Ok(result), _)) => return result.map_err(StoreError::new),
+        Either::Left((Ok(result), _)) => return result.map_err(StoreError::unavailable),
         Either::Left((Err(AskError::Encoding { .. }), _)) => {
             "runs an earlier release; complete the rollout first"
         }
         Either::Left(_) => "has not answered",
         Either::Right(_) => "was taken over",
     };
-    Err(StoreError::new(format_args!(
+    Err(StoreError::unavailable(format_args!(
         "{key} is on the node `{}`, which {trouble}",
         plain(&owner.contact.name)
     )))

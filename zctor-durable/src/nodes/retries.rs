@@ -17,7 +17,7 @@ use super::node::Node;
 use super::wire::GatewayHandle;
 use crate::backend::roster::Member;
 use crate::backoff::Backoff;
-use crate::call::route::{Call, CallId, Miss, Replier};
+use crate::call::route::{Call, CallId, Miss, Replier, answer};
 use crate::format::json::shard_of;
 use crate::ids::NodeId;
 use crate::poison::calls::MAX_LOST_OWNERS;
@@ -234,9 +234,9 @@ impl OpenCall {
                 if self.since(first) < LONGEST {
                     return Some((self, cause));
                 }
-                self.finish(Err(RouteError::OutcomeUnknown(cause)));
+                self.finish(Err(Miss::Unknown(cause)));
             }
-            result => self.finish(result.map_err(RouteError::from)),
+            result => self.finish(result),
         }
         None
     }
@@ -266,24 +266,29 @@ impl OpenCall {
         pause.min(self.patience())
     }
 
-    pub(super) fn finish(mut self, result: Result<(), RouteError>) {
+    pub(super) fn finish(mut self, result: Result<(), Miss>) {
         self.call.metered.end(result.is_err());
-        if matches!(result, Ok(()) | Err(RouteError::Rejected(_))) {
+        if matches!(
+            result,
+            Ok(()) | Err(Miss::Final(RouteError::Rejected(_), _))
+        ) {
             self.node.quarantine.passed(&self.call);
         }
         let result = result.map_err(|error| match error {
-            RouteError::Unavailable(cause) | RouteError::MessageEncoding(cause)
+            Miss::Retryable(cause)
+            | Miss::Final(RouteError::Unavailable(cause) | RouteError::MessageEncoding(cause), _)
                 if self.doubt.is_some() =>
             {
-                RouteError::OutcomeUnknown(format!("an attempt got no answer, and then {cause}"))
+                Miss::Unknown(format!("an attempt got no answer, and then {cause}"))
             }
             error => error,
         });
         match (self.call.caller.take(), result) {
-            (Some(caller), result) => caller.settle(result.map_err(Unanswered::Route)),
+            (Some(caller), result) => answer(caller, result),
             // The owner has logged the failure of a handler.
-            (None, Ok(()) | Err(RouteError::Rejected(_))) => {}
-            (None, Err(error)) => {
+            (None, Ok(()) | Err(Miss::Final(RouteError::Rejected(_), _))) => {}
+            (None, Err(miss)) => {
+                let error = RouteError::from(miss);
                 let (to, name) = (&self.call.to, self.call.variant.name());
                 let text = format_args!("the tell `{name}` to {to} has failed: {error}");
                 self.node

@@ -66,7 +66,7 @@ impl CallRouter for Router {
         let number = self.numbers.fetch_add(1, Relaxed);
         let open = OpenCall::new(Arc::clone(&self.node), call, number);
         if let Some(reason) = open.refusal() {
-            return open.finish(Err(RouteError::Unavailable(reason)));
+            return open.finish(Err(Miss::Retryable(reason)));
         }
         if let Some(open) = self.try_here(open) {
             self.enqueue(open, None);
@@ -85,9 +85,7 @@ impl Router {
 
     fn enqueue(&self, open: OpenCall, cause: Option<String>) {
         if let Err((open, _)) = self.queue.push((open, cause), 0) {
-            open.finish(Err(RouteError::Unavailable(
-                self.node.engine.end().to_string(),
-            )));
+            open.finish(Err(Miss::Retryable(self.node.engine.end().to_string())));
         }
     }
 
@@ -137,7 +135,7 @@ impl Router {
         loop {
             if let Some(cause) = cause {
                 if !self.has_hope(&open) {
-                    return open.finish(Err(RouteError::Unavailable(cause)));
+                    return open.finish(Err(Miss::Retryable(cause)));
                 }
                 let pause = open.next_pause();
                 let _ = node.engine.system.timeout(pause, changed.as_mut()).await;
@@ -145,7 +143,7 @@ impl Router {
                     return;
                 }
                 if open.is_late() {
-                    return open.finish(Err(RouteError::Unavailable(cause)));
+                    return open.finish(Err(Miss::Retryable(cause)));
                 }
             }
             // Before the look at the shards, so that no later change is missed.
@@ -195,6 +193,7 @@ impl Router {
             id: id.map(|id| id.text().to_string()),
             doubt: open.doubt().map(|age| millis(age).unsigned_abs()),
             body: Bytes::from_owner(Arc::clone(&open.call.body)),
+            kinds: true,
         };
         Ok((owner, gateway, request))
     }
@@ -219,10 +218,10 @@ impl Router {
             Either::Left((Ok(Err(error)), _)) => {
                 return Err(match (&error, error.may_have_been_handled()) {
                     (AskError::Encoding { .. }, true) => {
-                        Miss::Final(RouteError::Encoding(error.to_string()))
+                        Miss::of(RouteError::Encoding(error.to_string()))
                     }
                     (AskError::Encoding { .. }, false) => {
-                        Miss::Final(RouteError::MessageEncoding(error.to_string()))
+                        Miss::of(RouteError::MessageEncoding(error.to_string()))
                     }
                     (_, true) => {
                         open.note_silence(owner, gateway);
@@ -243,7 +242,7 @@ impl Router {
         let held = open.call.caller.as_mut().map(|it| it.hold(&reply));
         held.unwrap_or(Ok(())).map_err(|error| {
             let reason = format!("it was handled, but its reply cannot be decoded: {error}");
-            Miss::Final(RouteError::Encoding(reason))
+            Miss::of(RouteError::Encoding(reason))
         })
     }
 }

@@ -59,7 +59,7 @@ pub(super) fn new_id(system: &zctor::System) -> i64 {
 /// Returns the result of a join, or the error of a store that is full.
 pub(super) fn admitted(joined: Option<Joined>) -> Result<Joined, StoreError> {
     joined.ok_or_else(|| {
-        StoreError::new(format_args!(
+        StoreError::configuration(format_args!(
             "the store has {MAX_NODES} live nodes, which is the limit; stop some of them"
         ))
     })

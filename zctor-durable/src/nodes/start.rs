@@ -104,7 +104,9 @@ pub(crate) async fn join(
         }
     });
 
-    registered.map_err(|error| StoreError::caused("the store cannot use this cluster", error))?;
+    registered.map_err(|error| {
+        StoreError::configuration("the store cannot use this cluster").caused_by(error)
+    })?;
     // Nodes that start at the same moment see one another only if both commit meanwhile.
     loopback::check(&engine.system, &*registry, &node.contact).await?;
     check_links(&node, &*registry, failure_timeout).await?;
@@ -179,7 +181,7 @@ async fn check_links(
             return Ok(());
         };
         if is_certain || since(begun) >= 6 * limit {
-            return Err(StoreError::new(format_args!(
+            return Err(StoreError::configuration(format_args!(
                 "this node reaches none of the nodes that run the store's actors, such as {}; check \
                  its certificate and its cluster name, that its own name is unique, and that the \
                  network lets nodes connect",
@@ -202,7 +204,7 @@ async fn check_copy(
     let (mut numbers, mut worked_at) = (BTreeMap::new(), system.now());
     loop {
         // A node that finds another copy leaves its server, which can fail this read.
-        let refusal = || lock(&node.status).refusal().map(StoreError::new);
+        let refusal = || lock(&node.status).refusal().map(StoreError::unavailable);
         let mut owners = owners(registry)
             .await
             .map_err(|error| refusal().unwrap_or(error))?;
@@ -215,7 +217,7 @@ async fn check_copy(
         {
             let status = lock(&node.status);
             if let Some(refusal) = status.refusal() {
-                return Err(StoreError::new(refusal));
+                return Err(StoreError::unavailable(refusal));
             }
             if matches!(status.comparison, Comparison::Passed { is_confirmed } if is_confirmed || is_shared)
             {
@@ -225,13 +227,13 @@ async fn check_copy(
         // The comparison waits for as long as this node cannot commit. A single failure must not fail the
         // start, nor a takeover after a slow commit: the node joins again, or reports why it cannot.
         worked_at = worked_at.max(lock(&node.status).worked_at);
-        match node.engine.meters.error().filter(|it| !it.is_lost_fence) {
+        match node.engine.meters.error().filter(|it| !it.is_lost_fence()) {
             None => worked_at = system.now(),
             Some(error) if system.now().saturating_duration_since(worked_at) >= failure_timeout => {
                 let text = format!(
                     "this node gives up its start after {failure_timeout:?} without a commit"
                 );
-                return Err(StoreError::caused(text, error));
+                return Err(error.context(text));
             }
             Some(_) => {}
         }

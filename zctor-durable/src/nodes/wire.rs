@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use zctor::actor;
-use zctor::extend::RouteError;
+use zctor::extend::{NO_HANDLER, RouteError};
 use zctor_cluster::ClusterEvent;
 
 use super::copies::Rank;
@@ -15,6 +15,7 @@ use crate::admin::repair::order::{Repair, Repaired};
 use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
 use crate::call::route::Miss;
+use crate::error::ErrorKind;
 use crate::format::json::fnv;
 use crate::ids::{Claim, CommitNumber, Epoch, IdClock, MessageId, NodeId, ProcessId};
 use crate::watch::protocol::{Exchange, Updates};
@@ -195,6 +196,9 @@ pub(super) struct Request {
     /// The milliseconds since an attempt of unknown outcome was sent.
     pub(super) doubt: Option<u64>,
     pub(super) body: Bytes,
+    /// True if the sender can decode the answers that have an `ErrorKind`.
+    #[serde(default)]
+    pub(super) kinds: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -206,32 +210,50 @@ pub(super) enum Answer {
     Rejected(String),
     BadMessage(String),
     BadReply(String),
-}
-
-impl From<Miss> for Answer {
-    fn from(miss: Miss) -> Answer {
-        match miss {
-            Miss::Retryable(reason) => Answer::Passing(reason),
-            Miss::Final(RouteError::Unavailable(reason)) => Answer::Unavailable(reason),
-            Miss::Unknown(reason) => Answer::Unknown(reason),
-            Miss::Final(RouteError::Rejected(reason)) => Answer::Rejected(reason),
-            Miss::Final(RouteError::MessageEncoding(reason)) => Answer::BadMessage(reason),
-            Miss::Final(RouteError::Encoding(reason)) => Answer::BadReply(reason),
-            Miss::Final(other) => Answer::Unknown(other.to_string()),
-        }
-    }
+    /// Like `Rejected` and `Unavailable`, with the code of an `ErrorKind`.
+    RejectedAs(u8, String),
+    UnavailableAs(u8, String),
 }
 
 impl Answer {
+    /// `kinds` is the field of the request.
+    pub(super) fn of(miss: Miss, kinds: bool) -> Answer {
+        match miss {
+            Miss::Final(RouteError::Rejected(reason), kind) if kinds => {
+                Answer::RejectedAs(kind.code(), reason)
+            }
+            Miss::Final(RouteError::Unavailable(reason), kind) if kinds => {
+                Answer::UnavailableAs(kind.code(), reason)
+            }
+            Miss::Retryable(reason) => Answer::Passing(reason),
+            Miss::Final(RouteError::Unavailable(reason), _) => Answer::Unavailable(reason),
+            Miss::Unknown(reason) => Answer::Unknown(reason),
+            Miss::Final(RouteError::Rejected(reason), _) => Answer::Rejected(reason),
+            Miss::Final(RouteError::MessageEncoding(reason), _) => Answer::BadMessage(reason),
+            Miss::Final(RouteError::Encoding(reason), _) => Answer::BadReply(reason),
+            Miss::Final(other, _) => Answer::Unknown(other.to_string()),
+        }
+    }
+
     pub(super) fn into_result(self) -> Result<Bytes, Miss> {
-        Err(Miss::Final(match self {
+        let coded = |error, code| match ErrorKind::from_code(code) {
+            Some(kind) => Miss::Final(error, kind),
+            None => Miss::of(error),
+        };
+        Err(match self {
             Answer::Reply(reply) => return Ok(reply),
-            Answer::Passing(reason) => return Err(Miss::Retryable(reason)),
-            Answer::Unavailable(reason) => RouteError::Unavailable(reason),
-            Answer::Unknown(reason) => return Err(Miss::Unknown(reason)),
-            Answer::Rejected(reason) => RouteError::Rejected(reason),
-            Answer::BadMessage(reason) => RouteError::MessageEncoding(reason),
-            Answer::BadReply(reason) => RouteError::Encoding(reason),
-        }))
+            Answer::Passing(reason) => Miss::Retryable(reason),
+            Answer::Unknown(reason) => Miss::Unknown(reason),
+            Answer::Unavailable(reason) => Miss::of(RouteError::Unavailable(reason)),
+            // Only earlier releases send this variant, and 0.1.3 marks a reused ID with this suffix.
+            Answer::Rejected(reason) if reason.ends_with(NO_HANDLER) => {
+                Miss::Final(RouteError::Rejected(reason), ErrorKind::ReusedId)
+            }
+            Answer::Rejected(reason) => Miss::of(RouteError::Rejected(reason)),
+            Answer::BadMessage(reason) => Miss::of(RouteError::MessageEncoding(reason)),
+            Answer::BadReply(reason) => Miss::of(RouteError::Encoding(reason)),
+            Answer::RejectedAs(code, reason) => coded(RouteError::Rejected(reason), code),
+            Answer::UnavailableAs(code, reason) => coded(RouteError::Unavailable(reason), code),
+        })
     }
 }

@@ -234,7 +234,7 @@ impl Filler {
         let after = after
             .map(|key| table.key_value(&key))
             .transpose()
-            .map_err(StoreError::new)?;
+            .map_err(StoreError::unavailable)?;
         let (equal, range) = (Vec::new(), after.map(|key| (Excluded(key), Unbounded)));
         // The fields may be large, or unreadable.
         let mut narrow = Table::clone(&table);
@@ -398,7 +398,7 @@ async fn commit(engine: &Engine, shards: &TenureByShard, writes: Vec<Write>) -> 
         return Ok(());
     };
     let stays = Result::<Vec<_>, _>::from_iter(shards.values().map(|tenure| tenure.enter()));
-    let stays = stays.map_err(|reason| Lost::Aborted(StoreError::new(reason)))?;
+    let stays = stays.map_err(|reason| Lost::Aborted(StoreError::unavailable(reason)))?;
     let stored = engine.commit(Some(&Chain::of(&first.term)), writes);
     drop(stays);
     stored.await

@@ -304,7 +304,7 @@ fn decode<P: KeyedActor<Key: DurableKey>, R: Row>(
         })
     });
     row.flatten().map_err(|error| {
-        StoreError::new(format_args!(
+        StoreError::unreadable(format_args!(
             "the row {seq} of the key {} in the table `{}` cannot be read: {error}; let the type read it, or correct it with SQL",
             plain(&key),
             table.name

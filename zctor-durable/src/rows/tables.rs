@@ -24,7 +24,7 @@ impl Tables {
     ) -> Result<Tables, StoreError> {
         let tables = catch(|| Tables::new(declare())).flatten();
         tables.map_err(|error| {
-            StoreError::new(format_args!("the tables of `{name}` are invalid: {error}"))
+            StoreError::configuration(format_args!("the tables of `{name}` are invalid: {error}"))
         })
     }
 

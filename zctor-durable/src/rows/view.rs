@@ -16,6 +16,7 @@ use crate::backend::records::Write;
 use crate::backend::table::layout::Cells;
 use crate::backend::table::value::Value;
 use crate::backend::table::writes::{TableWrite, ViewRows, bytes};
+use crate::error::{ErrorKind, StoreError};
 use crate::format::limits::check_size;
 
 /// Calls [`ask`] on one state, with an encoded query.
@@ -46,22 +47,24 @@ impl View {
         &self,
         key: &Result<Value, String>,
         ask: AskView<'_>,
-    ) -> Result<Vec<Cells>, String> {
+    ) -> Result<Vec<Cells>, StoreError> {
         let table = &self.filling.table;
-        let compute = || {
-            let mut reply = ask(&self.query)?.ok_or("it has not replied")?;
-            let rows = (self.take_rows)(reply.pending(), table, key)?;
-            check_size("it", rows.iter().map(bytes).sum()).map(|()| rows)
-        };
-        let rows = catch(compute)
-            .map_err(|panic| format!("it {panic}"))
-            .flatten();
-        rows.map_err(|error| {
-            format!(
-                "its view for the table `{}` has failed: {error}",
-                table.name
+        let failed = |kind, error| {
+            let name = &table.name;
+            StoreError::of_kind(
+                kind,
+                format!("its view for the table `{name}` has failed: {error}"),
             )
-        })
+        };
+        let unstorable = |error| failed(ErrorKind::Unstorable, error);
+        let compute = || {
+            let reply = ask(&self.query).and_then(|reply| Ok(reply.ok_or("it has not replied")?));
+            let mut reply = reply.map_err(|error| failed(ErrorKind::HandlerFailed, error))?;
+            let rows = (self.take_rows)(reply.pending(), table, key).map_err(unstorable)?;
+            check_size("it", rows.iter().map(bytes).sum()).map_err(unstorable)?;
+            Ok(rows)
+        };
+        catch(compute).map_err(|panic| failed(ErrorKind::Panic, format!("it {panic}")))?
     }
 
     /// Returns the write for a key's new state, and the new digest. After a deletion, `ask` is None.
@@ -73,7 +76,7 @@ impl View {
         key: &str,
         ask: Option<AskView<'_>>,
         known: Option<&Digest>,
-    ) -> Result<(Option<Write>, Digest), String> {
+    ) -> Result<(Option<Write>, Digest), StoreError> {
         let known = known.filter(|_| !self.filling.is_listed(key));
         let key = self.filling.table.key_value(key);
         let rows = ask.map(|ask| self.rows(&key, ask));

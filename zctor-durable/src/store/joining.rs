@@ -57,7 +57,7 @@ impl Store {
         match location {
             Location::File(path) if is_file_url => Store::on_file(cluster.system(), path).await,
             // The text is not shown, because it may have a password.
-            Location::File(_) => Err(StoreError::new(
+            Location::File(_) => Err(StoreError::configuration(
                 "the store of a cluster must begin with `postgres://`, or with `sqlite://` if you \
                  really mean a file for this one process",
             )),

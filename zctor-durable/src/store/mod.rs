@@ -104,9 +104,9 @@ impl Store {
             check_new_name(&path)?;
             Sqlite::open(services, &path, now)
         });
-        let opened = opened
-            .await
-            .map_err(|error| StoreError::caused("the store was not opened", error))?;
+        let opened = opened.await.map_err(|error| {
+            StoreError::unavailable("the store was not opened").caused_by(error)
+        })?;
         opened.map(|(sqlite, session)| Store::on(system, Box::new(sqlite), &session))
     }
 

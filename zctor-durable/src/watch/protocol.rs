@@ -117,9 +117,9 @@ impl From<Miss> for Content {
     fn from(miss: Miss) -> Content {
         match miss {
             Miss::Retryable(reason) | Miss::Unknown(reason) => Content::Lost(reason),
-            Miss::Final(RouteError::Rejected(error)) => Content::Rejected(error),
-            Miss::Final(RouteError::Unavailable(reason)) => Content::Refused(reason),
-            Miss::Final(other) => Content::Refused(other.to_string()),
+            Miss::Final(RouteError::Rejected(error), _) => Content::Rejected(error),
+            Miss::Final(RouteError::Unavailable(reason), _) => Content::Refused(reason),
+            Miss::Final(other, _) => Content::Refused(other.to_string()),
         }
     }
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use zctor_rig::bank::{Balancer, Load, Node, Tables, wait_for_even_shards};
+use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server};
 
 use crate::setup::{File, current, first_release, last_release, service_role, start_all};
@@ -133,4 +134,22 @@ fn role_without_right_to_upgrade_starts_after_administrator_has() {
     load.progress();
     load.audit(&server);
     server.audit_entries_with_gaps();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn reused_id_is_recognized_between_last_release_and_current() {
+    let server = Server::start();
+    let mut nodes = ["old", "new"].map(Node::linked);
+    nodes[0].start(last_release(), &server.url());
+    nodes[1].start(current(), &server.url());
+    wait_for_even_shards(&nodes);
+    // Each node forwards the calls to about half of these keys.
+    for key in 0..32 {
+        let deposit = |cents| Request::post(format!("/accounts/{key}/deposit/{cents}")).id("a");
+        assert_eq!(nodes[0].answer(&deposit(1)).status(), Some(200));
+        for node in &nodes {
+            assert_eq!(node.answer(&deposit(2)).status(), Some(422));
+        }
+    }
 }

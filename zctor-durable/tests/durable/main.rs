@@ -10,6 +10,7 @@ mod backups;
 mod bad_files;
 mod crashes;
 mod dead_letters;
+mod error_kinds;
 mod fairness;
 mod faults;
 mod format;

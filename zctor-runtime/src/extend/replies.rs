@@ -44,6 +44,20 @@ pub fn settle<T: TypedPort>(port: T, outcome: Outcome<T::Reply, T::Error>) {
     }
 }
 
+/// Like [`settle`] with an error, and a `code` by which the route's crate tells its causes apart.
+#[doc(hidden)]
+pub fn refuse<T: TypedPort>(port: T, why: Unanswered, code: u8) {
+    let why = NoReply::Remote(Box::new((why, code)));
+    port.into_port().settle(Err(why));
+}
+
+/// Returns the code that [`refuse`] has given an error, or 0.
+#[doc(hidden)]
+pub fn error_code<E>(error: &AskError<E>) -> u8 {
+    let note = error.actor().and_then(ActorLabel::note);
+    note.map_or(0, |note| note.code)
+}
+
 /// Tells the deadlock detector that the caller now waits for `actor`, instead of the actor or proxy
 /// that it has asked. `None` means that no actor of this process holds the ask up.
 ///
@@ -61,7 +75,13 @@ pub fn waits_for<T: TypedPort>(port: &T, actor: Option<&Actor>) {
 #[doc(hidden)]
 #[must_use]
 pub fn ask_error<E>(error: RouteError, actor: ActorLabel, message: &'static str) -> AskError<E> {
-    AskError::of_route(error, actor, message)
+    let was_sent = !matches!(error, RouteError::MessageEncoding(_));
+    let error = AskError::of_route(error, actor, message);
+    if was_sent {
+        error
+    } else {
+        error.handled(false)
+    }
 }
 
 /// The receiving end of a reply channel, which holds a handler's reply back from the caller.
@@ -127,7 +147,7 @@ impl<T, E> PendingReply<T, E> {
                 self.crash = Some(crash.into_inner().unwrap_or_else(PoisonError::into_inner));
                 return self.poll(cx);
             }
-            Some(Err(NoReply::Remote(why))) => Err(*why),
+            Some(Err(NoReply::Remote(why))) => Err(why.0),
             Some(Err(NoReply::Fault(Fault::Full))) => Err(Unanswered::Full),
             Some(Err(NoReply::Fault(Fault::Crashed))) => Err(Unanswered::Crashed(None)),
             Some(Err(NoReply::Fault(Fault::Stopped))) => Err(stopped()),

@@ -21,7 +21,7 @@ macro_rules! for_variants {
             }
         }
 
-        fn actor(&self) -> Option<&ActorLabel> {
+        pub(crate) fn actor(&self) -> Option<&ActorLabel> {
             match self {
                 AskError::Failed(_) => None,
                 $(AskError::$variant { actor, .. })|* => Some(actor),
@@ -67,7 +67,7 @@ impl<E> AskError<E> {
         Rejected(reason),
     }
 
-    fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
+    pub(super) fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
         if let Some(actor) = self.actor_mut() {
             actor.edit_note(edit);
         }
@@ -81,7 +81,7 @@ impl<E> AskError<E> {
     /// Sets the result of [`may_have_been_handled`](AskError::may_have_been_handled). Allocates
     /// only if the variant says otherwise.
     #[cold]
-    pub(super) fn handled(mut self, maybe: bool) -> Self {
+    pub(crate) fn handled(mut self, maybe: bool) -> Self {
         if self.may_have_been_handled() != maybe {
             self.edit_note(&mut |note| note.may_have_been_handled = Some(maybe));
         }

@@ -45,6 +45,11 @@ impl<E> AskError<E> {
         }
     }
 
+    pub(super) fn coded(mut self, code: u8) -> Self {
+        self.edit_note(&mut |note| note.code = code);
+        self
+    }
+
     /// Converts the reason why the actor behind a proxy gave no reply.
     #[cold]
     pub(crate) fn of_remote(why: Unanswered, asked: &dyn AnyActor, message: &'static str) -> Self {

@@ -33,9 +33,9 @@ pub(crate) enum NoReply<E> {
     Crashed(Box<CrashReceiver>),
     /// The reply was in the state of this actor when that was dropped.
     EndedWith(ActorId),
-    /// The route of a proxy has no reply.
+    /// The route of a proxy has no reply. The number is the code of `extend::refuse`.
     #[cfg(feature = "extend")]
-    Remote(Box<Unanswered>),
+    Remote(Box<(Unanswered, u8)>),
     /// The actor has passed the ask on, and got no reply itself.
     Forwarded(Box<FailedForward>),
     /// An on-demand actor could not start for this reason.
@@ -305,7 +305,8 @@ impl<P: TypedPort> AnyPort for P {
 
     #[cfg(feature = "extend")]
     fn refuse_remote(self, why: Unanswered) {
-        self.into_port().settle(Err(NoReply::Remote(Box::new(why))));
+        self.into_port()
+            .settle(Err(NoReply::Remote(Box::new((why, 0)))));
     }
 }
 

@@ -319,7 +319,9 @@ impl<T, E> Answer<T, E> {
             }
             Some(Err(NoReply::Fault(fault))) => AskError::of_fault(fault, actor, self.message),
             #[cfg(feature = "extend")]
-            Some(Err(NoReply::Remote(why))) => AskError::of_remote(*why, actor, self.message),
+            Some(Err(NoReply::Remote(why))) => {
+                AskError::of_remote(why.0, actor, self.message).coded(why.1)
+            }
             Some(Err(NoReply::Forwarded(failed))) => {
                 AskError::of_forward(*failed, actor, self.message)
             }

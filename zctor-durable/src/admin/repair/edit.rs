@@ -100,7 +100,7 @@ impl<'a> Edit<'a> {
 
     /// Fails if the shard is leaving, so a long purge does not delay a rolling update.
     pub(super) async fn commit(&mut self) -> Result<(), StoreError> {
-        let permit = self.tenure.enter().map_err(StoreError::new)?;
+        let permit = self.tenure.enter().map_err(StoreError::unavailable)?;
         let stored = self.engine.commit(
             Some(&Chain::of(&self.tenure.term)),
             std::mem::take(&mut self.writes),

@@ -50,7 +50,7 @@ async fn run(
     repair: Repair,
 ) -> Result<Repaired, StoreError> {
     let engine = &parts.engine;
-    tenure.enter().map_err(StoreError::new)?;
+    tenure.enter().map_err(StoreError::unavailable)?;
     let spares_job = matches!(repair, Repair::Retry(_) | Repair::Withdraw(_));
     let Some(hold) = engine.holds.hold(key, spares_job, &engine.system).await else {
         return Ok(Repaired {

@@ -200,7 +200,7 @@ impl Memory {
             };
             if mark.is_some_and(|mark| rows.nodes.fence(mark.node).number < mark.number) {
                 let behind = "the simulated database lacks the last commit of this node";
-                return Err(StoreError::new(behind));
+                return Err(StoreError::unavailable(behind));
             }
             Ok(query(rows))
         })
@@ -219,7 +219,7 @@ impl Memory {
 }
 
 fn on_purpose() -> StoreError {
-    StoreError::new("the simulated database has failed on purpose")
+    StoreError::unavailable("the simulated database has failed on purpose")
 }
 
 impl Backend for Memory {
@@ -315,7 +315,7 @@ impl Backend for Memory {
     }
 
     fn backup(&self, _: PathBuf) -> Answer<()> {
-        Box::pin(ready(Err(StoreError::new(
+        Box::pin(ready(Err(StoreError::configuration(
             "a store in memory cannot be backed up",
         ))))
     }

@@ -58,12 +58,12 @@ impl Nodes {
             .get_or_insert_with(|| format!("memory{:x}", node.0));
         if applicant.store_id.is_some_and(|known| known != *store_id) {
             let other = "the simulated database has another store than at the start of this node";
-            return Err(StoreError::new(other));
+            return Err(StoreError::unavailable(other));
         }
         if applicant.timeline.is_some_and(|Timeline { number, mark }| {
             self.timeline < number && self.fence(mark.node).number < mark.number
         }) {
-            return Err(StoreError::new(
+            return Err(StoreError::unavailable(
                 "the simulated database is a former primary",
             ));
         }

@@ -51,12 +51,13 @@ impl Records {
         let fence = self.nodes.fence(step.node);
         let is_missing = |slot| !self.tells.contains_key(slot);
         if step.begins_at(fence) && batch.handled.iter().any(is_missing) {
-            let error = StoreError::new("a tell that was handled is not stored");
+            let error = StoreError::unavailable("a tell that was handled is not stored");
             return Err(Failed::Refused(error));
         }
         for rows in batch.tables.iter().filter(|_| step.begins_at(fence)) {
             let name = &rows.table.name;
-            let locked = || StoreError::new(format_args!("the simulated table `{name}` is locked"));
+            let locked =
+                || StoreError::unavailable(format_args!("the simulated table `{name}` is locked"));
             if let Some(error) = self
                 .locked
                 .contains(name)

@@ -51,7 +51,7 @@ impl UserTables {
             indexes: [(vec![KEY, SEQ], BTreeSet::new())].into(),
             marks: BTreeMap::new(),
         });
-        let additions = plan(table, &stored.existing()).map_err(StoreError::new)?;
+        let additions = plan(table, &stored.existing()).map_err(StoreError::configuration)?;
         for column in pick(&table.columns, &additions.columns) {
             stored.columns.push(column);
             stored
@@ -227,7 +227,7 @@ impl Stored {
 }
 
 fn missing(Table { name, kind, .. }: &Table) -> StoreError {
-    StoreError::new(format_args!(
+    StoreError::configuration(format_args!(
         "the table `{name}` is missing, or lacks a column or an index; the start of `{kind}` creates them"
     ))
 }

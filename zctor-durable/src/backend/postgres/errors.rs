@@ -9,7 +9,7 @@ use zctor::extend::guard::plain;
 
 use super::Target;
 use crate::backend::Failed;
-use crate::error::StoreError;
+use crate::error::{ErrorKind, StoreError};
 
 pub(super) const ISOLATION_REMEDY: &str = "a store needs read committed, so run `ALTER ROLE … SET \
      default_transaction_isolation = 'read committed'` for its role, and restart a pooler";
@@ -39,6 +39,8 @@ pub(super) enum Fault {
     Unsent(StoreError),
     /// The database cannot do what was asked, and is unchanged.
     Unfit(String),
+    /// Like `Unfit`, but only for the moment.
+    Busy(String),
     /// Like `Unfit`, because of the user's table with this name.
     Table(String, String),
     Driver(Error),
@@ -146,7 +148,11 @@ impl Fault {
     /// corrected settings.
     pub(super) fn needs_new_connection(&self) -> bool {
         match self {
-            Fault::Unsent(_) | Fault::Unfit(_) | Fault::Table(..) | Fault::Unreplicated => false,
+            Fault::Unsent(_)
+            | Fault::Unfit(_)
+            | Fault::Busy(_)
+            | Fault::Table(..)
+            | Fault::Unreplicated => false,
             Fault::Driver(_) | Fault::Silent(_) => matches!(
                 self.rollback_code(),
                 None | Some(READ_ONLY | BEHIND | OTHER_DATABASE | WRONG_ISOLATION)
@@ -160,7 +166,7 @@ impl Fault {
             (Fault::Table(name, _), _) => {
                 return Failed::Table(name.clone(), self.explain("write to", target));
             }
-            (Fault::Unsent(_) | Fault::Unfit(_), _) => Failed::Unavailable,
+            (Fault::Unsent(_) | Fault::Unfit(_) | Fault::Busy(_), _) => Failed::Unavailable,
             (_, Some(code)) if is_about_a_row(code) => Failed::Refused,
             (_, Some(code)) if is_about_size(code) => Failed::Exhausted,
             (_, Some(_)) => Failed::Unavailable,
@@ -169,13 +175,30 @@ impl Fault {
         outcome(self.explain("write to", target))
     }
 
+    fn kind(&self) -> ErrorKind {
+        match (self, self.rollback_code()) {
+            (Fault::Unfit(_), _)
+            | (_, Some(WRONG_ISOLATION | HIDDEN_ROWS | OTHER_DATABASE | "3F000")) => {
+                ErrorKind::Configuration
+            }
+            // A missing right, table, column or function.
+            (_, Some(code)) if code.starts_with("42") => ErrorKind::Configuration,
+            (_, Some("XX001" | "XX002")) => ErrorKind::Unreadable,
+            (_, Some(code)) if code != MISSING_TELL && is_about_a_row(code) => {
+                ErrorKind::Unstorable
+            }
+            _ => ErrorKind::Unavailable,
+        }
+    }
+
     pub(super) fn explain(self, verb: &str, target: &Target) -> StoreError {
+        let kind = self.kind();
         let failed = |cause: &str| {
-            StoreError::new(format_args!("cannot {verb} the store {target}: {cause}"))
+            StoreError::of_database(kind, verb, format_args!("the store {target}: {cause}"))
         };
         match self {
             Fault::Unsent(error) => error,
-            Fault::Unfit(cause) | Fault::Table(_, cause) => failed(&cause),
+            Fault::Unfit(cause) | Fault::Busy(cause) | Fault::Table(_, cause) => failed(&cause),
             Fault::Silent(time) => failed(&format!("the server has not answered for {time:?}"))
                 .with_remedy("check the network, the server's load and its synchronous standbys"),
             Fault::Unreplicated => failed("the wait for a synchronous standby was cancelled")

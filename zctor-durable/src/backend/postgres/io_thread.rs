@@ -32,9 +32,9 @@ impl IoThread {
             Err(error) => drop(report.send(Err(error))),
         };
         let thread = std::thread::Builder::new().name("zctor-postgres".into());
-        let failed = |error| StoreError::caused(FAILED, error);
+        let failed = |error| StoreError::unavailable(FAILED).caused_by(error);
         thread.spawn(run).map_err(failed)?;
-        let handle = started.await.map_err(|_| StoreError::new(FAILED))?;
+        let handle = started.await.map_err(|_| StoreError::unavailable(FAILED))?;
         Ok(IoThread {
             handle: handle.map_err(failed)?,
             _running: Arc::new(running),
@@ -56,7 +56,9 @@ impl IoThread {
         async move {
             let result = task.await.map(Erased::restore);
             drop(thread);
-            result.map_err(|error| StoreError::caused("a call of the store has failed", error))
+            result.map_err(|error| {
+                StoreError::unavailable("a call of the store has failed").caused_by(error)
+            })
         }
     }
 }

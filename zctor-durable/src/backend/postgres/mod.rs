@@ -162,7 +162,7 @@ impl Postgres {
                 };
                 match select(wanted.closed().boxed(), turn).await {
                     Either::Left(_) => {
-                        return Err(Fault::Unfit("the call was given up".into()));
+                        return Err(Fault::Busy("the call was given up".into()));
                     }
                     Either::Right((turn, _)) => turn,
                 }

@@ -203,7 +203,7 @@ impl Lease<'_> {
                 let mut slots = lock(&shared.slots);
                 if slots.is_closed() {
                     let cause = "it is closed, because its system has shut down";
-                    return Err(Fault::Unfit(cause.into()));
+                    return Err(Fault::Busy(cause.into()));
                 }
                 slots.remove_ended();
                 let has_failed = has_tried && slots.count() == 0 && !slots.is_opening(own);

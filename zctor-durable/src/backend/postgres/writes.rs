@@ -167,7 +167,7 @@ async fn send(
                 && (fault.has_waited_for_a_row() || has_locked_table(connection, schema).await) =>
         {
             end_stalled_attempt(connection, schema, step.node).await?;
-            Err(Fault::Unfit(LOCK_REMEDY.to_owned()))
+            Err(Fault::Busy(LOCK_REMEDY.to_owned()))
         }
         row => row,
     }

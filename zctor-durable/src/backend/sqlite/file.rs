@@ -9,7 +9,7 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
 
 use super::mistakes;
 use crate::backend::{Session, first_clock};
-use crate::error::StoreError;
+use crate::error::{ErrorKind, StoreError};
 use crate::ids::NodeId;
 use crate::time::WallTime;
 
@@ -49,7 +49,16 @@ pub(super) fn explain(path: &Path, action: &str, error: rusqlite::Error) -> Stor
         }
         _ => "",
     };
-    let error = StoreError::caused(format_args!("cannot {action} the store {path:?}"), error);
+    let kind = match error.sqlite_error_code() {
+        Some(ErrorCode::ConstraintViolation | ErrorCode::TooBig) => ErrorKind::Unstorable,
+        Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => ErrorKind::Unreadable,
+        Some(ErrorCode::ReadOnly | ErrorCode::CannotOpen | ErrorCode::PermissionDenied) => {
+            ErrorKind::Configuration
+        }
+        _ => ErrorKind::Unavailable,
+    };
+    let error =
+        StoreError::of_database(kind, action, format_args!("the store {path:?}")).caused_by(error);
     if remedy.is_empty() {
         error
     } else {
@@ -63,7 +72,7 @@ pub(super) fn check_version(path: &Path, version: i32) -> Result<(), StoreError>
         return Ok(());
     }
     let name = |version: i32| format!("{}.{}", version / 1_000_000, version / 1_000 % 1_000);
-    Err(StoreError::new(format_args!(
+    Err(StoreError::configuration(format_args!(
         "the store {path:?} needs SQLite {} or later, and this program is linked to {}; upgrade that \
          library, or build with the bundled one: without LIBSQLITE3_SYS_USE_PKG_CONFIG, and with the \
          feature `bundled-sqlcipher` instead of `sqlcipher`",
@@ -91,7 +100,7 @@ pub(super) fn open(path: &Path, now: WallTime) -> Result<Opened, StoreError> {
     let failed = |error| explain(&path, "open", error);
     // SQLite takes a file of one byte for an empty database, and would overwrite it.
     if fs::metadata(&path).is_ok_and(|file| file.len() == 1) {
-        return Err(StoreError::new(format_args!(
+        return Err(StoreError::configuration(format_args!(
             "{path:?} is not a store; choose another path"
         )));
     }
@@ -113,7 +122,7 @@ pub(super) fn open(path: &Path, now: WallTime) -> Result<Opened, StoreError> {
         .pragma_update_and_check(None, "journal_mode", "WAL", |row| row.get(0))
         .map_err(failed)?;
     if mode != "wal" {
-        return Err(StoreError::new(format_args!(
+        return Err(StoreError::configuration(format_args!(
             "the file system of the store {path:?} has no shared memory; use a local disk"
         )));
     }
@@ -167,7 +176,7 @@ fn private() -> fs::OpenOptions {
 /// Returns the real path, so that two names of one file have one lock.
 fn resolve(path: &Path) -> Result<PathBuf, StoreError> {
     if path.is_dir() {
-        return Err(StoreError::new(format_args!(
+        return Err(StoreError::configuration(format_args!(
             "the store {path:?} is a folder; give a file, such as {:?}",
             path.join("actors.db")
         )));
@@ -182,7 +191,9 @@ fn resolve(path: &Path) -> Result<PathBuf, StoreError> {
     // A missing folder is more often a volume that is not mounted than a wish for a new one.
     let real = folder.canonicalize().map_err(|error| {
         let text = format_args!("cannot open the folder {folder:?} of the store {path:?}");
-        StoreError::caused(text, error).with_remedy("create or mount the folder")
+        StoreError::configuration(text)
+            .caused_by(error)
+            .with_remedy("create or mount the folder")
     })?;
     Ok(real.join(path.file_name().unwrap_or_default()))
 }
@@ -195,11 +206,11 @@ pub(super) fn is_new(connection: &Connection, path: &Path) -> Result<bool, Store
     match header.map_err(|error| explain(path, "open", error))? {
         (0, 0, 0_i64) => Ok(true),
         (APPLICATION, FORMAT, _) => Ok(false),
-        (APPLICATION, format, _) => Err(StoreError::new(format_args!(
+        (APPLICATION, format, _) => Err(StoreError::configuration(format_args!(
             "the store {path:?} has format {format}, and this version of zctor-durable knows only \
              format {FORMAT}; upgrade the program"
         ))),
-        _ => Err(StoreError::new(format_args!(
+        _ => Err(StoreError::configuration(format_args!(
             "{path:?} is the SQLite database of another program; give the store a file of its own"
         ))),
     }
@@ -210,17 +221,15 @@ pub(super) fn is_new(connection: &Connection, path: &Path) -> Result<bool, Store
 fn lock(path: &Path) -> Result<File, StoreError> {
     let name = beside(path, "-lock");
     let failed = |error| {
-        StoreError::caused(
-            format_args!("cannot lock the store {path:?} with {name:?}"),
-            error,
-        )
-        .with_remedy("the process must be allowed to write the folder")
+        StoreError::configuration(format_args!("cannot lock the store {path:?} with {name:?}"))
+            .caused_by(error)
+            .with_remedy("the process must be allowed to write the folder")
     };
     let file = open_lock_file(&name).map_err(failed)?;
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::Error(error)) => Err(failed(error)),
-        Err(TryLockError::WouldBlock) => Err(StoreError::new(format_args!(
+        Err(TryLockError::WouldBlock) => Err(StoreError::unavailable(format_args!(
             "the store {path:?} is already open, and a SQLite store has one process; stop the other \
              process first, or clone the `Store` if it is this one"
         ))),
@@ -276,17 +285,18 @@ fn join(connection: &mut Connection, is_new: bool, now: WallTime) -> rusqlite::R
 
 /// Copies one moment of the store. The copy gets its name only when it is whole and synced.
 pub(super) fn backup(path: &Path, target: &Path) -> Result<(), StoreError> {
-    let failed =
-        |error| StoreError::caused(format_args!("cannot write the backup {target:?}"), error);
+    let failed = |error| {
+        StoreError::unavailable(format_args!("cannot write the backup {target:?}")).caused_by(error)
+    };
     if target.symlink_metadata().is_ok() {
-        return Err(StoreError::new(format_args!(
+        return Err(StoreError::configuration(format_args!(
             "the backup {target:?} exists already; choose another name"
         )));
     }
     // An absolute path, because SQLite would read a name that begins with `file:` as a URI.
     let partial = beside(&std::path::absolute(target).map_err(failed)?, "-partial");
     let Some(name) = partial.to_str() else {
-        return Err(StoreError::new(format_args!(
+        return Err(StoreError::configuration(format_args!(
             "the path {target:?} is not UTF-8"
         )));
     };

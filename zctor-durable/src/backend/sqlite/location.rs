@@ -70,7 +70,7 @@ pub(crate) fn path_of(location: &OsStr) -> Result<PathBuf, StoreError> {
         }
         // The rest of the URL may have a password, so it is not shown.
         (None, Some((scheme, _))) => {
-            return Err(StoreError::new(format_args!(
+            return Err(StoreError::configuration(format_args!(
                 "a store cannot be a `{}://` URL; give the path of a file, `sqlite://PATH` or \
                  a `postgres://` URL",
                 plain(scheme)
@@ -79,10 +79,10 @@ pub(crate) fn path_of(location: &OsStr) -> Result<PathBuf, StoreError> {
         (None, None) => text.to_owned(),
     };
     match path.as_str() {
-        "" => Err(StoreError::new(
+        "" => Err(StoreError::configuration(
             "the path of the store is empty; give a file, such as `actors.db`",
         )),
-        ":memory:" => Err(StoreError::new(
+        ":memory:" => Err(StoreError::configuration(
             "for a store in memory, call `Store::memory`",
         )),
         // No shell expands it after `sqlite://` or in quotes.
@@ -112,7 +112,7 @@ pub(crate) fn check_new_name(path: &Path) -> Result<(), StoreError> {
     } else {
         return Ok(());
     };
-    Err(StoreError::new(format_args!(
+    Err(StoreError::configuration(format_args!(
         "the store's file does not exist, and was not created because {cause}; correct the \
          location, or if you do want this name, create an empty file with it"
     )))

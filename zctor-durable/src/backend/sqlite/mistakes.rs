@@ -17,11 +17,11 @@ pub(super) fn check_owner_of_log(path: &Path, log: &Path) -> Result<(), StoreErr
     let mut header = Vec::new();
     let read = File::open(path).and_then(|file| file.take(100).read_to_end(&mut header));
     match header.get(LOG_MODE) {
-        Some(1) => Err(StoreError::new(format_args!(
+        Some(1) => Err(StoreError::configuration(format_args!(
             "the log {log:?} belongs to another database than {path:?}, and would damage it; if you \
              have restored a backup, move the log away"
         ))),
-        None if read.is_ok() || !path.exists() => Err(StoreError::new(format_args!(
+        None if read.is_ok() || !path.exists() => Err(StoreError::configuration(format_args!(
             "the store {path:?} is missing or empty, but its log {log:?} is there; put the database \
              back, or move the log away to start an empty store"
         ))),
@@ -45,7 +45,7 @@ impl OpenFiles {
     pub(super) fn check(&self) -> Result<(), StoreError> {
         match self.0.iter().find(|(path, was)| identity(path) != *was) {
             None => Ok(()),
-            Some((path, _)) => Err(StoreError::new(format_args!(
+            Some((path, _)) => Err(StoreError::configuration(format_args!(
                 "the store's file {path:?} was moved, replaced or deleted while it was open; put it \
                  back, or restart this process"
             ))),

@@ -126,8 +126,9 @@ impl Sqlite {
         let path = Arc::clone(&self.path);
         let done = self.system.spawn_blocking(move || work(&path));
         Box::pin(async move {
-            done.await
-                .map_err(|error| StoreError::caused("the store has stopped", error))?
+            done.await.map_err(|error| {
+                StoreError::unavailable("the store has stopped").caused_by(error)
+            })?
         })
     }
 
@@ -165,7 +166,7 @@ impl Sqlite {
 }
 
 fn closed(path: &Path) -> StoreError {
-    StoreError::new(format_args!(
+    StoreError::unavailable(format_args!(
         "the store {path:?} is closed, because its system has shut down"
     ))
 }
@@ -213,7 +214,8 @@ fn commit(
 
 /// Names the table if that is why a statement has failed.
 fn blame(table: &Table, error: &rusqlite::Error) -> Option<StoreError> {
-    tables::rows::is_altered(error).then(|| StoreError::new(altered(table, &plain(error))))
+    tables::rows::is_altered(error)
+        .then(|| StoreError::configuration(altered(table, &plain(error))))
 }
 
 fn is_unwritten(error: &rusqlite::Error) -> bool {
@@ -313,7 +315,7 @@ impl Backend for Sqlite {
             };
             tables::schema::prepare(writer, &table, node)
                 .map_err(failed)?
-                .map_err(StoreError::new)
+                .map_err(StoreError::configuration)
         })
     }
 

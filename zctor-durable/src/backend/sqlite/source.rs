@@ -56,7 +56,7 @@ impl Source {
         let tables =
             schema::all(&self.connection).map_err(|error| explain(&self.path, "read", error))?;
         tables.into_iter().collect::<Result<_, _>>().map_err(|name| {
-            StoreError::new(format_args!("someone has altered the file's table {name:?}; give its columns plain lowercase names, beginning with `key` and `seq`"))
+            StoreError::configuration(format_args!("someone has altered the file's table {name:?}; give its columns plain lowercase names, beginning with `key` and `seq`"))
         })
     }
 
@@ -77,14 +77,14 @@ impl Source {
 }
 
 fn not_a_store(path: &Path) -> StoreError {
-    StoreError::new(format_args!("{path:?} is not the file of a store"))
+    StoreError::configuration(format_args!("{path:?} is not the file of a store"))
 }
 
 /// Returns the real path of a file that exists.
 pub(super) fn find(path: &Path) -> Result<PathBuf, StoreError> {
     check_version(path, rusqlite::version_number())?;
     let path = path.canonicalize().map_err(|error| {
-        StoreError::caused(format_args!("cannot open the store {path:?}"), error)
+        StoreError::configuration(format_args!("cannot open the store {path:?}")).caused_by(error)
     })?;
     if !path.is_file() {
         return Err(not_a_store(&path));
@@ -111,8 +111,10 @@ pub(super) fn connect(path: &Path) -> Result<Connection, StoreError> {
 /// lock file, so no service has it open.
 fn lock(path: &Path) -> Result<Option<File>, StoreError> {
     let name = beside(path, "-lock");
-    let failed =
-        |error| StoreError::caused(format_args!("cannot lock {path:?} with {name:?}"), error);
+    let failed = |error| {
+        StoreError::configuration(format_args!("cannot lock {path:?} with {name:?}"))
+            .caused_by(error)
+    };
     let is_read_only = |error: &io::Error| {
         [ErrorKind::PermissionDenied, ErrorKind::ReadOnlyFilesystem].contains(&error.kind())
     };
@@ -127,7 +129,7 @@ fn lock(path: &Path) -> Result<Option<File>, StoreError> {
     match file.try_lock() {
         Ok(()) => Ok(Some(file)),
         Err(TryLockError::Error(error)) => Err(failed(error)),
-        Err(TryLockError::WouldBlock) => Err(StoreError::new(format_args!(
+        Err(TryLockError::WouldBlock) => Err(StoreError::unavailable(format_args!(
             "the store {path:?} is open; stop its service first, because the copy would miss later \
              commits"
         ))),

@@ -90,7 +90,7 @@ impl<W> WorkerBuilder<W> {
         let (owned, call) = (store.clone(), format!("starting `{}`", W::NAME));
         Pending::named(&store.system, call, async move {
             if self.concurrency == 0 {
-                return Err(StoreError::new(format_args!(
+                return Err(StoreError::configuration(format_args!(
                     "the worker `{}` has a `concurrency` of 0, so it would take jobs and run none; \
                      give it 1 or more, or do not start it in this process",
                     W::NAME

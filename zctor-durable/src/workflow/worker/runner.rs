@@ -66,7 +66,7 @@ impl<W: DurableWorker, S: Send + Sync> Inbox for Runner<W, S> {
     fn attempt(&self, _: &str, attempt: Attempt, _: Option<&str>) {
         if let Some(caller) = attempt.caller {
             let reason = format!("`{}` is a worker on the node that has its shard", W::NAME);
-            caller.settle(Err(Miss::Final(RouteError::Unavailable(reason))));
+            caller.settle(Err(Miss::of(RouteError::Unavailable(reason))));
         }
     }
 }
@@ -223,7 +223,9 @@ where
         let ctx = applier.context();
         extend::set_effects(ctx, self.staged(ticket));
         let handler = guarded(async { W::run(&self.state, job, ctx).await });
-        with_timeout(&self.system, self.kind.settings.handler_timeout, handler).await?;
+        with_timeout(&self.system, self.kind.settings.handler_timeout, handler)
+            .await
+            .map_err(|error| error.to_string())?;
         let changes = extend::effects::<Staged, W>(ctx).map(|staged| &staged.changes);
         if changes.is_some_and(|it| !it.writes.is_empty() || it.refusal.is_some()) {
             let error = "a worker has no key, so it cannot call `ctx.send` or set a timer; reply, and let \

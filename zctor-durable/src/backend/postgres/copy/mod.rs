@@ -69,7 +69,7 @@ pub(crate) async fn copy(path: PathBuf, target: Target) -> Result<CopiedCounts, 
 }
 
 fn unreplicated(target: &Target) -> StoreError {
-    StoreError::new(format_args!(
+    StoreError::unavailable(format_args!(
         "the outcome of the copy into the store {target} is unknown: the server has committed it, \
          but the wait for a synchronous standby was cancelled, so a fail-over can lose it"
     ))
@@ -80,7 +80,7 @@ fn unreplicated(target: &Target) -> StoreError {
 }
 
 fn panicked(error: JoinError) -> StoreError {
-    StoreError::caused("the file was not read", error)
+    StoreError::unavailable("the file was not read").caused_by(error)
 }
 
 struct Transfer {

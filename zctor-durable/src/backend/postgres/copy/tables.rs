@@ -95,7 +95,7 @@ pub(super) trait Copied: Send + 'static {
     fn send(&self, source: &Source, chunks: &Sender<Bytes>) -> Result<(), StoreError> {
         let send = |chunk: &mut BytesMut| {
             let sent = chunks.blocking_send(chunk.split().freeze());
-            sent.map_err(|_| StoreError::new("the copy was interrupted"))
+            sent.map_err(|_| StoreError::unavailable("the copy was interrupted"))
         };
         let mut chunk = BytesMut::from(HEADER);
         let query = format!("SELECT {} FROM \"{}\"", self.column_list(), self.name());
@@ -123,13 +123,11 @@ impl Copied for layout::Table {
 
     fn put_row(&self, row: &Row<'_>, chunk: &mut BytesMut) -> Result<(), StoreError> {
         let values = cells(&self.columns, row).map_err(|error| {
-            StoreError::caused(
-                format_args!(
-                    "the file's table `{}` has a value that no commit writes",
-                    self.name
-                ),
-                error,
-            )
+            StoreError::unreadable(format_args!(
+                "the file's table `{}` has a value that no commit writes",
+                self.name
+            ))
+            .caused_by(error)
             .with_remedy("correct or delete that row with `sqlite3`")
         })?;
         for (column, value) in self.columns.iter().zip(values.iter()) {
@@ -171,7 +169,7 @@ impl CopiedTable {
             let bytes = row.get_ref(at).ok().and_then(|value| value.as_bytes().ok());
             plain(&String::from_utf8_lossy(bytes.unwrap_or_default()))
         };
-        StoreError::new(format_args!(
+        StoreError::unreadable(format_args!(
             "the file's table {} has an invalid `{column}` for {}[{}], which no commit writes; \
              correct or delete that row with `sqlite3`",
             self.name,

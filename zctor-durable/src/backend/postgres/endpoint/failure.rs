@@ -1,7 +1,6 @@
 //! The reasons why a connection was not made, with their remedies.
 
 use std::error::Error;
-use std::io::ErrorKind;
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -11,6 +10,7 @@ use zctor::extend::guard::plain;
 
 use super::password::NoPassword;
 use super::provider::provider_hint;
+use crate::error::ErrorKind;
 
 /// The algorithms of ring. libpq has more, so `psql` may connect where a store cannot.
 const KEYS: &str =
@@ -32,13 +32,38 @@ pub(super) enum LoginFailure {
     Driver(tokio_postgres::Error),
 }
 
+impl LoginFailures {
+    pub(super) fn kind(&self) -> ErrorKind {
+        match self {
+            LoginFailures::Files(_) => ErrorKind::Configuration,
+            LoginFailures::Servers(all) if all.iter().any(|(_, why)| why.is_refusal()) => {
+                ErrorKind::Configuration
+            }
+            LoginFailures::Servers(_) | LoginFailures::Password(_) => ErrorKind::Unavailable,
+        }
+    }
+}
+
 impl LoginFailure {
+    /// Returns true if the server was reached, but the user, the password, the database or a certificate is wrong.
+    fn is_refusal(&self) -> bool {
+        let LoginFailure::Driver(error) = self else {
+            return false;
+        };
+        let wrong = [
+            SqlState::INVALID_AUTHORIZATION_SPECIFICATION,
+            SqlState::INVALID_PASSWORD,
+            SqlState::INVALID_CATALOG_NAME,
+        ];
+        error.code().is_some_and(|code| wrong.contains(code)) || tls_error(error).is_some()
+    }
+
     pub(super) fn is_unreachable(&self) -> bool {
         match self {
             LoginFailure::Lookup(_) | LoginFailure::Timeout(_) => true,
             LoginFailure::ReadOnly => false,
             LoginFailure::Driver(error) => io_error(error).is_some_and(|error| {
-                use ErrorKind::*;
+                use io::ErrorKind::*;
                 let kinds = [ConnectionRefused, AddrNotAvailable, NetworkUnreachable];
                 kinds.contains(&error.kind())
             }),
@@ -174,10 +199,10 @@ fn explain(error: &tokio_postgres::Error) -> String {
             "`channel_binding=require` needs TLS and a SCRAM password, and the server did not use \
              both; turn them on, or remove the parameter"
         }
-        (_, Some(ErrorKind::ConnectionRefused)) => {
+        (_, Some(io::ErrorKind::ConnectionRefused)) => {
             "the connection was refused; check the host and the port, and that the server runs"
         }
-        (_, Some(ErrorKind::NotFound)) => {
+        (_, Some(io::ErrorKind::NotFound)) => {
             "the socket does not exist; check the folder and the port, and that the server runs"
         }
         _ if error.to_string().contains("TLS handshake") => {

@@ -57,13 +57,16 @@ impl Target {
     /// Reads what follows the `://` of a URL.
     pub(crate) fn from_url(text: &str) -> Result<Target, StoreError> {
         let target = syntax::url(text).and_then(Target::in_this_process);
-        target.map_err(|why| StoreError::new(format_args!("invalid PostgreSQL URL: {why}")))
+        target
+            .map_err(|why| StoreError::configuration(format_args!("invalid PostgreSQL URL: {why}")))
     }
 
     /// Reads libpq's `key=value` form.
     pub(crate) fn from_settings(text: &str) -> Result<Target, StoreError> {
         let target = syntax::settings(text).and_then(Target::in_this_process);
-        target.map_err(|why| StoreError::new(format_args!("invalid PostgreSQL settings: {why}")))
+        target.map_err(|why| {
+            StoreError::configuration(format_args!("invalid PostgreSQL settings: {why}"))
+        })
     }
 
     fn in_this_process(pairs: Pairs) -> Result<Target, String> {
@@ -171,7 +174,9 @@ impl Target {
         &self,
         on_notice: impl Fn(DbError) + Send + 'static,
     ) -> Result<(Client, AbortHandle, usize), StoreError> {
-        let failed = |why| StoreError::caused(format_args!("cannot connect to {self}"), why);
+        let failed = |why: LoginFailures| {
+            StoreError::of_database(why.kind(), "connect to", self).caused_by(why)
+        };
         let mut config = self.route.config.clone();
         if let Some(password) = &self.password {
             let fetched = password.fetch(self.route.timeout).await;

@@ -1,0 +1,85 @@
+//! [`ErrorKind`]: the cause of an error, as a value that a program can match.
+
+use zctor::{AskError, extend};
+
+/// The cause of a failed call to a durable actor, or of a [`StoreError`](crate::StoreError).
+///
+/// Match it to choose an HTTP status. It does not say whether a change was stored: the variant of
+/// `AskError` does. [The guide](crate::guide::durable#errors-of-a-durable-actor) has an example.
+// Nodes exchange the numbers, so they never change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// The handler has replied with its declared error, which is in `AskError::Failed`.
+    Declared = 1,
+    /// A key, an ID, a message, a cursor or another argument is invalid or too large.
+    InvalidInput = 2,
+    /// The ID of the request was used for another message to the same key.
+    ReusedId = 3,
+    /// The handler has made a state, reply, row, tell or timer that cannot be stored, for example
+    /// because it is too large, or because a constraint in the database refuses it.
+    Unstorable = 4,
+    /// The handler has returned an undeclared error, or has exceeded its `handler_timeout`.
+    HandlerFailed = 5,
+    /// The handler, a view or the factory has panicked.
+    Panic = 6,
+    /// A stored value or a reply does not fit this program's types, or the database is damaged.
+    Unreadable = 7,
+    /// The database or a node is down, overloaded or slow, so a retry may succeed. A command may have
+    /// been applied, so repeat it with the same ID.
+    Unavailable = 8,
+    /// The store's location, a setting, a role's rights or the database's schema must be corrected.
+    Configuration = 9,
+    /// Any other cause, such as a deadlock or a failed query of a watch. Match it with `_`, because a
+    /// later version may give such a cause another kind.
+    Other = 10,
+}
+
+impl ErrorKind {
+    /// Returns the kind of an error from a durable actor's handle or watch.
+    ///
+    /// A node of zctor 0.1.3 names no cause but a reused ID. So if such a node has the key, any other
+    /// `Rejected` has the kind `Other`, and each `AskError::Unavailable` the kind `Unavailable`.
+    #[must_use]
+    pub fn of<E>(error: &AskError<E>) -> ErrorKind {
+        ErrorKind::from_code(extend::error_code(error)).unwrap_or_else(|| match error {
+            AskError::Failed(_) => ErrorKind::Declared,
+            AskError::Crashed { .. } => ErrorKind::Panic,
+            AskError::Encoding { .. } if error.may_have_been_handled() => ErrorKind::Unreadable,
+            AskError::Encoding { .. } => ErrorKind::InvalidInput,
+            AskError::Timeout { .. }
+            | AskError::Stopped { .. }
+            | AskError::Full { .. }
+            | AskError::NoReply { .. }
+            | AskError::CircuitOpen { .. }
+            | AskError::Limited { .. }
+            | AskError::Unreachable { .. }
+            | AskError::NodeLeft { .. }
+            | AskError::Unavailable { .. }
+            | AskError::OutcomeUnknown { .. } => ErrorKind::Unavailable,
+            _ => ErrorKind::Other,
+        })
+    }
+
+    pub(crate) fn code(self) -> u8 {
+        self as u8
+    }
+
+    /// Returns None for 0, and for the codes of later releases.
+    pub(crate) fn from_code(code: u8) -> Option<ErrorKind> {
+        use ErrorKind::*;
+        let all = [
+            Declared,
+            InvalidInput,
+            ReusedId,
+            Unstorable,
+            HandlerFailed,
+            Panic,
+            Unreadable,
+            Unavailable,
+            Configuration,
+            Other,
+        ];
+        all.into_iter().find(|kind| kind.code() == code)
+    }
+}

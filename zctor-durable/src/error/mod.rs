@@ -1,0 +1,166 @@
+//! [`StoreError`], and the future of calls on a store.
+
+mod kind;
+
+use std::error::Error;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::WaitInHandler;
+use zctor::extend::CallError;
+
+pub use self::kind::ErrorKind;
+
+/// The future of a call on a store. Await it, or block on it with `.wait()`.
+pub type Pending<T> = zctor::extend::Pending<T, StoreError>;
+
+/// The error of a call on a [`Store`](crate::Store). Its message names the file or key, and the
+/// remedy.
+///
+/// Messages to durable actors fail with `AskError` instead.
+#[derive(Clone)]
+pub struct StoreError {
+    text: Arc<str>,
+    source: Option<Arc<dyn Error + Send + Sync>>,
+    kind: ErrorKind,
+    origin: ErrorOrigin,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum ErrorOrigin {
+    /// The database or its driver has failed. The text names the action up to this position.
+    Database(usize),
+    LostFence,
+    Elsewhere,
+}
+
+impl StoreError {
+    /// Returns the cause, for example to choose an HTTP status.
+    #[must_use]
+    pub fn kind(&self) -> ErrorKind {
+        self.kind
+    }
+
+    /// Returns true if the kind is [`InvalidInput`](ErrorKind::InvalidInput), for example because a read of
+    /// [`Rows`](crate::Rows) has an invalid cursor. A retry would not help, so answer the client with status 400.
+    #[must_use]
+    pub fn is_invalid_input(&self) -> bool {
+        self.kind == ErrorKind::InvalidInput
+    }
+
+    pub(crate) fn of_kind(kind: ErrorKind, text: impl fmt::Display) -> StoreError {
+        StoreError {
+            text: text.to_string().into(),
+            source: None,
+            kind,
+            origin: ErrorOrigin::Elsewhere,
+        }
+    }
+
+    pub(crate) fn unavailable(text: impl fmt::Display) -> StoreError {
+        StoreError::of_kind(ErrorKind::Unavailable, text)
+    }
+
+    pub(crate) fn configuration(text: impl fmt::Display) -> StoreError {
+        StoreError::of_kind(ErrorKind::Configuration, text)
+    }
+
+    pub(crate) fn invalid_input(text: impl fmt::Display) -> StoreError {
+        StoreError::of_kind(ErrorKind::InvalidInput, text)
+    }
+
+    pub(crate) fn unstorable(text: impl fmt::Display) -> StoreError {
+        StoreError::of_kind(ErrorKind::Unstorable, text)
+    }
+
+    pub(crate) fn unreadable(text: impl fmt::Display) -> StoreError {
+        StoreError::of_kind(ErrorKind::Unreadable, text)
+    }
+
+    /// Returns the error of a node that must join again, although the database works.
+    pub(crate) fn lost_fence(text: &str) -> StoreError {
+        StoreError {
+            origin: ErrorOrigin::LostFence,
+            ..StoreError::unavailable(text)
+        }
+    }
+
+    pub(crate) fn is_lost_fence(&self) -> bool {
+        self.origin == ErrorOrigin::LostFence
+    }
+
+    /// Returns the error of a failed `action` of the database, such as "read".
+    pub(crate) fn of_database(
+        kind: ErrorKind,
+        action: &str,
+        rest: impl fmt::Display,
+    ) -> StoreError {
+        let action = format!("cannot {action} ");
+        StoreError {
+            origin: ErrorOrigin::Database(action.len()),
+            ..StoreError::of_kind(kind, format_args!("{action}{rest}"))
+        }
+    }
+
+    pub(crate) fn is_from_database(&self) -> bool {
+        matches!(self.origin, ErrorOrigin::Database(_))
+    }
+
+    /// Returns the part of the text that is the same for a read and a write with one cause.
+    pub(crate) fn without_action(&self) -> &str {
+        match self.origin {
+            ErrorOrigin::Database(start) => &self.text[start..],
+            ErrorOrigin::LostFence | ErrorOrigin::Elsewhere => &self.text,
+        }
+    }
+
+    /// Adds a cause that the text does not yet name.
+    pub(crate) fn caused_by(self, cause: impl Error + Send + Sync + 'static) -> StoreError {
+        StoreError {
+            text: format!("{}: {cause}", self.text).into(),
+            source: Some(Arc::new(cause)),
+            ..self
+        }
+    }
+
+    /// Returns an error of the same kind that has this one as its cause.
+    pub(crate) fn context(self, text: impl fmt::Display) -> StoreError {
+        StoreError::of_kind(self.kind, text).caused_by(self)
+    }
+
+    pub(crate) fn with_remedy(mut self, remedy: &str) -> StoreError {
+        self.text = format!("{}; {remedy}", self.text).into();
+        self
+    }
+}
+
+impl CallError for StoreError {
+    fn timeout(call: String, limit: Duration) -> Self {
+        StoreError::unavailable(format_args!(
+            "{call} took longer than {limit:?}, and may still take effect"
+        ))
+    }
+
+    fn wait_in_handler(refusal: WaitInHandler) -> Self {
+        StoreError::of_kind(ErrorKind::Other, "the store was not called").caused_by(refusal)
+    }
+}
+
+impl fmt::Display for StoreError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+impl fmt::Debug for StoreError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "StoreError({self})")
+    }
+}
+
+impl Error for StoreError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        Some(&**self.source.as_ref()?)
+    }
+}
