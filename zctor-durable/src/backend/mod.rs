@@ -13,6 +13,7 @@ mod erased;
 pub(crate) mod location;
 pub(crate) mod lookup;
 pub(crate) mod memory;
+mod migration;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
 pub(crate) mod recent;

@@ -21,11 +21,9 @@ const PURGE: &str = "DELETE FROM zctor_receipts WHERE (";
 const PLANS: &[(&str, &[&str])] = &[
     // Opening. These tables have 1 row, and at most 101.
     ("SELECT application_id", &[]),
-    ("INSERT INTO zctor_store", &[]),
     ("max(clock)", &["all of store", "all of nodes"]),
     ("SET revoked = 1 WHERE revoked", &["all of nodes"]),
     ("SET revoked = 1 WHERE id", &["nodes (rowid=?)"]),
-    ("FROM sqlite_schema WHERE name", &[]),
     ("INSERT INTO zctor_nodes", &[]),
     ("DELETE FROM zctor_nodes", &["nodes (rowid<?)"]),
     // Commits.
@@ -73,7 +71,8 @@ const PLANS: &[(&str, &[&str])] = &[
 /// Returns the string literals that are statements, each on one line and with a semicolon.
 fn statements_in(path: &Path) -> Vec<String> {
     // The statements of the users' tables are generated, and have a test of their plans beside them.
-    if path.is_dir() && !path.ends_with("tables") {
+    // Migrations run only at a start.
+    if path.is_dir() && !path.ends_with("tables") && !path.ends_with("migrations") {
         let entries = fs::read_dir(path).unwrap();
         return Vec::from_iter(entries.flat_map(|entry| statements_in(&entry.unwrap().path())));
     }

@@ -1,4 +1,4 @@
-//! The queries that find and read stored messages. Each calls a function of `sql/delivery.sql`.
+//! The queries that find and read stored messages. Each calls a function of `delivery.sql`.
 
 use std::sync::Arc;
 

@@ -14,7 +14,7 @@ use crate::error::{ErrorKind, StoreError};
 pub(super) const ISOLATION_REMEDY: &str = "a store needs read committed, so run `ALTER ROLE … SET \
      default_transaction_isolation = 'read committed'` for its role, and restart a pooler";
 
-pub(super) const POLICY_REMEDY: &str = "disable it for the store's tables, or give the store's role a \
+const POLICY_REMEDY: &str = "disable it for the store's tables, or give the store's role a \
      policy with `USING (true)` on each";
 
 pub(super) const LOCK_REMEDY: &str =
@@ -26,6 +26,7 @@ const BEHIND: &str = "ZC002";
 const HIDDEN_ROWS: &str = "ZC003";
 const MISSING_TELL: &str = "ZC004";
 const OTHER_DATABASE: &str = "ZC005";
+const NOT_EMPTY: &str = "ZC006";
 
 const READ_ONLY: &str = "25006";
 const NO_FUNCTION: &str = "42883";
@@ -178,7 +179,7 @@ impl Fault {
     fn kind(&self) -> ErrorKind {
         match (self, self.rollback_code()) {
             (Fault::Unfit(_), _)
-            | (_, Some(WRONG_ISOLATION | HIDDEN_ROWS | OTHER_DATABASE | "3F000")) => {
+            | (_, Some(WRONG_ISOLATION | HIDDEN_ROWS | OTHER_DATABASE | NOT_EMPTY | "3F000")) => {
                 ErrorKind::Configuration
             }
             // A missing right, table, column or function.

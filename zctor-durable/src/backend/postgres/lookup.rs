@@ -1,4 +1,4 @@
-//! The queries of one key. Each calls a function of `sql/support.sql`.
+//! The queries of one key. Each calls a function of `support.sql`.
 
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //!
 //! Each call is one statement, and so one transaction and one round trip. It leaves nothing in the
 //! session, so a pooler may run the next one on another connection. The statements call the functions
-//! in `sql/`, whose plans the server keeps.
+//! in `migrations/`, whose plans the server keeps.
 
 mod connection;
 pub(crate) mod copy;
@@ -12,11 +12,14 @@ mod diagnosis;
 mod endpoint;
 mod errors;
 mod hosts;
+mod indexes;
 mod integers;
 mod io_thread;
 mod lookup;
+pub(super) mod migrations;
 pub(crate) mod naming;
 mod nodes;
+mod opening;
 mod pool;
 mod reads;
 pub(crate) mod schema;
@@ -48,6 +51,7 @@ use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::diagnosis::Diagnosis;
 use super::erased::Erased;
+use super::migration::Migration;
 use super::records::{Address, Dead};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::seen::Seen;
@@ -123,15 +127,23 @@ impl Postgres {
         Ok(Postgres { thread, shared })
     }
 
-    /// Connects, checks the database, and creates the store if the schema has none.
+    /// Connects, checks the database, and creates or migrates the store.
     pub(crate) async fn connect(system: &System, target: Target) -> Result<Postgres, StoreError> {
+        Postgres::connect_with(system, target, migrations::MIGRATIONS).await
+    }
+
+    pub(super) async fn connect_with(
+        system: &System,
+        target: Target,
+        migrations: &'static [Migration],
+    ) -> Result<Postgres, StoreError> {
         let postgres = Postgres::new(system, target).await?;
         let others = postgres.ask(ConnectionUse::Write, "open", |connection, shared| {
             naming::check(connection, &shared.pool.target).boxed()
         });
         let others = others.await?;
         let prepared = postgres.ask(ConnectionUse::Write, "open", |connection, shared| {
-            schema::prepare(connection, shared.pool.target.schema()).boxed()
+            opening::prepare(connection, &shared.pool.target, migrations).boxed()
         });
         for (setting, event) in prepared.await? {
             let target = &postgres.shared.pool.target;

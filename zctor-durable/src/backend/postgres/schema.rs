@@ -1,29 +1,24 @@
-//! The SQL that creates a store, and the checks of a database before a node uses it.
+//! The SQL that creates or migrates a store, and the placeholders in its files.
 
 use std::fmt::Write;
 use std::time::Duration;
 
-use zctor::extend::guard::plain;
+use super::migrations::MIGRATIONS;
+use crate::backend::migration::{Migration, values};
 
-use super::connection::Connection;
-use super::errors::{Fault, ISOLATION_REMEDY, POLICY_REMEDY};
-use super::statement::Statement;
-
-/// No released node starts on another format.
-const FORMAT: i32 = 1;
-
-/// The first version with `gen_random_uuid`, as in `server_version_num`.
-const OLDEST_SERVER: i32 = 130_000;
+/// A statement that has met a lock is tried again this many times, with this pause, in which the running nodes continue.
+pub(super) const ATTEMPTS: u32 = 5;
+pub(super) const PAUSE: Duration = Duration::from_secs(2);
 
 /// The wait for the nodes that are ahead in the creation.
 pub(super) const CREATION: Duration = Duration::from_secs(60);
 
 /// The settings of a function whose plans must use an index, whatever the statistics say.
-pub(super) const PLAN_SETTINGS: &str = "\
+const PLAN_SETTINGS: &str = "\
 SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off
 SET plan_cache_mode = force_generic_plan";
 
-/// The tables whose rows a node must see completely, without their prefix `zctor_`.
+/// The tables that the second migration checks for row-level security, without their prefix `zctor_`.
 const TABLES: [&str; 11] = [
     "store",
     "nodes",
@@ -38,56 +33,160 @@ const TABLES: [&str; 11] = [
     "losses",
 ];
 
-/// A function of the first release, and one of the latest addition. Released nodes must keep running
-/// on the schema, so a change adds tables and functions, and alters none.
-const FIRST_FUNCTION: &str = "zctor_commit_1";
-const LATEST_FUNCTION: &str = "zctor_letters_1";
+/// The condition that the store has created the relation `t` for a user's rows: it has a function of
+/// `sql/user_table.sql`.
+pub(super) const IS_TABLE_OF_ROWS: &str = r#"EXISTS (
+    SELECT FROM pg_proc p WHERE p.pronamespace = t.relnamespace AND starts_with(p.proname, 'zctor_write_')
+        AND strpos(p.prosrc, format('."%s" IN ROW EXCLUSIVE MODE', t.relname)) > 0
+)"#;
 
-/// Returns the statement that creates a store in `schema`, or adds what the store there lacks.
+/// The query for the latest migration. One that was applied under another name of the schema must be
+/// repeated, because its functions use the tables of that name.
+pub(super) const RECORDED: &str = "SELECT coalesce(max(number), 0) FROM {schema}.zctor_migrations WHERE applied_in = {schema_text}";
+
+const OBJECTS: &str = "ARRAY(
+    SELECT o.oid FROM (SELECT oid, relnamespace FROM pg_class UNION ALL SELECT oid, pronamespace FROM pg_proc) o
+    JOIN pg_namespace n ON n.oid = o.relnamespace WHERE n.nspname = {schema_text}
+)";
+
+pub(super) struct Index {
+    pub(super) name: String,
+    pub(super) table: String,
+    /// All that follows the table's name in `CREATE INDEX`.
+    pub(super) keys: String,
+}
+
+impl Index {
+    /// Returns the index of a migration that is one `CREATE INDEX CONCURRENTLY`.
+    pub(super) fn of(migration: &Migration) -> Option<Index> {
+        let lines = migration.sql.lines().filter(|line| !line.starts_with("--"));
+        let sql = Vec::from_iter(lines.map(str::trim)).join(" ");
+        let rest = sql.trim().strip_prefix("CREATE INDEX CONCURRENTLY ")?;
+        let (name, rest) = rest.split_once(" ON {schema}.")?;
+        let (table, keys) = rest.strip_suffix(';')?.split_once(' ')?;
+        Some(Index {
+            name: name.to_owned(),
+            table: table.to_owned(),
+            keys: keys.to_owned(),
+        })
+    }
+
+    /// Returns the end of a `CREATE INDEX`.
+    pub(super) fn definition(&self, schema: &str) -> String {
+        let Index { name, table, keys } = self;
+        format!("\"{name}\" ON {}.\"{table}\" {keys}", identifier(schema))
+    }
+
+    /// A build in a transaction blocks all commits, so this leaves a table with rows to the nodes.
+    fn step(&self, schema: &str) -> String {
+        let definition = self.definition(schema);
+        format!(
+            "-- If the table has rows, a node builds this index. If its role may not, run this afterwards:
+-- CREATE INDEX CONCURRENTLY {definition};
+IF pg_relation_size({}) = 0 THEN
+    CREATE INDEX IF NOT EXISTS {definition};
+END IF;\n",
+            literal(&qualified(schema, &self.table)),
+        )
+    }
+}
+
+/// Returns the statement that creates a store in `schema`, or applies the migrations that it lacks.
 pub(crate) fn sql(schema: &str) -> String {
-    let first_functions = [
-        include_str!("sql/nodes.sql"),
-        include_str!("sql/commit.sql"),
-        include_str!("sql/reads.sql"),
-    ];
-    let additions = [
-        include_str!("sql/members.sql"),
-        include_str!("sql/checks.sql"),
-        include_str!("sql/delivery.sql"),
-        include_str!("sql/calls.sql"),
-        include_str!("sql/support.sql"),
-        include_str!("sql/rights.sql"),
-    ];
+    migrate(schema, MIGRATIONS)
+}
+
+pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> String {
+    let mut steps = String::new();
+    for (number, migration) in (1..).zip(migrations) {
+        let index = Index::of(migration).map(|index| index.step(schema));
+        let sql = index.as_deref().unwrap_or(migration.sql);
+        let name = migration.name;
+        let _ = writeln!(
+            steps,
+            "-- Migration {name}\nIF applied < {number} THEN\n\n{sql}\nEND IF;\n"
+        );
+    }
+    let sql = include_str!("sql/migrate.sql")
+        .replace("{migrations}", &steps)
+        .replace("{latest}", &migrations.len().to_string())
+        .replace("{values}", &values(migrations))
+        .replace("{recorded}", RECORDED)
+        .replace("{rights}", include_str!("sql/rights.sql"))
+        .replace("{is_added}", "starts_with(c.relname, 'zctor_')");
+    fill_in(&sql, schema)
+}
+
+/// Returns the statement that gives an empty store its one row, and fails if another store lacks it.
+pub(super) fn identify(schema: &str) -> String {
+    fill_in(include_str!("sql/identify.sql"), schema)
+}
+
+/// Replaces the placeholders that any file in `sql/` and `migrations/` may have.
+pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     // The server reads such a name only with plain quotes.
     let quoted = schema.replace('"', "\"\"");
     let tables = TABLES.map(|table| literal(&format!("\"{quoted}\".zctor_{table}")));
     // A constant of the type regclass is looked up once, with the plan.
     let secured =
         (tables.each_ref()).map(|table| format!("row_security_active({table}::regclass)"));
-    let sql = include_str!("sql/create.sql")
-        .replace("{first_tables}", include_str!("sql/tables.sql"))
-        .replace("{first_functions}", &first_functions.join("\n"))
-        .replace("{additions}", &additions.join("\n"))
-        .replace("{has_first_functions}", &has(schema, FIRST_FUNCTION))
-        .replace("{has_additions}", &has(schema, LATEST_FUNCTION))
+    // The releases of the first two migrations kept no list, and look for these functions too.
+    let recognized = format!(
+        "CASE WHEN NOT {{has_store}} OR NOT {} THEN 0 WHEN NOT {} THEN 1 ELSE 2 END",
+        has(schema, "zctor_commit_1"),
+        has(schema, "zctor_letters_1"),
+    );
+    let is_readable = "has_table_privilege(c.oid, 'SELECT')";
+    let is_own = "pg_has_role(c.relowner, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE')";
+    // The lock timeout is below the client's, so that the server has no queue of abandoned statements.
+    let settings = format!("{PLAN_SETTINGS} SET lock_timeout = '3s'");
+    // A commit waits only briefly for a user's row, because all enums share it.
+    let table_settings = format!("{PLAN_SETTINGS} SET lock_timeout = '50ms' SET row_security = on");
+    sql.replace("{recognized}", &recognized)
+        .replace("{has_store}", &exists(schema, "zctor_store"))
+        .replace(
+            "{has_list}",
+            &holds(schema, "zctor_migrations", is_readable),
+        )
+        .replace("{may_migrate}", &holds(schema, "zctor_nodes", is_own))
+        .replace("{objects}", OBJECTS)
+        .replace("{is_table_of_rows}", IS_TABLE_OF_ROWS)
         .replace("{tables}", &format!("ARRAY[{}]", tables.join(", ")))
         .replace("{has_row_security}", &secured.join("\n        OR "))
-        .replace(
-            "{added_tables}",
-            "'{zctor_sightings, zctor_links, zctor_failures, zctor_losses}'",
-        );
-    fill_in(&sql, schema)
+        .replace("{settings}", &settings)
+        .replace("{table_settings}", &table_settings)
+        .replace("{schema_text}", &literal(schema))
+        .replace("{schema}", &identifier(schema))
 }
 
-/// Replaces the placeholders that all files in `sql/` have.
-pub(super) fn fill_in(sql: &str, schema: &str) -> String {
-    // The lock timeout is below the client's, so that the server has no queue of abandoned statements.
-    sql.replace(
-        "{settings}",
-        &format!("{PLAN_SETTINGS} SET lock_timeout = '3s'"),
+/// Returns the name of a table or an index as `to_regclass` reads it, which is only with plain quotes.
+pub(super) fn qualified(schema: &str, name: &str) -> String {
+    format!("\"{}\".\"{name}\"", schema.replace('"', "\"\""))
+}
+
+/// Returns the condition that the schema has a table or an index.
+pub(super) fn exists(schema: &str, name: &str) -> String {
+    holds(schema, name, "true")
+}
+
+pub(super) fn is_valid(schema: &str, index: &str) -> String {
+    holds(
+        schema,
+        index,
+        "(SELECT indisvalid FROM pg_index WHERE indexrelid = c.oid)",
     )
-    .replace("{schema_text}", &literal(schema))
-    .replace("{schema}", &identifier(schema))
+}
+
+/// Returns the condition that the schema `n` has this relation `c`, and that `test` is true. Unlike
+/// `to_regclass`, it has no cache that could miss what another node has just created.
+fn holds(schema: &str, name: &str, test: &str) -> String {
+    format!(
+        "true IN (
+    SELECT {test} FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+    WHERE n.nspname = {} AND c.relname = '{name}'
+)",
+        literal(schema)
+    )
 }
 
 /// Returns the condition that the schema has this function, and that it uses the schema's own tables.
@@ -127,112 +226,4 @@ fn escape(text: &str, prefix: &str, digits: usize) -> String {
         }
     }
     escaped
-}
-
-/// A setting of the server, and the event in which it loses commits.
-type Risk = (&'static str, &'static str);
-
-/// Checks the database, and creates the store or what it lacks. Returns the settings that can lose
-/// commits.
-pub(super) async fn prepare(connection: &Connection, schema: &str) -> Result<Vec<Risk>, Fault> {
-    let mut select = Statement::new(format!(
-        "SELECT current_setting('server_version_num')::integer, current_setting('server_encoding'),
-            current_setting('transaction_isolation'),
-            EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-                WHERE n.nspname = $1 AND c.relname = 'zctor_store'),
-            current_setting('fsync'), current_setting('synchronous_commit'),
-            current_setting('synchronous_standby_names') <> '', {} AND {}",
-        has(schema, FIRST_FUNCTION),
-        has(schema, LATEST_FUNCTION),
-    ));
-    select.bind(schema);
-    let found = connection.query_one(&select).await?;
-    check_server(found.try_get(0)?, found.try_get(1)?, found.try_get(2)?)?;
-    let (exists, is_complete): (bool, bool) = (found.try_get(3)?, found.try_get(7)?);
-    if !exists {
-        connection.run_script(&sql(schema), CREATION).await?;
-    }
-    let format = format!("SELECT format FROM {}.zctor_store", identifier(schema));
-    let Some(format) = connection.query(&Statement::new(format)).await?.pop() else {
-        return Err(Fault::Unfit(format!(
-            "its table `zctor_store` shows no row; if row-level security hides it, {POLICY_REMEDY}, \
-             and otherwise restore a backup with its data"
-        )));
-    };
-    check_format(format.try_get(0)?)?;
-    if exists && !is_complete {
-        complete(connection, schema).await?;
-    }
-    let mut risks = Vec::new();
-    if found.try_get::<_, &str>(4)? == "off" {
-        risks.push(("`fsync` is off", "a crash of the server"));
-    }
-    match (found.try_get(5)?, found.try_get(6)?) {
-        ("off", _) => risks.push(("`synchronous_commit` is off", "a crash of the server")),
-        ("local", true) => risks.push((
-            "`synchronous_commit` is `local`",
-            "a fail-over to its synchronous standby",
-        )),
-        _ => {}
-    }
-    Ok(risks)
-}
-
-/// Fails unless the schema has a store with all of today's functions.
-pub(super) async fn require_current(connection: &Connection, schema: &str) -> Result<(), Fault> {
-    let select = format!(
-        "SELECT {}, {}",
-        has(schema, FIRST_FUNCTION),
-        has(schema, LATEST_FUNCTION)
-    );
-    let found = connection.query_one(&Statement::new(select)).await?;
-    let name = plain(schema);
-    match (found.try_get(0)?, found.try_get(1)?) {
-        (false, _) => Err(Fault::Unfit(format!(
-            "the schema `{name}` has no store; check the URL's database and `schema`"
-        ))),
-        (true, false) => Err(Fault::Unfit(format!(
-            "its schema is from an earlier release; start a node of this release, or run the SQL that \
-             `zctor-durable schema {name}` prints, which disturbs no running node"
-        ))),
-        (true, true) => Ok(()),
-    }
-}
-
-async fn complete(connection: &Connection, schema: &str) -> Result<(), Fault> {
-    match connection.run_script(&sql(schema), CREATION).await {
-        Err(fault) if fault.is_missing_right() => Err(Fault::Unfit(format!(
-            "its schema is from an earlier release, or was renamed or copied, and this role may not add \
-             the tables and functions that it needs; have an administrator run the SQL that \
-             `zctor-durable schema {}` prints, which includes the grants, and disturbs no running node",
-            plain(schema)
-        ))),
-        result => result,
-    }
-}
-
-pub(super) fn check_format(format: i32) -> Result<(), Fault> {
-    match format {
-        FORMAT => Ok(()),
-        other => Err(Fault::Unfit(format!(
-            "it has format {other}, and this version of zctor-durable knows only format {FORMAT}; \
-             run the newer version that has written it"
-        ))),
-    }
-}
-
-fn check_server(version: i32, encoding: &str, isolation: &str) -> Result<(), Fault> {
-    Err(Fault::Unfit(if version < OLDEST_SERVER {
-        let (version, oldest) = (version / 10_000, OLDEST_SERVER / 10_000);
-        format!("the server is PostgreSQL {version}; use version {oldest} or later")
-    } else if encoding != "UTF8" {
-        format!(
-            "the database has the encoding {}; create one with `ENCODING 'UTF8'`",
-            plain(encoding)
-        )
-    } else if matches!(isolation, "repeatable read" | "serializable") {
-        format!("the isolation level is {isolation}; {ISOLATION_REMEDY}")
-    } else {
-        return Ok(());
-    }))
 }

@@ -91,7 +91,7 @@ impl<'a> Statement<'a> {
     }
 
     /// Returns a call of one of the store's functions. It fails on a server whose answer could be
-    /// outdated or incomplete: see `sql/checks.sql`.
+    /// outdated or incomplete: see `checks.sql`.
     pub(super) fn call(scope: Scope<'_>, function: &str) -> Self {
         let mut call = Statement::new(format!("{}.{function}", scope.schema));
         call.bind(scope.seen.map(|mark| mark.node));

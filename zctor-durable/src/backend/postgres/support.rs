@@ -6,7 +6,7 @@ use futures_util::FutureExt;
 use zctor::System;
 
 use super::pool::ConnectionUse;
-use super::{Postgres, Target, Via, diagnosis, lookup, schema};
+use super::{Postgres, Target, Via, diagnosis, lookup, opening};
 use crate::backend::Answer;
 use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
@@ -23,7 +23,7 @@ impl Postgres {
     ) -> Result<Postgres, StoreError> {
         let postgres = Postgres::new(system, target).await?;
         let checked = postgres.ask(ConnectionUse::Survey, "read", |connection, shared| {
-            schema::require_current(connection, shared.pool.target.schema()).boxed()
+            opening::require_current(connection, shared.pool.target.schema()).boxed()
         });
         checked.await.map(|()| postgres)
     }

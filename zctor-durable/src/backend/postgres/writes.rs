@@ -1,7 +1,7 @@
 //! A commit: its batch as the parameters of one call.
 //!
-//! Most batches have only states, messages and receipts, and use the short function in `sql/calls.sql`.
-//! All others use the one in `sql/commit.sql`.
+//! Most batches have only states, messages and receipts, and use the short function in `calls.sql`.
+//! All others use the one in `commit.sql`.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

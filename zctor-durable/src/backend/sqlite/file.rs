@@ -5,9 +5,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rusqlite::config::DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE as NO_CHECKPOINT;
-use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior};
+use rusqlite::{Connection, ErrorCode, OpenFlags, Transaction, TransactionBehavior};
 
+use super::migrations::{self, IDENTIFY, MIGRATIONS};
 use super::mistakes;
+use crate::backend::migration::FORMAT;
 use crate::backend::{Session, first_clock};
 use crate::error::{ErrorKind, StoreError};
 use crate::ids::NodeId;
@@ -15,7 +17,6 @@ use crate::time::WallTime;
 
 /// The bytes "zctr", in SQLite's header.
 const APPLICATION: i64 = 0x7a63_7472;
-const FORMAT: i64 = 1;
 
 /// The first SQLite with `STRICT` tables, as `rusqlite::version_number` gives it.
 const OLDEST_SQLITE: i32 = 3_037_000;
@@ -136,8 +137,12 @@ pub(super) fn open(path: &Path, now: WallTime) -> Result<Opened, StoreError> {
     ] {
         set(&writer, setting).map_err(failed)?;
     }
-    let is_new = is_new(&writer, &path)?;
-    let session = join(&mut writer, is_new, now).map_err(failed)?;
+    let transaction = writer
+        .transaction_with_behavior(TransactionBehavior::Immediate)
+        .map_err(failed)?;
+    // Again, because another program may have written to the file meanwhile.
+    is_new(&transaction, &path)?;
+    let session = join(transaction, now).map_err(failed)?;
     let (reader, surveyor) = (connect_reader(&path)?, connect_reader(&path)?);
     Ok(Opened {
         path,
@@ -203,9 +208,21 @@ pub(super) fn is_new(connection: &Connection, path: &Path) -> Result<bool, Store
     let header = "SELECT application_id, user_version, (SELECT count(*) FROM sqlite_schema)
         FROM pragma_application_id, pragma_user_version";
     let header = connection.query_row(header, [], |row| row.try_into());
-    match header.map_err(|error| explain(path, "open", error))? {
+    let failed = |error| explain(path, "open", error);
+    match header.map_err(failed)? {
         (0, 0, 0_i64) => Ok(true),
-        (APPLICATION, FORMAT, _) => Ok(false),
+        // `.schema` and `.dump` of `sqlite3` leave the header out.
+        (application @ APPLICATION, FORMAT, _) | (application @ 0, 0, _)
+            if application == APPLICATION
+                || migrations::has_store(connection).map_err(failed)? =>
+        {
+            match migrations::objection(connection).map_err(failed)? {
+                Some(objection) => Err(StoreError::configuration(format_args!(
+                    "cannot open the store {path:?}: {objection}"
+                ))),
+                None => Ok(false),
+            }
+        }
         (APPLICATION, format, _) => Err(StoreError::configuration(format_args!(
             "the store {path:?} has format {format}, and this version of zctor-durable knows only \
              format {FORMAT}; upgrade the program"
@@ -251,19 +268,12 @@ pub(super) fn beside(path: &Path, suffix: &str) -> PathBuf {
     name.into()
 }
 
-/// Revokes the fences of all earlier processes, in case one of them still runs, and adds one.
-fn join(connection: &mut Connection, is_new: bool, now: WallTime) -> rusqlite::Result<Session> {
-    let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-    if is_new {
-        transaction.execute_batch(include_str!("schema.sql"))?;
-        transaction.execute(
-            "INSERT INTO zctor_store VALUES (lower(hex(randomblob(8))))",
-            [],
-        )?;
-        transaction.pragma_update(None, "application_id", APPLICATION)?;
-        transaction.pragma_update(None, "user_version", FORMAT)?;
-    }
-    transaction.execute_batch(include_str!("failures.sql"))?;
+/// Migrates the store, revokes the fences of all earlier processes, in case one still runs, and adds one.
+fn join(transaction: Transaction<'_>, now: WallTime) -> rusqlite::Result<Session> {
+    migrations::apply(&transaction, MIGRATIONS)?;
+    transaction.execute(IDENTIFY, [])?;
+    transaction.pragma_update(None, "application_id", APPLICATION)?;
+    transaction.pragma_update(None, "user_version", FORMAT)?;
     let known = "SELECT id, (SELECT coalesce(max(clock), 0) FROM zctor_nodes) FROM zctor_store";
     let (store_id, highest) = transaction.query_row(known, [], |row| row.try_into())?;
     let clock = first_clock(highest, now);

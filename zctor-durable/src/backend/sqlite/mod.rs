@@ -8,13 +8,15 @@
 //! before 3.51.3 a checkpoint that races with another connection's commit can corrupt the file. The
 //! checkpoint of the last connection that closes is safe, because it has an exclusive lock.
 //!
-//! Outside of `tables/`, write each statement as one string literal, so that `tests/durable/plans.rs` finds it.
+//! Outside of `tables/` and `migrations/`, write each statement as one string literal, so that
+//! `tests/durable/plans.rs` finds it.
 
 mod delivery;
 mod file;
 mod integers;
 pub(crate) mod location;
 mod lookup;
+pub(super) mod migrations;
 mod mistakes;
 mod reads;
 #[cfg(feature = "postgres")]
@@ -90,7 +92,7 @@ impl Sqlite {
         let path = source::find(path)?;
         let connection = source::connect(&path)?;
         // A file of an earlier release lacks this table, so the queries join an empty one.
-        let failures = include_str!("failures.sql");
+        let failures = include_str!("migrations/0002_failures.sql");
         let has_failures = connection.execute_batch(failures).is_ok();
         let table = failures
             .split_inclusive("STRICT;")

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use rusqlite::{Connection, OpenFlags, Row};
 
 use super::file::{beside, check_version, explain, is_new, open_lock_file};
+use super::migrations;
 use super::mistakes::check_owner_of_log;
 use super::tables::schema;
 use crate::backend::table::layout::Table;
@@ -44,10 +45,7 @@ impl Source {
 
     /// Returns false for a table that was added after the release that has last opened the file.
     pub(crate) fn has_table(&self, name: &str) -> Result<bool, StoreError> {
-        let found = self
-            .connection
-            .prepare("SELECT 1 FROM sqlite_schema WHERE name = ?");
-        let found = found.and_then(|mut select| select.exists([name]));
+        let found = migrations::has(&self.connection, name);
         found.map_err(|error| explain(&self.path, "read", error))
     }
 

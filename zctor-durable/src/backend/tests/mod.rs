@@ -23,6 +23,8 @@ macro_rules! suite {
 mod delivery;
 mod lookups;
 mod marks;
+#[cfg(unix)]
+mod migrations;
 mod orders;
 #[cfg(all(unix, feature = "postgres"))]
 mod postgres;

@@ -24,7 +24,7 @@ use self::tables::{Copied, FAILURES, TABLES};
 use super::errors::{Fault, is_about_cancelled_wait};
 use super::io_thread::IoThread;
 use super::tables::ddl::{self, Indexed};
-use super::{Target, schema};
+use super::{Target, opening, schema};
 use crate::backend::sqlite::source::Source;
 use crate::error::StoreError;
 
@@ -141,11 +141,12 @@ impl Transfer {
         let schema = &self.schema;
         // This only adds what the schema lacks, so a complete one needs no right to create.
         self.client.batch_execute(&schema::sql(name)).await?;
+        self.client.batch_execute(&schema::identify(name)).await?;
         let lock = format!("LOCK TABLE {schema}.zctor_store IN EXCLUSIVE MODE");
         self.client.batch_execute(&lock).await?;
         let format = format!("SELECT format FROM {schema}.zctor_store");
         let format = self.client.query_typed_one(&format, &[]).await?;
-        schema::check_format(format.try_get(0)?)
+        opening::check_format(format.try_get(0)?)
     }
 
     /// Fails if a node is alive. The others are revoked, in case they are only frozen.

@@ -3,6 +3,11 @@ IF NOT {has_table} THEN
     DELETE FROM {schema}.zctor_tables WHERE name = '{name}';
     INSERT INTO {schema}.zctor_tables VALUES ('{name}', {kind}, {is_view});
     created := created || '{name}'::name;
+ELSIF NOT EXISTS (SELECT FROM {schema}.zctor_tables WHERE name = '{name}')
+    AND EXISTS (SELECT FROM pg_class t WHERE t.oid = to_regclass({table_text}) AND {is_table_of_rows})
+THEN
+    -- A copy of the schema has the table without its entry.
+    INSERT INTO {schema}.zctor_tables VALUES ('{name}', {kind}, {is_view});
 ELSIF NOT EXISTS (SELECT FROM {schema}.zctor_tables WHERE name = '{name}' AND kind = {kind} AND is_view = {is_view}) THEN
     RAISE 'the name `{name}` is taken; choose another in `#[row(table = ...)]`';
 END IF;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::backend::postgres::schema::{PLAN_SETTINGS, fill_in, has, identifier, literal};
+use crate::backend::postgres::schema::{Index, exists, fill_in, has, is_valid, literal, qualified};
 use crate::backend::table::layout::{Column, KEY, Table};
 use crate::backend::table::sql::list;
 use crate::backend::table::value::Type;
@@ -33,22 +33,15 @@ pub(super) fn function(table: &Table) -> String {
     )
 }
 
-/// Returns the name of a table or an index as `to_regclass` reads it, which is only with plain quotes.
-pub(super) fn qualified(schema: &str, name: &str) -> String {
-    format!("\"{}\".\"{name}\"", schema.replace('"', "\"\""))
-}
-
-/// Returns the end of a `CREATE INDEX`.
-pub(super) fn index(schema: &str, table: &Table, index: &[usize]) -> String {
+pub(super) fn index(table: &Table, index: &[usize]) -> Index {
     let columns = list(table.columns_at(index), |column| {
         column.quoted() + column.nulls(false)
     });
-    format!(
-        "\"{}\" ON {}.\"{}\" ({columns})",
-        table.index_name(index),
-        identifier(schema),
-        table.name
-    )
+    Index {
+        name: table.index_name(index),
+        table: table.name.clone(),
+        keys: format!("({columns})"),
+    }
 }
 
 pub(crate) fn sql<'a>(
@@ -64,7 +57,8 @@ pub(crate) fn sql<'a>(
             .into_iter()
             .map(|table| table_sql(schema, table, indexed)),
     );
-    let rights = include_str!("../sql/rights.sql").replace("{added_tables}", "created");
+    let rights =
+        include_str!("../sql/rights.sql").replace("{is_added}", "c.relname = ANY (created)");
     let sql = format!(
         "-- The tables of rows in a zctor-durable store, which must exist already. This is one statement. It
 -- only adds what is missing, with the rights of the store's tables, and nodes can keep running meanwhile.
@@ -73,6 +67,7 @@ DO $tables$
 DECLARE
     created name[] := ARRAY[]::name[];
     altered name[] := ARRAY[]::name[];
+    earlier oid[];
     patience text := current_setting('lock_timeout');
 BEGIN
 
@@ -80,6 +75,7 @@ BEGIN
 PERFORM pg_advisory_xact_lock(525654585202);
 -- A statement that waits for a table keeps all others out of it.
 PERFORM set_config('lock_timeout', '2s', true);
+earlier := {{objects}};
 
 {catalogue}\n{tables}\n{rights}
 -- Last, because running nodes cannot change these rows until the commit.
@@ -88,18 +84,7 @@ PERFORM set_config('lock_timeout', patience, true);
 END
 $tables$;\n"
     );
-    // A commit waits only briefly for a row, because all enums share it.
-    let settings = format!("{PLAN_SETTINGS} SET lock_timeout = '50ms' SET row_security = on");
-    fill_in(&sql.replace("{table_settings}", &settings), schema)
-}
-
-/// Returns the condition that the schema has a table or an index. Unlike `to_regclass`, it has no cache that
-/// could miss what another node has just created.
-pub(super) fn exists(schema: &str, name: &str) -> String {
-    format!(
-        "EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = {} AND c.relname = '{name}')",
-        literal(schema)
-    )
+    fill_in(&sql, schema)
 }
 
 fn table_sql(schema: &str, table: &Table, indexed: Indexed) -> String {
@@ -146,15 +131,21 @@ END IF;"
         );
     }
     for columns in &table.indexes {
-        let is_wanted = match indexed {
-            Indexed::New => "'{name}' = ANY (created)".to_owned(),
-            Indexed::All => format!("NOT {}", exists(schema, &table.index_name(columns))),
+        let index = index(table, columns);
+        let name = &index.name;
+        let create = format!("CREATE INDEX {}", index.definition(schema));
+        let _ = match indexed {
+            Indexed::New => writeln!(
+                sql,
+                "IF '{{name}}' = ANY (created) THEN\n    {create};\nEND IF;"
+            ),
+            Indexed::All => writeln!(
+                sql,
+                "IF NOT {} THEN\n    {create};\nELSIF NOT {} THEN\n    REINDEX INDEX {{schema}}.\"{name}\";\nEND IF;",
+                exists(schema, name),
+                is_valid(schema, name),
+            ),
         };
-        let _ = writeln!(
-            sql,
-            "IF {is_wanted} THEN\n    CREATE INDEX {};\nEND IF;",
-            index(schema, table, columns)
-        );
     }
     sql
 }

@@ -4,33 +4,27 @@
 //! unless the table has row-level security.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::time::sleep;
-use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
 
-use super::ddl::{self, Indexed, LATEST_FUNCTION, qualified};
-use crate::backend::postgres::Target;
+use super::ddl::{self, Indexed, LATEST_FUNCTION};
 use crate::backend::postgres::connection::Connection;
 use crate::backend::postgres::errors::Fault;
-use crate::backend::postgres::schema::{CREATION, has, identifier};
+use crate::backend::postgres::schema::{
+    ATTEMPTS, CREATION, IS_TABLE_OF_ROWS, PAUSE, exists, has, identifier, qualified,
+};
 use crate::backend::postgres::statement::Statement;
+use crate::backend::postgres::{Target, indexes};
 use crate::backend::table::difference::{Existing, ExistingColumn, plan};
 use crate::backend::table::layout::Table;
-
-/// A statement that has met a lock is tried again this many times, with this pause, in which the running nodes continue.
-const ATTEMPTS: u32 = 5;
-const PAUSE: Duration = Duration::from_secs(2);
-
-const LONGEST_BUILD: Duration = Duration::from_secs(24 * 60 * 60);
 
 struct Found {
     existing: Existing,
     has_functions: bool,
     is_owner: bool,
-    /// True if a session is building one of its indexes.
-    is_building: bool,
+    /// True if the store has created it, but `zctor_tables` has lost its entry.
+    is_unlisted: bool,
     has_row_security: bool,
 }
 
@@ -50,10 +44,10 @@ pub(in crate::backend::postgres) async fn prepare(
             if !additions.indexes.is_empty() && !found.is_owner {
                 return Err(no_right(schema, &table));
             }
-            if additions.columns.is_empty() && found.has_functions {
-                if !additions.indexes.is_empty() {
-                    tokio::spawn(build_indexes(target.clone(), table));
-                }
+            if additions.columns.is_empty() && found.has_functions && !found.is_unlisted {
+                let missing = additions.indexes.iter();
+                let missing = missing.map(|at| ddl::index(&table, &table.indexes[*at]));
+                tokio::spawn(indexes::build(target.clone(), missing.collect()));
                 return Ok(());
             }
         }
@@ -104,7 +98,7 @@ async fn inspect(
 ) -> Result<Option<Found>, Fault> {
     let mut select = Statement::new(format!(
         "SELECT {} AND t.relkind = 'r', {} AND {}, pg_has_role(t.relowner, 'USAGE'),
-            EXISTS (SELECT FROM pg_stat_progress_create_index WHERE relid = t.oid),
+            {IS_TABLE_OF_ROWS},
             coalesce(a.names, '{{}}'), coalesce(a.types, '{{}}'), coalesce(a.are_nullable, '{{}}'),
             ARRAY(SELECT k.attname::text FROM pg_index i JOIN pg_attribute k ON k.attrelid = i.indexrelid
                 WHERE i.indrelid = t.oid AND i.indisprimary ORDER BY k.attnum),
@@ -122,7 +116,7 @@ async fn inspect(
                 array_agg(NOT attnotnull) AS are_nullable
             FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0 AND NOT attisdropped
         ) a WHERE t.oid = to_regclass($1)",
-        ddl::exists(schema, "zctor_tables"),
+        exists(schema, "zctor_tables"),
         has(schema, LATEST_FUNCTION),
         has(schema, &ddl::function(table)),
     ));
@@ -145,13 +139,16 @@ async fn inspect(
             is_nullable,
         }
     });
+    let has_catalogue: bool = row.try_get(0)?;
+    let listed = if has_catalogue {
+        owner(connection, schema, table).await?
+    } else {
+        None
+    };
+    let is_unlisted = has_catalogue && listed.is_none() && row.try_get(3)?;
     let existing = Existing {
         columns: columns.collect(),
-        owner: if row.try_get(0)? {
-            owner(connection, schema, table).await?
-        } else {
-            None
-        },
+        owner: listed.or_else(|| is_unlisted.then(|| (table.kind.clone(), table.view.is_some()))),
         primary_key: strings(7)?,
         indexes: table.indexes_among(&strings(8)?),
         obstacles: strings(9)?.iter().map(plain).collect(),
@@ -160,7 +157,7 @@ async fn inspect(
         existing,
         has_functions: row.try_get(1)?,
         is_owner: row.try_get(2)?,
-        is_building: row.try_get(3)?,
+        is_unlisted,
         has_row_security: row.try_get(10)?,
     }))
 }
@@ -177,57 +174,4 @@ async fn owner(
     let row = connection.query(select.bind(&*table.name)).await?.pop();
     row.map(|row| Ok((row.try_get(0)?, row.try_get(1)?)))
         .transpose()
-}
-
-/// Builds the missing indexes beside all reads and writes, because a start must not take minutes.
-async fn build_indexes(target: Target, table: Arc<Table>) {
-    for attempt in 1..=ATTEMPTS {
-        match try_to_build(&target, &table).await {
-            Ok(()) => return,
-            // Nodes that start together can deadlock, and one of them continues.
-            Err(_) if attempt < ATTEMPTS => sleep(PAUSE * attempt).await,
-            Err(fault) => {
-                let (name, error) = (&table.name, fault.explain("build an index in", &target));
-                let text = format_args!(
-                    "reads of the table `{name}` are slow until a later start builds its index: {error}"
-                );
-                target.report(LogEntry::warn("durable"), text);
-            }
-        }
-    }
-}
-
-async fn try_to_build(target: &Target, table: &Table) -> Result<(), Fault> {
-    let (connection, schema) = (
-        Connection::open(target).await.map_err(Fault::Unsent)?,
-        target.schema(),
-    );
-    while let Some(found) = inspect(&connection, schema, table).await?
-        && let Some(at) = plan(table, &found.existing)
-            .map_err(Fault::Unfit)?
-            .indexes
-            .pop()
-    {
-        if found.is_building {
-            sleep(PAUSE).await;
-            continue;
-        }
-        // A build that was interrupted has left an invalid index.
-        let index = &table.indexes[at];
-        let drop = format!(
-            "DROP INDEX CONCURRENTLY IF EXISTS {}.\"{}\"",
-            identifier(schema),
-            table.index_name(index)
-        );
-        for sql in [
-            drop,
-            format!(
-                "CREATE INDEX CONCURRENTLY {}",
-                ddl::index(schema, table, index)
-            ),
-        ] {
-            connection.run_script(&sql, LONGEST_BUILD).await?;
-        }
-    }
-    Ok(())
 }

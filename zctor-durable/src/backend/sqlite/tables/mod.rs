@@ -4,4 +4,4 @@
 pub(crate) mod cells;
 pub(super) mod marks;
 pub(super) mod rows;
-pub(super) mod schema;
+pub(crate) mod schema;

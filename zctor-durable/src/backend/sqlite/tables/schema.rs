@@ -29,7 +29,10 @@ pub(crate) fn prepare(
         name,
     )?
     .is_empty();
-    let known = layout(&file, name)?.filter(|_| !is_new);
+    let mut known = layout(&file, name)?.filter(|_| !is_new);
+    if known.is_none() && is_empty_copy(&file, name)? {
+        known = Some(table.clone());
+    }
     let additions = if is_new {
         let columns = list(&table.columns, |column| column.definition(storage_class));
         file.execute_batch(&format!(
@@ -73,6 +76,14 @@ pub(crate) fn prepare(
         (name, &table.kind, table.view.is_some(), json),
     )?;
     file.commit().map(Ok)
+}
+
+/// Returns true for an empty table of our form. A copy of the schema has it without its entry.
+fn is_empty_copy(file: &Connection, name: &str) -> Result<bool> {
+    let sql = strings(file, "SELECT sql FROM sqlite_schema WHERE name = ?", name)?;
+    let is_ours = |sql: &String| sql.ends_with("PRIMARY KEY (key, seq)) STRICT, WITHOUT ROWID");
+    let rows = format!("SELECT 1 FROM \"{name}\"");
+    Ok(sql.iter().any(is_ours) && !file.prepare(&rows)?.exists([])?)
 }
 
 fn strings(file: &Connection, query: &str, name: &str) -> Result<Vec<String>> {

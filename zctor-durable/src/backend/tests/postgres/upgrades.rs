@@ -1,5 +1,6 @@
 //! Schemas that lack what this release needs: those of earlier releases, and renamed ones.
 
+use super::migrations::restore;
 use super::rig::{
     Frozen, SERVER, assert_says, grant, join, new_schema, new_store, refusal, url_of_new_role,
 };
@@ -8,22 +9,12 @@ use crate::backend::roster::Registry;
 use crate::backend::tests::rig::state;
 use crate::ids::ProcessId;
 
-/// Creates the store of the first release, with one state.
-fn create_released(schema: &str) {
-    let dump = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/postgres/format-1.sql");
-    SERVER.sql(
-        &std::fs::read_to_string(dump)
-            .unwrap()
-            .replace("format_1", schema),
-    );
-}
-
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn role_without_the_right_to_upgrade_starts_after_the_printed_sql_alone() {
     let name = new_schema();
     let url = url_of_new_role(&name);
-    create_released(&name);
+    restore("format-1", &name);
     SERVER.sql(&format!(
         "REVOKE ALL ON ALL FUNCTIONS IN SCHEMA {name} FROM PUBLIC"
     ));
@@ -51,7 +42,7 @@ fn role_without_the_right_to_upgrade_starts_after_the_printed_sql_alone() {
 fn upgrade_by_an_administrator_leaves_everything_with_the_owner() {
     let name = new_schema();
     url_of_new_role(&name);
-    create_released(&name);
+    restore("format-1", &name);
     SERVER.sql(&format!(
         "ALTER TABLE {name}.zctor_nodes OWNER TO {name}; ALTER FUNCTION {name}.zctor_commit_1 OWNER TO {name}"
     ));
@@ -67,7 +58,7 @@ fn upgrade_by_an_administrator_leaves_everything_with_the_owner() {
 #[ignore = "needs PostgreSQL"]
 fn upgrade_waits_for_no_running_transaction_and_changes_no_released_function() {
     let (name, url) = new_store();
-    create_released(&name);
+    restore("format-1", &name);
     let sources = format!(
         "SELECT proname, md5(prosrc), proconfig FROM pg_proc
          WHERE pronamespace = '{name}'::regnamespace ORDER BY 1"

@@ -1,6 +1,8 @@
 -- Times are milliseconds since 1970. A text column cannot hold the character 0, so the names of
 -- lanes, the IDs of receipts and errors have the characters 1 1 for it, and 1 2 for the character 1.
 
+IF NOT {has_store} THEN
+
 CREATE TABLE {schema}.zctor_store (
     id text PRIMARY KEY,
     format integer NOT NULL
@@ -97,3 +99,5 @@ CREATE TABLE {schema}.zctor_dead_letters (
     error text NOT NULL,
     body bytea NOT NULL
 );
+
+END IF;

@@ -1,0 +1,190 @@
+//! Checks a database before a node uses it, and migrates its store.
+
+use tokio::time::sleep;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::plain;
+
+use super::connection::Connection;
+use super::errors::{Fault, ISOLATION_REMEDY};
+use super::migrations::MIGRATIONS;
+use super::schema::{self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, fill_in};
+use super::statement::Statement;
+use super::{Target, indexes};
+use crate::backend::migration::{FORMAT, Migration};
+
+/// The first version with `gen_random_uuid`, as in `server_version_num`.
+const OLDEST_SERVER: i32 = 130_000;
+
+/// A setting of the server, and the event in which it loses commits.
+type Risk = (&'static str, &'static str);
+
+/// How far a schema is migrated. `sql/migrate.sql` finds that out again, under its lock.
+struct Progress {
+    has_store: bool,
+    may_migrate: bool,
+    applied: usize,
+    /// Below `applied` in a store of a release that kept no list.
+    recorded: usize,
+}
+
+impl Progress {
+    async fn of(connection: &Connection, schema: &str) -> Result<Progress, Fault> {
+        let select = "SELECT {has_store}, {may_migrate}, {recognized}, {has_list}";
+        let select = Statement::new(fill_in(select, schema));
+        let found = connection.query_one(&select).await?;
+        let recognized: i32 = found.try_get(2)?;
+        let mut recorded = 0;
+        if recognized == 2 && found.try_get(3)? {
+            let select = Statement::new(fill_in(RECORDED, schema));
+            recorded = connection.query_one(&select).await?.try_get(0)?;
+        }
+        Ok(Progress {
+            has_store: found.try_get(0)?,
+            may_migrate: found.try_get(1)?,
+            applied: recognized.max(recorded) as usize,
+            recorded: recorded as usize,
+        })
+    }
+}
+
+/// Checks the database, and creates or migrates the store. Returns the settings that can lose commits.
+pub(super) async fn prepare(
+    connection: &Connection,
+    target: &Target,
+    migrations: &[Migration],
+) -> Result<Vec<Risk>, Fault> {
+    let risks = check_settings(connection).await?;
+    let schema = target.schema();
+    let progress = Progress::of(connection, schema).await?;
+    let sql = || schema::migrate(schema, migrations);
+    if !progress.has_store {
+        connection.run_script(&sql(), CREATION).await?;
+        check_row(connection, target).await?;
+    } else {
+        // First, because a migration would get in the way of a restore.
+        check_row(connection, target).await?;
+        if let Some(missing) = migrations.get(progress.applied) {
+            migrate(connection, schema, &sql(), missing.name).await?;
+        } else if progress.recorded < migrations.len() && progress.may_migrate {
+            // Only the list is missing, so a server that refuses it must not fail the start.
+            match connection.run_script(&sql(), CREATION).await {
+                Err(fault) if fault.needs_new_connection() => return Err(fault),
+                _ => {}
+            }
+        }
+    }
+    let wanted = migrations.iter().filter_map(Index::of).collect();
+    tokio::spawn(indexes::build(target.clone(), wanted));
+    Ok(risks)
+}
+
+async fn check_row(connection: &Connection, target: &Target) -> Result<(), Fault> {
+    let schema = target.schema();
+    let select = Statement::new(fill_in("SELECT format FROM {schema}.zctor_store", schema));
+    let mut rows = connection.query(&select).await?;
+    if rows.is_empty() {
+        connection
+            .run_script(&schema::identify(schema), CREATION)
+            .await?;
+        rows = connection.query(&select).await?;
+        let warning =
+            format_args!("the store {target} had tables but no rows, so it starts as a new store");
+        target.report(LogEntry::warn("durable"), warning);
+    }
+    let [row] = &rows[..] else {
+        return Err(Fault::Unfit(format!(
+            "its table `zctor_store` has {} rows instead of one, as after a restore of data into another \
+             store; stop all nodes, truncate all of the store's tables, and restore the data again",
+            rows.len()
+        )));
+    };
+    check_format(row.try_get(0)?)
+}
+
+async fn migrate(
+    connection: &Connection,
+    schema: &str,
+    sql: &str,
+    missing: &str,
+) -> Result<(), Fault> {
+    let mut attempt = 1;
+    loop {
+        match connection.run_script(sql, CREATION).await {
+            Err(fault) if fault.is_lock_timeout() && attempt < ATTEMPTS => sleep(PAUSE).await,
+            Err(fault) if fault.is_missing_right() => {
+                return Err(Fault::Unfit(format!(
+                    "its schema is from an earlier release, or was renamed or copied, and this role may \
+                     not apply the migration `{missing}`; have an administrator run the SQL that \
+                     `zctor-durable schema {}` prints, which includes the grants, and disturbs no running node",
+                    plain(schema)
+                )));
+            }
+            result => return result,
+        }
+        attempt += 1;
+    }
+}
+
+async fn check_settings(connection: &Connection) -> Result<Vec<Risk>, Fault> {
+    let select = Statement::new(
+        "SELECT current_setting('server_version_num')::integer, current_setting('server_encoding'),
+            current_setting('transaction_isolation'), current_setting('fsync'),
+            current_setting('synchronous_commit'), current_setting('synchronous_standby_names') <> ''",
+    );
+    let found = connection.query_one(&select).await?;
+    check_server(found.try_get(0)?, found.try_get(1)?, found.try_get(2)?)?;
+    let mut risks = Vec::new();
+    if found.try_get::<_, &str>(3)? == "off" {
+        risks.push(("`fsync` is off", "a crash of the server"));
+    }
+    match (found.try_get(4)?, found.try_get(5)?) {
+        ("off", _) => risks.push(("`synchronous_commit` is off", "a crash of the server")),
+        ("local", true) => risks.push((
+            "`synchronous_commit` is `local`",
+            "a fail-over to its synchronous standby",
+        )),
+        _ => {}
+    }
+    Ok(risks)
+}
+
+/// Fails unless the schema has a store with all of today's functions.
+pub(super) async fn require_current(connection: &Connection, schema: &str) -> Result<(), Fault> {
+    let name = plain(schema);
+    match Progress::of(connection, schema).await?.applied {
+        0 => Err(Fault::Unfit(format!(
+            "the schema `{name}` has no store; check the URL's database and `schema`"
+        ))),
+        applied if applied < MIGRATIONS.len() => Err(Fault::Unfit(format!(
+            "its schema is from an earlier release; start a node of this release, or run the SQL that \
+             `zctor-durable schema {name}` prints, which disturbs no running node"
+        ))),
+        _ => Ok(()),
+    }
+}
+
+pub(super) fn check_format(format: i32) -> Result<(), Fault> {
+    match format {
+        FORMAT => Ok(()),
+        other => Err(Fault::Unfit(format!(
+            "it has format {other}, and this version of zctor-durable knows only format {FORMAT}; \
+             run the newer version that has written it"
+        ))),
+    }
+}
+
+fn check_server(version: i32, encoding: &str, isolation: &str) -> Result<(), Fault> {
+    Err(Fault::Unfit(if version < OLDEST_SERVER {
+        let (version, oldest) = (version / 10_000, OLDEST_SERVER / 10_000);
+        format!("the server is PostgreSQL {version}; use version {oldest} or later")
+    } else if encoding != "UTF8" {
+        format!(
+            "the database has the encoding {}; create one with `ENCODING 'UTF8'`",
+            plain(encoding)
+        )
+    } else if matches!(isolation, "repeatable read" | "serializable") {
+        format!("the isolation level is {isolation}; {ISOLATION_REMEDY}")
+    } else {
+        return Ok(());
+    }))
+}

@@ -1,0 +1,236 @@
+//! The migrations of released stores, and made-up migrations of a later release.
+
+use std::sync::LazyLock;
+use std::thread;
+
+use zctor::sim::Sim;
+
+use super::rig::{
+    Frozen, SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
+};
+use crate::backend::migration::Migration;
+use crate::backend::postgres::migrations::MIGRATIONS;
+use crate::backend::postgres::tables::ddl::{self, Indexed};
+use crate::backend::postgres::{Postgres, Target, schema};
+use crate::backend::tests::migrations::{assert_unchanged, digest};
+use crate::backend::tests::orders::orders;
+use crate::backend::tests::rig::{block_on, state};
+use crate::error::StoreError;
+
+static LATER: LazyLock<Vec<Migration>> = LazyLock::new(|| {
+    let later = [
+        "CREATE TABLE IF NOT EXISTS {schema}.zctor_later (id bigint PRIMARY KEY);
+         CREATE OR REPLACE FUNCTION {schema}.zctor_timeline_1() RETURNS bigint LANGUAGE sql AS 'SELECT 7::bigint';",
+        "-- A comment.\nCREATE INDEX CONCURRENTLY zctor_versions\n    ON {schema}.zctor_states (version) WHERE version > 9;\n",
+    ];
+    [
+        MIGRATIONS,
+        &later.map(|sql| Migration { name: "later", sql }),
+    ]
+    .concat()
+});
+
+fn start_later(url: &str) -> Result<Postgres, StoreError> {
+    let target = Target::from_url(url.trim_start_matches("postgres://"))?;
+    block_on(Postgres::connect_with(Sim::new(0).system(), target, &LATER))
+}
+
+/// Creates the store of a release, with the state `a`.
+pub(super) fn restore(release: &str, schema: &str) {
+    let path = format!(
+        "{}/tests/postgres/{release}.sql",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    SERVER.sql(
+        &std::fs::read_to_string(path)
+            .unwrap()
+            .replace("format_1", schema),
+    );
+}
+
+pub(super) fn dump(schema: &str, part: &str) -> String {
+    let mut command = SERVER.folder().command("pg_dump");
+    let dump = zctor_rig::run(command.args([part, "--schema", schema, &SERVER.url()]));
+    // These lines have a random key.
+    String::from_iter(
+        dump.split_inclusive('\n')
+            .filter(|line| !line.contains("restrict ")),
+    )
+}
+
+fn catalogue(schema: &str) -> String {
+    dump(schema, "--schema-only").replace(schema, "zctor")
+}
+
+/// Waits until a statement of this store waits for a lock, and ends its session.
+fn kill_waiting(schema: &str) {
+    let kill = format!(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+         WHERE wait_event_type = 'Lock' AND strpos(query, '\"{schema}\"') > 0"
+    );
+    eventually(|| SERVER.sql(&kill) == "t");
+}
+
+fn validity(schema: &str) -> String {
+    SERVER.sql(&format!(
+        "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('{schema}.zctor_versions')"
+    ))
+}
+
+#[test]
+fn released_migrations_are_unchanged() {
+    let fill_in = |sql: &str| schema::fill_in(sql, "zctor");
+    let catalogue = fill_in(include_str!("../../postgres/sql/catalogue.sql"));
+    assert_unchanged(
+        MIGRATIONS,
+        fill_in,
+        &[0xaa4f_4552_b1ca_8552, 0xe4fd_4fd1_9afa_5a80],
+    );
+    assert_eq!(digest(&catalogue), 0x7db6_70e9_e523_7c98);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
+    let (new, url) = new_store();
+    join(&url, 1);
+    let expected = catalogue(&new);
+    for release in ["format-1", "db44560"] {
+        let (name, url) = &new_store();
+        restore(release, name);
+        thread::scope(|scope| {
+            for process in 2..5 {
+                scope.spawn(move || assert_eq!(join(url, process).keys(None, 9), "a"));
+            }
+        });
+        assert_eq!(catalogue(name), expected, "{release}");
+    }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn role_without_rights_starts_on_a_complete_store_and_else_names_the_command() {
+    let name = new_schema();
+    let url = url_of_new_role(&name);
+    restore("db44560", &name);
+    grant(&name);
+    assert_eq!(join(&url, 1).keys(None, 9), "a");
+    // As in a copy from SQLite.
+    SERVER.sql(&format!("SET ROLE {name}; {}", schema::sql(&name)));
+
+    let error = start_later(&url).map(drop).unwrap_err();
+    assert_says(
+        &error,
+        &["`later`", &format!("`zctor-durable schema {name}`")],
+    );
+    let sql = schema::migrate(&name, &LATER);
+    SERVER.sql(&format!(
+        "BEGIN; {sql} {sql} COMMIT; SET ROLE {name}; TABLE {name}.zctor_later"
+    ));
+    start_later(&url).unwrap();
+    let build = sql
+        .lines()
+        .rfind(|line| line.starts_with("-- CREATE INDEX CONCURRENTLY"));
+    SERVER.sql(&build.unwrap()[3..]);
+    assert_eq!(validity(&name), "t");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn migration_widens_no_right() {
+    let (name, url) = new_store();
+    url_of_new_role(&name);
+    restore("format-1", &name);
+    SERVER.sql(&format!(
+        "REVOKE ALL ON ALL FUNCTIONS IN SCHEMA {name} FROM PUBLIC;
+         GRANT EXECUTE ON FUNCTION {name}.zctor_commit_1 TO {name}; GRANT SELECT ON {name}.zctor_nodes TO {name}"
+    ));
+    join(&url, 2).start(&orders(&[]));
+    let rights = format!(
+        "SELECT has_table_privilege('{name}', '{name}.zctor_migrations', 'SELECT'),
+            has_table_privilege('{name}', '{name}.zctor_states', 'SELECT'),
+            has_function_privilege('{name}', '{name}.zctor_read_1'::regproc, 'EXECUTE'),
+            bool_or(has_function_privilege('public', oid, 'EXECUTE'))
+         FROM pg_proc WHERE pronamespace = '{name}'::regnamespace"
+    );
+    assert_eq!(SERVER.sql(&rights), "t|f|f|f");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn later_migrations_survive_a_rollback_and_are_repeated_after_a_renaming() {
+    let (name, url) = new_store();
+    start_later(&url).unwrap();
+    let expected = catalogue(&name);
+    join(&url, 1).write(&[state("K", "a", "1")]);
+    SERVER.sql(&schema::sql(&name));
+    assert_eq!(catalogue(&name), expected);
+
+    let (renamed, url) = new_store();
+    SERVER.sql(&format!("ALTER SCHEMA {name} RENAME TO {renamed}"));
+    // A node of db44560 now creates its own functions again, and leaves the list as it is.
+    for Migration { sql, .. } in &MIGRATIONS[..2] {
+        SERVER.sql(&schema::fill_in(
+            &format!("DO $old$ BEGIN {sql} END $old$"),
+            &renamed,
+        ));
+    }
+    start_later(&url).unwrap();
+    assert_eq!(catalogue(&renamed), expected);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn migration_that_is_killed_after_any_step_leaves_nothing() {
+    let (name, url) = new_store();
+    restore("format-1", &name);
+    let before = catalogue(&name);
+    let sql = "PERFORM pg_terminate_backend(pg_backend_pid()); PERFORM pg_sleep(60);";
+    for done in 2..=LATER.len() {
+        let steps = [&LATER[..done], &[Migration { name: "kill", sql }]].concat();
+        let session = Frozen::after(&SERVER, "COMMIT");
+        session.runs(&schema::migrate(&name, &steps));
+        assert!(!session.runs("SELECT"), "the kill was not reached");
+    }
+    assert_eq!(catalogue(&name), before);
+    assert_eq!(join(&url, 2).keys(None, 9), "a");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn index_is_built_beside_commits_and_completed_after_a_kill() {
+    let (name, url) = new_store();
+    let running = join(&url, 1);
+    running.write(&[state("K", "a", "1")]);
+    let commit = Frozen::after(
+        &SERVER,
+        &format!("LOCK {name}.zctor_states IN ROW EXCLUSIVE MODE"),
+    );
+    let killed = start_later(&url).unwrap();
+    eventually(|| validity(&name) == "f");
+    running.write(&[state("K", "b", "1")]);
+    drop(killed);
+    kill_waiting(&name);
+    assert_eq!(validity(&name), "f");
+    drop(commit);
+
+    let _next = start_later(&url).unwrap();
+    eventually(|| validity(&name) == "t");
+    let (new, url) = new_store();
+    start_later(&url).unwrap();
+    assert_eq!(catalogue(&name), catalogue(&new));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn printed_sql_of_a_table_completes_an_invalid_index() {
+    let (name, url) = new_store();
+    let view = orders(&["status"]);
+    join(&url, 1).start(&view);
+    let index = format!("indrelid = '{name}.orders'::regclass AND NOT indisprimary");
+    let is_valid = SERVER.sql(&format!(
+        "UPDATE pg_index SET indisvalid = false WHERE {index}; {} SELECT indisvalid FROM pg_index WHERE {index}",
+        ddl::sql(&name, [&*view], Indexed::All)
+    ));
+    assert_eq!(is_valid, "t");
+}
