@@ -7,6 +7,7 @@ use zctor::System;
 use zctor::extend::guard::lock;
 
 use crate::backend::memory::MemoryDatabase;
+use crate::backend::records::Address;
 use crate::backend::table::value::Value;
 use crate::store::Store;
 
@@ -150,12 +151,8 @@ impl Database {
     /// it is, or any other key as JSON.
     #[must_use]
     pub fn state(&self, kind: &str, key: &str) -> Option<String> {
-        let (kind, key) = (kind.into(), key.into());
         let tables = lock(&self.0);
-        let row = tables
-            .rows
-            .states
-            .get(&crate::backend::records::Address { kind, key })?;
+        let row = tables.rows.states.get(&Address::new(kind, key))?;
         Some(row.json.to_string())
     }
 }

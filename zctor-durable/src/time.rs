@@ -18,6 +18,11 @@ pub(crate) fn millis_up(duration: Duration) -> Millis {
     millis(duration.saturating_add(Duration::from_nanos(999_999)))
 }
 
+/// A negative span becomes zero.
+pub(crate) fn to_duration(span: Millis) -> Duration {
+    Duration::from_millis(span.max(0).unsigned_abs())
+}
+
 /// The time since 1970, on which the nodes of a store agree: see `engine/clock.rs`. It can jump.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
@@ -40,7 +45,7 @@ impl WallTime {
 
     /// Returns None if the platform cannot represent it. A time before 1970 becomes 1970.
     pub(crate) fn to_system_time(self) -> Option<SystemTime> {
-        UNIX_EPOCH.checked_add(Duration::from_millis(self.0.max(0).unsigned_abs()))
+        UNIX_EPOCH.checked_add(to_duration(self.0))
     }
 }
 

@@ -127,8 +127,8 @@ impl StoredAttempt<'_> {
     /// Stores the answer. No `max_backlog` refuses it, because its asker has limited the open asks.
     pub(crate) fn send(&self, staged: &mut Staged, answer: Option<Arc<[u8]>>) {
         if let Some((asker, answer)) = self.body.header.asker.as_ref().zip(answer) {
-            let (kind, key) = (asker.kind.as_str().into(), asker.key.as_str().into());
-            let tell = staged.new_tell(Address { kind, key }, self.engine.tell_id(), answer);
+            let to = Address::new(&*asker.kind, &*asker.key);
+            let tell = staged.new_tell(to, self.engine.tell_id(), answer);
             // Like a receipt, it passes the limit of the transaction, which nothing checks any more.
             staged.changes.writes.push(tell);
         }

@@ -171,12 +171,7 @@ impl Entity {
             }
             // The other half is the margin for delays, and for clocks that differ.
             if let Some(doubt) = attempt.doubt
-                && let waited = self
-                    .kind
-                    .engine
-                    .system
-                    .now()
-                    .saturating_duration_since(doubt.at)
+                && let waited = self.kind.engine.since(doubt.at)
                 && doubt.age.saturating_add(waited) > keep / 2
             {
                 let reason = "an earlier attempt got no answer, and its receipt may have expired";

@@ -170,10 +170,8 @@ impl Entity {
             engine.barrier().await;
         }
         self.chain = Chain::of(&tenure.term);
-        let (mut receipts, mut reads) = (
-            Receipts::new(Arc::clone(&self.kind.hashes)),
-            vec![Read::Actor(address.clone())],
-        );
+        let mut receipts = Receipts::new(Arc::clone(&self.kind.hashes));
+        let mut reads = vec![Read::Actor(address.clone())];
         let lookup = receipts.begin_lookup((&address, id), Vec::new(), engine.uptime(), &mut reads);
         let mut results = engine.read(reads).await.into_iter();
         let found = results.next().expect("each read has a result");

@@ -57,12 +57,16 @@ impl KeyedInbox {
         });
     }
 
+    /// Delivers within the trace of the message. A panic counts as a refusal.
+    fn receive(&self, message: &[u8], is_timer: bool, deliver: impl FnOnce() -> bool) -> bool {
+        let traces = &self.parts.engine.traces;
+        catch(|| traces.receive(self.protocol, message, is_timer, deliver)) == Ok(true)
+    }
+
     fn queue(&self, mailbox: &mut dyn Mailbox, tickets: Vec<Ticket>) {
         for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
-            let (bytes, is_timer) = (
-                Arc::clone(&ticket.message.body),
-                ticket.message.lane.is_timer,
-            );
+            let bytes = Arc::clone(&ticket.message.body);
+            let is_timer = ticket.message.lane.is_timer;
             let body = Body::parse(&bytes);
             let actor = body.header.asker.is_some().then(|| mailbox.actor());
             match mailbox.decode(body.message, actor, true) {
@@ -70,15 +74,7 @@ impl KeyedInbox {
                     let input = Input::Stored(ticket, reply.map(messages::take_readable));
                     let deliver = || mailbox.deliver(input);
                     // A message that is refused is dropped here, which is the user's code.
-                    if catch(|| {
-                        self.parts.engine.traces.receive(
-                            self.protocol,
-                            body.message,
-                            is_timer,
-                            deliver,
-                        )
-                    }) != Ok(true)
-                    {
+                    if !self.receive(body.message, is_timer, deliver) {
                         return;
                     }
                 }
@@ -133,12 +129,7 @@ impl Inbox for KeyedInbox {
                 let input = Input::Routed(attempt, take_reply, queued);
                 // If the message is refused, the drop of the attempt tells its caller.
                 let deliver = || mailbox.deliver(input);
-                let _ = catch(|| {
-                    self.parts
-                        .engine
-                        .traces
-                        .receive(self.protocol, &body, false, deliver)
-                });
+                self.receive(&body, false, deliver);
             }
             Err(error) => {
                 if let Some(caller) = attempt.caller {

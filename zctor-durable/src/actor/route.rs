@@ -17,34 +17,56 @@ use crate::backend::records::Address;
 use crate::call::route::{Call, CallRouter};
 use crate::call::traffic::Traffic;
 use crate::engine::shared::Engine;
+use crate::store::Store;
 
 /// Makes the handles of one enum.
 pub(crate) struct Proxies<P: DurableActor> {
-    pub(crate) system: System,
-    pub(crate) router: Arc<dyn CallRouter>,
-    pub(crate) name: Arc<str>,
-    pub(crate) engine: Arc<Engine>,
-    pub(crate) traffic: Arc<Traffic>,
+    pub(crate) kind: RoutedKind,
     /// None if this node only calls.
     pub(crate) actors: Option<Keyed<P>>,
-    pub(crate) _health: Registration,
 }
 
-/// Lets the inspector count each call at its proxy, and not again for each attempt.
-pub(crate) fn register(system: &System, protocol: &'static str) -> Registration {
-    zctor_health::register(system, move |report| {
-        report.routed.push(protocol);
-    })
+/// The part of [`Proxies`] that is not generic.
+pub(crate) struct RoutedKind {
+    system: System,
+    router: Arc<dyn CallRouter>,
+    name: Arc<str>,
+    engine: Arc<Engine>,
+    traffic: Arc<Traffic>,
+    /// Lets the inspector count each call at its proxy, and not again for each attempt.
+    _health: Registration,
+}
+
+impl RoutedKind {
+    pub(crate) fn new(
+        store: &Store,
+        router: &Arc<dyn CallRouter>,
+        name: &str,
+        protocol: &'static str,
+    ) -> RoutedKind {
+        let Store { system, engine, .. } = store;
+        RoutedKind {
+            _health: zctor_health::register(system, move |report| report.routed.push(protocol)),
+            system: system.clone(),
+            router: Arc::clone(router),
+            name: name.into(),
+            engine: Arc::clone(engine),
+            traffic: store
+                .parts
+                .traffic
+                .add(name, protocol, false, &engine.system),
+        }
+    }
 }
 
 impl<P: DurableActor> Proxies<P> {
     pub(crate) fn get(self: &Arc<Self>, key: P::Key) -> P::Handle {
-        let to = address(&self.name, &key);
+        let to = address(&self.kind.name, &key);
         let name = to
             .as_ref()
             .map_or_else(|_| "?".to_owned(), |to| plain(&to.key));
         let proxies = Arc::clone(self);
-        extend::proxy(&self.system, &name, |_| KeyRoute { proxies, key, to }).into()
+        extend::proxy(&self.kind.system, &name, |_| KeyRoute { proxies, key, to }).into()
     }
 }
 
@@ -56,13 +78,13 @@ struct KeyRoute<P: DurableActor> {
 
 impl<P: DurableActor> Route<P> for KeyRoute<P> {
     fn send(&self, mut envelope: Envelope<P>, caller: Caller) -> Routed<P> {
-        let Proxies {
+        let RoutedKind {
             system,
             router,
             engine,
             traffic,
             ..
-        } = &*self.proxies;
+        } = &self.proxies.kind;
         let timeout = match caller {
             Caller::Asks(deadline) | Caller::Relays(deadline) => deadline,
             _ => None,

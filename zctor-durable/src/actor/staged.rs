@@ -143,7 +143,7 @@ impl Staged {
             fresh: (!self.has_timer(timer)).then_some(timer.due),
         });
         let before = self.note_timer(&name, set);
-        let lane = self.timer_lane(Arc::clone(&name));
+        let lane = Lane::of_timer(self.address.clone(), Arc::clone(&name));
         self.write(Write::Message((lane, MessageId::ANY_TIMER), timer));
         self.changes.undo.push((name, before));
     }
@@ -160,11 +160,6 @@ impl Staged {
             self.fresh.extend(fresh.map(|due| (due, id)));
         }
         before
-    }
-
-    fn timer_lane(&self, name: Arc<str>) -> Lane {
-        let (to, is_timer) = (self.address.clone(), true);
-        Lane { to, is_timer, name }
     }
 
     /// Forgets the effects of a handler that has failed.
@@ -255,7 +250,7 @@ impl Staged {
         let name = marker(request);
         self.check_capacity(&name)?;
         let marker = Message {
-            lane: self.timer_lane(Arc::clone(&name)),
+            lane: Lane::of_timer(self.address.clone(), Arc::clone(&name)),
             id: self.kind.engine.ids.next(),
             due: NEVER,
             period: None,
@@ -317,7 +312,7 @@ impl Staged {
         let mut body = message?;
         engine.traces.stamp(&mut body, 0);
         let stored = Message {
-            lane: self.timer_lane(Arc::clone(&name)),
+            lane: Lane::of_timer(self.address.clone(), Arc::clone(&name)),
             id,
             due,
             period: timer.repeats.then(|| millis_up(timer.delay)),

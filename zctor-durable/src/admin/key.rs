@@ -7,7 +7,7 @@ use zctor::extend::guard::plain;
 
 use super::report::{KeyReport, LISTED, MessageRole, StoredMessage, StoredState};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY, start_of, start_of_kind};
-use crate::backend::records::{Address, Lane, Slot};
+use crate::backend::records::{Address, Lane, Message, Slot};
 use crate::error::StoreError;
 use crate::format::body::{MARKER, is_job_key};
 use crate::format::json;
@@ -22,10 +22,7 @@ pub(crate) fn typed(kind: &str, key: &str) -> Result<Address, StoreError> {
     let text = serde_json::from_str::<String>(key).unwrap_or_else(|_| key.to_owned());
     let key = json::encode_key(&text)
         .map_err(|error| StoreError::invalid_input(format_args!("the key is invalid: {error}")))?;
-    Ok(Address {
-        kind: kind.replace('\0', "\\0").into(),
-        key,
-    })
+    Ok(Address::new(kind.replace('\0', "\\0"), key))
 }
 
 /// `known` has the kinds that exist even if nothing of them is stored.
@@ -60,7 +57,7 @@ pub(crate) async fn read(
     timers.sort_by_key(|timer| (timer.message.due, timer.message.id));
     timers.dedup_by_key(|timer| timer.message.id);
     let markers = timers.extract_if(.., |timer| timer.message.lane.name.starts_with(MARKER));
-    let mut slots = Vec::from_iter(markers.filter_map(|marker| request_of(&marker)));
+    let mut slots = Vec::from_iter(markers.filter_map(|marker| request_of(&marker.message)));
     let mut is_truncated = slots.len() > LISTED || letters.next.is_some();
     // Detached jobs have no markers, and neither have the requests of a key that was deleted.
     for kind in summary.kinds {
@@ -108,11 +105,7 @@ pub(crate) async fn read(
     })
 }
 
-fn request_of(
-    Listed {
-        message: marker, ..
-    }: &Listed,
-) -> Option<Slot> {
+fn request_of(marker: &Message) -> Option<Slot> {
     let id = marker
         .lane
         .name
@@ -121,12 +114,5 @@ fn request_of(
         .map(MessageId)
         .ok()?;
     let to = Address::of_sender(str::from_utf8(&marker.body).ok()?)?;
-    Some((
-        Lane {
-            to,
-            is_timer: false,
-            name: marker.lane.to.as_sender(),
-        },
-        id,
-    ))
+    Some((Lane::of_tells(to, marker.lane.to.as_sender()), id))
 }

@@ -70,8 +70,8 @@ pub(crate) fn revive(mut message: Message) -> Vec<Write> {
 pub(crate) fn delete(message: Message) -> Vec<Write> {
     // The marker of an outcome has stayed, so that a retry could tell whether its key was deleted.
     let marker = Body::parse(&message.body).header.answers.map(|request| {
-        let (to, is_timer, name) = (message.lane.to.clone(), true, marker(request));
-        Write::Message((Lane { to, is_timer, name }, MessageId::ANY_TIMER), None)
+        let lane = Lane::of_timer(message.lane.to.clone(), marker(request));
+        Write::Message((lane, MessageId::ANY_TIMER), None)
     });
     marker
         .into_iter()

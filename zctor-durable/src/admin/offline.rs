@@ -16,11 +16,9 @@ use crate::error::{Pending, StoreError};
 
 /// Returns the report of a key. It blocks while it opens a file.
 pub fn read_key(system: &System, location: &OsStr, kind: &str, key: &str) -> Pending<KeyReport> {
-    let (owned, location, key) = (
-        system.unowned(),
-        Location::parse(location),
-        key::typed(kind, key),
-    );
+    let owned = system.unowned();
+    let location = Location::parse(location);
+    let key = key::typed(kind, key);
     Pending::named(system, "reading the key".to_owned(), async move {
         let store = open(&owned, location?).await?;
         key::read(&*store, &key?, BTreeSet::new(), wall_time(&owned), true).await

@@ -12,7 +12,7 @@ use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
 use super::durable::{Durable, Handles};
 use super::if_durable::{IfDurable, IsDurable};
 use crate::actor::handler::KeyHandler;
-use crate::actor::route::{self, Proxies};
+use crate::actor::route::{Proxies, RoutedKind};
 use crate::actor::shared::Settings;
 use crate::actor::start;
 use crate::actor::traits::{DurableActor, tables_of};
@@ -98,23 +98,9 @@ fn client<P: DurableActor>(store: &Store) -> Pending<Durable<P>> {
         };
         let tables = Arc::new(tables_of::<P>()?);
         router.prepare(P::KIND.into()).await;
-        let proxies = Proxies {
-            _health: route::register(&owned.system, P::NAME),
-            system: owned.system.clone(),
-            router,
-            name: P::KIND.into(),
-            actors: None,
-            engine: Arc::clone(&owned.engine),
-            traffic: owned
-                .parts
-                .traffic
-                .add(P::KIND, P::NAME, false, &owned.engine.system),
-        };
-        Ok(Durable::new(
-            owned,
-            tables,
-            Handles::Proxies(Arc::new(proxies)),
-        ))
+        let kind = RoutedKind::new(&owned, &router, P::KIND, P::NAME);
+        let handles = Handles::Proxies(Arc::new(Proxies { kind, actors: None }));
+        Ok(Durable::new(owned, tables, handles))
     })
 }
 
@@ -265,10 +251,8 @@ impl<P: DurableActor> DurableBuilder<P> {
         P: HandledBy<S>,
         S: DurableState,
     {
-        let (store, limits) = (
-            store.clone(),
-            Limits::of_actors(self.timer_rate, self.max_active),
-        );
+        let store = store.clone();
+        let limits = Limits::of_actors(self.timer_rate, self.max_active);
         let factory: Factory<P::Key, S> = Arc::new(factory);
         let (keyed, settings) = (self.keyed, self.settings);
         let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
@@ -282,12 +266,7 @@ impl<P: DurableActor> DurableBuilder<P> {
             let handles = match &store.access {
                 Access::Sole(_) => Handles::Direct(actors),
                 Access::Shared(router) => Handles::Proxies(Arc::new(Proxies {
-                    _health: route::register(&store.system, P::NAME),
-                    system: store.system.clone(),
-                    router: Arc::clone(router),
-                    name: Arc::clone(&kind.name),
-                    engine: Arc::clone(&kind.engine),
-                    traffic: Arc::clone(&kind.traffic),
+                    kind: RoutedKind::new(&store, router, P::KIND, P::NAME),
                     actors: Some(actors),
                 })),
             };

@@ -147,10 +147,8 @@ impl<P: DurableActor> Durable<P> {
     ///
     /// Fails if the store cannot be read, or has a key that is not of this enum's key type.
     pub fn keys(&self, after: Option<&P::Key>, limit: usize) -> Pending<Vec<P::Key>> {
-        let (engine, after) = (
-            Arc::clone(&self.0.store.engine),
-            after.map(json::encode_key),
-        );
+        let engine = Arc::clone(&self.0.store.engine);
+        let after = after.map(json::encode_key);
         let call = format!("listing the keys of `{}`", P::NAME);
         Pending::named(&self.0.store.engine.system, call, async move {
             let after = after.transpose().map_err(StoreError::invalid_input)?;

@@ -6,7 +6,8 @@
 use std::sync::Arc;
 
 use super::Answer;
-use super::records::{Address, Failure, Lane, Message, Slot};
+use super::delivery::Waiting;
+use super::records::{Address, Dead, Failure, Lane, Message, Slot};
 use crate::ids::MessageId;
 use crate::time::WallTime;
 
@@ -58,6 +59,24 @@ pub(crate) struct Listed {
 }
 
 impl Listed {
+    pub(super) fn waiting(Waiting { message, failure }: Waiting, bytes: u64) -> Listed {
+        Listed {
+            message,
+            bytes,
+            failure,
+            death: None,
+        }
+    }
+
+    pub(super) fn dead(Dead { message, error, at }: Dead, bytes: u64) -> Listed {
+        Listed {
+            message,
+            bytes,
+            failure: None,
+            death: Some((at, error)),
+        }
+    }
+
     pub(crate) fn is_whole(&self) -> bool {
         self.bytes <= self.message.body.len() as u64
     }
@@ -108,14 +127,7 @@ pub(crate) fn start_of(to: &Address, is_timer: bool, name: &str) -> Slot {
 
 /// Returns the slot before all tells to a kind.
 pub(crate) fn start_of_kind(kind: Arc<str>) -> Slot {
-    start_of(
-        &Address {
-            kind,
-            key: "".into(),
-        },
-        false,
-        "",
-    )
+    start_of(&Address::new(kind, ""), false, "")
 }
 
 impl dyn Lookup {

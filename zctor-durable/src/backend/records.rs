@@ -19,6 +19,13 @@ pub(crate) struct Address {
 }
 
 impl Address {
+    pub(crate) fn new(kind: impl Into<Arc<str>>, key: impl Into<Arc<str>>) -> Address {
+        Address {
+            kind: kind.into(),
+            key: key.into(),
+        }
+    }
+
     /// Returns the name of the lanes of its tells.
     pub(crate) fn as_sender(&self) -> Arc<str> {
         format!("{}/{}", self.kind, self.key).into()
@@ -27,10 +34,7 @@ impl Address {
     /// Reverses [`as_sender`](Address::as_sender).
     pub(crate) fn of_sender(name: &str) -> Option<Address> {
         let (kind, key) = name.split_once('/').filter(|(kind, _)| !kind.is_empty())?;
-        Some(Address {
-            kind: kind.into(),
-            key: key.into(),
-        })
+        Some(Address::new(kind, key))
     }
 }
 
@@ -61,6 +65,18 @@ pub(crate) struct Lane {
     pub(crate) name: Arc<str>,
 }
 
+impl Lane {
+    pub(crate) fn of_tells(to: Address, name: Arc<str>) -> Lane {
+        let is_timer = false;
+        Lane { to, is_timer, name }
+    }
+
+    pub(crate) fn of_timer(to: Address, name: Arc<str>) -> Lane {
+        let is_timer = true;
+        Lane { to, is_timer, name }
+    }
+}
+
 impl fmt::Display for Lane {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = if self.is_timer { "timer" } else { "tell from" };
@@ -85,9 +101,13 @@ pub(crate) struct Message {
 
 impl Message {
     pub(crate) fn tell(from: &Address, to: Address, id: MessageId, body: Arc<[u8]>) -> Message {
-        let (is_timer, name) = (false, from.as_sender());
+        Message::new(Lane::of_tells(to, from.as_sender()), id, body)
+    }
+
+    /// A message that is due at once, and has had no attempt.
+    pub(crate) fn new(lane: Lane, id: MessageId, body: Arc<[u8]>) -> Message {
         Message {
-            lane: Lane { to, is_timer, name },
+            lane,
             id,
             due: WallTime::IMMEDIATELY,
             period: None,

@@ -25,14 +25,14 @@ use super::turn::TicketSink;
 use crate::backend::Answer;
 use crate::backend::delivery::{LanePage, LaneRange, LaneRead, ScanIndex};
 use crate::backend::records::{Address, Lane};
-use crate::engine::queue::Queue;
+use crate::engine::queue::{Queue, yield_now};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::format::json::shard_of;
 use crate::ids::MessageId;
 use crate::poison::isolation::{Parked, Suspect};
-use crate::time::{Millis, Uptime, WallTime};
+use crate::time::{Millis, Uptime, WallTime, to_duration};
 
 /// The most keys of one read. Loads of states wait for it.
 const KEYS_OF_A_READ: usize = 256;
@@ -177,14 +177,10 @@ impl Dispatcher {
     /// Waits for events and for answers of the database, but at most for `wait`. Returns false if the
     /// store has closed.
     async fn take_news(&mut self, wait: Option<Millis>) -> bool {
-        let wait = wait.map(|millis| Duration::from_millis(millis.max(0).unsigned_abs()));
-        let (mut sleep, mut has_yielded) = (None, false);
+        let wait = wait.map(to_duration);
+        let mut sleep = None;
+        yield_now().await;
         let (events, scans, read) = poll_fn(|cx| {
-            // Other services get a turn, even if the database answers at once.
-            if !std::mem::replace(&mut has_yielded, true) {
-                cx.waker().wake_by_ref();
-                return Poll::Pending;
-            }
             let events = self.events.poll_all(cx);
             let scans = self.finder.poll_scans(cx);
             let reading = self.reading.as_mut();

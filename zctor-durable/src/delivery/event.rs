@@ -17,6 +17,15 @@ pub(crate) enum Event {
     Ended(Ended),
 }
 
+impl Event {
+    pub(crate) fn of_tells(tells: Vec<NewTells>) -> Event {
+        Event::Stored(NewMessages {
+            tells,
+            ..NewMessages::default()
+        })
+    }
+}
+
 /// The new messages of one commit.
 #[derive(Default)]
 pub(crate) struct NewMessages {

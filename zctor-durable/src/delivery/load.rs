@@ -24,6 +24,7 @@ pub(super) struct Weight {
     pub(super) is_backlog: bool,
 }
 
+#[derive(Default)]
 pub(super) struct Load {
     max_turns: usize,
     turns: usize,
@@ -38,11 +39,7 @@ impl Load {
     pub(super) fn new(max_turns: usize) -> Load {
         Load {
             max_turns,
-            turns: 0,
-            messages: 0,
-            bytes: 0,
-            brisk: 0,
-            brisk_backlog: 0,
+            ..Load::default()
         }
     }
 

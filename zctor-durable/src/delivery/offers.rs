@@ -16,7 +16,6 @@ use crate::backend::delivery::{LanePage, LaneRange, Rest, Waiting};
 use crate::backend::records::{Lane, Message};
 use crate::engine::tenure::Tenure;
 use crate::ids::{Claim, MessageId};
-use crate::time::WallTime;
 
 /// The limits of one offer.
 const MAX_TELLS: usize = 16;
@@ -44,14 +43,7 @@ impl Offer {
 
     pub(super) fn into_page(self, lane: &Lane) -> LanePage {
         let waiting = |(id, body)| Waiting {
-            message: Message {
-                lane: lane.clone(),
-                id,
-                due: WallTime::IMMEDIATELY,
-                period: None,
-                attempts: 0,
-                body,
-            },
+            message: Message::new(lane.clone(), id, body),
             failure: None,
         };
         LanePage {

@@ -143,9 +143,8 @@ impl Retries {
 
 impl Failing {
     fn detail(&mut self, now: Uptime) -> Option<String> {
-        self.messages.retain(|_, (until, tenure, _)| {
-            now < *until && !tenure.is_closed() && tenure.term.end.get().is_none()
-        });
+        self.messages
+            .retain(|_, (until, tenure, _)| now < *until && !tenure.is_over());
         let is_streak = self.streak >= MIN_STREAK
             && self.last - self.first >= MIN_TIME
             && now - self.last < QUIET;

@@ -50,7 +50,7 @@ impl Delivery {
     pub(crate) fn notify(&self, kind: &str, event: Event) {
         let queue = lock(&self.dispatchers).get(kind).cloned();
         if let Some(queue) = queue {
-            drop(queue.push(event, 0));
+            queue.push(event);
         }
     }
 
@@ -60,7 +60,7 @@ impl Delivery {
 
     pub(crate) fn sweep_all(&self) {
         for queue in self.all() {
-            drop(queue.push(Event::Sweep, 0));
+            queue.push(Event::Sweep);
         }
     }
 
@@ -89,7 +89,7 @@ impl CommitHook for Delivery {
         });
         if self.engine.is_shared() {
             let clock = self.engine.ids.clock();
-            drop(self.posted.push(Posted { tells, clock }, 0));
+            self.posted.push(Posted { tells, clock });
         }
     }
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use zctor::System;
 
-use crate::time::{Millis, WallTime, millis};
+use crate::time::{Millis, WallTime, millis, to_duration};
 
 /// A difference of up to so many milliseconds is left alone, so that the time does not jitter.
 const TOLERANCE: Millis = 100;
@@ -42,7 +42,7 @@ impl Clock {
         match self {
             Clock::Wall => system.time().duration_since(UNIX_EPOCH).unwrap_or_default(),
             Clock::Server { origin, at_origin } => {
-                Duration::from_millis(at_origin.load(Relaxed).max(0).unsigned_abs())
+                to_duration(at_origin.load(Relaxed))
                     + system.now().saturating_duration_since(*origin)
             }
         }

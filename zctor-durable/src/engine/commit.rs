@@ -212,7 +212,7 @@ impl<'a> Committer<'a> {
         let outcome = engine.timed(Activity::Commit, self.write(batch)).await;
         match &outcome {
             BatchResult::Stored(_) => {
-                let took = engine.system.now().saturating_duration_since(begun);
+                let took = engine.since(begun);
                 if engine.meters.committed(took, batch.rows(), engine.uptime()) {
                     engine.warn(format_args!("the store takes writes again"));
                 }
@@ -257,7 +257,7 @@ impl<'a> Committer<'a> {
             let result = self
                 .attempt(step, &batch, needs_beats && !is_in_doubt)
                 .await;
-            let took = self.engine.system.now().saturating_duration_since(begun);
+            let took = self.engine.since(begun);
             let (fence, heads) = match result {
                 Ok((Commit::Applied, heads)) => {
                     let (number, is_revoked) = (step.to, false);

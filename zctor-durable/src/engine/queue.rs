@@ -27,11 +27,16 @@ impl<T> Default for Queue<T> {
 }
 
 impl<T> Queue<T> {
+    /// Adds an item without weight, or drops it if the task has ended.
+    pub(crate) fn push(&self, item: T) {
+        drop(self.try_push(item, 0));
+    }
+
     /// Adds an item, and returns the weight of all items.
     ///
     /// # Errors
     /// Gives the item back if the task has ended.
-    pub(crate) fn push(&self, item: T, weight: usize) -> Result<usize, T> {
+    pub(crate) fn try_push(&self, item: T, weight: usize) -> Result<usize, T> {
         let mut state = lock(&self.0);
         if state.is_closed {
             return Err(item);
@@ -73,4 +78,17 @@ impl<T> Queue<T> {
         waker.into_iter().for_each(Waker::wake);
         items
     }
+}
+
+/// Gives other services a turn, even if a task's queue and database always answer at once.
+pub(crate) async fn yield_now() {
+    let mut has_yielded = false;
+    poll_fn(|cx| {
+        if std::mem::replace(&mut has_yielded, true) {
+            return Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
 }

@@ -88,8 +88,12 @@ impl Engine {
         WallTime(millis(self.clock.since_1970(&self.system)))
     }
 
+    pub(crate) fn since(&self, earlier: Instant) -> Duration {
+        self.system.now().saturating_duration_since(earlier)
+    }
+
     pub(crate) fn uptime(&self) -> Uptime {
-        Uptime::START + millis(self.system.now().saturating_duration_since(self.opened))
+        Uptime::START + millis(self.since(self.opened))
     }
 
     /// Returns the time at which a delay expires, rounded up so that no timer fires early.
@@ -109,7 +113,7 @@ impl Engine {
     /// for the [`barrier`](Engine::barrier) before it queues another one.
     pub(crate) fn submit(&self, transaction: Transaction) -> bool {
         let bytes = transaction.bytes();
-        match self.work.push(Work::Commit(transaction), bytes) {
+        match self.work.try_push(Work::Commit(transaction), bytes) {
             Ok(queued) => return queued < MAX_QUEUED,
             Err(Work::Commit(mut refused)) => refused.settle(Err(Lost::Aborted(self.end()))),
             Err(_) => {}
@@ -146,19 +150,19 @@ impl Engine {
             return ended();
         }
         let (found, wait) = oneshot::async_channel();
-        drop(self.reads.push((reads, found), 0));
+        self.reads.push((reads, found));
         wait.await.unwrap_or_else(|_| ended())
     }
 
     /// Commits under a new fence from now on, because this process has joined again. All transactions of
     /// its last term are lost.
     pub(crate) fn begin_term(&self, term: Arc<Term>) {
-        drop(self.work.push(Work::Begin(term), 0));
+        self.work.push(Work::Begin(term));
     }
 
     /// Closes a store that has failed to open.
     pub(crate) fn abandon(&self) {
-        drop(self.work.push(Work::Close, 0));
+        self.work.push(Work::Close);
     }
 
     pub(crate) fn is_closed(&self) -> bool {

@@ -40,6 +40,10 @@ impl Term {
         })
     }
 
+    pub(crate) fn has_ended(&self) -> bool {
+        self.end.get().is_some()
+    }
+
     pub(crate) fn number(&self) -> CommitNumber {
         CommitNumber(self.number.load(Relaxed))
     }
@@ -114,6 +118,11 @@ impl Tenure {
 
     pub(crate) fn is_closed(&self) -> bool {
         self.handlers.load(Acquire) & CLOSED != 0
+    }
+
+    /// Whether the shard is being handed over, or was lost with the term.
+    pub(crate) fn is_over(&self) -> bool {
+        self.is_closed() || self.term.has_ended()
     }
 
     pub(crate) fn is_busy(&self) -> bool {

@@ -144,12 +144,8 @@ impl Transaction {
         let Some(then) = self.then.take() else {
             return;
         };
-        if let (
-            Some(chain),
-            Err(Lost::Aborted(error) | Lost::Refused(error) | Lost::Unknown(error)),
-        ) = (&self.chain, &outcome)
-        {
-            chain.broken_by.get_or_init(|| error.clone());
+        if let (Some(chain), Err(lost)) = (&self.chain, &outcome) {
+            chain.broken_by.get_or_init(|| lost.clone().into());
         }
         // It drops values of the user's.
         let _ = catch(|| then(outcome));

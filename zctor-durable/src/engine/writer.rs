@@ -8,6 +8,7 @@ use zctor::extend::ShutdownHook;
 
 use super::commit::Committer;
 use super::hook::CommitHook;
+use super::queue::yield_now;
 use super::shared::{Engine, Work};
 use super::tenure::Term;
 
@@ -42,17 +43,10 @@ pub(crate) async fn run(
 
 /// Waits for work. Returns None when the system shuts down and none is left.
 async fn next_work(engine: &Engine, shutdown: &mut ShutdownHook) -> Option<Vec<Work>> {
-    let mut has_yielded = false;
-    poll_fn(|cx| {
-        // Other services get a turn, even if the database answers at once.
-        if !std::mem::replace(&mut has_yielded, true) {
-            cx.waker().wake_by_ref();
-            return Poll::Pending;
-        }
-        match engine.poll_work(cx) {
-            Poll::Ready(work) => Poll::Ready(Some(work)),
-            Poll::Pending => shutdown.poll_due(cx).map(|()| None),
-        }
+    yield_now().await;
+    poll_fn(|cx| match engine.poll_work(cx) {
+        Poll::Ready(work) => Poll::Ready(Some(work)),
+        Poll::Pending => shutdown.poll_due(cx).map(|()| None),
     })
     .await
 }

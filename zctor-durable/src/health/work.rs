@@ -13,7 +13,7 @@ use crate::call::traffic::{Oldest, Reading, Traffic};
 use crate::delivery::retries::excerpt;
 use crate::delivery::saturation::LONG_QUEUE;
 use crate::parts::Parts;
-use crate::time::Millis;
+use crate::time::{Millis, to_duration};
 
 pub(super) const BACKLOG: Check = Check::new(
     "store_backlog",
@@ -111,13 +111,7 @@ impl KindFacts<'_> {
     }
 
     fn suspects(&self) -> Option<Problem> {
-        let (_, count) = self
-            .parts
-            .delivery
-            .isolation
-            .parked()
-            .into_iter()
-            .find(|(kind, _)| kind == self.kind)?;
+        let count = self.parts.delivery.isolation.parked(self.kind)?;
         let text = format!(
             "the process has ended repeatedly during stored messages of {}",
             plain(self.kind)
@@ -174,10 +168,7 @@ impl KindFacts<'_> {
             count,
             ..
         } = reading.oldest.iter().find(is_long)?;
-        let to = Address {
-            kind: Arc::clone(self.kind),
-            key: Arc::clone(key),
-        };
+        let to = Address::new(Arc::clone(self.kind), Arc::clone(key));
         let detail = format!(
             "`{variant}` has waited for {}; open calls from this node to the key: {count}",
             duration(*age)
@@ -250,7 +241,7 @@ impl KindFacts<'_> {
         let is_running = |(_, reading): &(_, Reading)| !reading.oldest.is_empty();
         let may_be_long = self.reading(false).is_none()
             && (error.is_none() || self.traffic.as_ref().is_some_and(is_running));
-        if u128::from(waited.min(observed).max(0).unsigned_abs()) < OLD.as_millis() || may_be_long {
+        if to_duration(waited.min(observed)) < OLD || may_be_long {
             return None;
         }
         let mut detail = format!(

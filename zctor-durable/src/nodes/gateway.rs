@@ -13,12 +13,12 @@ use zctor_cluster::ClusterEvent;
 
 use super::node::Node;
 use super::status::Comparison;
-use super::wire::{Answer, Gateway, GatewayActor, Listing, Notice, OfferedLane, Request, Standing};
+use super::wire::{Answer, Gateway, GatewayActor, Listing, Notice, Request, Standing};
 use crate::admin::repair;
 use crate::admin::repair::order::{Repair, Repaired};
 use crate::backend::records::{Address, Lane};
 use crate::call::route::{Attempt, CallId, Doubt, Miss, Replier};
-use crate::delivery::event::{Event, NewMessages, NewTells};
+use crate::delivery::event::{Event, NewTells};
 use crate::delivery::offers::Offer;
 use crate::engine::tenure::MOVING;
 use crate::format::json::shard_of;
@@ -38,7 +38,7 @@ impl GatewayActor for GatewayState {
         } = &*self.0;
         let owned = engine.owned.of(&request.kind);
         let tenure = owned.tenure(shard_of(&request.key));
-        let tenure = tenure.filter(|it| (it.term.node, it.epoch) == (request.node, request.epoch));
+        let tenure = tenure.filter(|it| it.claim() == (request.node, request.epoch));
         let (Some(tenure), Some(inbox)) = (tenure, self.0.inbox(&request.kind)) else {
             return reply.send(Answer::Passing(MOVING.to_owned()));
         };
@@ -87,31 +87,15 @@ impl GatewayActor for GatewayState {
         let mut offers = notice.offers.into_iter().peekable();
         let tells = notice.lanes.into_iter().map(|(key, sender, first)| {
             let offer = offers.next_if(|it| it.tells.first().is_some_and(|(id, _)| *id == first));
-            let offer = offer.map(
-                |OfferedLane {
-                     claim,
-                     after,
-                     tells,
-                 }| {
-                    let tells = tells.into_iter().map(|(id, body)| (id, body[..].into()));
-                    let tells = tells.collect();
-                    Offer {
-                        claim,
-                        after,
-                        tells,
-                    }
-                },
-            );
-            let (kind, key) = (Arc::clone(&kind), key.into());
-            let (to, is_timer, name) = (Address { kind, key }, false, sender.into());
-            let lane = Lane { to, is_timer, name };
+            let offer = offer.map(|lane| Offer {
+                claim: lane.claim,
+                after: lane.after,
+                tells: Vec::from_iter(lane.tells.iter().map(|(id, body)| (*id, body[..].into()))),
+            });
+            let lane = Lane::of_tells(Address::new(Arc::clone(&kind), key), sender.into());
             NewTells { lane, first, offer }
         });
-        let stored = NewMessages {
-            tells: tells.collect(),
-            ..NewMessages::default()
-        };
-        delivery.notify(&kind, Event::Stored(stored));
+        delivery.notify(&kind, Event::of_tells(tells.collect()));
     }
 
     fn review(&mut self) {
@@ -125,7 +109,7 @@ impl GatewayActor for GatewayState {
         }
         let status = lock(&self.0.status);
         let is_serving = matches!(status.comparison, Comparison::Passed { .. })
-            && status.term.end.get().is_none()
+            && !status.term.has_ended()
             && !self.0.has_left.load(Relaxed);
         is_serving.then(|| Standing {
             process: self.0.contact.process,
@@ -165,10 +149,7 @@ impl GatewayActor for GatewayState {
         else {
             return reply.send(Err(MOVING.to_owned()));
         };
-        let key = Address {
-            kind: kind.into(),
-            key: key.into(),
-        };
+        let key = Address::new(kind, key);
         let repaired = repair::start(&self.0.parts, Arc::clone(tenure), key, repair);
         engine
             .system

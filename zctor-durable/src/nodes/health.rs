@@ -133,10 +133,8 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
                 absences.insert(shard, absence);
             }
             if lasted >= GRACE {
-                let (mut problem, traffic) = (
-                    Problem::critical(&text).detail(detail),
-                    node.parts.traffic.all(),
-                );
+                let mut problem = Problem::critical(&text).detail(detail);
+                let traffic = node.parts.traffic.all();
                 problem.protocols.extend(
                     kinds
                         .iter()

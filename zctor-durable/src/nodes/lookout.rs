@@ -84,10 +84,6 @@ impl Lookout {
         self.node.engine.system.now()
     }
 
-    fn since(&self, time: Instant) -> Duration {
-        self.now().saturating_duration_since(time)
-    }
-
     pub(super) async fn run(mut self, own: &Handle<Gateway>) {
         let node = Arc::clone(&self.node);
         let name = witness_name(&node.engine.store_id, self.cluster.name());
@@ -101,7 +97,7 @@ impl Lookout {
             }
             self.note_members();
             let reports = self.ask_all().await;
-            let has_timed_out = self.since(asked_at) >= PAUSE;
+            let has_timed_out = node.engine.since(asked_at) >= PAUSE;
             self.outage.check(&reports).await;
             let read = lock(&node.status).reads_begun + 1;
             self.waiting.get_or_insert(Round {
@@ -235,7 +231,7 @@ impl Lookout {
         let may_hear_more = has(Finding::Doubtful)
             || is_open
                 && !is_confirmed
-                && self.since(self.begun.1) < self.cluster.failure_timeout();
+                && node.engine.since(self.begun.1) < self.cluster.failure_timeout();
 
         let mut status = lock(&node.status);
         if status.comparisons != round.comparison {
@@ -260,7 +256,7 @@ impl Lookout {
             }
             if self
                 .left_server_at
-                .is_none_or(|left| self.since(left) >= SERVER_PAUSE)
+                .is_none_or(|left| node.engine.since(left) >= SERVER_PAUSE)
             {
                 self.left_server_at = Some(now);
                 self.registry.leave_server();

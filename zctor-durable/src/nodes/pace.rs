@@ -100,13 +100,7 @@ impl Pace {
     fn must_leave(&self) -> bool {
         let is_done = |since| {
             self.node.counts.open.calls.load(Relaxed) == 0
-                || self
-                    .node
-                    .engine
-                    .system
-                    .now()
-                    .saturating_duration_since(since)
-                    >= LAST_CALLS
+                || self.node.engine.since(since) >= LAST_CALLS
         };
         self.is_abandoned || self.actors_stopped_at.is_some_and(is_done)
     }

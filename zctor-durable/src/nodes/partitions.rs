@@ -55,7 +55,7 @@ pub(super) async fn watch(node: &Node, registry: &dyn Registry, failure_timeout:
         match majority_of(&directory, &lists) {
             Some(group) if !is_unaffected && !group.contains(&node.contact.process) => {
                 let since = *excluded_since.get_or_insert(system.now());
-                let waited = system.now().saturating_duration_since(since);
+                let waited = node.engine.since(since);
                 if waited >= failure_timeout.max(MIN_PATIENCE) {
                     step(node, Some(group));
                 }

@@ -51,7 +51,7 @@ impl Peers for Node {
     fn owner(&self, to: &Address) -> Result<NodeId, String> {
         let (owned, shard) = (self.engine.owned.of(&to.kind), shard_of(&to.key));
         match owned.tenure(shard) {
-            Some(tenure) if tenure.term.end.get().is_none() => Ok(tenure.term.node),
+            Some(tenure) if !tenure.term.has_ended() => Ok(tenure.term.node),
             _ => Ok(self.route(&self.directory(), &to.kind, shard)?.0.node),
         }
     }

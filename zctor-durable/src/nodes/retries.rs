@@ -98,17 +98,13 @@ impl OpenCall {
         }
     }
 
-    fn since(&self, time: Instant) -> Duration {
-        self.node
-            .engine
-            .system
-            .now()
-            .saturating_duration_since(time)
-    }
-
     /// Returns the time for which the caller still waits.
     pub(super) fn time_left(&self) -> Option<Duration> {
-        Some(self.call.timeout?.saturating_sub(self.since(self.begun)))
+        Some(
+            self.call
+                .timeout?
+                .saturating_sub(self.node.engine.since(self.begun)),
+        )
     }
 
     pub(super) fn is_withdrawn(&self) -> bool {
@@ -124,7 +120,7 @@ impl OpenCall {
 
     /// Returns the age of the first attempt of unknown outcome.
     pub(super) fn doubt(&self) -> Option<Duration> {
-        self.doubt.map(|sent| self.since(sent))
+        self.doubt.map(|sent| self.node.engine.since(sent))
     }
 
     /// Returns the ID of a command. An attempt on this node needs no receipt for an automatic ID,
@@ -147,7 +143,7 @@ impl OpenCall {
     }
 
     pub(super) fn note_answer(&mut self, owner: &Member) {
-        self.round_trip = self.since(self.sent);
+        self.round_trip = self.node.engine.since(self.sent);
         self.forget(owner);
     }
 
@@ -231,7 +227,7 @@ impl OpenCall {
                 if !matches!(self.id(is_forwarded), Some(CallId::Unrecorded(_))) =>
             {
                 let first = *self.doubt.get_or_insert(self.sent);
-                if self.since(first) < LONGEST {
+                if self.node.engine.since(first) < LONGEST {
                     return Some((self, cause));
                 }
                 self.finish(Err(Miss::Unknown(cause)));
@@ -253,7 +249,7 @@ impl OpenCall {
             .call
             .timeout
             .map_or(LONGEST, |timeout| timeout - margin(timeout));
-        limit.saturating_sub(self.since(self.begun))
+        limit.saturating_sub(self.node.engine.since(self.begun))
     }
 
     pub(super) fn is_late(&self) -> bool {

@@ -84,7 +84,7 @@ impl Router {
     }
 
     fn enqueue(&self, open: OpenCall, cause: Option<String>) {
-        if let Err((open, _)) = self.queue.push((open, cause), 0) {
+        if let Err((open, _)) = self.queue.try_push((open, cause), 0) {
             open.finish(Err(Miss::Retryable(self.node.engine.end().to_string())));
         }
     }
@@ -97,7 +97,7 @@ impl Router {
         // A closed shard stays until its last handler has finished, so the call may wait for the key's
         // actor. The inbox shows that to the deadlock detector, and refuses the attempt.
         let stays = |tenure: &&Arc<Tenure>| !tenure.is_closed() || tenure.is_busy();
-        let tenure = tenure.filter(|tenure| stays(tenure) && tenure.term.end.get().is_none());
+        let tenure = tenure.filter(|tenure| stays(tenure) && !tenure.term.has_ended());
         let (Some(tenure), Some(inbox)) = (tenure, self.node.inbox(&to.kind)) else {
             open.waits_for(None);
             return Some(open);

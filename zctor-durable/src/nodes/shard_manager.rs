@@ -119,14 +119,14 @@ impl ShardManager {
     }
 
     async fn round(&mut self) -> Round {
-        if self.now().saturating_duration_since(self.beaten.1) >= TICK {
+        if self.node.engine.since(self.beaten.1) >= TICK {
             self.beat().await;
         }
         // It could not join again, so the roster may be that of another store.
-        if self.term.end.get().is_some() && !self.node.engine.system.is_shutting_down() {
+        if self.term.has_ended() && !self.node.engine.system.is_shutting_down() {
             return Round::Failed;
         }
-        if self.read_roster().await.is_err() || self.term.end.get().is_some() {
+        if self.read_roster().await.is_err() || self.term.has_ended() {
             return Round::Failed;
         }
         let before = self.node.directory();
@@ -157,9 +157,9 @@ impl ShardManager {
     async fn beat(&mut self) {
         let begun = self.now();
         let could_commit = self.can_commit;
-        self.can_commit = self.term.end.get().is_none()
+        self.can_commit = !self.term.has_ended()
             && (self.term.number() != self.beaten.0 || self.commit(&[Change::Beat]).await);
-        if self.term.end.get().is_some() {
+        if self.term.has_ended() {
             self.handovers.clear();
             if !self.node.engine.system.is_shutting_down() {
                 self.rejoin().await;
@@ -277,7 +277,7 @@ impl ShardManager {
             // A tell that was stored meanwhile has requested no survey, and must be reported even without an inspector.
             node.parts.surveyor.request();
         }
-        if has_moved && self.term.end.get().is_none() {
+        if has_moved && !self.term.has_ended() {
             // The tells of a key that arrives must sort after those that it has sent elsewhere.
             node.engine.ids.pass(roster.clock);
             self.handovers

@@ -74,10 +74,8 @@ pub(crate) async fn join(
     let gateway = GatewayState(Arc::clone(&node), Arc::clone(&publisher));
     let gateway = spawn_service::<Gateway, _>(system, gateway);
     let registered = cluster.register(&gateway_name(node.contact.process), &gateway);
-    let (router, health) = (
-        Arc::new(Router::new(Arc::clone(&node))),
-        health::register(&node),
-    );
+    let router = Arc::new(Router::new(Arc::clone(&node)));
+    let health = health::register(&node);
     let links = Arc::new(Mutex::new(Links::new(Arc::clone(&node), cluster.clone())));
     let manager = ShardManager::new(
         Arc::clone(&node),
@@ -154,11 +152,9 @@ async fn check_links(
     failure_timeout: Duration,
 ) -> Result<(), StoreError> {
     // By then, the cluster has reported its problem.
-    let (system, limit) = (
-        &node.engine.system,
-        failure_timeout.max(Duration::from_secs(3)),
-    );
-    let since = |time| system.now().saturating_duration_since(time);
+    let system = &node.engine.system;
+    let limit = failure_timeout.max(Duration::from_secs(3));
+    let since = |time| node.engine.since(time);
     let (begun, mut numbers, mut dialed) = (system.now(), BTreeMap::new(), BTreeMap::new());
     loop {
         let owners = owners(registry).await?;
@@ -229,7 +225,7 @@ async fn check_copy(
         worked_at = worked_at.max(lock(&node.status).worked_at);
         match node.engine.meters.error().filter(|it| !it.is_lost_fence()) {
             None => worked_at = system.now(),
-            Some(error) if system.now().saturating_duration_since(worked_at) >= failure_timeout => {
+            Some(error) if node.engine.since(worked_at) >= failure_timeout => {
                 let text = format!(
                     "this node gives up its start after {failure_timeout:?} without a commit"
                 );

@@ -88,9 +88,8 @@ impl Quarantine {
         if !self.has_calls.load(Relaxed) {
             return None;
         }
-        let (calls, age) = (&mut *lock(&self.calls), |time| {
-            now.saturating_duration_since(time)
-        });
+        let calls = &mut *lock(&self.calls);
+        let age = |time| now.saturating_duration_since(time);
         if calls.last_failure.is_none_or(|last| age(last) >= MEMORY) {
             *calls = Calls::default();
             self.has_calls.store(false, Relaxed);

@@ -87,11 +87,9 @@ impl Isolation {
     }
 
     /// Returns the enums that have waiting suspects with several crashes, and the number of those.
-    pub(crate) fn parked(&self) -> Vec<(Arc<str>, usize)> {
-        let running = lock(&self.0);
-        let counts = running.parked.iter();
-        let counts = counts.map(|(kind, counts)| (Arc::clone(kind), counts[2..].iter().sum()));
-        counts.filter(|(_, count)| *count > 0).collect()
+    pub(crate) fn parked(&self, kind: &str) -> Option<usize> {
+        let count = lock(&self.0).parked.get(kind)?[2..].iter().sum();
+        (count > 0).then_some(count)
     }
 }
 

@@ -267,7 +267,7 @@ impl Filler {
                     keys.extend(chunk.split_off(done));
                     keys.extend(outdated.into_iter().filter(|key| chunk.contains(key)));
                     self.report();
-                    let took = system.now().saturating_duration_since(begun);
+                    let took = self.engine.since(begun);
                     system
                         .sleep((took * PAUSE_FACTOR).clamp(MIN_PAUSE, MAX_BACKOFF))
                         .await;

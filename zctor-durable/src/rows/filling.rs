@@ -42,11 +42,10 @@ pub(crate) struct FillStatus {
 
 impl Filling {
     pub(crate) fn new(table: Table) -> Arc<Filling> {
-        let (listed, status) = Default::default();
         Arc::new(Filling {
             table: Arc::new(table),
-            listed,
-            status,
+            listed: Mutex::default(),
+            status: Mutex::default(),
         })
     }
 

@@ -274,18 +274,11 @@ impl<P, R, C> Rows<P, R, C> {
     }
 
     fn cast<Next>(self) -> Rows<P, R, Next> {
-        let Rows {
-            engine,
-            selection,
-            cursor,
-            error,
-            ..
-        } = self;
         Rows {
-            engine,
-            selection,
-            cursor,
-            error,
+            engine: self.engine,
+            selection: self.selection,
+            cursor: self.cursor,
+            error: self.error,
             types: PhantomData,
         }
     }

@@ -1,7 +1,5 @@
 //! The methods of a [`Store`] for those who look after it.
 
-use std::sync::Arc;
-
 use super::Store;
 use crate::admin::actions::Admin;
 use crate::admin::letters::{self, DeadLetter};
@@ -15,18 +13,13 @@ impl Store {
     /// Returns a page of dead letters: at most `limit`, in the order of their IDs, beginning after
     /// the ID `after`. They stay until you retry or discard them.
     pub fn dead_letters(&self, after: Option<u64>, limit: usize) -> Pending<Vec<DeadLetter>> {
-        let engine = Arc::clone(&self.engine);
         let from = after.map_or(MessageId(0), |id| {
             i64::try_from(id).map_or(MessageId::MAX, MessageId).next()
         });
-        Pending::named(
-            &self.system,
-            "listing dead letters".to_owned(),
-            async move {
-                let dead = engine.backend.dead_letters(from, limit).await?;
-                Ok(dead.into_iter().map(DeadLetter::from).collect())
-            },
-        )
+        self.administer("listing dead letters", async move |admin| {
+            let dead = admin.engine.backend.dead_letters(from, limit).await?;
+            Ok(dead.into_iter().map(DeadLetter::from).collect())
+        })
     }
 
     /// Stores a dead letter as a tell again, with a new set of attempts and the same

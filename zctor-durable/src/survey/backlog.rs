@@ -44,7 +44,7 @@ impl Backlogs {
     /// cannot count them, returns the last known number.
     pub(crate) async fn excess(&self, to: &Address) -> Option<u64> {
         let (counted, wait) = oneshot::async_channel();
-        drop(self.counts.push((to.clone(), Some(counted)), 0));
+        self.counts.push((to.clone(), Some(counted)));
         let tells = wait.await.ok().or_else(|| self.surveyor.backlog(to));
         tells.filter(|tells| *tells >= self.surveyor.kinds.max_backlog(&to.kind))
     }
@@ -119,7 +119,7 @@ impl CommitHook for Backlogs {
             if *count >= interval {
                 // With a fixed interval, one of two receivers that alternate could get all samples.
                 *count = self.engine.system.random() % (interval / 2 + 1);
-                drop(self.counts.push((tell.lane.to.clone(), None), 0));
+                self.counts.push((tell.lane.to.clone(), None));
             }
         }
     }

@@ -60,7 +60,7 @@ impl Surveyor {
 
     /// Has the waiting work counted again.
     pub(crate) fn request(&self) {
-        let _ = self.requests.push((), 0);
+        self.requests.push(());
     }
 
     /// Like [`request`](Surveyor::request), but at most once a second.
@@ -162,7 +162,7 @@ impl Surveyor {
                 self.has_crowded.store(!survey.crowded.is_empty(), Relaxed);
                 *lock(&self.survey) = Arc::new(survey);
             }
-            let took = engine.system.now().saturating_duration_since(begun);
+            let took = engine.since(begun);
             let pause = pause_after_survey(took, has_failed, &mut last_took);
             if !pause.is_zero() {
                 engine.system.sleep(pause).await;

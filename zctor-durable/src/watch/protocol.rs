@@ -84,6 +84,16 @@ pub(super) struct Update {
     pub(super) content: Content,
 }
 
+impl Update {
+    pub(super) fn new(id: u64, serial: u64, content: Content) -> Update {
+        Update {
+            id,
+            serial,
+            content,
+        }
+    }
+}
+
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 pub(crate) enum Content {
     /// A reply, or its last part.

@@ -5,7 +5,7 @@ use zctor::extend::guard::plain;
 use crate::admin::report::Locator;
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Message, Write};
-use crate::delivery::event::{Event, NewMessages, NewTells};
+use crate::delivery::event::{Event, NewTells};
 use crate::delivery::unreadable::Record;
 use crate::engine::holds::Hold;
 use crate::engine::shared::Engine;
@@ -44,19 +44,16 @@ impl<'a> Edit<'a> {
         }
     }
 
-    pub(super) fn remove(
-        &mut self,
-        Listed {
-            message, failure, ..
-        }: &Listed,
-    ) {
+    pub(super) fn remove(&mut self, row: &Listed) {
+        let message = &row.message;
         if !message.lane.is_timer {
             self.engine.holds.note_removed(message.id);
             self.writes.push(Write::Handled(message.slot()));
         }
         self.writes.push(Write::Message(message.slot(), None));
-        self.writes
-            .extend(failure.as_ref().map(|_| Write::Failure(message.id, None)));
+        if row.failure.is_some() {
+            self.writes.push(Write::Failure(message.id, None));
+        }
         self.parts.delivery.retries.forget(message);
         self.parts
             .delivery
@@ -82,10 +79,7 @@ impl<'a> Edit<'a> {
         );
         if let Some(mut filled) = body.fill(Err(&error)) {
             self.engine.traces.pass_on(body.message, &mut filled);
-            let to = Address {
-                kind: asker.kind.into(),
-                key: asker.key.into(),
-            };
+            let to = Address::new(asker.kind, asker.key);
             let answer = Message::tell(
                 self.key,
                 to,
@@ -117,13 +111,8 @@ impl<'a> Edit<'a> {
                 first: *id,
                 offer: None,
             }];
-            self.parts.delivery.notify(
-                &lane.to.kind,
-                Event::Stored(NewMessages {
-                    tells,
-                    ..NewMessages::default()
-                }),
-            );
+            let event = Event::of_tells(tells);
+            self.parts.delivery.notify(&lane.to.kind, event);
         }
     }
 }

@@ -13,7 +13,7 @@ use self::order::{Repair, Repaired};
 use super::report::Purged;
 use crate::backend::Answer;
 use crate::backend::lookup::Listed;
-use crate::backend::records::{Address, Failure, Message, Write};
+use crate::backend::records::{Address, Failure, Write};
 use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::parts::Parts;
@@ -99,22 +99,13 @@ async fn run(
     })
 }
 
-fn due_now(
-    Listed {
-        message, failure, ..
-    }: &Listed,
-    now: WallTime,
-) -> Vec<Write> {
+fn due_now(row: &Listed, now: WallTime) -> [Write; 2] {
+    let mut message = row.message.clone();
     let due = message.due.min(now);
-    let failure = failure.clone().map(|failure| Failure { due, ..failure });
-    vec![
-        Write::Message(
-            message.slot(),
-            Some(Message {
-                due,
-                ..message.clone()
-            }),
-        ),
-        Write::Failure(message.id, failure),
+    message.due = due;
+    let failure = row.failure.clone().map(|old| Failure { due, ..old });
+    [
+        Write::Message(message.slot(), Some(message)),
+        Write::Failure(row.message.id, failure),
     ]
 }

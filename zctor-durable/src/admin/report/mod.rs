@@ -260,18 +260,10 @@ impl Locator {
     /// Returns the message if it is waiting. A timer that was set again is another message.
     pub(crate) async fn find(&self, store: &dyn Lookup) -> Result<Option<Listed>, StoreError> {
         let Locator(id, kind, key, is_timer, name) = self.clone();
-        let to = Address {
-            kind: kind.into(),
-            key: key.into(),
-        };
-        let slot = (
-            Lane {
-                to,
-                is_timer,
-                name: name.into(),
-            },
-            if is_timer { MessageId::ANY_TIMER } else { id },
-        );
+        let to = Address::new(kind, key);
+        let name = name.into();
+        let position = if is_timer { MessageId::ANY_TIMER } else { id };
+        let slot = (Lane { to, is_timer, name }, position);
         Ok(store
             .at(vec![slot], WHOLE_BODY)
             .await?

@@ -32,10 +32,8 @@ impl Audit {
             return;
         }
         for address in batch.states.keys() {
-            let (loaded, shard) = (
-                lock(&self.0).get(address).copied(),
-                rows.nodes.shard_of(address),
-            );
+            let loaded = lock(&self.0).get(address).copied();
+            let shard = rows.nodes.shard_of(address);
             assert!(
                 shard.node == step.node && loaded == Some(shard),
                 "a bug in zctor-durable: the node {} writes {address}, which it has loaded under \

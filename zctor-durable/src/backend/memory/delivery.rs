@@ -1,11 +1,13 @@
 //! The reads of the database in memory that find and return stored messages.
 
 use std::convert::Infallible;
+use std::sync::Arc;
 
-use super::records::{Records, lane};
+use super::records::Records;
 use crate::backend::delivery::{
     Condition, Entry, LanePage, LaneRange, LaneRead, Position, Scan, ScanIndex, ScanPage, Waiting,
 };
+use crate::backend::lookup::start_of;
 use crate::backend::records::{Address, Lane, Message};
 use crate::format::json::shard_of;
 use crate::ids::MessageId;
@@ -36,10 +38,7 @@ impl Records {
 
     pub(super) fn scan(&self, scan: &Scan) -> ScanPage {
         let (kind, Position { due, key, name, id }) = (&scan.kind, scan.from.clone());
-        let at = |key| Address {
-            kind: kind.clone(),
-            key,
-        };
+        let at = |key: Arc<str>| Address::new(kind.clone(), key);
         let entry = |lane: &Lane, id, due, condition| Entry {
             lane: lane.clone(),
             id,
@@ -48,9 +47,7 @@ impl Records {
         };
         let rows: Box<dyn Iterator<Item = Entry>> = match scan.index {
             ScanIndex::Tells => {
-                let tells = self
-                    .tells
-                    .range((lane(&at(key), false, &name), MessageId::MIN)..);
+                let tells = self.tells.range(start_of(&at(key), false, &name)..);
                 Box::new(tells.map(|(_, tell)| {
                     let condition = match self.failures.get(&tell.id) {
                         Some(failure) if failure.due == tell.due => Condition::Indexed,
@@ -63,7 +60,7 @@ impl Records {
                 let timers = self.due.range((kind.clone(), due, key, name)..);
                 let timers = timers.take_while(|(of, ..)| of == kind);
                 Box::new(timers.map(|(_, _, key, name)| {
-                    let timer = &self.timers[&lane(&at(key.clone()), true, name)];
+                    let timer = &self.timers[&Lane::of_timer(at(key.clone()), name.clone())];
                     entry(&timer.lane, timer.id, timer.due, Condition::Normal)
                 }))
             }
@@ -86,9 +83,7 @@ impl Records {
     }
 
     pub(super) fn backlog(&self, to: &Address) -> u64 {
-        let tells = self
-            .tells
-            .range((lane(to, false, &"".into()), MessageId::MIN)..);
+        let tells = self.tells.range(start_of(to, false, "")..);
         tells.take_while(|(_, tell)| tell.lane.to == *to).count() as u64
     }
 }

@@ -37,11 +37,6 @@ pub(crate) struct Records {
     pub(crate) locked: BTreeSet<String>,
 }
 
-pub(super) fn lane(to: &Address, is_timer: bool, name: &Arc<str>) -> Lane {
-    let (to, name) = (to.clone(), Arc::clone(name));
-    Lane { to, is_timer, name }
-}
-
 impl Records {
     pub(crate) fn promote(&mut self) {
         self.nodes.timeline += 1;
@@ -164,7 +159,9 @@ impl Records {
                 Found::ReceiptIds(own.map(|(_, id)| Arc::clone(id)).collect())
             }
             Read::Actor(address) => {
-                let timers = self.timers.range(lane(&address, true, &"".into())..);
+                let timers = self
+                    .timers
+                    .range(Lane::of_timer(address.clone(), "".into())..);
                 let own = timers.take_while(|(lane, _)| lane.to == address);
                 let names = own.map(|(lane, timer)| (lane.name.clone(), timer.id));
                 Found::Actor(self.states.get(&address).cloned(), names.collect())
@@ -178,10 +175,7 @@ impl Records {
         after: Option<Arc<str>>,
         limit: usize,
     ) -> Vec<Arc<str>> {
-        let at = |key| Address {
-            kind: kind.clone(),
-            key,
-        };
+        let at = |key: Arc<str>| Address::new(kind.clone(), key);
         let start = after.map_or_else(|| Included(at("".into())), |key| Excluded(at(key)));
         let states = self.states.range((start, Unbounded));
         let own = states.take_while(|(address, _)| address.kind == *kind);

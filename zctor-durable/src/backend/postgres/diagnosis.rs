@@ -32,10 +32,8 @@ async fn among_sessions(connection: &Connection, schema: &str) -> Result<Option<
     let Some(row) = connection.query(select.bind(schema)).await?.pop() else {
         return Ok(None);
     };
-    let (subject, session) = (
-        row.try_get::<_, Option<&str>>(1)?.map(plain),
-        session(&row)?,
-    );
+    let subject = row.try_get::<_, Option<&str>>(1)?.map(plain);
+    let session = session(&row)?;
     Ok(Some(match row.try_get(0)? {
         "standby" => Cause::Standby(subject.unwrap_or_default()),
         "lock" => Cause::Lock {

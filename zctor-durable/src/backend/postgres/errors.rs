@@ -119,10 +119,8 @@ impl Fault {
     /// Returns the message if a table's locks, definition or rights have caused the error. That includes a
     /// violated NOT NULL, because this program fills all required columns that it knows.
     pub(super) fn about_a_table(&self) -> Option<String> {
-        let (code, classes) = (
-            self.rollback_code()?,
-            ["0A", "23502", "40P01", "42", "55", HIDDEN_ROWS],
-        );
+        let code = self.rollback_code()?;
+        let classes = ["0A", "23502", "40P01", "42", "55", HIDDEN_ROWS];
         let error = self
             .of_server()
             .filter(|_| classes.iter().any(|class| code.starts_with(class)))?;

@@ -9,11 +9,10 @@ use super::delivery::waiting;
 use super::errors::Fault;
 use super::reads::{count, dead_letter, text};
 use super::statement::{Scope, Statement, bigint, escape, unescape};
-use crate::backend::delivery::Waiting;
 use crate::backend::lookup::{
     LetterSearch, Listed, Matches, SEARCHED, SHOWN_ERROR, SHOWN_STATE, Summary,
 };
-use crate::backend::records::{Address, Dead, Lane, Slot};
+use crate::backend::records::{Address, Lane, Slot};
 use crate::format::json::shard_of;
 use crate::ids::MessageId;
 
@@ -64,13 +63,7 @@ pub(super) async fn messages(
             name: unescape(row.try_get(13)?),
             ..first.clone()
         };
-        let Waiting { message, failure } = waiting(&lane, row)?;
-        Ok(Listed {
-            message,
-            bytes: count(row, 14)?,
-            failure,
-            death: None,
-        })
+        Ok(Listed::waiting(waiting(&lane, row)?, count(row, 14)?))
     };
     rows.iter().map(listed).collect()
 }
@@ -104,10 +97,8 @@ pub(super) async fn letters(
     scope: Scope<'_>,
     search: LetterSearch,
 ) -> Result<Matches<Listed, MessageId>, Fault> {
-    let (of, sender) = (
-        search.of.as_ref(),
-        search.of.as_ref().map(Address::as_sender),
-    );
+    let of = search.of.as_ref();
+    let sender = search.of.as_ref().map(Address::as_sender);
     let mut call = Statement::call(scope, "zctor_letters_1");
     call.bind(search.from)
         .bind(of.map(|of| &*of.kind))
@@ -116,15 +107,7 @@ pub(super) async fn letters(
     for limit in [search.limit, SEARCHED, search.max_body, SHOWN_ERROR] {
         call.bind(bigint(limit));
     }
-    let listed = |row: &Row| {
-        let Dead { message, error, at } = dead_letter(row)?;
-        Ok(Listed {
-            message,
-            bytes: count(row, 9)?,
-            failure: None,
-            death: Some((at, error)),
-        })
-    };
+    let listed = |row: &Row| Ok(Listed::dead(dead_letter(row)?, count(row, 9)?));
     Ok(matches(connection.query(&call).await?, listed, |row| {
         row.try_get(0)
     })?)

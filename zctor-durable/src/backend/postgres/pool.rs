@@ -236,7 +236,7 @@ impl Lease<'_> {
         if is_wrong_server {
             self.shared.target.try_last(open.connection.host());
         }
-        let works = !is_wrong_server && !fault.is_some_and(Fault::needs_new_connection);
+        let works = !fault.is_some_and(Fault::needs_new_connection);
         self.shared.change(|slots| slots.put_back(at, open, works));
     }
 }

@@ -130,13 +130,9 @@ pub(super) async fn survey(
                 oldest: row.try_get(5)?,
                 oldest_error: row.try_get::<_, Option<&str>>(2)?.map(unescape),
             }),
-            "actor" => survey.crowded.push((
-                Address {
-                    kind,
-                    key: text(&row, 2)?,
-                },
-                total,
-            )),
+            "actor" => survey
+                .crowded
+                .push((Address::new(kind, text(&row, 2)?), total)),
             "dead" => _ = survey.dead_letters.insert(kind, total),
             _ => survey.loss = row.try_get(5)?,
         }

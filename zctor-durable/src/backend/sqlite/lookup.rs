@@ -4,9 +4,8 @@ use rusqlite::{Connection, OptionalExtension, Result};
 
 use super::delivery::waiting;
 use super::reads::{count, dead_letter, kinds, lossy};
-use crate::backend::delivery::Waiting;
 use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
-use crate::backend::records::{Address, Dead, Lane, Slot};
+use crate::backend::records::{Address, Lane, Slot};
 use crate::ids::MessageId;
 
 pub(super) fn summary(connection: &Connection, of: &Address) -> Result<Summary> {
@@ -53,13 +52,7 @@ pub(super) fn messages(
                     name: lossy(row, 13)?,
                     ..first.clone()
                 };
-                let Waiting { message, failure } = waiting(&lane, row)?;
-                Ok(Listed {
-                    message,
-                    bytes: count(row, 14)?,
-                    failure,
-                    death: None,
-                })
+                Ok(Listed::waiting(waiting(&lane, row)?, count(row, 14)?))
             },
         )?;
         found.extend(rows.take(limit).collect::<Result<Vec<_>>>()?);
@@ -105,13 +98,7 @@ pub(super) fn letters(
     )?;
     let mut read = |id: MessageId| {
         letter.query_row((SHOWN_ERROR as i64, search.max_body as i64, id.0), |row| {
-            let Dead { message, error, at } = dead_letter(row)?;
-            Ok(Listed {
-                message,
-                bytes: count(row, 9)?,
-                failure: None,
-                death: Some((at, error)),
-            })
+            Ok(Listed::dead(dead_letter(row)?, count(row, 9)?))
         })
     };
     let of = search.of.as_ref();

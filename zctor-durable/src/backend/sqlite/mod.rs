@@ -147,6 +147,14 @@ impl Sqlite {
         })
     }
 
+    /// Runs a query that may be slow on the connection for surveys.
+    fn look_up<T: Send + 'static>(
+        &self,
+        query: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
+    ) -> Answer<T> {
+        self.query(&self.surveyor, |connection, _| query(connection))
+    }
+
     /// Runs a query of the users' tables, on a connection that opens at its first use.
     fn list<T: Send + 'static>(
         &self,
@@ -276,9 +284,7 @@ impl Backend for Sqlite {
     }
 
     fn backlog(&self, to: Address) -> Answer<u64> {
-        self.query(&self.surveyor, move |connection, _| {
-            reads::backlog(connection, &to)
-        })
+        self.look_up(move |connection| reads::backlog(connection, &to))
     }
 
     fn survey(&self, now: WallTime, crowded: u64) -> Answer<Survey> {
@@ -292,15 +298,11 @@ impl Backend for Sqlite {
     }
 
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
-        self.query(&self.surveyor, move |connection, _| {
-            reads::keys(connection, &kind, after.as_deref(), limit)
-        })
+        self.look_up(move |connection| reads::keys(connection, &kind, after.as_deref(), limit))
     }
 
     fn dead_letters(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>> {
-        self.query(&self.surveyor, move |connection, _| {
-            reads::dead_letters(connection, from, limit)
-        })
+        self.look_up(move |connection| reads::dead_letters(connection, from, limit))
     }
 
     fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<()> {
@@ -362,26 +364,18 @@ impl Backend for Sqlite {
 
 impl Lookup for Sqlite {
     fn summary(&self, of: Address) -> Answer<Summary> {
-        self.query(&self.surveyor, move |connection, _| {
-            lookup::summary(connection, &of)
-        })
+        self.look_up(move |connection| lookup::summary(connection, &of))
     }
 
     fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>> {
-        self.query(&self.surveyor, move |connection, _| {
-            lookup::messages(connection, &from, limit, max_body)
-        })
+        self.look_up(move |connection| lookup::messages(connection, &from, limit, max_body))
     }
 
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
-        self.query(&self.surveyor, move |connection, _| {
-            lookup::sent(connection, &sender, &from, limit)
-        })
+        self.look_up(move |connection| lookup::sent(connection, &sender, &from, limit))
     }
 
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {
-        self.query(&self.surveyor, move |connection, _| {
-            lookup::letters(connection, &search)
-        })
+        self.look_up(move |connection| lookup::letters(connection, &search))
     }
 }

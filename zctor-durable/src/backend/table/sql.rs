@@ -102,19 +102,13 @@ impl Selection {
                 conditions.push(format!("{} IS NOT NULL", name(column)));
             }
             for (bound, sign) in [(from, ">"), (to, "<")] {
-                conditions.extend(match bound {
-                    Included(value) => Some(format!(
-                        "{} {sign}= {}",
-                        name(column),
-                        bind(column.of, value)
-                    )),
-                    Excluded(value) => Some(format!(
-                        "{} {sign} {}",
-                        name(column),
-                        bind(column.of, value)
-                    )),
-                    Unbounded => None,
-                });
+                let (or_equal, value) = match bound {
+                    Included(value) => ("=", value),
+                    Excluded(value) => ("", value),
+                    Unbounded => continue,
+                };
+                let value = bind(column.of, value);
+                conditions.push(format!("{} {sign}{or_equal} {value}", name(column)));
             }
         }
         let direction = if self.is_descending { " DESC" } else { "" };

@@ -56,12 +56,11 @@ pub(crate) struct TableBatch {
 
 impl TableBatch {
     pub(crate) fn new(table: Arc<Table>) -> TableBatch {
-        let (put, deleted, lengths) = Default::default();
         TableBatch {
             table,
-            put,
-            deleted,
-            lengths,
+            put: BTreeMap::new(),
+            deleted: BTreeSet::new(),
+            lengths: BTreeMap::new(),
         }
     }
 

@@ -94,7 +94,7 @@ impl Dispatcher {
             is_backlog,
         };
         let events = Arc::clone(&self.events);
-        let at_end = move |ended| drop(events.push(Event::Ended(ended), 0));
+        let at_end = move |ended| events.push(Event::Ended(ended));
         let turn = Turn::new(&key, &tenure, messages, at_end);
         let (mut tickets, mut parts) = (Vec::with_capacity(messages), Vec::new());
         for (part, deliveries) in plan.lanes {
@@ -143,7 +143,7 @@ impl Dispatcher {
         }
         let events = Arc::clone(&self.events);
         self.record(&tenure, plan.screening.records, move || {
-            drop(events.push(Event::Recorded(tickets), 0));
+            events.push(Event::Recorded(tickets));
         });
     }
 

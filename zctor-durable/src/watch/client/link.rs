@@ -67,11 +67,7 @@ impl ClientSession {
         Box::pin(async move {
             let content = reply.await;
             pause.await;
-            Update {
-                id,
-                serial,
-                content,
-            }
+            Update::new(id, serial, content)
         })
     }
 }

@@ -85,7 +85,7 @@ impl Feeds {
         if needs_read
             && self
                 .events
-                .push(ClientEvent::Joined(Arc::clone(&feed)), 0)
+                .try_push(ClientEvent::Joined(Arc::clone(&feed)), 0)
                 .is_err()
         {
             feed.end();
@@ -107,7 +107,7 @@ impl Feeds {
         }
         state.feeds.remove(&feed.query);
         drop(state);
-        let _ = self.events.push(ClientEvent::Closed(feed.id), 0);
+        self.events.push(ClientEvent::Closed(feed.id));
     }
 
     pub(super) fn counts(&self) -> WatchCounts {

@@ -300,16 +300,8 @@ impl Subscriber {
             .collect()
     }
 
-    fn update(
-        &mut self,
-        node: NodeId,
-        Update {
-            id,
-            serial,
-            content,
-        }: Update,
-        pushes: bool,
-    ) {
+    fn update(&mut self, node: NodeId, update: Update, pushes: bool) {
+        let Update { id, serial, .. } = update;
         let is_current = |(owner, first)| owner == node && serial >= first;
         let Some(entry) = self
             .entries
@@ -318,14 +310,12 @@ impl Subscriber {
         else {
             return;
         };
-        if let Content::Lost(cause) = content {
+        if let Content::Lost(cause) = update.content {
             return self.lost(id, cause.into());
         }
-        let content = entry.feed.admit(content);
-        let (is_reply, is_refused) = (
-            matches!(content, Content::Reply(_)),
-            matches!(content, Content::Refused(_)),
-        );
+        let content = entry.feed.admit(update.content);
+        let is_reply = matches!(content, Content::Reply(_));
+        let is_refused = matches!(content, Content::Refused(_));
         let answers_read = entry.is_reading && (serial == entry.serial || is_refused);
         if answers_read && let Some(at) = entry.doubt_at.take() {
             (entry.is_reading, entry.cause) = (false, None);

@@ -27,12 +27,11 @@ pub(crate) struct Watches {
 
 impl Watches {
     pub(crate) fn new(publisher: Arc<Publisher>, traffic: Arc<AllTraffic>) -> Arc<Watches> {
-        let (registry, has_started) = Default::default();
         Arc::new(Watches {
             publisher,
             traffic,
-            registry,
-            has_started,
+            registry: Arc::default(),
+            has_started: AtomicBool::new(false),
         })
     }
 

@@ -49,7 +49,7 @@ impl CommitHook for ChangedKeys {
     fn settled(&self) {
         let keys = std::mem::take(&mut *lock(&self.unsettled));
         if !keys.is_empty() {
-            drop(self.settled.push(keys, 0));
+            self.settled.push(keys);
         }
         if self.engine.failure().is_some() {
             self.closed();

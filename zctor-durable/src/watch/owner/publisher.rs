@@ -66,9 +66,8 @@ impl Publisher {
         if !self.has_started.swap(true, Relaxed) {
             self.start();
         }
-        let _ = self
-            .events
-            .push(OwnerEvent::Exchange(session, exchange, answer), 0);
+        self.events
+            .push(OwnerEvent::Exchange(session, exchange, answer));
     }
 
     fn start(self: &Arc<Self>) {
@@ -127,9 +126,9 @@ impl Task {
             }
         }
         let is_tick = self.alarm.ticks(now);
-        let is_gone = |tenure: &Tenure| tenure.is_closed() || tenure.term.end.get().is_some();
-        if is_tick && self.tenures.values().any(|tenure| is_gone(tenure)) {
-            self.tenures.retain(|_, tenure| !is_gone(tenure));
+
+        if is_tick && self.tenures.values().any(|tenure| tenure.is_over()) {
+            self.tenures.retain(|_, tenure| !tenure.is_over());
             self.table.drop_closed();
         }
         self.flush(is_tick, now);
@@ -147,7 +146,7 @@ impl Task {
         match (exchange, self.sessions.get_mut(&number)) {
             (Exchange::Open { node }, _) => {
                 let term = self.shared.peers.term();
-                if term.node == node && term.end.get().is_none() {
+                if term.node == node && !term.has_ended() {
                     self.sessions.insert(number, OwnerSession::new(term, now));
                     answer(Updates::default());
                 }
@@ -172,8 +171,7 @@ impl Task {
                 key,
                 body,
             } => {
-                let (kind, key) = (kind.into(), key.into());
-                let to = Address { kind, key };
+                let to = Address::new(kind, key);
                 let tenure = self.tenure(&to);
                 self.table
                     .read((session, id), serial, Query { to, body }, tenure);

@@ -45,9 +45,8 @@ impl Run {
     pub(crate) fn ran(&mut self, took: Duration) {
         if self.took.is_none() {
             self.took = Some(took);
-            let _ = self
-                .events
-                .push(OwnerEvent::Ran(self.due.query.to.clone(), took), 0);
+            self.events
+                .push(OwnerEvent::Ran(self.due.query.to.clone(), took));
         }
     }
 
@@ -62,6 +61,6 @@ impl Drop for Run {
         let result = self.result.take().unwrap_or_else(|| Miss::dropped().into());
         let result = (result, self.took.unwrap_or_default());
         let settled = OwnerEvent::Settled(Arc::clone(&self.due.query), self.due.number, result);
-        let _ = self.events.push(settled, 0);
+        self.events.push(settled);
     }
 }

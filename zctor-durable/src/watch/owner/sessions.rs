@@ -75,7 +75,7 @@ impl OwnerSession {
 
     /// Returns true if other nodes may have changed all of its keys, or if its client has gone.
     pub(super) fn has_ended(&self, now: Instant) -> bool {
-        self.term.end.get().is_some() || self.poll.is_none() && now >= self.polled_at + EXPIRY
+        self.term.has_ended() || self.poll.is_none() && now >= self.polled_at + EXPIRY
     }
 
     /// Answers the poll if there are updates, or at a tick if a heartbeat is due.

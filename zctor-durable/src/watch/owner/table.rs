@@ -139,14 +139,8 @@ impl WatchedQueries {
 
     fn refuse(&mut self, (session, id): SubscriptionId, serial: u64, content: Content) {
         self.cancel((session, id));
-        self.updates.push((
-            session,
-            Update {
-                id,
-                serial,
-                content,
-            },
-        ));
+        self.updates
+            .push((session, Update::new(id, serial, content)));
     }
 
     pub(super) fn cancel(&mut self, id: SubscriptionId) {
@@ -308,14 +302,8 @@ impl WatchedQueries {
             if serial > subscription.answered || serial > 0 && has_changed {
                 subscription.answered = serial;
                 let content = result.clone();
-                self.updates.push((
-                    session,
-                    Update {
-                        id,
-                        serial,
-                        content,
-                    },
-                ));
+                self.updates
+                    .push((session, Update::new(id, serial, content)));
             }
         }
         self.schedule(query);

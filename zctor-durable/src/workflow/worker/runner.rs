@@ -108,14 +108,12 @@ where
         // A repair cannot wait for a job, which may run for an hour.
         pass.leave();
         let body = Arc::clone(&ticket.message.body);
-        let (mut work, mut leave) = (
-            pin!(engine.traces.job(
-                W::NAME,
-                Body::parse(&body).message,
-                self.work(ticket, &pass)
-            )),
-            pin!(self.until_leaving(&tenure, &mut shutdown)),
-        );
+        let mut work = pin!(engine.traces.job(
+            W::NAME,
+            Body::parse(&body).message,
+            self.work(ticket, &pass)
+        ));
+        let mut leave = pin!(self.until_leaving(&tenure, &mut shutdown));
         poll_fn(|cx| match work.as_mut().poll(cx) {
             Poll::Pending if Pin::new(&mut discarded).poll(cx).is_ready() => Poll::Ready(()),
             Poll::Pending => leave.as_mut().poll(cx),
@@ -142,7 +140,7 @@ where
 
     /// Returns true if nothing can be committed any more. In a system that has ended, no sleep waits.
     fn has_lost(&self, tenure: &Tenure) -> bool {
-        tenure.term.end.get().is_some() || self.system.has_ended()
+        tenure.term.has_ended() || self.system.has_ended()
     }
 
     async fn work(&self, ticket: Ticket, pass: &Pass) {
