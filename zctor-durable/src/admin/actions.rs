@@ -1,6 +1,6 @@
 //! [`Admin`]: retries, discards and purges, each with a line in the log.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -38,7 +38,7 @@ pub(crate) struct Admin {
     pub(crate) attempt: OnOwner,
     pub(crate) letters: Letters,
     /// For the enums that this node runs or calls.
-    pub(crate) key_checks: Arc<Mutex<BTreeMap<Arc<str>, CheckKey>>>,
+    pub(crate) key_checks: Arc<Mutex<HashMap<Arc<str>, CheckKey>>>,
 }
 
 impl Admin {

@@ -1,6 +1,6 @@
 //! [`Saturation`]: reports a worker whose jobs keep waiting for a free slot.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::{lock, plain};
@@ -13,7 +13,7 @@ pub(crate) const LONG_QUEUE: Millis = 60_000;
 
 /// The workers whose jobs wait for a free slot.
 #[derive(Default)]
-pub(crate) struct Saturated(Mutex<BTreeMap<Arc<str>, Uptime>>);
+pub(crate) struct Saturated(Mutex<HashMap<Arc<str>, Uptime>>);
 
 impl Saturated {
     /// Returns the time since which some job of a worker has always been waiting.

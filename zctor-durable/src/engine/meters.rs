@@ -1,6 +1,6 @@
 //! [`Meters`]: how this node's statements fare.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -59,7 +59,7 @@ pub(crate) struct Counts {
     pub(crate) paces: [StatementPace; 3],
     pub(crate) cause: Option<Cause>,
     /// The errors of the present outage without their digits, and when each was last met.
-    logged: BTreeMap<String, Uptime>,
+    logged: HashMap<String, Uptime>,
     /// The time at which this node has found commits missing, until the database has that record.
     loss: Option<WallTime>,
     /// Two earlier readings of `commits`, with their times.

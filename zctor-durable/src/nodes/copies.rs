@@ -5,7 +5,7 @@
 //! The nodes themselves can: each says how far it has committed, and the roster must show that.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
@@ -67,7 +67,7 @@ struct Missing {
 
 /// By process.
 #[derive(Default)]
-pub(super) struct Copies(BTreeMap<ProcessId, Missing>);
+pub(super) struct Copies(HashMap<ProcessId, Missing>);
 
 impl Copies {
     /// `shown` is the number of the mark's fence in a roster that was read after the mark was taken.

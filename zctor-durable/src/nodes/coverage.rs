@@ -3,7 +3,7 @@
 //! That is so if a serial number is skipped, if the sender has gone by other owners, or if the roster
 //! shows a clock that no notice has reached. A node's clock rises with each commit that stores a tell.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use super::directory::Directory;
@@ -32,7 +32,7 @@ struct Peer {
 /// Its methods return true if the node must sweep.
 #[derive(Default)]
 pub(super) struct Coverage {
-    peers: BTreeMap<NodeId, Peer>,
+    peers: HashMap<NodeId, Peer>,
     /// The highest clock in the last roster, including the revoked nodes.
     highest: IdClock,
     trusted_since: Option<Instant>,

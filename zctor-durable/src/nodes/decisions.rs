@@ -1,6 +1,6 @@
 //! The changes that a node makes after a look at the roster: takeovers, claims and releases.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -24,7 +24,7 @@ pub(super) struct Decisions {
     failure_timeout: Duration,
     pub(super) liveness: Liveness,
     /// For each kind, the time since which this node has had shards to claim.
-    free_since: BTreeMap<Arc<str>, Instant>,
+    free_since: HashMap<Arc<str>, Instant>,
 }
 
 impl Decisions {
@@ -33,7 +33,7 @@ impl Decisions {
             node,
             failure_timeout,
             liveness: Liveness::default(),
-            free_since: BTreeMap::new(),
+            free_since: HashMap::new(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! The shards of each node and their moves, for the inspector and Prometheus.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -106,7 +106,7 @@ struct Trouble {
 pub(super) fn register(node: &Arc<Node>) -> Registration {
     let (system, node) = (&node.engine.system, Arc::clone(node));
     // The absences of the last report, by the text of their problem.
-    let seen = Mutex::new(BTreeMap::<String, BTreeMap<Option<u8>, Absence>>::new());
+    let seen = Mutex::new(HashMap::<String, HashMap<Option<u8>, Absence>>::new());
     zctor_health::register(system, move |report| {
         let now = node.engine.system.now();
         report.check(SHARDS);
@@ -125,7 +125,7 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
         } in troubles
         {
             let known = before.remove(&text).unwrap_or_default();
-            let mut absences = BTreeMap::new();
+            let mut absences = HashMap::new();
             let mut lasted = Duration::ZERO;
             for Missing { shard, incarnation } in missing {
                 let mut absence = *known.get(&shard).unwrap_or(&Absence::new(now, incarnation));

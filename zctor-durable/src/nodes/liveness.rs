@@ -1,6 +1,6 @@
 //! Decides when another node is taken over. Clocks decide only that, and never what is safe.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::time::Duration;
 
 use crate::backend::roster::Member;
@@ -23,7 +23,7 @@ struct Pulse {
 
 /// By member.
 #[derive(Default)]
-pub(super) struct Liveness(BTreeMap<NodeId, Pulse>);
+pub(super) struct Liveness(HashMap<NodeId, Pulse>);
 
 impl Liveness {
     /// `elapsed` is the time since the last look, if this node could commit meanwhile, and else zero.

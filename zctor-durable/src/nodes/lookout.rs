@@ -4,7 +4,7 @@
 //! It asks each node of the cluster whose fence it does not see moving, so a healthy store sends no
 //! question. The shard manager cannot do this, because it waits for as long as a commit has no outcome.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -53,7 +53,7 @@ pub(super) struct Lookout {
     /// The latest processes that have been in this node's roster.
     members: VecDeque<ProcessId>,
     /// The times at which nodes were found to have no part in this store.
-    unrelated: BTreeMap<String, Instant>,
+    unrelated: HashMap<String, Instant>,
     /// The number of the last comparison, and the time at which it began.
     begun: (u64, Instant),
     left_server_at: Option<Instant>,
@@ -75,7 +75,7 @@ impl Lookout {
             copies: Copies::default(),
             waiting: None,
             members: VecDeque::new(),
-            unrelated: BTreeMap::new(),
+            unrelated: HashMap::new(),
             left_server_at: None,
         }
     }

@@ -1,6 +1,6 @@
 //! The cluster that `Store::open` makes for itself, and the check that one machine is enough for it.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -58,7 +58,7 @@ pub(super) async fn check(
     if !is_on_loopback(own) {
         return Ok(());
     }
-    let mut numbers = BTreeMap::new();
+    let mut numbers = HashMap::new();
     for _ in 0..LOOKS {
         let mut members = registry.roster(false).await?.members;
         members.retain(|member| is_out_of_reach(own, &member.contact));

@@ -1,6 +1,6 @@
 //! The latest moves of shards, for the inspector.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -24,7 +24,7 @@ pub(super) struct Move {
 #[derive(Default)]
 pub(super) struct Moves {
     /// The epoch and the name of the last owner of each shard.
-    owners: BTreeMap<(Arc<str>, u8), (Epoch, Arc<str>)>,
+    owners: HashMap<(Arc<str>, u8), (Epoch, Arc<str>)>,
     has_looked: bool,
     /// The latest first.
     pub(super) latest: VecDeque<Move>,

@@ -1,7 +1,7 @@
 //! [`Outage`]: notices that the database fails only for this node, and then routes its calls by the
 //! roster of another node.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -22,7 +22,7 @@ pub(super) struct Outage {
     links: Arc<Mutex<Links>>,
     failure_timeout: Duration,
     /// Each other process's last mark, and the time of its first commit during this node's outage.
-    progress: BTreeMap<ProcessId, (Mark, Option<Instant>)>,
+    progress: HashMap<ProcessId, (Mark, Option<Instant>)>,
 }
 
 impl Outage {
@@ -35,7 +35,7 @@ impl Outage {
             node,
             links,
             failure_timeout,
-            progress: BTreeMap::new(),
+            progress: HashMap::new(),
         }
     }
 

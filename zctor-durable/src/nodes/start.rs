@@ -1,6 +1,6 @@
 //! Joins a shared store, and starts the tasks of the node.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::pin::pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
@@ -155,7 +155,7 @@ async fn check_links(
     let system = &node.engine.system;
     let limit = failure_timeout.max(Duration::from_secs(3));
     let since = |time| node.engine.since(time);
-    let (begun, mut numbers, mut dialed) = (system.now(), BTreeMap::new(), BTreeMap::new());
+    let (begun, mut numbers, mut dialed) = (system.now(), HashMap::new(), HashMap::new());
     loop {
         let owners = owners(registry).await?;
         // A slow database delays both the dial, which follows the roster, and the takeover of a dead
@@ -197,7 +197,7 @@ async fn check_copy(
 ) -> Result<(), StoreError> {
     let system = &node.engine.system;
     node.begin_comparison();
-    let (mut numbers, mut worked_at) = (BTreeMap::new(), system.now());
+    let (mut numbers, mut worked_at) = (HashMap::new(), system.now());
     loop {
         // A node that finds another copy leaves its server, which can fail this read.
         let refusal = || lock(&node.status).refusal().map(StoreError::unavailable);

@@ -45,7 +45,7 @@ pub(super) struct Status {
     /// The last time at which this node could both commit and read.
     pub(super) worked_at: Instant,
     /// The names of the members whose fences this node sees moving.
-    pub(super) committing: BTreeSet<String>,
+    pub(super) committing: Vec<String>,
     /// True if the database fails only for this node: see `outage.rs`.
     pub(super) lacks_database: bool,
     /// The processes of a majority that this node is cut off from.
@@ -65,7 +65,7 @@ impl Status {
             reads_begun: 0,
             last_read: 0,
             worked_at: now,
-            committing: BTreeSet::new(),
+            committing: Vec::new(),
             lacks_database: false,
             excluded_by: None,
         }

@@ -4,7 +4,7 @@
 //! stored message whose handler asks another key. Each repetition would end two more nodes. Owners also
 //! die of other causes, so only a call that fails in this way a second time is refused.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
@@ -40,7 +40,7 @@ pub(crate) struct Quarantine {
 
 #[derive(Default)]
 struct Calls {
-    by_key: BTreeMap<Address, BTreeMap<Identity, Failures>>,
+    by_key: HashMap<Address, HashMap<Identity, Failures>>,
     count: usize,
     last_failure: Option<Instant>,
 }

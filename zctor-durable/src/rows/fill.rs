@@ -15,6 +15,7 @@ use zctor::extend::guard::lock;
 use super::filling::Filling;
 use super::tables::Tables;
 use crate::backend::records::{Address, StateRow, Write};
+use crate::backend::roster::Shards;
 use crate::backend::table::layout::{Cells, FIRST_FIELD, KEY, Table};
 use crate::backend::table::selection::{Segment, Selection};
 use crate::backend::table::value::Value;
@@ -168,9 +169,9 @@ impl Filler {
             self.pass(&new).await;
         }
         self.has_shards();
-        let bad = BTreeSet::from_iter(self.bad_keys.keys().map(|key| shard_of(key)));
+        let bad = Shards::from_iter(self.bad_keys.keys().map(|key| shard_of(key)));
         let mut done = self.shards.clone();
-        done.retain(|shard, _| !bad.contains(shard) && !self.overflowed.contains(shard));
+        done.retain(|shard, _| !bad.contains(*shard) && !self.overflowed.contains(shard));
         self.mark(&done, MarkChange::Finish).await?;
         self.shards.retain(|shard, _| !done.contains_key(shard));
         self.report();

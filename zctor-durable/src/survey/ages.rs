@@ -3,7 +3,7 @@
 //! The ID of a tell has the time at which it was sent. But a dead letter that is retried keeps its ID, and an
 //! earlier release counts from its start. So the time is corrected by what earlier surveys have seen.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use crate::backend::Survey;
@@ -15,7 +15,7 @@ pub(crate) struct Ages {
     pub(crate) surveyed_at: Option<WallTime>,
     /// True while a node of an earlier release may be sending. Only a message that stays the oldest ages then.
     pub(crate) doubts_ids: bool,
-    kinds: BTreeMap<Arc<str>, Oldest>,
+    kinds: HashMap<Arc<str>, Oldest>,
 }
 
 #[derive(Clone, Copy)]

@@ -4,7 +4,7 @@
 //! actors that get many tells are counted often. A refusal is confirmed by a recent count,
 //! unless the store cannot count.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -59,7 +59,7 @@ impl Backlogs {
     /// to a full actor keep the database busy for at most a fifth of the time.
     pub(crate) async fn run(self: Arc<Self>) {
         let engine = &self.engine;
-        let mut recent = BTreeMap::<Address, (u64, Instant)>::new();
+        let mut recent = HashMap::<Address, (u64, Instant)>::new();
         loop {
             let requests = self.counts.take_all().await;
             if requests.is_empty() {

@@ -1,6 +1,6 @@
 //! [`Kinds`]: the stored names of the enums and workers that run on this node, and on any other.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,7 @@ pub(crate) struct Kinds {
     /// The kinds that run on any node of a shared store.
     hosted: Mutex<BTreeSet<Arc<str>>>,
     /// The time at which each kind has last lost its only host.
-    abandoned_at: Mutex<BTreeMap<Arc<str>, Instant>>,
+    abandoned_at: Mutex<HashMap<Arc<str>, Instant>>,
     unreached: Mutex<BTreeSet<Arc<str>>>,
 }
 

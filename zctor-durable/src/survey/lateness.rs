@@ -3,7 +3,7 @@
 //! A timer whose shard moves waits for the shard's last handler, for the claim, and for the new owner's scan.
 //! That delay ends by itself. So timers that become late around a move are a problem only if some stay late.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use crate::backend::Survey;
@@ -17,7 +17,7 @@ pub(super) struct Lateness {
     moved_at: Option<WallTime>,
     surveyed_at: WallTime,
     /// The kinds with late timers, and the time from which a survey that still finds some is reported.
-    excused_until: BTreeMap<Arc<str>, WallTime>,
+    excused_until: HashMap<Arc<str>, WallTime>,
 }
 
 impl Lateness {

@@ -3,7 +3,7 @@
 //! A node that loads a key before its claim has committed loses an update only if another node writes
 //! that key in between, which hardly any seed brings about. This finds the early load itself.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Mutex;
 
 use zctor::extend::guard::lock;
@@ -16,7 +16,7 @@ use crate::backend::{Read, Step};
 
 /// For each key, the row of its shard when one process has last loaded it.
 #[derive(Default)]
-pub(super) struct Audit(Mutex<BTreeMap<Address, ShardRow>>);
+pub(super) struct Audit(Mutex<HashMap<Address, ShardRow>>);
 
 impl Audit {
     pub(super) fn read(&self, rows: &Records, read: &Read) {

@@ -1,6 +1,6 @@
 //! The fence rows and the shards of the database in memory.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use crate::backend::records::Address;
@@ -67,7 +67,8 @@ impl Nodes {
                 "the simulated database is a former primary",
             ));
         }
-        let owners = BTreeSet::from_iter(self.shards.values().flatten().map(|holder| holder.node));
+        let holders = self.shards.values().flatten();
+        let owners: HashSet<_> = holders.map(|holder| holder.node).collect();
         let patience = Millis::try_from(applicant.patience.as_millis()).unwrap_or(Millis::MAX);
         for (id, row) in &mut self.rows {
             if row.sighting.0 != row.member.number {
@@ -77,7 +78,7 @@ impl Nodes {
             }
             row.is_revoked |= row.member.contact.process == contact.process;
         }
-        let taken = BTreeSet::from_iter(self.live().map(|row| row.slot));
+        let taken: HashSet<_> = self.live().map(|row| row.slot).collect();
         let free = (0..MAX_NODES as u16).find(|slot| !taken.contains(slot));
         Ok(free.map(|slot| Joined {
             session: self.add(node, slot, contact, now),

@@ -1,6 +1,6 @@
 //! [`Link`]: the client's end of a session with one owner.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
@@ -37,7 +37,7 @@ pub(super) struct Link {
     mode: Mode,
     unsent: Unsent,
     /// The parts of a large reply that have arrived, by the ID of its feed.
-    parts: BTreeMap<u64, Vec<u8>>,
+    parts: HashMap<u64, Vec<u8>>,
     heard_at: Instant,
     /// The reason why the values from this owner may be out of date.
     pub(super) doubt: Option<Arc<str>>,
@@ -90,7 +90,7 @@ impl Link {
             mode: Mode::Opening(session.exchange(Exchange::Open { node })),
             session,
             unsent: Unsent::default(),
-            parts: BTreeMap::new(),
+            parts: HashMap::new(),
             heard_at: now,
             doubt: None,
         }
@@ -226,7 +226,7 @@ fn next_batch(unsent: &mut Unsent) -> Vec<Request> {
 }
 
 /// Returns true if the update is whole now.
-fn join_parts(parts: &mut BTreeMap<u64, Vec<u8>>, Update { id, content, .. }: &mut Update) -> bool {
+fn join_parts(parts: &mut HashMap<u64, Vec<u8>>, Update { id, content, .. }: &mut Update) -> bool {
     if let Content::Part(part) = content {
         parts.entry(*id).or_default().extend_from_slice(part);
         return false;
