@@ -42,11 +42,8 @@ impl stores::Store for Admin {
                 answer(&admin, request).await
             } else {
                 // In a task, so that a change is completed and logged even if the browser goes away.
-                let (done, answered) = oneshot::async_channel();
-                engine
-                    .system
-                    .spawn(async move { drop(done.send(answer(&admin, request).await)) });
-                answered.await.unwrap_or_else(|_| Err(engine.end()))
+                let change = async move { answer(&admin, request).await };
+                engine.detach(change).await
             };
             match result {
                 Ok(value) => Ok(value.to_string()),

@@ -139,7 +139,7 @@ pub(crate) fn spawn(
 
 impl Dispatcher {
     async fn run(mut self) {
-        while !self.engine.system.is_shutting_down() && self.engine.failure().is_none() {
+        while !self.engine.is_stopping() {
             let now = self.engine.uptime();
             self.keys.end_rests(now);
             if let Some(due) = self.keys.take_skipped_timers() {
@@ -220,9 +220,8 @@ impl Dispatcher {
     }
 
     fn lane(&self, key: &Arc<str>, listed: &ListedLane) -> Lane {
-        let (kind, key) = (Arc::clone(&self.kind), Arc::clone(key));
         Lane {
-            to: Address { kind, key },
+            to: Address::new(Arc::clone(&self.kind), Arc::clone(key)),
             is_timer: listed.is_timer(),
             name: Arc::clone(&listed.name),
         }

@@ -16,7 +16,7 @@ use super::tenure::{OwnedShards, Term};
 use super::traces::Traces;
 use super::transaction::{Chain, Lost, Transaction};
 use crate::backend::records::Write;
-use crate::backend::{Backend, Found, Read, Session};
+use crate::backend::{Answer, Backend, Found, Read, Session};
 use crate::error::StoreError;
 use crate::ids::{IdClock, MessageId};
 use crate::time::{Uptime, WallTime, millis, millis_up};
@@ -169,6 +169,11 @@ impl Engine {
         self.work.is_closed()
     }
 
+    /// Whether background work should end.
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.system.is_shutting_down() || self.failure().is_some()
+    }
+
     /// Returns the error that has stopped the store permanently. A shutdown is no such error.
     pub(crate) fn failure(&self) -> Option<&StoreError> {
         self.failure.get()
@@ -179,6 +184,16 @@ impl Engine {
         let closed =
             || StoreError::unavailable("the store is closed, because its system has shut down");
         self.failure().cloned().unwrap_or_else(closed)
+    }
+
+    /// Runs work in a task of its own, which continues if the caller stops waiting.
+    pub(crate) fn detach<T: Send + 'static>(
+        self: Arc<Self>,
+        work: impl Future<Output = Result<T, StoreError>> + Send + 'static,
+    ) -> Answer<T> {
+        let (done, result) = oneshot::async_channel();
+        self.system.spawn(async { drop(done.send(work.await)) });
+        Box::pin(async move { result.await.map_err(|_| self.end())? })
     }
 
     /// Awaits a call of the database, so that the health sees it while it waits.

@@ -15,7 +15,7 @@ use zctor_cluster::Cluster;
 
 use super::copies::{Copies, Finding};
 use super::links::Links;
-use super::node::Node;
+use super::node::{Node, until};
 use super::outage::Outage;
 use super::status::{Comparison, Status};
 use super::wire::{Gateway, Report, Standing, witness_name};
@@ -193,15 +193,7 @@ impl Lookout {
             if lock(&node.status).comparison == Comparison::Pending {
                 node.review.notify_one();
             }
-            let read = async {
-                loop {
-                    let read = node.roster_read.notified();
-                    if can_conclude(round) {
-                        return;
-                    }
-                    read.await;
-                }
-            };
+            let read = until(&node.roster_read, || can_conclude(round));
             node.engine.system.timeout(PAUSE, read).await.ok()?;
         }
         self.waiting.take()

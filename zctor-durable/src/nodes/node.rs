@@ -159,13 +159,7 @@ impl Node {
     /// Waits until a node's fence is revoked. Its link may outlast that, if only its way to the
     /// database is cut.
     pub(super) async fn replaced(&self, owner: NodeId) {
-        loop {
-            let changed = self.changed.notified();
-            if self.directory().member(owner).is_none() {
-                return;
-            }
-            changed.await;
-        }
+        until(&self.changed, || self.directory().member(owner).is_none()).await;
     }
 
     /// Says why this node cannot use the database.
@@ -189,16 +183,22 @@ impl Node {
 
     /// Waits until each shard of a kind has an owner that this node reaches, but at most for `START`.
     pub(super) async fn until_reachable(&self, kind: &str) {
-        let reachable = async {
-            loop {
-                let (changed, directory) = (self.changed.notified(), self.directory());
-                let owner = |shard| directory.owner(kind, shard);
-                if (0..=u8::MAX).all(|shard| owner(shard).is_some_and(|it| self.reaches(it.0))) {
-                    return;
-                }
-                changed.await;
-            }
-        };
+        let reachable = until(&self.changed, || {
+            let directory = self.directory();
+            let owner = |shard| directory.owner(kind, shard);
+            (0..=u8::MAX).all(|shard| owner(shard).is_some_and(|it| self.reaches(it.0)))
+        });
         let _ = self.engine.system.timeout(START, reachable).await;
+    }
+}
+
+/// Waits for a condition. It listens before each check, so that it misses no change.
+pub(super) async fn until(changes: &Notify, is_met: impl Fn() -> bool) {
+    loop {
+        let changed = changes.notified();
+        if is_met() {
+            return;
+        }
+        changed.await;
     }
 }

@@ -84,18 +84,7 @@ impl Peers for Node {
         let directory = self.directory();
         let route = self.route(&directory, &to.kind, shard_of(&to.key));
         let call = route.map(|(owner, epoch, gateway)| {
-            let request = Request {
-                kind: to.kind.to_string(),
-                key: to.key.to_string(),
-                node: owner.node,
-                epoch,
-                id: None,
-                is_id_automatic: false,
-                doubt: None,
-                body: body.clone(),
-                kinds: true,
-            };
-            (gateway, request)
+            (gateway, Request::new(to, (owner.node, epoch), body.clone()))
         });
         Box::pin(async move {
             let (gateway, request) = match call {

@@ -100,11 +100,8 @@ impl OpenCall {
 
     /// Returns the time for which the caller still waits.
     pub(super) fn time_left(&self) -> Option<Duration> {
-        Some(
-            self.call
-                .timeout?
-                .saturating_sub(self.node.engine.since(self.begun)),
-        )
+        let timeout = self.call.timeout?;
+        Some(timeout.saturating_sub(self.node.engine.since(self.begun)))
     }
 
     pub(super) fn is_withdrawn(&self) -> bool {
@@ -208,7 +205,7 @@ impl OpenCall {
         self.call.metered.end(true);
         (self.node.quarantine).failed(&self.call, self.begun, system.now());
         if let Some(caller) = self.call.caller.take() {
-            caller.settle(Err(Unanswered::Route(RouteError::OutcomeUnknown(reason))));
+            answer(caller, Err(Miss::Unknown(reason)));
         }
     }
 

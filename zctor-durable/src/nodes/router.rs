@@ -184,16 +184,12 @@ impl Router {
         let to = &open.call.to;
         let (owner, epoch, gateway) = self.node.route(directory, &to.kind, open.shard)?;
         let id = open.id(true);
+        let body = Bytes::from_owner(Arc::clone(&open.call.body));
         let request = Request {
-            kind: to.kind.to_string(),
-            key: to.key.to_string(),
-            node: owner.node,
-            epoch,
             is_id_automatic: matches!(id, Some(CallId::Automatic(_))),
             id: id.map(|id| id.text().to_string()),
             doubt: open.doubt().map(|age| millis(age).unsigned_abs()),
-            body: Bytes::from_owner(Arc::clone(&open.call.body)),
-            kinds: true,
+            ..Request::new(to, (owner.node, epoch), body)
         };
         Ok((owner, gateway, request))
     }

@@ -151,8 +151,8 @@ async fn check_links(
     registry: &dyn Registry,
     failure_timeout: Duration,
 ) -> Result<(), StoreError> {
-    // By then, the cluster has reported its problem.
     let system = &node.engine.system;
+    // By then, the cluster has reported its problem.
     let limit = failure_timeout.max(Duration::from_secs(3));
     let since = |time| node.engine.since(time);
     let (begun, mut numbers, mut dialed) = (system.now(), HashMap::new(), HashMap::new());

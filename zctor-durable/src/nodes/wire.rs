@@ -12,6 +12,7 @@ use zctor_cluster::ClusterEvent;
 use super::copies::Rank;
 use super::directory::Directory;
 use crate::admin::repair::order::{Repair, Repaired};
+use crate::backend::records::Address;
 use crate::backend::roster::{Contact, Member, ShardRow};
 use crate::backend::seen::Mark;
 use crate::call::route::Miss;
@@ -199,6 +200,23 @@ pub(super) struct Request {
     /// True if the sender can decode the answers that have an `ErrorKind`.
     #[serde(default)]
     pub(super) kinds: bool,
+}
+
+impl Request {
+    /// A first attempt without an ID.
+    pub(super) fn new(to: &Address, (node, epoch): Claim, body: Bytes) -> Request {
+        Request {
+            kind: to.kind.to_string(),
+            key: to.key.to_string(),
+            node,
+            epoch,
+            id: None,
+            is_id_automatic: false,
+            doubt: None,
+            body,
+            kinds: true,
+        }
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -86,7 +86,7 @@ impl Isolation {
         })
     }
 
-    /// Returns the enums that have waiting suspects with several crashes, and the number of those.
+    /// Returns the number of an enum's waiting suspects with several crashes, if it has any.
     pub(crate) fn parked(&self, kind: &str) -> Option<usize> {
         let count = lock(&self.0).parked.get(kind)?[2..].iter().sum();
         (count > 0).then_some(count)

@@ -98,7 +98,7 @@ struct Filler {
 impl Filler {
     async fn run(mut self) {
         let engine = Arc::clone(&self.engine);
-        while !self.has_ended() {
+        while !self.engine.is_stopping() {
             let owned = self.owned();
             match self.round(&owned).await {
                 Err(error) => self.back_off(&error).await,
@@ -120,10 +120,6 @@ impl Filler {
         }
     }
 
-    fn has_ended(&self) -> bool {
-        self.engine.system.is_shutting_down() || self.engine.failure().is_some()
-    }
-
     fn owned(&self) -> TenureByShard {
         let owned = self.engine.owned.of(&self.kind);
         let tenures =
@@ -135,9 +131,9 @@ impl Filler {
 
     /// Forgets the shards that have left. Returns true if any remains.
     fn has_shards(&mut self) -> bool {
-        let has_ended = self.has_ended();
+        let is_stopping = self.engine.is_stopping();
         self.shards
-            .retain(|_, tenure| !has_ended && tenure.enter().is_ok());
+            .retain(|_, tenure| !is_stopping && tenure.enter().is_ok());
         self.overflowed
             .retain(|shard| self.shards.contains_key(shard));
         self.bad_keys
@@ -218,7 +214,7 @@ impl Filler {
             }
         }
         let keys = lock(&self.view.status).keys - before;
-        if keys > 0 && !self.has_ended() {
+        if keys > 0 && !self.engine.is_stopping() {
             let text = format_args!(
                 "this node has filled the view `{}` for {keys} keys",
                 table.name
@@ -360,8 +356,7 @@ impl Filler {
     }
 
     fn address(&self, key: &Arc<str>) -> Address {
-        let (kind, key) = (Arc::clone(&self.kind), Arc::clone(key));
-        Address { kind, key }
+        Address::new(Arc::clone(&self.kind), Arc::clone(key))
     }
 
     /// Notes that the store works, so that only bad keys keep the view from being filled.

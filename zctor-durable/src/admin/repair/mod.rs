@@ -24,7 +24,7 @@ pub(crate) type OnOwner = Arc<dyn Fn(Address, Repair) -> Answer<Repaired> + Send
 
 /// The one process of a store owns all keys.
 pub(crate) fn on_this_node(parts: Arc<Parts>, tenure: Arc<Tenure>) -> OnOwner {
-    Arc::new(move |key, repair| Box::pin(start(&parts, Arc::clone(&tenure), key, repair)))
+    Arc::new(move |key, repair| start(&parts, Arc::clone(&tenure), key, repair))
 }
 
 /// Runs a repair in its own task, because a hold must outlast its commit even if the caller goes away.
@@ -33,14 +33,10 @@ pub(crate) fn start(
     tenure: Arc<Tenure>,
     key: Address,
     repair: Repair,
-) -> impl Future<Output = Result<Repaired, StoreError>> + use<> {
-    let (done, result) = oneshot::async_channel();
+) -> Answer<Repaired> {
     let engine = Arc::clone(&parts.engine);
     let parts = Arc::clone(parts);
-    engine
-        .system
-        .spawn(async move { drop(done.send(run(&parts, &tenure, &key, repair).await)) });
-    async move { result.await.map_err(|_| engine.end())? }
+    engine.detach(async move { run(&parts, &tenure, &key, repair).await })
 }
 
 async fn run(

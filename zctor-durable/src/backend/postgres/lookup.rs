@@ -98,7 +98,7 @@ pub(super) async fn letters(
     search: LetterSearch,
 ) -> Result<Matches<Listed, MessageId>, Fault> {
     let of = search.of.as_ref();
-    let sender = search.of.as_ref().map(Address::as_sender);
+    let sender = of.map(Address::as_sender);
     let mut call = Statement::call(scope, "zctor_letters_1");
     call.bind(search.from)
         .bind(of.map(|of| &*of.kind))

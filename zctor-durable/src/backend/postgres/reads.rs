@@ -170,12 +170,8 @@ pub(super) fn dead_letter(row: &Row) -> Result<Dead, Error> {
     let (kind, key, name) = (text(row, 1)?, text(row, 3)?, unescape(row.try_get(4)?));
     let (to, is_timer) = (Address { kind, key }, row.try_get(2)?);
     let message = Message {
-        lane: Lane { to, is_timer, name },
-        id: row.try_get(0)?,
-        due: WallTime::IMMEDIATELY,
-        period: None,
         attempts: attempts(row, 5)?,
-        body: bytes(row, 8)?,
+        ..Message::new(Lane { to, is_timer, name }, row.try_get(0)?, bytes(row, 8)?)
     };
     let (at, error) = (row.try_get(6)?, unescape(row.try_get(7)?).to_string());
     Ok(Dead { message, error, at })

@@ -170,12 +170,8 @@ pub(super) fn dead_letter(row: &Row<'_>) -> Result<Dead> {
     let (kind, key, name) = (lossy(row, 1)?, lossy(row, 3)?, lossy(row, 4)?);
     let (to, is_timer) = (Address { kind, key }, row.get(2)?);
     let message = Message {
-        lane: Lane { to, is_timer, name },
-        id: row.get(0)?,
-        due: WallTime::IMMEDIATELY,
-        period: None,
         attempts: row.get(5)?,
-        body: blob(row, 8)?,
+        ..Message::new(Lane { to, is_timer, name }, row.get(0)?, blob(row, 8)?)
     };
     let (at, error) = (row.get(6)?, row.get(7)?);
     Ok(Dead { message, error, at })

@@ -126,7 +126,6 @@ impl Task {
             }
         }
         let is_tick = self.alarm.ticks(now);
-
         if is_tick && self.tenures.values().any(|tenure| tenure.is_over()) {
             self.tenures.retain(|_, tenure| !tenure.is_over());
             self.table.drop_closed();

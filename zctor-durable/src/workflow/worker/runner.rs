@@ -108,11 +108,9 @@ where
         // A repair cannot wait for a job, which may run for an hour.
         pass.leave();
         let body = Arc::clone(&ticket.message.body);
-        let mut work = pin!(engine.traces.job(
-            W::NAME,
-            Body::parse(&body).message,
-            self.work(ticket, &pass)
-        ));
+        let message = Body::parse(&body).message;
+        let traces = &engine.traces;
+        let mut work = pin!(traces.job(W::NAME, message, self.work(ticket, &pass)));
         let mut leave = pin!(self.until_leaving(&tenure, &mut shutdown));
         poll_fn(|cx| match work.as_mut().poll(cx) {
             Poll::Pending if Pin::new(&mut discarded).poll(cx).is_ready() => Poll::Ready(()),
