@@ -1,6 +1,6 @@
 //! Stored messages whose handlers have failed too often.
 
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -81,7 +81,7 @@ pub(crate) fn delete(message: Message) -> Vec<Write> {
 
 /// The dead letters that are being retried or discarded.
 #[derive(Clone, Default)]
-pub(crate) struct Letters(Arc<Mutex<BTreeSet<MessageId>>>);
+pub(crate) struct Letters(Arc<Mutex<HashSet<MessageId>>>);
 
 impl Letters {
     /// Finds a dead letter, commits the result of `take`, and returns the letter's message.
@@ -117,10 +117,10 @@ impl Letters {
     }
 }
 
-struct LetterLock(Arc<Mutex<BTreeSet<MessageId>>>, MessageId);
+struct LetterLock(Arc<Mutex<HashSet<MessageId>>>, MessageId);
 
 impl LetterLock {
-    fn new(claimed: Arc<Mutex<BTreeSet<MessageId>>>, id: MessageId) -> Option<LetterLock> {
+    fn new(claimed: Arc<Mutex<HashSet<MessageId>>>, id: MessageId) -> Option<LetterLock> {
         let is_free = lock(&claimed).insert(id);
         is_free.then(|| LetterLock(claimed, id))
     }

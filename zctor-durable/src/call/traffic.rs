@@ -36,7 +36,7 @@ impl AllTraffic {
                 totals: Totals::default(),
                 open: BTreeMap::new(),
                 numbers: 0,
-                longest: BTreeMap::new(),
+                longest: HashMap::new(),
                 ended_at: now,
             };
             Arc::new(Traffic {
@@ -71,7 +71,7 @@ struct State {
     open: BTreeMap<u64, Begun>,
     numbers: u64,
     /// The number of successful jobs of each variant, and the time of the longest.
-    longest: BTreeMap<&'static str, (u64, Duration)>,
+    longest: HashMap<&'static str, (u64, Duration)>,
     ended_at: Instant,
 }
 

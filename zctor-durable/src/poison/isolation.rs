@@ -1,6 +1,6 @@
 //! Keeps the attempts of suspects apart, so that a crash has few possible causes. `crashes.rs` has the rules.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, Weak};
 
 use zctor::extend::guard::lock;
@@ -52,7 +52,7 @@ struct Running {
     /// jobs, and the first for all other messages.
     reserved_until: [Uptime; 2],
     /// The numbers of the suspects that wait, by enum and by their crashes.
-    parked: BTreeMap<Arc<str>, [usize; MAX_CRASHES as usize]>,
+    parked: HashMap<Arc<str>, [usize; MAX_CRASHES as usize]>,
 }
 
 impl Isolation {

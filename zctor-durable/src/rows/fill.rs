@@ -3,7 +3,7 @@
 //! A *pass* deletes the rows without a state, writes the rows of each state, and then sets the marks. It
 //! starts no actor, so it evicts none: `rows/filling.rs` keeps it apart from the actors' writes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 use std::time::Duration;
@@ -70,7 +70,7 @@ pub(crate) fn spawn(
             backoff: MIN_PAUSE,
             shards: TenureByShard::new(),
             bad_keys: BTreeMap::new(),
-            overflowed: BTreeSet::new(),
+            overflowed: HashSet::new(),
         };
         system.spawn(filler.run());
     }
@@ -92,7 +92,7 @@ struct Filler {
     /// With their errors.
     bad_keys: BTreeMap<Arc<str>, String>,
     /// The shards with further bad keys. They get another pass when the known ones are mended.
-    overflowed: BTreeSet<u8>,
+    overflowed: HashSet<u8>,
 }
 
 impl Filler {

@@ -7,7 +7,7 @@ mod nodes;
 mod records;
 mod tables;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{HashMap, HashSet};
 use std::future::ready;
 use std::path::PathBuf;
 use std::pin::Pin;
@@ -47,9 +47,9 @@ pub(crate) struct MemoryDatabase {
     pub(crate) is_down: bool,
     pub(crate) lane_reads: u64,
     /// The names of the nodes whose calls all fail.
-    pub(crate) cut_off: BTreeSet<String>,
+    pub(crate) cut_off: HashSet<String>,
     /// The names of the nodes whose calls reach another database.
-    pub(crate) redirected: BTreeMap<String, Arc<Mutex<MemoryDatabase>>>,
+    pub(crate) redirected: HashMap<String, Arc<Mutex<MemoryDatabase>>>,
 }
 
 impl MemoryDatabase {

@@ -1,6 +1,6 @@
 //! [`Records`]: the tables of the database in memory, and the statements on them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ops::Bound::{Excluded, Included, Unbounded};
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ pub(crate) struct Records {
     pub(super) dead: BTreeMap<MessageId, Dead>,
     pub(crate) tables: UserTables,
     /// The names of the tables that another program has locked.
-    pub(crate) locked: BTreeSet<String>,
+    pub(crate) locked: HashSet<String>,
 }
 
 impl Records {
@@ -193,7 +193,8 @@ impl Records {
         let mut kinds: BTreeMap<&Arc<str>, (u64, u64)> = BTreeMap::new();
         let mut actors: BTreeMap<&Address, u64> = BTreeMap::new();
         kinds.extend(self.states.keys().map(|address| (&address.kind, (0, 0))));
-        let (mut oldest, mut dead_letters) = (BTreeMap::new(), BTreeMap::new());
+        let mut oldest = HashMap::new();
+        let mut dead_letters = BTreeMap::new();
         for dead in self.dead.values() {
             *dead_letters
                 .entry(dead.message.lane.to.kind.clone())

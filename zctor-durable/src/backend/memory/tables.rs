@@ -1,6 +1,6 @@
 //! The users' tables of the database in memory, and the marks of their views.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Bound::{Excluded, Included, Unbounded};
 
 use super::nodes::Nodes;
@@ -17,7 +17,7 @@ use crate::ids::{Epoch, NodeId};
 const LAST: Value = Value::Time(i64::MAX);
 
 #[derive(Clone, Default)]
-pub(crate) struct UserTables(BTreeMap<String, Stored>);
+pub(crate) struct UserTables(HashMap<String, Stored>);
 
 #[derive(Clone)]
 struct Stored {
@@ -28,7 +28,7 @@ struct Stored {
     rows: BTreeMap<Vec<Value>, Vec<Value>>,
     /// By the positions of their columns. The primary key is one of them.
     indexes: BTreeMap<Vec<usize>, BTreeSet<Vec<Value>>>,
-    marks: BTreeMap<u8, Mark>,
+    marks: HashMap<u8, Mark>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -49,7 +49,7 @@ impl UserTables {
             columns: table.columns.clone(),
             rows: BTreeMap::new(),
             indexes: [(vec![KEY, SEQ], BTreeSet::new())].into(),
-            marks: BTreeMap::new(),
+            marks: HashMap::new(),
         });
         let additions = plan(table, &stored.existing()).map_err(StoreError::configuration)?;
         for column in pick(&table.columns, &additions.columns) {
