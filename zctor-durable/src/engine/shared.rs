@@ -169,7 +169,7 @@ impl Engine {
         self.work.is_closed()
     }
 
-    /// Whether background work should end.
+    /// Returns true if background work should end.
     pub(crate) fn is_stopping(&self) -> bool {
         self.system.is_shutting_down() || self.failure().is_some()
     }

@@ -120,7 +120,7 @@ impl Tenure {
         self.handlers.load(Acquire) & CLOSED != 0
     }
 
-    /// Whether the shard is being handed over, or was lost with the term.
+    /// Returns true if the shard is being handed over, or was lost with the term.
     pub(crate) fn is_over(&self) -> bool {
         self.is_closed() || self.term.has_ended()
     }
