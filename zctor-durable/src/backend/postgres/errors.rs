@@ -27,6 +27,7 @@ const HIDDEN_ROWS: &str = "ZC003";
 const MISSING_TELL: &str = "ZC004";
 const OTHER_DATABASE: &str = "ZC005";
 const NOT_EMPTY: &str = "ZC006";
+const SCHEMA_LOCKED: &str = "ZC007";
 
 const READ_ONLY: &str = "25006";
 const NO_FUNCTION: &str = "42883";
@@ -83,6 +84,10 @@ impl Fault {
 
     pub(super) fn is_lock_timeout(&self) -> bool {
         self.rollback_code() == Some(LOCKED)
+    }
+
+    pub(super) fn is_schema_locked(&self) -> bool {
+        self.rollback_code() == Some(SCHEMA_LOCKED)
     }
 
     pub(super) fn is_statement_timeout(&self) -> bool {
@@ -258,6 +263,10 @@ fn remedy(code: &str) -> Option<&'static str> {
              release was restored, restart this node, and otherwise restore them"
         }
         LOCKED => LOCK_REMEDY,
+        SCHEMA_LOCKED => {
+            "start again when the `zctor-durable copy`, or the transaction with zctor's SQL, has ended; \
+             `SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND objid = 1668575090 AND granted` finds it"
+        }
         CANCELLED => "if the cause is `statement_timeout`, raise it for the store's role",
         "XX001" | "XX002" => "the database is damaged, so restore a backup",
         WRONG_ISOLATION => ISOLATION_REMEDY,

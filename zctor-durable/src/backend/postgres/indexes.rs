@@ -53,11 +53,11 @@ async fn try_to_build(target: &Target, index: &Index) -> Result<(), Fault> {
     let connection = Connection::open(target).await.map_err(Fault::Unsent)?;
     let schema = target.schema();
     let table = qualified(schema, &index.table);
-    // The server hides which table another role is indexing.
+    // The server hides which table another role is indexing, but shows its locks.
     let mut select = Statement::new(format!(
         "SELECT {} OR to_regclass($1) IS NULL, {}, EXISTS (
-            SELECT FROM pg_stat_progress_create_index
-            WHERE datname = current_database() AND coalesce(relid = to_regclass($1), true)
+            SELECT FROM pg_stat_progress_create_index JOIN pg_locks USING (pid)
+            WHERE datname = current_database() AND relation = to_regclass($1)
         )",
         is_valid(schema, &index.name),
         exists(schema, &index.name),

@@ -1,5 +1,7 @@
 //! Checks a database before a node uses it, and migrates its store.
 
+use std::time::Duration;
+
 use tokio::time::sleep;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
@@ -7,7 +9,9 @@ use zctor::extend::guard::plain;
 use super::connection::Connection;
 use super::errors::{Fault, ISOLATION_REMEDY};
 use super::migrations::MIGRATIONS;
-use super::schema::{self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, fill_in};
+use super::schema::{
+    self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, TURN, fill_in, identifier, in_turn,
+};
 use super::statement::Statement;
 use super::{Target, indexes};
 use crate::backend::migration::{FORMAT, Migration};
@@ -56,26 +60,39 @@ pub(super) async fn prepare(
     let risks = check_settings(connection).await?;
     let schema = target.schema();
     let progress = Progress::of(connection, schema).await?;
-    let sql = || schema::migrate(schema, migrations);
+    let sql = |wait| in_turn(&schema::migrate(schema, migrations), wait);
     if !progress.has_store {
-        connection.run_script(&sql(), CREATION).await?;
+        connection.run_script(&sql(TURN), CREATION).await?;
         check_row(connection, target).await?;
     } else {
         // First, because a migration would get in the way of a restore.
         check_row(connection, target).await?;
         if let Some(missing) = migrations.get(progress.applied) {
-            migrate(connection, schema, &sql(), missing.name).await?;
+            migrate(connection, schema, &sql(TURN), missing.name).await?;
         } else if progress.recorded < migrations.len() && progress.may_migrate {
-            // Only the list is missing, so a server that refuses it must not fail the start.
-            match connection.run_script(&sql(), CREATION).await {
-                Err(fault) if fault.needs_new_connection() => return Err(fault),
-                _ => {}
-            }
+            add_list(connection, target, &sql(Duration::ZERO)).await?;
         }
     }
     let wanted = migrations.iter().filter_map(Index::of).collect();
     tokio::spawn(indexes::build(target.clone(), wanted));
     Ok(risks)
+}
+
+/// Adds the list to a store that lacks nothing else. A node works without it, so a refusal is no error.
+async fn add_list(connection: &Connection, target: &Target, sql: &str) -> Result<(), Fault> {
+    let Err(fault) = connection.run_script(sql, CREATION).await else {
+        return Ok(());
+    };
+    if fault.needs_new_connection() {
+        return Err(fault);
+    }
+    if !fault.is_missing_right() && !fault.is_schema_locked() {
+        let error = fault.explain("create a view in", target);
+        let warning =
+            format_args!("this node starts without the optional view `zctor_migrations`: {error}");
+        target.report(LogEntry::warn("durable"), warning);
+    }
+    Ok(())
 }
 
 async fn check_row(connection: &Connection, target: &Target) -> Result<(), Fault> {
@@ -84,7 +101,7 @@ async fn check_row(connection: &Connection, target: &Target) -> Result<(), Fault
     let mut rows = connection.query(&select).await?;
     if rows.is_empty() {
         connection
-            .run_script(&schema::identify(schema), CREATION)
+            .run_script(&in_turn(&schema::identify(schema), TURN), CREATION)
             .await?;
         rows = connection.query(&select).await?;
         let warning =
@@ -92,10 +109,15 @@ async fn check_row(connection: &Connection, target: &Target) -> Result<(), Fault
         target.report(LogEntry::warn("durable"), warning);
     }
     let [row] = &rows[..] else {
+        let select = "SELECT concat(string_agg(id, ' and ')) FROM {schema}.zctor_store";
+        let select = Statement::new(fill_in(select, schema));
+        let ids = plain(connection.query_one(&select).await?.try_get::<_, &str>(0)?);
         return Err(Fault::Unfit(format!(
-            "its table `zctor_store` has {} rows instead of one, as after a restore of data into another \
-             store; stop all nodes, truncate all of the store's tables, and restore the data again",
-            rows.len()
+            "its table `zctor_store` has {} rows instead of one, with the IDs {ids}, as after a restore of \
+             data into another store; stop all nodes, keep the ID that came with the data, and remove any \
+             other with `DELETE FROM {}.zctor_store WHERE id = '…'`, which deletes no state or message",
+            rows.len(),
+            identifier(schema)
         )));
     };
     check_format(row.try_get(0)?)

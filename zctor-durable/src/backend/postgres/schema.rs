@@ -11,7 +11,10 @@ pub(super) const ATTEMPTS: u32 = 5;
 pub(super) const PAUSE: Duration = Duration::from_secs(2);
 
 /// The wait for the nodes that are ahead in the creation.
-pub(super) const CREATION: Duration = Duration::from_secs(60);
+pub(super) const TURN: Duration = Duration::from_secs(60);
+
+/// The client's timeout. It is above [`TURN`], so that the server can name the lock as the cause.
+pub(super) const CREATION: Duration = Duration::from_secs(75);
 
 /// The settings of a function whose plans must use an index, whatever the statistics say.
 const PLAN_SETTINGS: &str = "\
@@ -77,13 +80,13 @@ impl Index {
         format!("\"{name}\" ON {}.\"{table}\" {keys}", identifier(schema))
     }
 
-    /// A build in a transaction blocks all commits, so this leaves a table with rows to the nodes.
+    /// A build in a transaction blocks all commits, so this leaves an existing table to the nodes.
     fn step(&self, schema: &str) -> String {
         let definition = self.definition(schema);
         format!(
-            "-- If the table has rows, a node builds this index. If its role may not, run this afterwards:
+            "-- Unless the table is new, a node builds this index. If its role may not, run this afterwards:
 -- CREATE INDEX CONCURRENTLY {definition};
-IF pg_relation_size({}) = 0 THEN
+IF to_regclass({})::oid <> ALL (earlier) THEN
     CREATE INDEX IF NOT EXISTS {definition};
 END IF;\n",
             literal(&qualified(schema, &self.table)),
@@ -112,12 +115,21 @@ pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> Str
         .replace("{latest}", &migrations.len().to_string())
         .replace("{values}", &values(migrations))
         .replace("{recorded}", RECORDED)
+        .replace("{store_text}", &literal(&qualified(schema, "zctor_store")))
         .replace("{rights}", include_str!("sql/rights.sql"))
         .replace("{is_added}", "starts_with(c.relname, 'zctor_')");
     fill_in(&sql, schema)
 }
 
-/// Returns the statement that gives an empty store its one row, and fails if another store lacks it.
+/// Limits how long `sql` waits for the advisory lock that all stores of a database share.
+pub(in crate::backend) fn in_turn(sql: &str, wait: Duration) -> String {
+    // To the server, zero means no timeout.
+    let milliseconds = wait.as_millis().max(1).to_string();
+    include_str!("sql/turn.sql").replace("{milliseconds}", &milliseconds) + sql
+}
+
+/// Returns the statement that gives an empty store its one row. It fails if the row is missing and the
+/// store might have data.
 pub(super) fn identify(schema: &str) -> String {
     fill_in(include_str!("sql/identify.sql"), schema)
 }

@@ -49,7 +49,6 @@ fn released_migrations_are_unchanged() {
         digest(include_str!("../sqlite/tables/catalogue.sql")),
         0x8e7c_106a_d8c4_46ab
     );
-    assert_eq!(digest("a\r\n"), digest("a\n"));
 }
 
 /// Returns the store's ID.

@@ -17,6 +17,8 @@ END IF;
 tables := ARRAY(
     SELECT t.oid FROM pg_class t JOIN pg_namespace n ON n.oid = t.relnamespace
     WHERE n.nspname = {schema_text} AND t.relkind IN ('r', 'p') AND (starts_with(t.relname, 'zctor_') OR {is_table_of_rows})
+        -- A node that runs during a TRUNCATE records the loss there.
+        AND t.relname <> 'zctor_losses'
     ORDER BY t.relname
 );
 
@@ -52,10 +54,10 @@ END;
 IF objection IS NULL THEN
     INSERT INTO {schema}.zctor_store VALUES (replace(gen_random_uuid()::text, '-', ''), 1);
 ELSIF NOT EXISTS (SELECT FROM {schema}.zctor_store) THEN
-    RAISE 'its table `zctor_store` has no row, and it may not be empty, because %; complete the restore '
+    RAISE 'its table `zctor_store` has no row, and the store might have data, because %; complete the restore '
         'of its data, or to start with the present rows as a new store, run '
-        '`INSERT INTO %.zctor_store VALUES (md5(random()::text), 1)`', objection, quote_ident({schema_text})
-        USING ERRCODE = 'ZC006';
+        '`INSERT INTO %.zctor_store SELECT md5(random()::text), 1 WHERE NOT EXISTS (SELECT FROM %.zctor_store)`',
+        objection, quote_ident({schema_text}), quote_ident({schema_text}) USING ERRCODE = 'ZC006';
 END IF;
 PERFORM set_config('lock_timeout', patience, true);
 

@@ -47,8 +47,17 @@ earlier := {objects};
 
 {migrations}
 -- A view, so that the list is copied with the schema, and is not truncated or replicated with the data.
-CREATE OR REPLACE VIEW {schema}.zctor_migrations AS
-SELECT m.number, m.name, {schema_text}::text AS applied_in FROM ({values}) m(number, name);
+-- It depends on zctor_store, so that it cannot outlive the tables in the restore of an earlier dump.
+BEGIN
+    CREATE OR REPLACE VIEW {schema}.zctor_migrations AS
+    SELECT m.number, m.name, {schema_text}::text AS applied_in FROM ({values}) m(number, name)
+    WHERE {store_text}::regclass IS NOT NULL;
+EXCEPTION WHEN insufficient_privilege THEN
+    -- Another role may own the view. The first two migrations are recognized without it.
+    IF {latest} > 2 THEN
+        RAISE;
+    END IF;
+END;
 
 {rights}
 END IF;

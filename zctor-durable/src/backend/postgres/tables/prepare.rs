@@ -12,7 +12,7 @@ use super::ddl::{self, Indexed, LATEST_FUNCTION};
 use crate::backend::postgres::connection::Connection;
 use crate::backend::postgres::errors::Fault;
 use crate::backend::postgres::schema::{
-    ATTEMPTS, CREATION, IS_TABLE_OF_ROWS, PAUSE, exists, has, identifier, qualified,
+    ATTEMPTS, CREATION, IS_TABLE_OF_ROWS, PAUSE, TURN, exists, has, identifier, in_turn, qualified,
 };
 use crate::backend::postgres::statement::Statement;
 use crate::backend::postgres::{Target, indexes};
@@ -23,7 +23,8 @@ struct Found {
     existing: Existing,
     has_functions: bool,
     is_owner: bool,
-    /// True if the store has created it, but `zctor_tables` has lost its entry.
+    /// True if the store has created it, but `zctor_tables` has lost its entry. `sql/user_table.sql`
+    /// adds the entry only if the table is empty.
     is_unlisted: bool,
     has_row_security: bool,
 }
@@ -54,10 +55,8 @@ pub(in crate::backend::postgres) async fn prepare(
         if !may_alter {
             break;
         }
-        match connection
-            .run_script(&ddl::sql(schema, [&*table], Indexed::New), CREATION)
-            .await
-        {
+        let sql = in_turn(&ddl::sql(schema, [&*table], Indexed::New), TURN);
+        match connection.run_script(&sql, CREATION).await {
             Err(fault) if fault.is_missing_right() => return Err(no_right(schema, &table)),
             Err(fault) if fault.is_lock_timeout() => sleep(PAUSE).await,
             result => result?,

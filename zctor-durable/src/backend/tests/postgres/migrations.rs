@@ -2,9 +2,11 @@
 
 use std::sync::LazyLock;
 use std::thread;
+use std::time::Duration;
 
 use zctor::sim::Sim;
 
+use super::opening::log;
 use super::rig::{
     Frozen, SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
 };
@@ -31,8 +33,16 @@ static LATER: LazyLock<Vec<Migration>> = LazyLock::new(|| {
 });
 
 fn start_later(url: &str) -> Result<Postgres, StoreError> {
+    start_with(url, &LATER)
+}
+
+fn start_with(url: &str, migrations: &'static [Migration]) -> Result<Postgres, StoreError> {
     let target = Target::from_url(url.trim_start_matches("postgres://"))?;
-    block_on(Postgres::connect_with(Sim::new(0).system(), target, &LATER))
+    block_on(Postgres::connect_with(
+        Sim::new(0).system(),
+        target,
+        migrations,
+    ))
 }
 
 /// Creates the store of a release, with the state `a`.
@@ -103,6 +113,10 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
                 scope.spawn(move || assert_eq!(join(url, process).keys(None, 9), "a"));
             }
         });
+        if release == "db44560" {
+            // The nodes skip the list while another test has the advisory lock.
+            SERVER.sql(&schema::sql(name));
+        }
         assert_eq!(catalogue(name), expected, "{release}");
     }
 }
@@ -154,6 +168,117 @@ fn migration_widens_no_right() {
          FROM pg_proc WHERE pronamespace = '{name}'::regnamespace"
     );
     assert_eq!(SERVER.sql(&rights), "t|f|f|f");
+
+    let function = format!("{name}.zctor_timeline_1");
+    SERVER.sql(&format!("REVOKE ALL ON FUNCTION {function} FROM {name}; GRANT ALL ON FUNCTION {function} TO pg_monitor"));
+    let rights = format!("proacl FROM pg_proc WHERE oid = '{function}'::regproc");
+    let before = SERVER.sql(&format!("SELECT {rights}"));
+    start_later(&url).unwrap();
+    assert_eq!(
+        SERVER.sql(&format!("SELECT {function}(), {rights}")),
+        format!("7|{before}")
+    );
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn start_skips_a_list_that_is_locked_or_refused() {
+    // Advisory locks and event triggers affect a whole database.
+    let database = new_schema();
+    SERVER.sql(&format!("CREATE DATABASE {database}"));
+    let url = format!("{}/{database}", SERVER.url().rsplit_once('/').unwrap().0);
+    let sql = |sql: &str| SERVER.sql(&format!("\\connect {database}\n{sql}"));
+    let error_of = |failing: &str| {
+        sql(&format!(
+            "\\unset ON_ERROR_STOP\n{failing}\n\\echo :LAST_ERROR_MESSAGE"
+        ))
+    };
+    let log_of_start = || log(url.clone());
+    let create = schema::sql("zctor");
+    sql(&create);
+    let mut dump = SERVER.folder().command("pg_dump");
+    sql(&zctor_rig::run(dump.args([
+        "--clean",
+        "--schema=zctor",
+        &url,
+    ])));
+    // As in `pg_restore --clean` of a dump without the list.
+    assert!(error_of("DROP TABLE zctor.zctor_store;").contains("depend on it"));
+    sql("DROP VIEW zctor.zctor_migrations");
+
+    let copy = Frozen::at(&url, &create);
+    assert_eq!(log_of_start(), "");
+    assert!(error_of(&schema::in_turn("", Duration::ZERO)).contains("advisory lock"));
+    assert!(copy.runs("ROLLBACK"));
+
+    sql("CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no DDL'; END $$;
+         CREATE EVENT TRIGGER refuse ON ddl_command_start EXECUTE FUNCTION refuse()");
+    assert_eq!(log_of_start().matches("no DDL").count(), 1);
+    sql("DROP EVENT TRIGGER refuse");
+    assert_eq!(log_of_start(), "");
+    assert_eq!(sql("SELECT count(*) FROM zctor.zctor_migrations"), "2");
+}
+
+/// Returns the name and the URL of a store whose role owns it, and is no superuser.
+fn owned_store() -> (String, String) {
+    let name = new_schema();
+    let url = url_of_new_role(&name);
+    SERVER.sql(&format!("CREATE SCHEMA AUTHORIZATION {name}"));
+    (name, url)
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn renamed_store_starts_if_another_role_owns_its_list() {
+    let (name, url) = owned_store();
+    join(&url, 1).write(&[state("K", "a", "1")]);
+    SERVER.sql(&format!(
+        "ALTER VIEW {name}.zctor_migrations OWNER TO postgres; ALTER SCHEMA {name} RENAME TO {name}_new"
+    ));
+    assert_eq!(join(&format!("{url}_new"), 2).keys(None, 9), "a");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn index_of_an_empty_table_waits_for_no_commit_and_no_other_build() {
+    let (name, url) = owned_store();
+    join(&url, 1);
+    SERVER.sql(&format!("CREATE TABLE {name}.other (id bigint)"));
+    thread::scope(|scope| {
+        let lock = format!("LOCK {name}.other, {name}.zctor_states IN ROW EXCLUSIVE MODE");
+        let _commit = Frozen::after(&SERVER, &lock);
+        let build = format!("CREATE INDEX CONCURRENTLY ids ON {name}.other (id)");
+        scope.spawn(move || Frozen::after(&SERVER, "COMMIT").runs(&build));
+        eventually(|| {
+            !SERVER
+                .sql(&format!("SELECT to_regclass('{name}.ids')"))
+                .is_empty()
+        });
+        let _node = start_later(&url).unwrap();
+        eventually(|| validity(&name) == "f");
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn migration_that_meets_a_lock_lets_commits_pass_and_tries_again() {
+    let (name, url) = new_store();
+    let running = join(&url, 1);
+    // A rollback does not reset a sequence.
+    SERVER.sql(&format!("CREATE SEQUENCE {name}.attempts"));
+    let sql = "PERFORM nextval('{schema}.attempts'); LOCK {schema}.zctor_states;";
+    let steps = &*[MIGRATIONS, &[Migration { name: "lock", sql }]]
+        .concat()
+        .leak();
+    thread::scope(|scope| {
+        let _report = Frozen::after(&SERVER, &format!("TABLE {name}.zctor_states"));
+        scope.spawn(|| drop(start_with(&url, steps).unwrap()));
+        eventually(|| SERVER.sql(&format!("SELECT is_called FROM {name}.attempts")) == "t");
+        running.write(&[state("K", "a", "1")]);
+        eventually(|| SERVER.sql(&format!("SELECT last_value > 1 FROM {name}.attempts")) == "t");
+    });
+    let latest = format!("SELECT name FROM {name}.zctor_migrations ORDER BY number DESC LIMIT 1");
+    assert_eq!(SERVER.sql(&latest), "lock");
 }
 
 #[test]

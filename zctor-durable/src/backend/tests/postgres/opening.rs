@@ -201,16 +201,10 @@ fn backup_names_pg_dump() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn settings_that_can_lose_commits_are_logged() {
-    const URL: &str = "ZCTOR_TEST_URL_OF_CHILD";
     // The log is stderr, so the test runs itself in another process.
     if let Ok(url) = env::var(URL) {
         return drop(connect(&url).unwrap());
     }
-    let log = |url: String| {
-        let mut child = Command::new(env::current_exe().unwrap());
-        child.args(["--ignored", "settings_that_can_lose_commits_are_logged"]);
-        String::from_utf8(child.env(URL, url).output().unwrap().stderr).unwrap()
-    };
     let server = Server::start_with(&[("fsync", "off"), ("synchronous_commit", "off")]);
     let unsafe_log = log(server.url());
     assert!(unsafe_log.contains("`fsync` is off"), "{unsafe_log}");
@@ -233,4 +227,15 @@ fn settings_that_can_lose_commits_are_logged() {
         local_log.contains("`synchronous_commit` is `local`"),
         "{local_log}"
     );
+}
+
+const URL: &str = "ZCTOR_TEST_URL_OF_CHILD";
+
+/// Returns what a start logs.
+pub(super) fn log(url: String) -> String {
+    let mut child = Command::new(env::current_exe().unwrap());
+    child.args(["--ignored", "settings_that_can_lose_commits_are_logged"]);
+    let output = child.env(URL, url).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stderr).unwrap()
 }

@@ -129,10 +129,13 @@ pub(super) struct Frozen {
 
 impl Frozen {
     pub(super) fn after(server: &Server, sql: &str) -> Frozen {
+        Frozen::at(&server.url(), sql)
+    }
+
+    pub(super) fn at(url: &str, sql: &str) -> Frozen {
         let runtime = Builder::new_current_thread().enable_all().build().unwrap();
-        let url = server.url();
         let (client, connection) = runtime
-            .block_on(tokio_postgres::connect(&url, NoTls))
+            .block_on(tokio_postgres::connect(url, NoTls))
             .unwrap();
         runtime.spawn(connection);
         let frozen = Frozen { client, runtime };

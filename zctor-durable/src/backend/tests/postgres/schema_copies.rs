@@ -7,10 +7,11 @@ use super::rig::{
     Frozen, SERVER, assert_says, grant, join, new_schema, new_store, refusal, url_of_new_role,
 };
 use super::support::Server;
+use crate::backend::Backend;
 use crate::backend::postgres::schema;
 use crate::backend::tests::migrations::command_in;
 use crate::backend::tests::orders::{order, orders};
-use crate::backend::tests::rig::state;
+use crate::backend::tests::rig::{block_on, state};
 use crate::error::ErrorKind;
 
 fn empty_copy(name: &str) -> String {
@@ -41,11 +42,31 @@ fn copy_of_the_schema_starts_as_one_new_store_with_its_tables() {
     assert_eq!(ids[0], ids[1]);
     assert_ne!(ids[0], node.session.store_id);
 
+    let node = join(url, 4);
+    let unlisted = || {
+        block_on(node.backend.prepare_table(view.clone(), node.session.node))
+            .map(drop)
+            .unwrap_err()
+    };
+    SERVER.sql(&format!(
+        "TRUNCATE {name}.zctor_tables; ALTER TABLE {name}.orders ENABLE ROW LEVEL SECURITY"
+    ));
+    assert_says(&unlisted(), &["row-level security"]);
+    SERVER.sql(&format!(
+        "CREATE POLICY every ON {name}.orders USING (true)"
+    ));
+    let error = unlisted();
+    assert_says(&error, &["`orders` has rows"]);
+    SERVER.sql(&format!("{0}; {0}", command_in(&error.to_string())));
+    node.start(view);
+
     SERVER.sql(&format!(
         "SELECT 'TRUNCATE {name}.' || tablename FROM pg_tables WHERE schemaname = '{name}' AND tablename <> 'orders' \\gexec"
     ));
     assert_says(&refusal(url), &["orders has rows"]);
-    SERVER.sql(&format!("TRUNCATE {name}.orders"));
+    SERVER.sql(&format!(
+        "TRUNCATE {name}.orders; INSERT INTO {name}.zctor_losses VALUES (1)"
+    ));
     assert_ne!(start(3), ids[0]);
 }
 
@@ -87,7 +108,21 @@ fn store_that_may_have_data_starts_only_after_the_named_command() {
     SERVER.sql(command_in(&error.to_string()));
     assert_eq!(join(&url, 1).keys(None, 9), "a");
     SERVER.sql(command_in(&error.to_string()));
-    assert_says(&refusal(&url), &["`zctor_store` has 2 rows"]);
+    let id = join(&url, 2).session.store_id;
+
+    SERVER.sql(&format!(
+        "INSERT INTO {name}.zctor_store VALUES ('second', 1)"
+    ));
+    let error = refusal(&url);
+    assert_says(&error, &["`zctor_store` has 2 rows", &id, "second"]);
+    let remedy = error.to_string().replace('…', "second");
+    SERVER.sql(
+        remedy
+            .split('`')
+            .find(|part| part.starts_with("DELETE"))
+            .unwrap(),
+    );
+    assert_eq!(join(&url, 3).keys(None, 9), "a");
 }
 
 #[test]
