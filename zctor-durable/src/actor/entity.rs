@@ -185,7 +185,7 @@ impl Entity {
             }
             Found::Unreadable(error) => {
                 let error = format!("its version or text is invalid: {error}");
-                Err(self.unreadable(&address, true, &error))
+                Err(self.unreadable(&address, ErrorKind::Unreadable, &error))
             }
             Found::Receipt(_) | Found::ReceiptIds(_) => {
                 unreachable!("a read finds what it asks for")
@@ -201,7 +201,13 @@ impl Entity {
     ) -> Result<Loaded, Miss> {
         let (address, row, receipts) = self.read_rows(tenure, id, typed).await?;
         let restored = typed.restore(&self.kind, row.as_ref());
-        restored.map_err(|error| self.unreadable(&address, row.is_some(), &error))?;
+        let kind = match &row {
+            None => ErrorKind::Panic,
+            // During a rollout, a later owner can read it.
+            Some(row) if row.version > self.kind.settings.version => ErrorKind::Unavailable,
+            Some(_) => ErrorKind::Unreadable,
+        };
+        restored.map_err(|error| self.unreadable(&address, kind, &error))?;
         let unreadable = &self.kind.parts.delivery.unreadable;
         unreadable.clear(&address, Record::State);
         Ok(Loaded {
@@ -214,19 +220,14 @@ impl Entity {
     }
 
     /// Reports a state that cannot be made.
-    fn unreadable(&self, address: &Address, has_row: bool, error: &str) -> Miss {
-        let text = if has_row {
-            format!("the stored state of {address:#} cannot be read, and is left as it is: {error}")
-        } else {
+    fn unreadable(&self, address: &Address, kind: ErrorKind, error: &str) -> Miss {
+        let text = if kind == ErrorKind::Panic {
             format!("the factory of {address} {error}")
+        } else {
+            format!("the stored state of {address:#} cannot be read, and is left as it is: {error}")
         };
         let unreadable = &self.kind.parts.delivery.unreadable;
         unreadable.report(&self.kind.engine, address, Record::State, &text);
-        let kind = if has_row {
-            ErrorKind::Unreadable
-        } else {
-            ErrorKind::Panic
-        };
         Miss::Final(RouteError::Unavailable(text), kind)
     }
 

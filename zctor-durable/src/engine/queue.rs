@@ -1,4 +1,4 @@
-//! A queue with many senders, from which one task takes all items at once.
+//! A queue with many senders, from which one task takes all items together.
 
 use std::future::poll_fn;
 use std::sync::Mutex;
@@ -80,7 +80,7 @@ impl<T> Queue<T> {
     }
 }
 
-/// Gives other services a turn, even if a task's queue and database always answer at once.
+/// Gives other services a turn, even if a task's queue and database always answer immediately.
 pub(crate) async fn yield_now() {
     let mut has_yielded = false;
     poll_fn(|cx| {

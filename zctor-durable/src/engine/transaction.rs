@@ -136,7 +136,7 @@ impl Transaction {
         Some(Lost::Aborted(if self.is_blocked {
             cause
         } else {
-            cause.context(earlier)
+            StoreError::unavailable(earlier).caused_by(cause)
         }))
     }
 

@@ -18,7 +18,7 @@ pub(crate) async fn run(
     hooks: &[Arc<dyn CommitHook>],
     mut shutdown: ShutdownHook,
 ) {
-    // Even if the task is dropped with its system. The queue would otherwise keep its callers waiting.
+    // Closes the queues even if the task is dropped with its system, or their callers would keep waiting.
     let _closes = Closes(&engine, hooks);
     let mut committer = Committer::new(Arc::clone(&engine), term, hooks);
     'work: while let Some(work) = next_work(&engine, &mut shutdown).await {

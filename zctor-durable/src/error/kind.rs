@@ -1,5 +1,8 @@
 //! [`ErrorKind`]: the cause of an error, as a value that a program can match.
 
+use std::error::Error;
+use std::fmt::Debug;
+
 use zctor::{AskError, extend};
 
 /// The cause of a failed call to a durable actor, or of a [`StoreError`](crate::StoreError).
@@ -23,25 +26,32 @@ pub enum ErrorKind {
     HandlerFailed = 5,
     /// The handler, a view or the factory has panicked.
     Panic = 6,
-    /// A stored value or a reply does not fit this program's types, or the database is damaged.
+    /// A stored value, or a reply from a receipt or another node, is damaged or does not fit this program's types.
     Unreadable = 7,
-    /// The database or a node is down, overloaded or slow, so a retry may succeed. A command may have
-    /// been applied, so repeat it with the same ID.
+    /// The database or a node is down, overloaded or slow, or a rollout is under way, so a retry may
+    /// succeed. A command may have been applied, so repeat it with the same ID.
     Unavailable = 8,
-    /// The store's location, a setting, a role's rights or the database's schema must be corrected.
+    /// The store's location, a setting, a role's rights or the database's schema must be corrected. Only a
+    /// `StoreError` has this kind. Calls and repairs are `Unavailable` meanwhile, as in any outage of the store.
     Configuration = 9,
-    /// Any other cause, such as a deadlock or a failed query of a watch. Match it with `_`, because a
-    /// later version may give such a cause another kind.
+    /// Any other cause, such as a deadlock. Match it with `_`, because a later version
+    /// may give such a cause another kind.
     Other = 10,
 }
 
 impl ErrorKind {
     /// Returns the kind of an error from a durable actor's handle or watch.
     ///
-    /// A node of zctor 0.1.3 names no cause but a reused ID. So if such a node has the key, any other
-    /// `Rejected` has the kind `Other`, and each `AskError::Unavailable` the kind `Unavailable`.
+    /// The node of a watched key names no cause, and a node of zctor 0.1.3 or earlier names only a reused ID.
+    /// Without a cause, `Rejected` has the kind `Other`, and `AskError::Unavailable` the kind `Unavailable`.
     #[must_use]
-    pub fn of<E>(error: &AskError<E>) -> ErrorKind {
+    pub fn of<E: Debug>(error: &AskError<E>) -> ErrorKind {
+        // An ordinary actor has forwarded the ask.
+        if let (AskError::NoReply { .. }, Some(cause)) = (error, error.source()) {
+            return cause
+                .downcast_ref::<AskError>()
+                .map_or(ErrorKind::Other, ErrorKind::of);
+        }
         ErrorKind::from_code(extend::error_code(error)).unwrap_or_else(|| match error {
             AskError::Failed(_) => ErrorKind::Declared,
             AskError::Crashed { .. } => ErrorKind::Panic,

@@ -129,6 +129,10 @@ impl StoreError {
         StoreError::of_kind(self.kind, text).caused_by(self)
     }
 
+    pub(crate) fn with_kind(self, kind: ErrorKind) -> StoreError {
+        StoreError { kind, ..self }
+    }
+
     pub(crate) fn with_remedy(mut self, remedy: &str) -> StoreError {
         self.text = format!("{}; {remedy}", self.text).into();
         self

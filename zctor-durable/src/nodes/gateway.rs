@@ -68,7 +68,7 @@ impl GatewayActor for GatewayState {
                 bytes,
                 reply: Some(reply),
                 held: Bytes::new(),
-                kinds: request.kinds,
+                knows_codes: request.knows_codes,
             })),
         };
         inbox.attempt(&request.key, attempt, Some(&contact.name));
@@ -193,7 +193,7 @@ struct Forwarded {
     bytes: usize,
     reply: Option<Reply<Answer>>,
     held: Bytes,
-    kinds: bool,
+    knows_codes: bool,
 }
 
 impl Replier for Forwarded {
@@ -210,7 +210,7 @@ impl Replier for Forwarded {
         let held = std::mem::take(&mut self.held);
         if let Some(reply) = self.reply.take() {
             reply.send(result.map_or_else(
-                |miss| Answer::of(miss, self.kinds),
+                |miss| Answer::of(miss, self.knows_codes),
                 |()| Answer::Reply(held),
             ));
         }
@@ -221,7 +221,7 @@ impl Drop for Forwarded {
     fn drop(&mut self) {
         self.node.counts.received.remove(self.bytes);
         if let Some(reply) = self.reply.take() {
-            reply.send(Answer::of(Miss::dropped(), self.kinds));
+            reply.send(Answer::of(Miss::dropped(), self.knows_codes));
         }
     }
 }

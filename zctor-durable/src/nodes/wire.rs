@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use zctor::actor;
-use zctor::extend::{NO_HANDLER, RouteError};
+use zctor::extend::RouteError;
 use zctor_cluster::ClusterEvent;
 
 use super::copies::Rank;
@@ -197,9 +197,9 @@ pub(super) struct Request {
     /// The milliseconds since an attempt of unknown outcome was sent.
     pub(super) doubt: Option<u64>,
     pub(super) body: Bytes,
-    /// True if the sender can decode the answers that have an `ErrorKind`.
+    /// True if the sender can decode the answers that have the code of an `ErrorKind`.
     #[serde(default)]
-    pub(super) kinds: bool,
+    pub(super) knows_codes: bool,
 }
 
 impl Request {
@@ -214,7 +214,7 @@ impl Request {
             is_id_automatic: false,
             doubt: None,
             body,
-            kinds: true,
+            knows_codes: true,
         }
     }
 }
@@ -234,13 +234,13 @@ pub(super) enum Answer {
 }
 
 impl Answer {
-    /// `kinds` is the field of the request.
-    pub(super) fn of(miss: Miss, kinds: bool) -> Answer {
+    /// Returns the most precise answer that the sender of the request can decode.
+    pub(super) fn of(miss: Miss, knows_codes: bool) -> Answer {
         match miss {
-            Miss::Final(RouteError::Rejected(reason), kind) if kinds => {
+            Miss::Final(RouteError::Rejected(reason), kind) if knows_codes => {
                 Answer::RejectedAs(kind.code(), reason)
             }
-            Miss::Final(RouteError::Unavailable(reason), kind) if kinds => {
+            Miss::Final(RouteError::Unavailable(reason), kind) if knows_codes => {
                 Answer::UnavailableAs(kind.code(), reason)
             }
             Miss::Retryable(reason) => Answer::Passing(reason),
@@ -263,8 +263,7 @@ impl Answer {
             Answer::Passing(reason) => Miss::Retryable(reason),
             Answer::Unknown(reason) => Miss::Unknown(reason),
             Answer::Unavailable(reason) => Miss::of(RouteError::Unavailable(reason)),
-            // Only earlier releases send this variant, and 0.1.3 marks a reused ID with this suffix.
-            Answer::Rejected(reason) if reason.ends_with(NO_HANDLER) => {
+            Answer::Rejected(reason) if is_reused_id(&reason) => {
                 Miss::Final(RouteError::Rejected(reason), ErrorKind::ReusedId)
             }
             Answer::Rejected(reason) => Miss::of(RouteError::Rejected(reason)),
@@ -274,4 +273,9 @@ impl Answer {
             Answer::UnavailableAs(code, reason) => coded(RouteError::Unavailable(reason), code),
         })
     }
+}
+
+/// Recognizes the answer of releases up to 0.1.3, which send no codes. Their text cannot change any more.
+fn is_reused_id(reason: &str) -> bool {
+    reason.starts_with("the ID \"") && reason.contains("\" was used for another message; ")
 }

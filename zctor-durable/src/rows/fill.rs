@@ -231,7 +231,7 @@ impl Filler {
         let after = after
             .map(|key| table.key_value(&key))
             .transpose()
-            .map_err(StoreError::unavailable)?;
+            .map_err(StoreError::unreadable)?;
         let (equal, range) = (Vec::new(), after.map(|key| (Excluded(key), Unbounded)));
         // The fields may be large, or unreadable.
         let mut narrow = Table::clone(&table);

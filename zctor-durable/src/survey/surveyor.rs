@@ -58,7 +58,7 @@ impl Surveyor {
         })
     }
 
-    /// Has the waiting work counted again.
+    /// Requests a new count of the waiting work.
     pub(crate) fn request(&self) {
         self.requests.push(());
     }
@@ -183,7 +183,7 @@ impl Surveyor {
 }
 
 impl CommitHook for Surveyor {
-    /// Has a kind reported if a message was stored for it, and no enum claims it.
+    /// Requests a survey if a message was stored for a kind that no enum claims, so that the kind is reported.
     fn stored(&self, batch: &Batch, _: &[Head]) {
         let mut last = None;
         for message in batch.new_messages().filter(|message| message.due != NEVER) {

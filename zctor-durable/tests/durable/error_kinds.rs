@@ -1,6 +1,8 @@
 //! Each cause of a failed call has its `ErrorKind`, wherever the key is, and keeps its variant of `AskError`.
 
-use zctor::AskError;
+use std::fmt::Debug;
+
+use zctor::prelude::*;
 use zctor_durable::ErrorKind;
 use zctor_durable::prelude::*;
 
@@ -10,7 +12,7 @@ use crate::rig::{on_both, on_file};
 use crate::{MINUTE, SECOND};
 
 #[track_caller]
-fn kind<T, E>(result: Result<T, AskError<E>>) -> ErrorKind {
+fn kind<T, E: Debug>(result: Result<T, AskError<E>>) -> ErrorKind {
     ErrorKind::of(&result.err().expect("the call should fail"))
 }
 
@@ -71,13 +73,20 @@ fn causes_on_this_node_and_on_another_have_their_kinds() {
 }
 
 #[test]
-fn newer_state_on_another_node_is_unreadable_and_outage_is_unavailable() {
+fn failed_upgrade_on_another_node_is_unreadable_but_rollout_and_outage_are_unavailable() {
     on_fleet(async |fleet| {
         let newer = fleet.host_with("a", |builder| builder.version(2, |_, state| Ok(state)));
         run(&newer.await.notebooks, "k", &[Step::Write(1)]).await;
         fleet.shut_down("a").await;
         let _older = fleet.host("b").await;
         let notebooks = fleet.caller("web").await;
+        let too_new = notebooks.get("k").lines().await;
+        assert_eq!(unavailable(too_new), ErrorKind::Unavailable);
+
+        fleet.shut_down("b").await;
+        let _broken = fleet
+            .host_with("c", |builder| builder.version(3, |_, _| Err("no".into())))
+            .await;
         let unreadable = notebooks.get("k").lines().await;
         assert_eq!(unavailable(unreadable), ErrorKind::Unreadable);
 
@@ -109,5 +118,28 @@ fn wrong_url_and_second_start_are_errors_of_configuration() {
         let (store, _first) = rig.start_with(|builder| builder).await;
         let second = Notebook::durable(&store, |_| NotebookState::default()).await;
         assert_eq!(second.unwrap_err().kind(), ErrorKind::Configuration);
+    });
+}
+
+#[actor]
+enum Front {
+    #[reply(Vec<u32>, deferred)]
+    Pass(Step),
+}
+
+struct FrontState(Durable<Notebook>);
+
+#[handlers]
+impl FrontActor for FrontState {
+    fn pass(&mut self, step: Step, reply: Reply<Vec<u32>>) {
+        self.0.get("k").run(vec![step]).forward(reply);
+    }
+}
+
+#[test]
+fn forwarded_call_keeps_its_kind() {
+    on_file(async |rig| {
+        let front = Front::spawn(&rig.node.system(), FrontState(rig.start().await));
+        assert_eq!(kind(front.pass(Step::Panic).await), ErrorKind::Panic);
     });
 }

@@ -187,15 +187,9 @@ fn taken_altered_or_dropped_table_is_named_with_its_remedy() {
         eventually("the table is named", || {
             problems(&node).contains("the table `items` is missing")
         });
-        has(
-            &shelves
-                .rows::<Item>()
-                .page(1)
-                .wait()
-                .unwrap_err()
-                .to_string(),
-            &["`items` is missing"],
-        );
+        let error = shelves.rows::<Item>().page(1).wait().unwrap_err();
+        has(&error.to_string(), &["`items` is missing"]);
+        assert_eq!(error.kind(), zctor_durable::ErrorKind::Configuration);
         assert_eq!(node.deposit("ann", 1), 1);
         start::<Shelf>(&other).unwrap();
         delayed.join().unwrap();

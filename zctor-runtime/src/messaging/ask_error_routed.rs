@@ -46,7 +46,9 @@ impl<E> AskError<E> {
     }
 
     pub(super) fn coded(mut self, code: u8) -> Self {
-        self.edit_note(&mut |note| note.code = code);
+        if code != 0 {
+            self.edit_note(&mut |note| note.code = code);
+        }
         self
     }
 

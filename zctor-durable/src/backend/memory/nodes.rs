@@ -58,7 +58,7 @@ impl Nodes {
             .get_or_insert_with(|| format!("memory{:x}", node.0));
         if applicant.store_id.is_some_and(|known| known != *store_id) {
             let other = "the simulated database has another store than at the start of this node";
-            return Err(StoreError::unavailable(other));
+            return Err(StoreError::configuration(other));
         }
         if applicant.timeline.is_some_and(|Timeline { number, mark }| {
             self.timeline < number && self.fence(mark.node).number < mark.number

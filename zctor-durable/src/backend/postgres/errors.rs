@@ -43,8 +43,8 @@ pub(super) enum Fault {
     Unfit(String),
     /// Like `Unfit`, but only for the moment.
     Busy(String),
-    /// Like `Unfit`, because of the user's table with this name.
-    Table(String, String),
+    /// The user's table with this name is locked, missing or changed, and the database is unchanged.
+    Table(String, String, ErrorKind),
     Driver(Error),
     /// The server has sent nothing for so long.
     Silent(Duration),
@@ -167,7 +167,7 @@ impl Fault {
     /// Returns the outcome of a commit that has met this fault.
     pub(super) fn into_failed(self, target: &Target) -> Failed {
         let outcome = match (&self, self.rollback_code()) {
-            (Fault::Table(name, _), _) => {
+            (Fault::Table(name, ..), _) => {
                 return Failed::Table(name.clone(), self.explain("write to", target));
             }
             (Fault::Unsent(_) | Fault::Unfit(_) | Fault::Busy(_), _) => Failed::Unavailable,
@@ -176,21 +176,28 @@ impl Fault {
             (_, Some(_)) => Failed::Unavailable,
             (_, None) => Failed::Unknown,
         };
-        outcome(self.explain("write to", target))
+        // Only in a commit is a bad value one that a handler has made.
+        let kind = match self.kind() {
+            ErrorKind::Other => ErrorKind::Unstorable,
+            kind => kind,
+        };
+        outcome(self.explain("write to", target).with_kind(kind))
     }
 
-    fn kind(&self) -> ErrorKind {
+    pub(super) fn kind(&self) -> ErrorKind {
         match (self, self.rollback_code()) {
+            (Fault::Unsent(error), _) => error.kind(),
+            (Fault::Table(.., kind), _) => *kind,
             (Fault::Unfit(_), _)
             | (_, Some(WRONG_ISOLATION | HIDDEN_ROWS | OTHER_DATABASE | NOT_EMPTY | "3F000")) => {
                 ErrorKind::Configuration
             }
-            // A missing right, table, column or function.
-            (_, Some(code)) if code.starts_with("42") => ErrorKind::Configuration,
-            (_, Some("XX001" | "XX002")) => ErrorKind::Unreadable,
-            (_, Some(code)) if code != MISSING_TELL && is_about_a_row(code) => {
-                ErrorKind::Unstorable
+            // A right, table, column or function is missing or changed.
+            (_, Some(code)) if code.starts_with("42") || code.starts_with("0A") => {
+                ErrorKind::Configuration
             }
+            (_, Some("XX001" | "XX002")) => ErrorKind::Unreadable,
+            (_, Some(code)) if code != MISSING_TELL && is_about_a_row(code) => ErrorKind::Other,
             _ => ErrorKind::Unavailable,
         }
     }
@@ -202,7 +209,7 @@ impl Fault {
         };
         match self {
             Fault::Unsent(error) => error,
-            Fault::Unfit(cause) | Fault::Busy(cause) | Fault::Table(_, cause) => failed(&cause),
+            Fault::Unfit(cause) | Fault::Busy(cause) | Fault::Table(_, cause, _) => failed(&cause),
             Fault::Silent(time) => failed(&format!("the server has not answered for {time:?}"))
                 .with_remedy("check the network, the server's load and its synchronous standbys"),
             Fault::Unreplicated => failed("the wait for a synchronous standby was cancelled")

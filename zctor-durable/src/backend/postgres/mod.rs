@@ -58,7 +58,7 @@ use super::seen::Seen;
 use super::table::layout::{Cells, Table};
 use super::table::selection::Selection;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
-use crate::error::StoreError;
+use crate::error::{ErrorKind, StoreError};
 use crate::ids::{MessageId, NodeId, ProcessId};
 use crate::time::WallTime;
 
@@ -234,7 +234,9 @@ impl Backend for Postgres {
             let limit = self.max_transaction() >> 20;
             let fault = Fault::Unfit(format!("a transaction has more than {limit} MiB"));
             let error = fault.explain("write to", &shared.pool.target);
-            return Box::pin(ready(Err(Failed::Refused(error))));
+            return Box::pin(ready(Err(Failed::Refused(
+                error.with_kind(ErrorKind::Unstorable),
+            ))));
         }
         let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()

@@ -36,7 +36,7 @@ impl LoginFailures {
     pub(super) fn kind(&self) -> ErrorKind {
         match self {
             LoginFailures::Files(_) => ErrorKind::Configuration,
-            LoginFailures::Servers(all) if all.iter().any(|(_, why)| why.is_refusal()) => {
+            LoginFailures::Servers(all) if all.iter().all(|(_, why)| why.is_refusal()) => {
                 ErrorKind::Configuration
             }
             LoginFailures::Servers(_) | LoginFailures::Password(_) => ErrorKind::Unavailable,

@@ -62,7 +62,7 @@ pub(in crate::backend::postgres) async fn prepare(
             result => result?,
         }
     }
-    Err(Fault::Unfit(format!(
+    Err(Fault::Busy(format!(
         "the table `{name}` needs another column, and another session keeps using it; see `pg_stat_activity`, \
          and start again when that transaction has ended"
     )))

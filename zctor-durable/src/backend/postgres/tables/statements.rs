@@ -91,7 +91,7 @@ async fn blame(connection: &Connection, schema: &str, table: &Table, fault: Faul
         }
         Some(cause) => altered(table, &cause),
     };
-    Fault::Table(name.clone(), reason)
+    Fault::Table(name.clone(), reason, fault.kind())
 }
 
 /// Returns the session that has the strongest and oldest lock on a table. Its query may have customers' data.
