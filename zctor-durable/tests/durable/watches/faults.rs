@@ -10,6 +10,7 @@ use zctor::{AskError, System};
 use crate::account::{AccountState, Entry, Order};
 use crate::nodes::bank::{Bank, Role};
 use crate::nodes::faults::{explore_scenario, settle};
+use crate::nodes::fleet::on_fleet;
 use crate::nodes::troubles::Trouble::{self, *};
 use crate::{MS, SECOND};
 
@@ -200,4 +201,26 @@ fn watchers_get_committed_values_in_order_through_freezes_and_partitions() {
         BreakConnections,
         Outage,
     ]);
+}
+
+/// A later change would hide a missed one, so the explorations above seldom see this race.
+#[test]
+fn last_change_during_the_run_of_a_query_reaches_its_watcher() {
+    on_fleet(async |fleet| {
+        let host = fleet.host("a").await;
+        for key in (0..50).map(|key| key.to_string()) {
+            let notebook = host.notebooks.get(&key);
+            notebook.append(1).await.unwrap();
+            // While this commit is under way, the query and the last change can gather in one batch.
+            let second = notebook.append(2).send();
+            let watch = host.notebooks.watch(&key).lines();
+            let complete = watch.until(|lines| lines.len() == 3).timeout(BOUND);
+            let complete = host.node.spawn(complete);
+            let pause = Duration::from_micros(fleet.sim.random() % 2_000);
+            fleet.sleep(pause).await;
+            notebook.append(3).await.unwrap();
+            second.await.unwrap();
+            complete.await.unwrap().unwrap();
+        }
+    });
 }
