@@ -19,7 +19,7 @@ use crate::rows::read::Rows;
 use crate::rows::tables::Tables;
 use crate::store::Store;
 use crate::watch::client::watcher::Watches;
-use crate::watch::stream::{WatchSource, WatchedKey};
+use crate::watch::stream::{Watch, WatchSource, WatchedKey};
 use crate::workflow::ask::Askable;
 
 /// The durable actors of the enum `P`, one for each key. [`durable`](crate::SpawnDurable::durable)
@@ -169,6 +169,14 @@ impl<P: DurableActor> Durable<P> {
 impl<P: DurableActor> Clone for Durable<P> {
     fn clone(&self) -> Self {
         Durable(Arc::clone(&self.0))
+    }
+}
+
+impl WatchedKey {
+    /// Returns the watch of a query.
+    // With the bound `Remote`, the compiler would report each field without serde a second time.
+    pub fn watch<Q: DurableActor, T: 'static, E: 'static>(self, message: Q) -> Watch<T, E> {
+        self.stream(message)
     }
 }
 

@@ -37,7 +37,7 @@ pub(crate) trait WatchSource: Send + Sync {
 
 impl WatchedKey {
     /// Encodes the query.
-    pub fn watch<Q: Remote, T: 'static, E: 'static>(self, message: Q) -> Watch<T, E> {
+    pub(crate) fn stream<Q: Remote, T: 'static, E: 'static>(self, message: Q) -> Watch<T, E> {
         let envelope = extend::envelope(message);
         let message = extend::variant::<Q>(&envelope).name();
         let body = messages::encode::<Q>(&envelope).map_err(RouteError::MessageEncoding);
