@@ -38,6 +38,7 @@ use self::lookup::Lookup;
 use self::records::{Address, Dead, Receipt, StateRow};
 use self::roster::Shards;
 use self::table::layout::{Cells, Table};
+use self::table::rename::Rename;
 use self::table::selection::Selection;
 use crate::error::StoreError;
 use crate::ids::{CommitNumber, IdClock, MessageId, NodeId};
@@ -79,8 +80,8 @@ pub(crate) trait Backend: Lookup {
     fn dead_letters(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>>;
     /// Creates a user's table, or adds what `difference::plan` finds missing. Deletes the marks of a view if
     /// it creates its table or adds a column. A store with one process then carries the marks over to
-    /// the fence `node`, which a shared store does with each claim.
-    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<()>;
+    /// the fence `node`, which a shared store does with each claim. Returns the columns that seem renamed.
+    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<Vec<Rename>>;
     /// Returns rows of a user's table from one moment, which has all commits that any node has had answered.
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>>;
     /// Returns the shards whose marks are filled, and have their present epochs and this view's signature.

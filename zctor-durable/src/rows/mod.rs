@@ -3,6 +3,7 @@
 //! `#[actor]` passes an enum's tables to `declared.rs`, `convert/` finds their columns, and `tables.rs` keeps
 //! them. `view.rs` computes the rows of each changed state, and `fill.rs` those of states that were stored
 //! before the view. `open.rs` takes part in each commit. `read.rs` is the typed read, on top of `paging.rs`.
+//! `renamed.rs` reports a column that seems renamed.
 //!
 //! Each database has its statements in `backend/`, and `api/append.rs` gives the context its method.
 
@@ -13,5 +14,6 @@ mod filling;
 pub(crate) mod open;
 pub(crate) mod paging;
 pub(crate) mod read;
+mod renamed;
 pub(crate) mod tables;
 pub(crate) mod view;

@@ -12,6 +12,7 @@ use zctor::extend::guard::lock;
 use zctor_health::{Check, Panel, Problem, Report, Series, Severity};
 
 use super::filling::Filling;
+use super::renamed::RenamedColumns;
 use super::tables::Tables;
 use crate::backend::Head;
 use crate::backend::batch::Batch;
@@ -81,6 +82,7 @@ impl Block {
 pub(crate) struct OpenTables {
     engine: Arc<Engine>,
     state: Mutex<State>,
+    pub(crate) renamed: RenamedColumns,
 }
 
 #[derive(Default)]
@@ -96,6 +98,7 @@ impl OpenTables {
         Arc::new(OpenTables {
             engine: Arc::clone(engine),
             state: Mutex::default(),
+            renamed: RenamedColumns::default(),
         })
     }
 
@@ -174,6 +177,9 @@ impl OpenTables {
             return;
         }
         report.check(CHECK);
+        for problem in self.renamed.problems() {
+            report.problem(CHECK, problem);
+        }
         for (name, block) in &state.blocks {
             if block.is_reported(now) {
                 let mut problem =

@@ -42,7 +42,7 @@ impl Tables {
             |name: &&String| tables.all().filter(|table| table.name == **name).count() > 1;
         if let Some(name) = tables.all().map(|table| &table.name).find(is_repeated) {
             return Err(format!(
-                "two types of rows have the table `{name}`; give one another name in `#[row(table = …)]`"
+                "two types of rows have the table `{name}`; give the newer type another name in `#[row(table = …)]`, because the existing rows stay in this table"
             ));
         }
         Ok(tables)

@@ -187,7 +187,13 @@ impl Store {
             .as_ref()
             .map_or(NodeId::NONE, |tenure| tenure.term.node);
         for table in tables {
-            self.engine.backend.prepare_table(table, node).await?;
+            let prepared = self.engine.backend.prepare_table(Arc::clone(&table), node);
+            for rename in prepared.await? {
+                self.parts
+                    .tables
+                    .renamed
+                    .watch(&self.engine, &table, rename);
+            }
         }
         Ok(())
     }

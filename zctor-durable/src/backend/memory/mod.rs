@@ -27,6 +27,7 @@ use super::records::{Address, Dead, Slot};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::seen::Seen;
 use super::table::layout::{Cells, Table};
+use super::table::rename::Rename;
 use super::table::selection::Selection;
 use super::table::writes::MarkChange;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
@@ -294,7 +295,7 @@ impl Backend for Memory {
     }
 
     /// This meets no fault, because simulations expect the start of an enum to succeed.
-    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<()> {
+    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<Vec<Rename>> {
         let Records { tables, nodes, .. } = &mut lock(&self.tables).rows;
         let prepared = tables.prepare(&table);
         if prepared.is_ok() && !nodes.is_shared() {

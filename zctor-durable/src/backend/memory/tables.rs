@@ -7,6 +7,8 @@ use super::nodes::Nodes;
 use crate::backend::roster::Shards;
 use crate::backend::table::difference::{Existing, ExistingColumn, plan};
 use crate::backend::table::layout::{Cells, Column, KEY, SEQ, Table};
+use crate::backend::table::remedy::Dialect;
+use crate::backend::table::rename::{self, Rename};
 use crate::backend::table::selection::{Segment, Selection};
 use crate::backend::table::value::Value;
 use crate::backend::table::writes::{MarkChange, TableBatch};
@@ -43,7 +45,7 @@ fn pick<T: Clone>(values: &[T], positions: &[usize]) -> Vec<T> {
 }
 
 impl UserTables {
-    pub(super) fn prepare(&mut self, table: &Table) -> Result<(), StoreError> {
+    pub(super) fn prepare(&mut self, table: &Table) -> Result<Vec<Rename>, StoreError> {
         let stored = self.0.entry(table.name.clone()).or_insert_with(|| Stored {
             owner: (table.kind.clone(), table.view.is_some()),
             columns: table.columns.clone(),
@@ -51,7 +53,8 @@ impl UserTables {
             indexes: [(vec![KEY, SEQ], BTreeSet::new())].into(),
             marks: HashMap::new(),
         });
-        let additions = plan(table, &stored.existing()).map_err(StoreError::configuration)?;
+        let existing = stored.existing();
+        let additions = plan(table, &existing).map_err(StoreError::configuration)?;
         for column in pick(&table.columns, &additions.columns) {
             stored.columns.push(column);
             stored
@@ -66,7 +69,7 @@ impl UserTables {
             let entries = stored.rows.values().map(|row| pick(row, &index)).collect();
             stored.indexes.insert(index, entries);
         }
-        Ok(())
+        Ok(rename::of_this_start(table, &existing))
     }
 
     /// Returns the stored position of each of a table's columns.
@@ -205,6 +208,7 @@ impl Stored {
     fn existing(&self) -> Existing {
         let names = Vec::from_iter(self.columns.iter().map(|column| column.name.clone()));
         Existing {
+            dialect: Dialect::Memory,
             owner: Some(self.owner.clone()),
             columns: self.columns.iter().map(ExistingColumn::from).collect(),
             primary_key: pick(&names, &[KEY, SEQ]),

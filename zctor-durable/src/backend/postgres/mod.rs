@@ -56,6 +56,7 @@ use super::records::{Address, Dead};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
 use super::seen::Seen;
 use super::table::layout::{Cells, Table};
+use super::table::rename::Rename;
 use super::table::selection::Selection;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
 use crate::error::{ErrorKind, StoreError};
@@ -315,7 +316,7 @@ impl Backend for Postgres {
         })
     }
 
-    fn prepare_table(&self, table: Arc<Table>, _: NodeId) -> Answer<()> {
+    fn prepare_table(&self, table: Arc<Table>, _: NodeId) -> Answer<Vec<Rename>> {
         self.ask(
             Via::Tables,
             "prepare a table in",

@@ -41,6 +41,7 @@ use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::records::{Address, Dead, Slot};
 use super::roster::Shards;
 use super::table::layout::{Cells, Table};
+use super::table::rename::Rename;
 use super::table::selection::Selection;
 use super::table::writes::altered;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
@@ -305,7 +306,7 @@ impl Backend for Sqlite {
         self.look_up(move |connection| reads::dead_letters(connection, from, limit))
     }
 
-    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<()> {
+    fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<Vec<Rename>> {
         let writer = Arc::clone(&self.writer);
         self.blocking(move |path| {
             let mut writer = lock(&writer);

@@ -22,6 +22,14 @@ pub(crate) fn seq_of(cells: &[Value]) -> i64 {
     }
 }
 
+/// Returns true if a name is as safe for SQL as those that `#[derive(Row)]` accepts.
+pub(super) fn is_plain(name: &str) -> bool {
+    name.len() <= 63
+        && name
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_'))
+}
+
 /// Its JSON is a stored format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Table {
@@ -65,15 +73,13 @@ impl Table {
     /// Returns the table with other columns, and the indexes that those allow. Both come from a file, so this
     /// returns None unless they are as safe for SQL as the names that `#[derive(Row)]` accepts.
     pub(crate) fn with_columns(self, columns: Vec<Column>) -> Option<Table> {
-        let is_plain = |name: &String| {
-            name.len() <= 63
-                && name
-                    .bytes()
-                    .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_'))
-        };
         let names = Vec::from_iter(columns.iter().map(|column| &column.name));
         let is_valid = names.get(..FIRST_FIELD)? == ["key", "seq"]
-            && names.iter().copied().chain([&self.name]).all(is_plain);
+            && names
+                .iter()
+                .copied()
+                .chain([&self.name])
+                .all(|name| is_plain(name));
         let moved = |at: &usize| {
             names.iter().position(|name| {
                 self.columns
@@ -91,6 +97,10 @@ impl Table {
             indexes,
             ..self
         })
+    }
+
+    pub(super) fn has_column(&self, name: &str) -> bool {
+        self.columns.iter().any(|column| column.name == name)
     }
 
     pub(crate) fn names(&self, columns: &[usize]) -> Vec<String> {

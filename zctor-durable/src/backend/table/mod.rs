@@ -1,10 +1,13 @@
 //! A user's table as a database sees it, without Rust types. `rows/` has the rest of that feature.
 //!
 //! `layout.rs` has the description of a table, and `value.rs` its cells. `difference.rs` compares a table with
-//! the one that a database has. `selection.rs` is a read, and `writes.rs` a part of a batch.
+//! the one that a database has, `remedy.rs` has the SQL for a difference, and `rename.rs` finds columns that
+//! seem renamed. `selection.rs` is a read, and `writes.rs` a part of a batch.
 
 pub(crate) mod difference;
 pub(crate) mod layout;
+pub(crate) mod remedy;
+pub(crate) mod rename;
 pub(crate) mod selection;
 pub(crate) mod sql;
 pub(crate) mod text;

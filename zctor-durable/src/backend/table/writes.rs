@@ -121,7 +121,8 @@ impl TableBatch {
 pub(crate) fn altered(Table { name, kind, .. }: &Table, cause: &str) -> String {
     format!(
         "the table `{name}` is missing, changed or not accessible ({cause}); undo that, or restart a node of `{kind}`, \
-         which creates a missing table and names any other difference"
+         which creates a missing table and names any other difference. A new table lacks the appended rows of \
+         the former one"
     )
 }
 

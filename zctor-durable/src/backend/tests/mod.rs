@@ -29,6 +29,8 @@ mod orders;
 #[cfg(all(unix, feature = "postgres"))]
 mod postgres;
 mod records;
+mod remedies;
+mod renames;
 mod rig;
 mod shared;
 pub(super) mod tables;

@@ -48,7 +48,7 @@ fn samples() -> Vec<(&'static str, Type, [Value; 2])> {
     ]
 }
 
-fn column(name: &str, of: Type, is_nullable: bool) -> Column {
+pub(super) fn column(name: &str, of: Type, is_nullable: bool) -> Column {
     let name = name.to_owned();
     Column {
         name,
@@ -111,16 +111,21 @@ pub(crate) fn later_pages(table: &Arc<Table>) -> impl Iterator<Item = Selection>
 }
 
 impl Node<'_> {
-    fn prepare(&self, table: &Arc<Table>) -> Result<(), String> {
+    pub(super) fn prepare(&self, table: &Arc<Table>) -> Result<(), String> {
         let prepared = self
             .backend
             .prepare_table(Arc::clone(table), self.session.node);
         self.wait::<_, ()>(Box::pin(async {
-            Ok(prepared.await.map_err(|error| error.to_string()))
+            Ok(prepared.await.map(drop).map_err(|error| error.to_string()))
         }))
     }
 
-    fn select(&self, table: &Arc<Table>, index: Option<usize>, segment: Segment) -> Vec<Cells> {
+    pub(super) fn select(
+        &self,
+        table: &Arc<Table>,
+        index: Option<usize>,
+        segment: Segment,
+    ) -> Vec<Cells> {
         self.wait(
             self.backend
                 .select(Selection::new(Arc::clone(table), index, segment, false, 9)),

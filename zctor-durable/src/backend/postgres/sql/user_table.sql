@@ -12,13 +12,15 @@ THEN
     END IF;
     IF EXISTS (SELECT FROM {table}) THEN
         RAISE 'the table `{name}` has rows, but no entry in `zctor_tables`; choose another name in '
-            '`#[row(table = ...)]`, or if the rows belong to this enum, run '
+            '`#[row(table = ...)]`, which leaves them behind, or if the rows belong to this enum, run '
             '`INSERT INTO %.zctor_tables VALUES (''{name}'', %, {is_view}) ON CONFLICT DO NOTHING`',
             quote_ident({schema_text}), quote_literal({kind}) USING ERRCODE = 'ZC006';
     END IF;
     INSERT INTO {schema}.zctor_tables VALUES ('{name}', {kind}, {is_view});
 ELSIF NOT EXISTS (SELECT FROM {schema}.zctor_tables WHERE name = '{name}' AND kind = {kind} AND is_view = {is_view}) THEN
-    RAISE 'the name `{name}` is taken; choose another in `#[row(table = ...)]`';
+    RAISE 'the name `{name}` is taken. If the enum was renamed, keep its states and rows with `#[tag("%")]`. '
+        'Otherwise choose another name in `#[row(table = ...)]`, which leaves the existing rows behind',
+        coalesce((SELECT kind FROM {schema}.zctor_tables WHERE name = '{name}' AND kind <> {kind}), 'OldName');
 END IF;
 {additions}
 -- The arguments are the ranges to delete, and then the columns of the rows to write.

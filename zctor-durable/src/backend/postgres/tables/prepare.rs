@@ -18,6 +18,8 @@ use crate::backend::postgres::statement::Statement;
 use crate::backend::postgres::{Target, indexes};
 use crate::backend::table::difference::{Existing, ExistingColumn, plan};
 use crate::backend::table::layout::Table;
+use crate::backend::table::remedy::Dialect;
+use crate::backend::table::rename::{self, Rename};
 
 struct Found {
     existing: Existing,
@@ -33,12 +35,16 @@ pub(in crate::backend::postgres) async fn prepare(
     connection: &Connection,
     target: &Target,
     table: Arc<Table>,
-) -> Result<(), Fault> {
+) -> Result<Vec<Rename>, Fault> {
     let (schema, name) = (target.schema(), &table.name);
+    let mut renames = None;
     // The last round only checks the result of the round before.
     for may_alter in (0..=ATTEMPTS).map(|_| true).chain([false]) {
         if let Some(found) = inspect(connection, schema, &table).await? {
             let additions = plan(&table, &found.existing).map_err(Fault::Unfit)?;
+            if renames.is_none() {
+                renames = Some(find_renames(connection, schema, &table, &found.existing).await?);
+            }
             if found.has_row_security {
                 check_policies(connection, schema, name).await?;
             }
@@ -49,7 +55,7 @@ pub(in crate::backend::postgres) async fn prepare(
                 let missing = additions.indexes.iter();
                 let missing = missing.map(|at| ddl::index(&table, &table.indexes[*at]));
                 tokio::spawn(indexes::build(target.clone(), missing.collect()));
-                return Ok(());
+                return Ok(renames.unwrap_or_default());
             }
         }
         if !may_alter {
@@ -66,6 +72,40 @@ pub(in crate::backend::postgres) async fn prepare(
         "the table `{name}` needs another column, and another session keeps using it; see `pg_stat_activity`, \
          and start again when that transaction has ended"
     )))
+}
+
+/// Another node or a migration may have added the newer column. But each layout leaves its function behind,
+/// which shows whether a release had the older column in that position, and none had neither column.
+async fn find_renames(
+    connection: &Connection,
+    schema: &str,
+    table: &Table,
+    existing: &Existing,
+) -> Result<Vec<Rename>, Fault> {
+    let mut renames = Vec::new();
+    for rename in rename::candidates(table, existing) {
+        let [had_older, had_neither] = [Some(&rename.from), None].map(|instead| {
+            let columns = table.columns.iter().filter_map(|column| {
+                if *column == rename.to {
+                    instead
+                } else {
+                    Some(column)
+                }
+            });
+            let layout = Table {
+                columns: columns.cloned().collect(),
+                ..table.clone()
+            };
+            has(schema, &ddl::function(&layout))
+        });
+        let evidence = Statement::new(format!(
+            "SELECT 1 WHERE ({had_older}) AND NOT ({had_neither})"
+        ));
+        if rename.is_new || !connection.query(&evidence).await?.is_empty() {
+            renames.push(rename);
+        }
+    }
+    Ok(renames)
 }
 
 /// Fails if row-level security can hide rows of the table.
@@ -111,8 +151,9 @@ async fn inspect(
                     WHERE indrelid = t.oid AND indisunique AND NOT indisprimary),
             row_security_active(t.oid)
         FROM pg_class t, LATERAL (
-            SELECT array_agg(attname::text) AS names, array_agg(format_type(atttypid, atttypmod)) AS types,
-                array_agg(NOT attnotnull) AS are_nullable
+            SELECT array_agg(attname::text ORDER BY attnum) AS names,
+                array_agg(format_type(atttypid, atttypmod) ORDER BY attnum) AS types,
+                array_agg(NOT attnotnull ORDER BY attnum) AS are_nullable
             FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0 AND NOT attisdropped
         ) a WHERE t.oid = to_regclass($1)",
         exists(schema, "zctor_tables"),
@@ -146,6 +187,7 @@ async fn inspect(
     };
     let is_unlisted = has_catalogue && listed.is_none() && row.try_get(3)?;
     let existing = Existing {
+        dialect: Dialect::Postgres(qualified(schema, &table.name)),
         columns: columns.collect(),
         owner: listed.or_else(|| is_unlisted.then(|| (table.kind.clone(), table.view.is_some()))),
         primary_key: strings(7)?,

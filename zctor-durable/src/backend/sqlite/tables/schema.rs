@@ -7,6 +7,8 @@ use super::cells::storage_class;
 use super::marks;
 use crate::backend::table::difference::{Additions, Existing, ExistingColumn, plan};
 use crate::backend::table::layout::{Column, Table};
+use crate::backend::table::remedy::Dialect;
+use crate::backend::table::rename::{self, Rename};
 use crate::backend::table::sql::list;
 use crate::backend::table::value::Type;
 use crate::backend::table::writes::MarkChange;
@@ -17,7 +19,7 @@ pub(crate) fn prepare(
     connection: &mut Connection,
     table: &Table,
     node: NodeId,
-) -> Result<Result<(), String>> {
+) -> Result<Result<Vec<Rename>, String>> {
     let (file, name) = (
         connection.transaction_with_behavior(TransactionBehavior::Immediate)?,
         &table.name,
@@ -33,6 +35,7 @@ pub(crate) fn prepare(
     if known.is_none() && is_empty_copy(&file, name)? {
         known = Some(table.clone());
     }
+    let mut renames = Vec::new();
     let additions = if is_new {
         let columns = list(&table.columns, |column| column.definition(storage_class));
         file.execute_batch(&format!(
@@ -41,7 +44,9 @@ pub(crate) fn prepare(
         let (columns, indexes) = (Vec::new(), (0..table.indexes.len()).collect());
         Additions { columns, indexes }
     } else {
-        match plan(table, &existing(&file, table, known.as_ref())?) {
+        let existing = existing(&file, table, known.as_ref())?;
+        renames = rename::of_this_start(table, &existing);
+        match plan(table, &existing) {
             Ok(additions) => additions,
             Err(reason) => return Ok(Err(reason)),
         }
@@ -75,7 +80,8 @@ pub(crate) fn prepare(
         "REPLACE INTO zctor_tables VALUES (?, ?, ?, ?)",
         (name, &table.kind, table.view.is_some(), json),
     )?;
-    file.commit().map(Ok)
+    file.commit()?;
+    Ok(Ok(renames))
 }
 
 /// Returns true for an empty table of our form. A copy of the schema has it without its entry.
@@ -125,6 +131,21 @@ fn columns(file: &Connection, name: &str, known: &[Column]) -> Result<Vec<Column
     columns.collect()
 }
 
+fn dialect(file: &Connection, name: &str) -> Result<Dialect> {
+    const CLASSES: &str = "SELECT lower(name), type FROM pragma_table_info(?)";
+    const INDEXED: &str = "
+        SELECT i.name, lower(c.name) FROM pragma_index_list(?) i, pragma_index_info(i.name) c WHERE c.name IS NOT NULL";
+    let pairs = |query: &str| -> Result<Vec<(String, String)>> {
+        file.prepare(query)?
+            .query_map([name], |row| row.try_into())?
+            .collect()
+    };
+    Ok(Dialect::Sqlite {
+        classes: pairs(CLASSES)?.into_iter().collect(),
+        indexed: pairs(INDEXED)?,
+    })
+}
+
 fn existing(file: &Connection, table: &Table, known: Option<&Table>) -> Result<Existing> {
     const OBSTACLES: &str = "
         SELECT 'the trigger `' || name || '`' FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ?1 COLLATE NOCASE
@@ -140,6 +161,7 @@ fn existing(file: &Connection, table: &Table, known: Option<&Table>) -> Result<E
         .concat(),
     );
     Ok(Existing {
+        dialect: dialect(file, name)?,
         owner: known.map(|known| (known.kind.clone(), known.view.is_some())),
         columns: columns(file, name, &types)?
             .iter()

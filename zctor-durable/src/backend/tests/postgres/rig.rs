@@ -18,7 +18,7 @@ use crate::error::StoreError;
 
 /// For the tests that leave the server as it is. Each has its own schema. Without `fsync`, each
 /// node would log a warning.
-pub(super) static SERVER: LazyLock<Server> =
+pub(in crate::backend::tests) static SERVER: LazyLock<Server> =
     LazyLock::new(|| Server::start_with(&[("fsync", "on")]));
 
 /// Returns the name of a schema that no other test has.
@@ -28,7 +28,7 @@ pub(super) fn new_schema() -> String {
 }
 
 /// Returns a new schema on the shared server, and its URL.
-pub(super) fn new_store() -> (String, String) {
+pub(in crate::backend::tests) fn new_store() -> (String, String) {
     let schema = new_schema();
     let url = format!("{}?schema={schema}", SERVER.url());
     (schema, url)
@@ -62,7 +62,7 @@ pub(super) fn grant(name: &str) {
     SERVER.sql(&grants.replace("service", name));
 }
 
-pub(super) fn join(url: &str, process: i64) -> Node<'static, Postgres> {
+pub(in crate::backend::tests) fn join(url: &str, process: i64) -> Node<'static, Postgres> {
     let backend = Box::new(connect(url).unwrap());
     let joined = block_on(backend.join(applicant(process))).unwrap();
     let session = joined.expect("a slot is free").session;

@@ -104,6 +104,7 @@ fn add_column_after(failures: u32) -> Result<(), StoreError> {
         node.backend
             .prepare_table(orders(&["status", "more"]), NodeId(0)),
     )
+    .map(drop)
 }
 
 #[test]

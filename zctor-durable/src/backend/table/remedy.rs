@@ -1,0 +1,134 @@
+//! The advice for a column that differs from its field. Each remedy keeps the rows, and says what it costs.
+
+use std::collections::BTreeMap;
+
+use zctor::extend::guard::plain;
+
+use super::layout::Column;
+use super::value::Type;
+
+const ONE_WAY: &str = "The release before can then neither use the table nor start, so stop its nodes first, \
+    and expect no rollback";
+
+/// The facts about a database that the SQL of a remedy needs.
+pub(crate) enum Dialect {
+    /// With the table's qualified name.
+    Postgres(String),
+    Sqlite {
+        /// Each column's name and storage class.
+        classes: BTreeMap<String, String>,
+        /// The names of an index and of a column, for each column of each index.
+        indexed: Vec<(String, String)>,
+    },
+    Memory,
+}
+
+pub(super) struct Remedies<'a> {
+    pub(super) table: &'a str,
+    pub(super) dialect: &'a Dialect,
+}
+
+fn quoted(name: &str) -> String {
+    format!("\"{}\"", plain(name).replace('"', "\"\""))
+}
+
+impl Remedies<'_> {
+    fn target(&self) -> String {
+        match self.dialect {
+            Dialect::Postgres(qualified) => qualified.clone(),
+            Dialect::Sqlite { .. } | Dialect::Memory => quoted(self.table),
+        }
+    }
+
+    fn run(&self, sql: &str) -> String {
+        match self.dialect {
+            Dialect::Postgres(_) => format!("run `{sql}`"),
+            Dialect::Sqlite { .. } => format!("stop the service, make a backup and run `{sql}`"),
+            Dialect::Memory => "run the SQL that this message has on a real database".to_owned(),
+        }
+    }
+
+    fn alter(&self, change: &str) -> String {
+        let sql = format!("ALTER TABLE {} {change};", self.target());
+        if let Dialect::Postgres(_) = self.dialect {
+            // A statement that waits for its lock keeps the running nodes out of the table.
+            return self.run(&format!(
+                "BEGIN; SET LOCAL lock_timeout = '2s'; {sql} COMMIT;"
+            ));
+        }
+        self.run(&sql)
+    }
+
+    pub(super) fn allow_null(&self, name: &str) -> String {
+        const ROLLBACK: &str =
+            "A rollback then starts, but cannot read a page that has a row without the value";
+        let column = quoted(name);
+        let run = if let Dialect::Sqlite { classes, indexed } = self.dialect {
+            // Most versions of SQLite cannot drop a constraint. The next start builds the indexes again.
+            let indexes = indexed.iter().filter(|(_, column)| column == name);
+            let drops = String::from_iter(
+                indexes.map(|(index, _)| format!("DROP INDEX {}; ", quoted(index))),
+            );
+            let class = plain(classes.get(name).map_or("ANY", String::as_str));
+            let table = self.target();
+            let run = self.run(&format!(
+                "BEGIN; {drops}ALTER TABLE {table} RENAME COLUMN {column} TO zctor_former; \
+                 ALTER TABLE {table} ADD COLUMN {column} {class}; UPDATE {table} SET {column} = zctor_former; \
+                 ALTER TABLE {table} DROP COLUMN zctor_former; COMMIT;"
+            ));
+            format!("{run} with `sqlite3 -bail`, which rewrites each row")
+        } else {
+            self.alter(&format!("ALTER COLUMN {column} DROP NOT NULL"))
+                + ", which locks the table for a moment"
+        };
+        format!("{run}. {ROLLBACK}")
+    }
+
+    /// Returns None unless the column's new type holds each value of the type `from`.
+    pub(super) fn widen(&self, column: &Column, from: &str) -> Option<String> {
+        let stored = match (from, column.of) {
+            ("smallint", Type::Integer) => "integer",
+            ("smallint" | "integer", Type::Bigint) => "bigint",
+            ("real", Type::Double) => "double",
+            _ => return None,
+        };
+        let run = if let Dialect::Sqlite { .. } = self.dialect {
+            // Both types have one storage class, so only the catalogue tells them apart.
+            let entry = |of| format!(r#"'"name":"{}","type":"{of}"'"#, column.name);
+            self.run(&format!(
+                "UPDATE zctor_tables SET layout = replace(layout, {}, {}) WHERE name = '{}';",
+                entry(from),
+                entry(stored),
+                self.table
+            ))
+        } else {
+            let run = self.alter(&format!(
+                "ALTER COLUMN {} TYPE {}",
+                column.quoted(),
+                column.of.name()
+            ));
+            format!("{run}, which locks the table while it rewrites each row")
+        };
+        Some(format!("{run}. {ONE_WAY}"))
+    }
+
+    pub(super) fn rename(&self, from: &str, to: &Column) -> String {
+        let run = self.alter(&format!(
+            "RENAME COLUMN {} TO {}",
+            quoted(from),
+            to.quoted()
+        ));
+        format!("{run}. {ONE_WAY}")
+    }
+
+    pub(super) fn copy(&self, from: &Column, to: &Column) -> String {
+        let [from, to] = [from, to].map(Column::quoted);
+        let run = self.run(&format!(
+            "UPDATE {} SET {to} = {from} WHERE {to} IS NULL AND {from} IS NOT NULL;",
+            self.target()
+        ));
+        format!(
+            "{run}, which rewrites those rows. A rollback starts, but reads `None` in the newer rows"
+        )
+    }
+}

@@ -1,0 +1,92 @@
+//! [`RenamedColumns`]: reports a column of appended rows that seems renamed, until its values are copied.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use zctor::extend::guard::lock;
+use zctor_health::Problem;
+
+use crate::backend::table::layout::{Cells, Table};
+use crate::backend::table::rename::{Rename, has_gap, hides_values};
+use crate::backend::table::selection::{Segment, Selection};
+use crate::engine::shared::Engine;
+use crate::error::{ErrorKind, StoreError};
+
+/// The rows that are read from each end of the primary key. A search for a value could scan the whole table.
+const SAMPLE: usize = 200;
+const INTERVAL: Duration = Duration::from_secs(10);
+
+/// A gap suggests that an earlier release has removed the field, but a field that is often `None` has gaps
+/// too. So that case is reported, but only for this time.
+const DOUBT: Duration = Duration::from_secs(15 * 60);
+
+/// The detail of each problem, by its first line.
+#[derive(Clone, Default)]
+pub(crate) struct RenamedColumns(Arc<Mutex<BTreeMap<String, String>>>);
+
+impl RenamedColumns {
+    pub(crate) fn watch(&self, engine: &Arc<Engine>, table: &Table, rename: Rename) {
+        let sampled = Arc::new(rename.sampled(table));
+        engine
+            .system
+            .spawn(self.clone().run(Arc::clone(engine), sampled, rename));
+    }
+
+    pub(super) fn problems(&self) -> Vec<Problem> {
+        lock(&self.0)
+            .iter()
+            .map(|(text, detail)| Problem::warning(text).detail(detail))
+            .collect()
+    }
+
+    async fn run(self, engine: Arc<Engine>, table: Arc<Table>, rename: Rename) {
+        let [name, from, to] = [&table.name, &rename.from.name, &rename.to.name];
+        let text = format!("the column `{from}` of the table `{name}` seems renamed to `{to}`");
+        let detail = format!(
+            "the earlier rows read `None` for `{to}`, and keep their values in `{from}`. If the two are \
+             unrelated, keep the field `{from}` too. If the field was renamed, finish the rollout, and then {}",
+            rename.remedy
+        );
+        let log = || engine.warn(format_args!("{text}: {detail}"));
+        // The sample can miss rare values, so the start that adds the column does not depend on it.
+        if rename.is_new {
+            log();
+        }
+        let started = engine.system.now();
+        while !engine.is_stopping() {
+            match sample(&engine, &table).await {
+                Ok(rows) if rename.is_new && engine.since(started) > DOUBT && has_gap(&rows) => {
+                    break;
+                }
+                Ok(rows) if hides_values(&rows) => {
+                    let before = lock(&self.0).insert(text.clone(), detail.clone());
+                    if before.is_none() && !rename.is_new {
+                        log();
+                    }
+                }
+                Ok(_) => break,
+                // Someone has dropped the former column.
+                Err(error) if error.kind() == ErrorKind::Configuration => break,
+                Err(_) => {}
+            }
+            engine.system.sleep(INTERVAL).await;
+        }
+        lock(&self.0).remove(&text);
+    }
+}
+
+async fn sample(engine: &Engine, table: &Arc<Table>) -> Result<Vec<Cells>, StoreError> {
+    let mut rows = Vec::new();
+    for is_descending in [false, true] {
+        let end = Selection::new(
+            Arc::clone(table),
+            None,
+            Segment::default(),
+            is_descending,
+            SAMPLE,
+        );
+        rows.extend(engine.backend.select(end).await?);
+    }
+    Ok(rows)
+}
