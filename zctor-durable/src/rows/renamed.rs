@@ -44,8 +44,10 @@ impl RenamedColumns {
         let [name, from, to] = [&table.name, &rename.from.name, &rename.to.name];
         let text = format!("the column `{from}` of the table `{name}` seems renamed to `{to}`");
         let detail = format!(
-            "the earlier rows read `None` for `{to}`, and keep their values in `{from}`. If the two are \
-             unrelated, keep the field `{from}` too. If the field was renamed, finish the rollout, and then {}",
+            "the earlier rows read `None` for `{to}`, and keep their values in `{from}`. This is a guess from \
+             the columns' types, and copying between unrelated fields falsifies the history. If they are \
+             unrelated, ignore this warning, or end it by keeping the field `{from}` too. Only if `{to}` is \
+             the new name of `{from}`, finish the rollout, and then {}",
             rename.remedy
         );
         let log = || engine.warn(format_args!("{text}: {detail}"));
@@ -54,12 +56,16 @@ impl RenamedColumns {
             log();
         }
         let started = engine.system.now();
+        let mut had_gap = None;
         while !engine.is_stopping() {
             match sample(&engine, &table).await {
-                Ok(rows) if rename.is_new && engine.since(started) > DOUBT && has_gap(&rows) => {
-                    break;
-                }
                 Ok(rows) if hides_values(&rows) => {
+                    // The first sample decides, because new rows push the gap out of the later samples.
+                    let is_doubtful =
+                        rename.is_new && *had_gap.get_or_insert_with(|| has_gap(&rows));
+                    if is_doubtful && engine.since(started) > DOUBT {
+                        break;
+                    }
                     let before = lock(&self.0).insert(text.clone(), detail.clone());
                     if before.is_none() && !rename.is_new {
                         log();

@@ -7,7 +7,7 @@ use zctor::extend::guard::plain;
 use super::layout::Column;
 use super::value::Type;
 
-const ONE_WAY: &str = "The release before can then neither use the table nor start, so stop its nodes first, \
+const ONE_WAY: &str = "The previous release can then neither use the table nor start, so stop its nodes first, \
     and expect no rollback";
 
 /// The facts about a database that the SQL of a remedy needs.
@@ -107,7 +107,10 @@ impl Remedies<'_> {
                 column.quoted(),
                 column.of.name()
             ));
-            format!("{run}, which locks the table while it rewrites each row")
+            format!(
+                "{run}, which blocks all reads and writes of the table while it rewrites each row, and needs disk \
+                 space for a second copy"
+            )
         };
         Some(format!("{run}. {ONE_WAY}"))
     }
@@ -128,7 +131,8 @@ impl Remedies<'_> {
             self.target()
         ));
         format!(
-            "{run}, which rewrites those rows. A rollback starts, but reads `None` in the newer rows"
+            "{run}, which scans the table and rewrites those rows in one transaction. For a large table, run it \
+             for one range of `key` at a time. A rollback starts, but reads `None` in the newer rows"
         )
     }
 }

@@ -17,6 +17,7 @@ suite! { on_memory_and_sqlite, on_postgres:
     other_type_gets_no_sql_and_only_a_view_gets_another_table,
     renamed_optional_column_is_suspected_until_copied,
     removal_and_later_addition_leave_no_suspicion,
+    addition_and_later_removal_leave_no_suspicion,
 }
 
 const CENTS: usize = 2;
@@ -218,6 +219,15 @@ fn removal_and_later_addition_leave_no_suspicion(join: Join) {
     assert!(node.renames(&removed).is_empty());
     let added = entries(|table| table.columns[NOTE].name = "city".to_owned());
     node.start(&added);
+    for table in [&added, &removed, &old] {
+        assert!(node.renames(table).is_empty());
+    }
+}
+
+fn addition_and_later_removal_leave_no_suspicion(join: Join) {
+    let (node, old) = with_history(join);
+    let added = entries(|table| table.columns.push(column("city", Type::Text, true)));
+    let removed = entries(|table| table.columns[NOTE + 1].name = "city".to_owned());
     for table in [&added, &removed, &old] {
         assert!(node.renames(table).is_empty());
     }

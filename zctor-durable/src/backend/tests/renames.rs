@@ -103,17 +103,23 @@ fn warning_for_addition_after_removal_expires() {
         let wallets = Wallet::durable(&store, |_| WalletState::default())
             .await
             .unwrap();
-        wallets.get(1).deposit().await.unwrap();
+        for _ in 0..200 {
+            wallets.get(1).deposit().await.unwrap();
+        }
         let table = store.parts.tables.of("Wallet").remove(0);
         let without_note = [Value::Integer(1), Value::Integer(i64::MAX), Value::Null];
         let write = Write::Table(table, TableWrite::Append(without_note.into()));
         assert!(store.engine.commit(None, vec![write]).await.is_ok());
 
         let store = database.copy().open(sim.system());
-        let _accounts = Account::durable(&store, |_| AccountState::default())
+        let accounts = Account::durable(&store, |_| AccountState::default())
             .await
             .unwrap();
         assert_eq!(problems_after(&store, 1).await.len(), 1);
+        // These rows push the row without a note out of the sample.
+        for _ in 0..200 {
+            accounts.get(2).deposit().await.unwrap();
+        }
         assert!(problems_after(&store, 1_000).await.is_empty());
     })
     .unwrap();

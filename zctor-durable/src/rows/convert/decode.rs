@@ -20,7 +20,7 @@ pub(super) fn cell<T: DeserializeOwned>(column: &Column, cell: &Value) -> Result
         Value::Text(json) if of == Type::Jsonb && !is_nullable => serde_json::from_str(json),
         _ => T::deserialize(Decoder { of, cell }),
     };
-    field.map_err(|error| format!("the value cannot be read ({}); make the field's `Deserialize` accept it, for example with `#[serde(default)]`, or after a rename with `#[serde(rename = \"old\", alias = \"new\")]`, which reads both names and writes the one that a rollback can read", plain(&error)))
+    field.map_err(|error| format!("the value cannot be read ({}); make the field's `Deserialize` accept it, for example with `#[serde(default)]` on a new field, or after a rename with `#[serde(rename = \"old\", alias = \"new\")]`, which reads both names and writes the one that a rollback can read", plain(&error)))
 }
 
 struct Decoder<'a> {

@@ -17,7 +17,7 @@ use crate::backend::postgres::schema::{
 use crate::backend::postgres::statement::Statement;
 use crate::backend::postgres::{Target, indexes};
 use crate::backend::table::difference::{Existing, ExistingColumn, plan};
-use crate::backend::table::layout::Table;
+use crate::backend::table::layout::{Column, FIRST_FIELD, Table};
 use crate::backend::table::remedy::Dialect;
 use crate::backend::table::rename::{self, Rename};
 
@@ -75,31 +75,36 @@ pub(in crate::backend::postgres) async fn prepare(
 }
 
 /// Another node or a migration may have added the newer column. But each layout leaves its function behind,
-/// which shows whether a release had the older column in that position, and none had neither column.
+/// which shows whether a release had the older column in that position. A release with both columns, or with
+/// neither, shows that the addition and the removal were separate changes.
 async fn find_renames(
     connection: &Connection,
     schema: &str,
     table: &Table,
     existing: &Existing,
 ) -> Result<Vec<Rename>, Fault> {
+    let had = |parts: &[&[Column]]| {
+        let layout = Table {
+            columns: parts.concat(),
+            ..table.clone()
+        };
+        has(schema, &ddl::function(&layout))
+    };
+    let columns = &table.columns;
     let mut renames = Vec::new();
     for rename in rename::candidates(table, existing) {
-        let [had_older, had_neither] = [Some(&rename.from), None].map(|instead| {
-            let columns = table.columns.iter().filter_map(|column| {
-                if *column == rename.to {
-                    instead
-                } else {
-                    Some(column)
-                }
-            });
-            let layout = Table {
-                columns: columns.cloned().collect(),
-                ..table.clone()
-            };
-            has(schema, &ddl::function(&layout))
-        });
+        let from = std::slice::from_ref(&rename.from);
+        let at = columns
+            .iter()
+            .take_while(|column| **column != rename.to)
+            .count();
+        let had_older = had(&[&columns[..at], from, &columns[at + 1..]]);
+        let had_neither = had(&[&columns[..at], &columns[at + 1..]]);
+        let had_both =
+            (FIRST_FIELD..=columns.len()).map(|at| had(&[&columns[..at], from, &columns[at..]]));
         let evidence = Statement::new(format!(
-            "SELECT 1 WHERE ({had_older}) AND NOT ({had_neither})"
+            "SELECT 1 WHERE {had_older} AND NOT ({had_neither} OR {})",
+            Vec::from_iter(had_both).join(" OR ")
         ));
         if rename.is_new || !connection.query(&evidence).await?.is_empty() {
             renames.push(rename);
