@@ -76,7 +76,9 @@ impl RenamedColumns {
                 Err(error) if error.kind() == ErrorKind::Configuration => break,
                 Err(_) => {}
             }
-            engine.system.sleep(INTERVAL).await;
+            // In a simulated database the pause doubles, so that a test can skip a year.
+            let pause = engine.since(started).min(engine.backend.longest_sleep());
+            engine.system.sleep(pause.max(INTERVAL)).await;
         }
         lock(&self.0).remove(&text);
     }

@@ -120,7 +120,7 @@ fn warning_for_addition_after_removal_expires() {
         for _ in 0..200 {
             accounts.get(2).deposit().await.unwrap();
         }
-        assert!(problems_after(&store, 1_000).await.is_empty());
+        assert!(problems_after(&store, 2_000).await.is_empty());
     })
     .unwrap();
 }
