@@ -64,6 +64,11 @@ pub(crate) trait Backend: Lookup {
     }
     /// Reads a fence row, which shows whether the states in memory are still current.
     fn fence(&self, node: NodeId) -> Answer<Fence>;
+    /// Returns the highest clock of the nodes that were revoked while they ran this kind. A node's clock is
+    /// at least the time of its start. Only a shared store needs this.
+    fn last_lost_host(&self, _: Arc<str>) -> Answer<Option<IdClock>> {
+        Box::pin(std::future::ready(Ok(None)))
+    }
     /// Returns one result for each read.
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>>;
     /// Returns one page for each lane. Unlike other reads, this and `scan` also see the commits of

@@ -109,6 +109,8 @@ impl ShardManager {
             }
         }
         let mut changes = self.handovers.close_all();
+        // A revoked row that still has kinds is the sign of a lost node.
+        changes.push(Change::Host(Vec::new()));
         changes.push(Change::Leave);
         self.handovers.clear();
         self.commit(&changes).await;

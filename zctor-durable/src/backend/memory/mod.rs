@@ -32,7 +32,7 @@ use super::table::selection::Selection;
 use super::table::writes::MarkChange;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
-use crate::ids::{MessageId, NodeId, ProcessId};
+use crate::ids::{IdClock, MessageId, NodeId, ProcessId};
 use crate::time::WallTime;
 
 /// The rows and the faults, which outlive the processes of a simulation.
@@ -257,6 +257,10 @@ impl Backend for Memory {
 
     fn fence(&self, node: NodeId) -> Answer<Fence> {
         self.on_primary(move |rows| rows.nodes.fence(node))
+    }
+
+    fn last_lost_host(&self, kind: Arc<str>) -> Answer<Option<IdClock>> {
+        self.query(move |rows| rows.nodes.last_lost_host(&kind))
     }
 
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {

@@ -141,6 +141,15 @@ impl Nodes {
         })
     }
 
+    pub(super) fn last_lost_host(&self, kind: &Arc<str>) -> Option<IdClock> {
+        let is_lost = |row: &&NodeRow| row.is_revoked && row.member.kinds.contains(kind);
+        self.rows
+            .values()
+            .filter(is_lost)
+            .map(|row| row.member.clock)
+            .max()
+    }
+
     /// Moves a fence. Returns false if it is not where `step` begins.
     pub(super) fn raise(&mut self, step: Step) -> bool {
         let fence = self.fence(step.node);

@@ -60,7 +60,7 @@ use super::table::rename::Rename;
 use super::table::selection::Selection;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
 use crate::error::{ErrorKind, StoreError};
-use crate::ids::{MessageId, NodeId, ProcessId};
+use crate::ids::{IdClock, MessageId, NodeId, ProcessId};
 use crate::time::WallTime;
 
 #[derive(Clone)]
@@ -259,6 +259,12 @@ impl Backend for Postgres {
     fn fence(&self, node: NodeId) -> Answer<Fence> {
         self.ask(ConnectionUse::Write, "read", move |connection, shared| {
             nodes::fence(connection, &shared.schema, node).boxed()
+        })
+    }
+
+    fn last_lost_host(&self, kind: Arc<str>) -> Answer<Option<IdClock>> {
+        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+            nodes::last_lost_host(connection, &shared.schema, kind).boxed()
         })
     }
 

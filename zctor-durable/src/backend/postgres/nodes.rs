@@ -11,7 +11,7 @@ use crate::backend::roster::{
     Applicant, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
 use crate::backend::{Fence, Session, Step};
-use crate::ids::{CommitNumber, Epoch, NodeId, ProcessId};
+use crate::ids::{CommitNumber, Epoch, IdClock, NodeId, ProcessId};
 
 pub(super) async fn join(
     connection: &Connection,
@@ -62,6 +62,20 @@ pub(super) async fn fence(
         },
         _ => Fence::MISSING,
     })
+}
+
+pub(super) async fn last_lost_host(
+    connection: &Connection,
+    schema: &str,
+    kind: Arc<str>,
+) -> Result<Option<IdClock>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT max(clock) FROM {schema}.zctor_nodes WHERE revoked AND $1 = ANY (kinds)"
+    ));
+    Ok(connection
+        .query_one(select.bind(&*kind))
+        .await?
+        .try_get(0)?)
 }
 
 pub(super) async fn beat(connection: &Connection, schema: &str, step: Step) -> Result<bool, Fault> {
