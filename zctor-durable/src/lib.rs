@@ -97,6 +97,7 @@ mod poison;
 #[cfg(feature = "postgres")]
 pub mod postgres;
 mod rows;
+mod sample;
 pub mod sim;
 mod store;
 mod survey;

@@ -15,6 +15,7 @@ use crate::engine::shared::Engine;
 use crate::engine::tenure::Term;
 use crate::engine::{reader, writer};
 use crate::rows::open::OpenTables;
+use crate::sample::findings::Samples;
 use crate::survey::backlog::Backlogs;
 use crate::survey::surveyor::Surveyor;
 use crate::watch::owner::changes::ChangedKeys;
@@ -26,6 +27,7 @@ pub(crate) struct Parts {
     pub(crate) backlogs: Arc<Backlogs>,
     pub(crate) tables: Arc<OpenTables>,
     pub(crate) changes: Arc<ChangedKeys>,
+    pub(crate) samples: Arc<Samples>,
     pub(crate) traffic: Arc<AllTraffic>,
 }
 
@@ -38,6 +40,7 @@ impl Parts {
             backlogs: Backlogs::new(&engine, &surveyor),
             tables: OpenTables::new(&engine),
             changes: ChangedKeys::new(&engine),
+            samples: Arc::default(),
             traffic: Arc::default(),
             surveyor,
             engine,
@@ -46,12 +49,13 @@ impl Parts {
 
     /// Starts the tasks. The store's `health` is reported until its last commit.
     pub(crate) fn start(&self, system: &System, term: &Arc<Term>, health: Registration) {
-        let hooks: [Arc<dyn CommitHook>; 5] = [
+        let hooks: [Arc<dyn CommitHook>; 6] = [
             self.tables.clone(),
             self.surveyor.clone(),
             self.delivery.clone(),
             self.backlogs.clone(),
             self.changes.clone(),
+            self.samples.clone(),
         ];
         let work = "the commits of a durable store".to_owned();
         let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);

@@ -5,10 +5,14 @@ use std::sync::Arc;
 use super::inbox::KeyedInbox;
 use super::mailbox::Mailboxes;
 use super::shared::{KindState, Settings};
+use crate::backend::records::StateRow;
 use crate::call::route::Access;
 use crate::delivery::dispatcher::Limits;
 use crate::error::StoreError;
+use crate::rows::fill::Compute;
 use crate::rows::tables::Tables;
+use crate::sample::record::{CheckKey, Checker};
+use crate::sample::task;
 use crate::store::Store;
 
 /// Prepares the tables of an enum, and claims its stored name.
@@ -48,4 +52,32 @@ pub(crate) async fn host(
         router.prepare(Arc::clone(&kind.name)).await;
     }
     Ok(())
+}
+
+/// Begins to check some of the enum's stored keys in the background.
+pub(crate) fn sample(
+    store: &Store,
+    kind: &Arc<KindState>,
+    protocol: &'static str,
+    check_key: CheckKey,
+    check_state: fn(&KindState, &StateRow) -> Result<(), String>,
+    computer: &dyn Fn(usize) -> Compute,
+) {
+    let views = kind.tables.views.iter().enumerate();
+    let views = views.map(|(at, view)| (Arc::clone(&view.filling.table), computer(at)));
+    let shared = Arc::clone(kind);
+    let checker = Checker::new(
+        check_key,
+        Box::new(move |row| check_state(&shared, row)),
+        views.collect(),
+    );
+    task::spawn(
+        &store.system,
+        &kind.engine,
+        &kind.parts.samples,
+        &kind.name,
+        protocol,
+        &kind.tables,
+        checker,
+    );
 }

@@ -16,7 +16,8 @@ use super::shared::{KindState, address};
 use super::staged::Staged;
 use super::traits::DurableActor;
 use crate::backend::records::{Address, StateRow};
-use crate::format::bounds::DurableState;
+use crate::format::bounds::{DurableKey, DurableState};
+use crate::format::json;
 use crate::format::messages::{self, TakeReply};
 use crate::rows::fill::{self, Compute};
 use crate::rows::view;
@@ -134,6 +135,15 @@ where
         let state = self.state.as_mut().expect(LOADED);
         Box::pin(extend::call_handler(state, self.message.take(), self.ctx))
     }
+}
+
+pub(crate) fn check_key<K: DurableKey>(text: &str) -> Result<(), String> {
+    json::decode_key::<K>(text).map(drop)
+}
+
+pub(crate) fn check_state<S: DurableState>(kind: &KindState, row: &StateRow) -> Result<(), String> {
+    dispose(kind.decode::<S>(row)?);
+    Ok(())
 }
 
 /// Returns the function that computes the rows of the view with the index `at` from a stored state.

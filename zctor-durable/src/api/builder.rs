@@ -16,7 +16,7 @@ use crate::actor::route::{Proxies, RoutedKind};
 use crate::actor::shared::Settings;
 use crate::actor::start;
 use crate::actor::traits::{DurableActor, tables_of};
-use crate::actor::typed::{Factory, view_computer};
+use crate::actor::typed::{Factory, check_key, check_state, view_computer};
 use crate::call::route::Access;
 use crate::delivery::dispatcher::Limits;
 use crate::error::{Pending, StoreError};
@@ -272,6 +272,14 @@ impl<P: DurableActor> DurableBuilder<P> {
             };
             let computer = |at| view_computer::<P, S>(&store.system, Arc::clone(&kind), at);
             fill::spawn(&store.system, &kind.engine, &kind.tables, &computer);
+            start::sample(
+                &store,
+                &kind,
+                P::NAME,
+                check_key::<P::Key>,
+                check_state::<S>,
+                &computer,
+            );
             Ok(Durable::new(store, Arc::clone(&kind.tables), handles))
         })
     }

@@ -38,10 +38,10 @@ impl Unreadable {
         }
     }
 
-    pub(crate) fn all(&self) -> Vec<(Address, String)> {
+    pub(crate) fn all(&self) -> Vec<(Address, Record, String)> {
         let rows = lock(&self.0);
         rows.iter()
-            .map(|((of, _), error)| (of.clone(), error.clone()))
+            .map(|((of, record), error)| (of.clone(), *record, error.clone()))
             .collect()
     }
 }

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::extend::guard::plain;
-use zctor_health::{Panel, Problem, Report, Series, Severity};
+use zctor_health::{Panel, Report, Series, Severity};
 
+use super::rows;
 use super::text::{age, duration, rate};
 use super::work::{BACKLOG, CALLS, KindFacts, ROWS, TIMERS};
 use crate::engine::meters::Activity;
@@ -80,12 +81,8 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
         .surveyed_at
         .is_none_or(|at| engine.now() - at > interval);
     let is_held_up = counts.is_failing(now) || counts.is_slow(now);
-    if let Some((_, first)) = unreadable.first() {
-        report.problem(
-            ROWS,
-            Problem::warning("stored rows cannot be read").detail(first),
-        );
-    }
+    let findings = parts.samples.report();
+    rows::describe(&unreadable, &findings, report);
     let stored = survey
         .kinds
         .iter()
@@ -104,9 +101,10 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
         };
         let is_blocked = parts.tables.is_reported(kind, engine.system.now())
             || parts.surveyor.kinds.is_unreached(kind);
-        let has_unreadable = unreadable.iter().any(|(of, _)| of.kind == *kind);
+        let has_unreadable = unreadable.iter().any(|(of, ..)| of.kind == *kind);
         let problems = work.problems(is_held_up || is_blocked, has_unreadable || is_stale);
-        let is_well = problems.is_empty() && !is_blocked && !has_unreadable;
+        let has_finding = findings.iter().any(|finding| finding.kind == *kind);
+        let is_well = problems.is_empty() && !is_blocked && !has_unreadable && !has_finding;
         let severity = if is_well {
             Severity::Ok
         } else {

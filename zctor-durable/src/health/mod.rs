@@ -7,6 +7,7 @@
 mod database;
 mod doctor;
 mod kinds;
+mod rows;
 pub(crate) mod text;
 mod work;
 

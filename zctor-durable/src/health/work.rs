@@ -28,7 +28,7 @@ pub(super) const TIMERS: Check = Check::new(
 pub(super) const ROWS: Check = Check::new(
     "store_rows",
     "Stored rows",
-    "a row cannot be read, or no enum claims its kind",
+    "a row cannot be read, no enum claims its kind, or a sampled key or view does not fit this program",
 );
 pub(super) const CALLS: Check = Check::new(
     "store_calls",

@@ -80,6 +80,15 @@ pub(crate) fn unreadable(error: &str) -> String {
     format!("its state cannot be read: {error}")
 }
 
+/// Returns true if a problem says that a state keeps one of these views from being filled.
+pub(crate) fn reports_unreadable(tables: &Tables) -> bool {
+    let mut errors = tables
+        .views
+        .iter()
+        .filter_map(|view| lock(&view.filling.status).error.clone());
+    errors.any(|error| error.contains(&unreadable("")))
+}
+
 struct Filler {
     engine: Arc<Engine>,
     kind: Arc<str>,

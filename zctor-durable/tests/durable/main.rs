@@ -25,6 +25,7 @@ mod plans;
 mod receipts;
 mod rig;
 mod rows;
+mod samples;
 mod spellings;
 mod sql;
 #[path = "../../../tests/support/mod.rs"]

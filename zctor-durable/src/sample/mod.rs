@@ -1,0 +1,10 @@
+//! The sample at each start: checks that some stored keys, states and rows of views fit this program.
+//!
+//! `keys.rs` chooses the keys, and `record.rs` decides about one of them, with `digest.rs` for its rows.
+//! `task.rs` decides when that is safe, and rules out races. `findings.rs` keeps and words the results.
+
+mod digest;
+pub(crate) mod findings;
+mod keys;
+pub(crate) mod record;
+pub(crate) mod task;

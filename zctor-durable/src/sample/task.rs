@@ -1,0 +1,260 @@
+//! The task that takes the sample of one enum, and later notices repairs.
+//!
+//! The user's code may end the process for some state, and that must not repeat at each start. So the one
+//! process of a store takes no sample after an unclean exit. A node of a shared store checks only keys of
+//! its own shards, and only if no node of the enum was lost recently. A node that dies of a key keeps that
+//! key's shard until its fence is revoked, so the next owner always learns of the loss.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::System;
+use zctor::extend::LogEntry;
+use zctor::extend::guard::lock;
+
+use super::findings::{Sample, Samples};
+use super::keys;
+use super::record::{Cause, Checker, Mismatch};
+use crate::backend::records::Address;
+use crate::engine::shared::Engine;
+use crate::engine::tenure::Tenure;
+use crate::error::StoreError;
+use crate::format::json::shard_of;
+use crate::ids::IdClock;
+use crate::rows::tables::Tables;
+use crate::time::Millis;
+
+/// Precedes each round, and the second look at a mismatch. A view that reads the clock in seconds has other
+/// rows by then.
+const PAUSE: Duration = Duration::from_millis(1_500);
+const PAUSE_PER_KEY: Duration = Duration::from_millis(1);
+const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
+
+/// For so long, a sample waits for further shards, or for a failing database.
+const MAX_DURATION: Duration = Duration::from_secs(5 * 60);
+
+/// Exceeds `MAX_DURATION` plus the longest delay of a restart, which is 5 minutes in Kubernetes.
+const RECENT: Millis = 30 * 60 * 1_000;
+
+/// A sample begins no further key after so many decoded bytes, or so many mismatches.
+const MAX_BYTES: usize = 64 << 20;
+const MAX_MISMATCHES: usize = 32;
+
+/// After a look for repairs, the task pauses for so many times its duration, within these limits.
+const REPAIR_PAUSE_FACTOR: u32 = 100;
+const MIN_REPAIR_PAUSE: Duration = Duration::from_secs(2);
+const MAX_REPAIR_PAUSE: Duration = Duration::from_secs(5 * 60);
+
+/// Starts the task. It calls the user's code, so it runs with the actors.
+pub(crate) fn spawn(
+    system: &System,
+    engine: &Arc<Engine>,
+    samples: &Arc<Samples>,
+    kind: &Arc<str>,
+    name: &'static str,
+    tables: &Arc<Tables>,
+    checker: Checker,
+) {
+    let samples = Arc::clone(samples);
+    let mut sampler = Sampler {
+        engine: Arc::clone(engine),
+        kind: Arc::clone(kind),
+        sample: samples.add(name, tables),
+        checker,
+        waiting: Vec::new(),
+        logged: BTreeSet::new(),
+    };
+    system.spawn(async move {
+        sampler.take_sample().await;
+        sampler.follow_repairs().await;
+        samples.remove(&sampler.sample);
+    });
+}
+
+struct Sampler {
+    engine: Arc<Engine>,
+    kind: Arc<str>,
+    sample: Arc<Sample>,
+    checker: Checker,
+    /// The chosen keys that have no verdict yet.
+    waiting: Vec<Arc<str>>,
+    logged: BTreeSet<Cause>,
+}
+
+impl Sampler {
+    async fn take_sample(&mut self) {
+        let engine = Arc::clone(&self.engine);
+        let begun = engine.system.now();
+        let has_time = || !engine.is_stopping() && engine.since(begun) < MAX_DURATION;
+        // A failing database has its own report.
+        while has_time() {
+            if let Ok(keys) = keys::choose(&*engine.backend, &self.kind).await {
+                self.waiting = keys;
+                break;
+            }
+            engine.system.sleep(PAUSE_AFTER_ERROR).await;
+        }
+        if engine.is_shared() && !self.waiting.is_empty() {
+            // The next heartbeat stores the clock, which dates a loss even if the enum starts long after its store.
+            engine.ids.pass(IdClock::at(engine.now()));
+        }
+        while has_time() && !self.waiting.is_empty() && self.has_budget(0) {
+            engine.system.sleep(PAUSE).await;
+            let result = self.round().await;
+            lock(&self.sample.unwritten).clear();
+            self.log();
+            if result.is_err() {
+                engine.system.sleep(PAUSE_AFTER_ERROR).await;
+            }
+        }
+    }
+
+    fn mismatches(&self) -> usize {
+        let results = lock(&self.sample.results);
+        results.mismatches.values().map(BTreeMap::len).sum()
+    }
+
+    fn has_budget(&self, suspects: usize) -> bool {
+        self.checker.bytes < MAX_BYTES && self.mismatches() + suspects < MAX_MISMATCHES
+    }
+
+    /// Checks the waiting keys that this node owns now.
+    async fn round(&mut self) -> Result<(), StoreError> {
+        let engine = Arc::clone(&self.engine);
+        let shards = engine.owned.of(&self.kind);
+        let owned = Vec::from_iter(self.waiting.iter().filter_map(|key| {
+            let address = Address::new(Arc::clone(&self.kind), Arc::clone(key));
+            Some((address, shards.tenure(shard_of(key))?))
+        }));
+        if owned.is_empty() || engine.is_stopping() {
+            return Ok(());
+        }
+        if follows_unclean_exit(&engine, &self.kind).await? {
+            self.skip();
+            return Ok(());
+        }
+        let mut suspects = Vec::new();
+        for (key, tenure) in owned {
+            if engine.is_stopping() || tenure.is_over() || !self.has_budget(suspects.len()) {
+                continue;
+            }
+            lock(&self.sample.unwritten).insert(key.clone());
+            let mismatches = self.checker.check(&*engine.backend, &key).await?;
+            if mismatches.is_empty() {
+                self.settle(&key, mismatches);
+            } else {
+                suspects.push((key, tenure, mismatches));
+            }
+            engine.system.sleep(PAUSE_PER_KEY).await;
+        }
+        if !suspects.is_empty() {
+            engine.system.sleep(PAUSE).await;
+        }
+        for (key, tenure, mismatches) in suspects {
+            self.confirm(&key, tenure, &mismatches).await?;
+        }
+        Ok(())
+    }
+
+    /// Keeps the mismatches that a second look finds too, unless someone may have written the key meanwhile.
+    async fn confirm(
+        &mut self,
+        key: &Address,
+        tenure: &Tenure,
+        first: &[Mismatch],
+    ) -> Result<(), StoreError> {
+        if self.engine.is_stopping() {
+            return Ok(());
+        }
+        let mut second = self.checker.check(&*self.engine.backend, key).await?;
+        // The reads may have seen a commit whose answer has not arrived yet.
+        self.engine.barrier().await;
+        let is_unwritten = !tenure.is_over() && lock(&self.sample.unwritten).contains(key);
+        second.retain(|again| {
+            let is_same = |it: &Mismatch| it.cause == again.cause && it.evidence == again.evidence;
+            is_unwritten && first.iter().any(is_same)
+        });
+        self.settle(key, second);
+        Ok(())
+    }
+
+    fn settle(&mut self, key: &Address, mismatches: Vec<Mismatch>) {
+        self.waiting.retain(|other| *other != key.key);
+        lock(&self.sample.unwritten).remove(key);
+        let mut results = lock(&self.sample.results);
+        results.checked += 1;
+        for Mismatch { cause, error, .. } in mismatches {
+            results
+                .mismatches
+                .entry(cause)
+                .or_default()
+                .insert(key.clone(), error);
+        }
+    }
+
+    fn skip(&mut self) {
+        self.waiting.clear();
+        let name = self.sample.name;
+        self.engine.system.report(
+            LogEntry::info("durable"),
+            format_args!("the stored states of `{name}` are not sampled, because a process has exited without a shutdown"),
+        );
+    }
+
+    fn log(&mut self) {
+        for finding in self.sample.findings() {
+            if self.logged.insert(finding.cause) {
+                let problem = finding.problem;
+                self.engine
+                    .warn(format_args!("{}: {}", problem.text, problem.detail));
+            }
+        }
+    }
+
+    /// Only reports wake this, so that a simulation can skip years.
+    async fn follow_repairs(&mut self) {
+        let engine = Arc::clone(&self.engine);
+        let mut turn = 0;
+        while self.mismatches() > 0 && !engine.is_stopping() {
+            if self.sample.requests.take_all().await.is_empty() {
+                return;
+            }
+            let begun = engine.system.now();
+            // After an error, the findings stay until the next report.
+            let _ = self.forget_repaired(turn).await;
+            turn += 1;
+            let pause = engine.since(begun) * REPAIR_PAUSE_FACTOR;
+            engine
+                .system
+                .sleep(pause.clamp(MIN_REPAIR_PAUSE, MAX_REPAIR_PAUSE))
+                .await;
+        }
+    }
+
+    /// Checks the keys of each cause until one still has it. Each turn begins with another key.
+    async fn forget_repaired(&mut self, turn: usize) -> Result<(), StoreError> {
+        let known = lock(&self.sample.results).mismatches.clone();
+        for (cause, keys) in known {
+            let first = turn % keys.len().max(1);
+            for key in keys.keys().cycle().skip(first).take(keys.len()) {
+                let found = self.checker.check(&*self.engine.backend, key).await?;
+                if found.iter().any(|mismatch| mismatch.cause == cause) {
+                    break;
+                }
+                if let Some(keys) = lock(&self.sample.results).mismatches.get_mut(&cause) {
+                    keys.remove(key);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn follows_unclean_exit(engine: &Engine, kind: &Arc<str>) -> Result<bool, StoreError> {
+    if let Some(tenure) = &engine.owned.sole {
+        return Ok(tenure.inheritance.is_some());
+    }
+    let lost = engine.backend.last_lost_host(Arc::clone(kind)).await?;
+    Ok(lost.is_some_and(|clock| clock >= IdClock::at(engine.now() - RECENT)))
+}
