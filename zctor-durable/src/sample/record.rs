@@ -14,8 +14,8 @@ use crate::error::StoreError;
 use crate::format::json::shard_of;
 use crate::rows::fill::Compute;
 
-/// A view must repeat its other rows so often. One that takes the first of two entries of a `HashMap`
-/// does so every second time.
+/// How often a view must return the same rows before the stored rows are considered stale. A view that
+/// depends on the order of a `HashMap` can repeat its rows by chance.
 const REPEATS: usize = 12;
 
 pub(crate) type CheckKey = fn(&str) -> Result<(), String>;

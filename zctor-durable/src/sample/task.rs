@@ -31,7 +31,7 @@ const PAUSE: Duration = Duration::from_millis(1_500);
 const PAUSE_PER_KEY: Duration = Duration::from_millis(1);
 const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
 
-/// For so long, a sample waits for further shards, or for a failing database.
+/// How long a sample waits for further shards, or for a failing database.
 const MAX_DURATION: Duration = Duration::from_secs(5 * 60);
 
 /// Exceeds `MAX_DURATION` plus the longest delay of a restart, which is 5 minutes in Kubernetes.
@@ -100,6 +100,8 @@ impl Sampler {
             engine.ids.pass(IdClock::at(engine.now()));
         }
         while has_time() && !self.waiting.is_empty() && self.has_budget(0) {
+            // The keys of other nodes keep this loop running for minutes, and a repair must show sooner.
+            let _ = self.forget_repaired(0).await;
             engine.system.sleep(PAUSE).await;
             let result = self.round().await;
             lock(&self.sample.unwritten).clear();

@@ -257,6 +257,22 @@ fn node_samples_after_clean_exits_and_beside_other_nodes() {
     });
 }
 
+#[test]
+fn repair_shows_while_the_sample_waits_for_other_shards() {
+    on_fleet_once(async |fleet| {
+        stock(&fleet.join("a").await).await;
+        fleet.sleep(5 * SECOND).await;
+        let shelves = upgrade(&fleet.join("b").await, || vec![3]).await;
+        fleet.sleep(10 * SECOND).await;
+        assert_eq!(problems_of(&fleet, "b"), [STALE]);
+        for key in 0..20 {
+            edit(&shelves, key, &[Edit::Dust]).await;
+        }
+        fleet.sleep(5 * SECOND).await;
+        assert_eq!(problems_of(&fleet, "b"), [""; 0]);
+    });
+}
+
 async fn start_fatal(store: &Store, node: SimNode) {
     let fatal = move || {
         node.kill();

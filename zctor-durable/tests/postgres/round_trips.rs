@@ -39,6 +39,13 @@ fn add_receipts(server: &Server, key: &str, count: u32) {
 fn call_with_a_new_id_needs_only_the_load_of_its_key() {
     within(10, || {
         let server = server();
+        // The sample at the start may list the keys after the first deposit, and read them. So it finds none.
+        Node::start(server.url()).stop();
+        server.sql(
+            "DROP FUNCTION zctor.zctor_keys_1;
+             CREATE FUNCTION zctor.zctor_keys_1(text, text, bigint)
+             RETURNS SETOF text LANGUAGE plpgsql AS 'BEGIN END'",
+        );
         let node = Node::start(server.url());
         add_receipts(&server, "busy", 100);
         let deposit = |key: &str, id: u64| {
