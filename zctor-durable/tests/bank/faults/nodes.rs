@@ -8,10 +8,15 @@ use super::stage::{FAILURE_TIMEOUT, Stage};
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn idle_nodes_send_few_statements() {
-    Stage::run(idle);
+    Stage::run(|stage| idle_for(stage, Duration::from_secs(2)));
 }
 
+/// A node that has just restarted takes its sample, whose few hundred reads would fill a short measurement.
 pub fn idle(stage: &mut Stage) {
+    idle_for(stage, Duration::from_secs(20));
+}
+
+fn idle_for(stage: &mut Stage, time: Duration) {
     stage.load.settle(&stage.server);
     let server = &stage.server;
     let (begun, offset) = (Instant::now(), server.log().len());
@@ -21,7 +26,7 @@ pub fn idle(stage: &mut Stage) {
         let count = |kind| log.matches(&format!(" bank LOG:  {kind}")).count();
         count("execute") + count("statement")
     };
-    thread::sleep(Duration::from_secs(2));
+    thread::sleep(time);
     stage
         .load
         .wait_until("the log shows a heartbeat", || statements() > 0);
