@@ -51,10 +51,14 @@ impl Remedies<'_> {
     fn alter(&self, change: &str) -> String {
         let sql = format!("ALTER TABLE {} {change};", self.target());
         if let Dialect::Postgres(_) = self.dialect {
-            // A statement that waits for its lock keeps the running nodes out of the table.
-            return self.run(&format!(
-                "BEGIN; SET LOCAL lock_timeout = '2s'; {sql} COMMIT;"
+            // A statement that waits for its lock keeps the running nodes out of the table. It also
+            // deadlocks with a concurrent build of an index, so it gives up before the server ends either.
+            let run = self.run(&format!(
+                "BEGIN; SET LOCAL lock_timeout = '500ms'; {sql} COMMIT;"
             ));
+            return format!(
+                "{run} (after a lock timeout, run it again when no index is being built)"
+            );
         }
         self.run(&sql)
     }

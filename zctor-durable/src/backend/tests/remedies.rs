@@ -80,6 +80,23 @@ impl Node<'_> {
         )
     }
 
+    /// Starts with a table, and waits for the index that PostgreSQL builds in the background.
+    #[cfg_attr(not(all(unix, feature = "postgres")), expect(unused_variables))]
+    fn start_with_index(&self, table: &Arc<Table>, advice: &str) {
+        self.start(table);
+        #[cfg(all(unix, feature = "postgres"))]
+        if self.sim.is_none() {
+            use super::postgres::rig::{SERVER, eventually};
+            let (_, altered) = advice.split_once("ALTER TABLE ").unwrap();
+            let (schema, _) = altered.split_once('.').unwrap();
+            let index = table.index_name(&table.indexes[0]);
+            let is_valid = format!(
+                "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('{schema}.{index}')"
+            );
+            eventually(|| SERVER.sql(&is_valid).trim() == "t");
+        }
+    }
+
     /// Returns false for the database in memory, which has no SQL.
     fn follow(&self, advice: &str) -> bool {
         assert!(
@@ -114,11 +131,12 @@ fn dropped_constraint_keeps_rows_and_rollback(join: Join) {
     let optional = entries(|table| table.columns[CENTS].is_nullable = true);
     let removed = entries(|table| table.columns.truncate(RATE));
     for new in [&optional, &removed] {
-        if !node.follow(&node.prepare(new).unwrap_err()) {
+        let error = node.prepare(new).unwrap_err();
+        if !node.follow(&error) {
             return;
         }
-        node.start(new);
-        node.start(&old);
+        node.start_with_index(new, &error);
+        node.start_with_index(&old, &error);
         assert_eq!(node.select(&old, Some(0), Segment::default()), [entry(0)]);
     }
     node.append(&removed, entry(1)[..RATE].into());
@@ -144,7 +162,7 @@ fn widened_or_renamed_column_keeps_rows_without_rollback(join: Join) {
         if !node.follow(&error) {
             return;
         }
-        node.start(&new);
+        node.start_with_index(&new, &error);
         node.append(&new, entry(seq));
         assert_eq!(node.all(&new), Vec::from_iter((0..=seq).map(entry)));
         node.prepare(&old).unwrap_err();

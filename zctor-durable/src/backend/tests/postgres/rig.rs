@@ -105,7 +105,7 @@ pub(in crate::backend::tests) fn shared_on_postgres(case: fn(JoinAs)) {
     });
 }
 
-pub(super) fn eventually(mut is_done: impl FnMut() -> bool) {
+pub(in crate::backend::tests) fn eventually(mut is_done: impl FnMut() -> bool) {
     let start = Instant::now();
     while !is_done() {
         assert!(start.elapsed() < Duration::from_secs(120), "no progress");
