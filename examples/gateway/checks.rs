@@ -7,7 +7,7 @@ use zctor::CircuitState;
 use crate::report::{Phase, PhaseReport};
 use crate::upstream::{BURST, RATE};
 
-/// While the circuit is open, answers are faster than this, since no request waits for the
+/// While the circuit is open, most answers are faster than this, since no request waits for the
 /// upstream.
 const PROMPT: Duration = Duration::from_millis(500);
 
@@ -47,8 +47,8 @@ pub(crate) fn in_the_end(reports: &[PhaseReport]) -> Vec<String> {
             Phase::Healthy | Phase::Recovered => 2 * report.count(200) > report.requests(),
             Phase::Rush => report.count(200) > 0,
             Phase::Killed => {
-                let p99 = report.latency_of(503).percentile(99);
-                changed(CircuitState::Open) && report.count(503) > 0 && p99 < PROMPT
+                let median = report.latency_of(503).percentile(50);
+                changed(CircuitState::Open) && report.count(503) > 0 && median < PROMPT
             }
             Phase::Restarted => changed(CircuitState::Closed),
         };

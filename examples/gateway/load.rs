@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::{Duration, Instant};
 
 use hyper::header::RETRY_AFTER;
@@ -18,14 +18,15 @@ use crate::site::page;
 const PAUSE: u64 = 100;
 
 pub(crate) struct Load {
-    orders: Arc<Orders>,
+    shared: Arc<Shared>,
     clients: JoinSet<Vec<Sample>>,
 }
 
 #[derive(Default)]
-struct Orders {
+struct Shared {
     hurry: AtomicBool,
     stop: AtomicBool,
+    finished_requests: AtomicUsize,
 }
 
 /// The result of one request.
@@ -46,32 +47,43 @@ pub(crate) struct Answer {
 
 impl Load {
     pub(crate) fn start(gateway: SocketAddr, clients: u64) -> Load {
-        let orders = Arc::new(Orders::default());
-        let client = |number| client(gateway, number, Arc::clone(&orders));
+        let shared = Arc::new(Shared::default());
+        let client = |number| client(gateway, number, Arc::clone(&shared));
         Load {
             clients: (0..clients).map(client).collect(),
-            orders,
+            shared,
         }
     }
 
     /// Starts or stops sending requests without pauses.
     pub(crate) fn hurry(&self, hurry: bool) {
-        self.orders.hurry.store(hurry, Relaxed);
+        self.shared.hurry.store(hurry, Relaxed);
+    }
+
+    /// Waits for `time`, and until the clients have finished four requests each, on average. A pause of
+    /// the machine delays one request of each client, so those requests remain a minority.
+    pub(crate) async fn run_for(&self, time: Duration) {
+        let finished = &self.shared.finished_requests;
+        let enough = finished.load(Relaxed) + 4 * self.clients.len();
+        sleep(time).await;
+        while finished.load(Relaxed) < enough {
+            sleep(Duration::from_millis(10)).await;
+        }
     }
 
     /// Stops all clients after their current request, and returns the results.
     pub(crate) async fn stop(self) -> Vec<Sample> {
-        self.orders.stop.store(true, Relaxed);
+        self.shared.stop.store(true, Relaxed);
         self.clients.join_all().await.concat()
     }
 }
 
-async fn client(gateway: SocketAddr, number: u64, orders: Arc<Orders>) -> Vec<Sample> {
+async fn client(gateway: SocketAddr, number: u64, shared: Arc<Shared>) -> Vec<Sample> {
     let mut random = fastrand::Rng::with_seed(number);
     let mut connection = None;
     let mut samples = Vec::new();
-    while !orders.stop.load(Relaxed) {
-        if !orders.hurry.load(Relaxed) {
+    while !shared.stop.load(Relaxed) {
+        if !shared.hurry.load(Relaxed) {
             sleep(Duration::from_millis(random.u64(0..2 * PAUSE))).await;
         }
         let path = format!("/page/{}", random.u8(..));
@@ -82,6 +94,7 @@ async fn client(gateway: SocketAddr, number: u64, orders: Arc<Orders>) -> Vec<Sa
             took: begun.elapsed(),
             answer: answer.ok(),
         });
+        shared.finished_requests.fetch_add(1, Relaxed);
     }
     samples
 }

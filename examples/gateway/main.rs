@@ -49,7 +49,6 @@ use zctor_inspector::Inspector;
 use crate::circuit::Circuit;
 use crate::front::Front;
 use crate::gateway::{Gateway, Parts};
-use crate::load::Load;
 use crate::log_file::LogFile;
 use crate::report::{head, reports};
 use crate::scenario::Scenario;
@@ -101,12 +100,7 @@ async fn main() -> zctor::Result<()> {
         site.address()
     );
 
-    let mut scenario = Scenario {
-        load: Load::start(front.address(), options.clients),
-        site,
-        circuit,
-        phases: Vec::new(),
-    };
+    let mut scenario = Scenario::start(front.address(), options.clients, site, circuit);
     let end = tokio::select! {
         signal = shutdown_signal() => { signal?; "interrupted" }
         played = scenario.play(part) => { played?; "done" }

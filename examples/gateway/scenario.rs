@@ -1,8 +1,9 @@
 //! The phases of the run, while the clients send requests.
 
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use zctor::CircuitState;
 use zctor::prelude::*;
 
@@ -16,33 +17,49 @@ const CIRCUIT_LIMIT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Scenario {
     pub(crate) load: Load,
-    pub(crate) site: Site,
+    site: Site,
     pub(crate) circuit: Circuit,
     /// The phases so far, with their start.
     pub(crate) phases: Vec<(Phase, Instant)>,
 }
 
 impl Scenario {
+    pub(crate) fn start(
+        gateway: SocketAddr,
+        clients: u64,
+        site: Site,
+        circuit: Circuit,
+    ) -> Scenario {
+        // The first phase begins before the clients, so that each request belongs to a phase.
+        let phases = vec![(Phase::Healthy, Instant::now())];
+        println!("{:?}", Phase::Healthy);
+        Scenario {
+            load: Load::start(gateway, clients),
+            site,
+            circuit,
+            phases,
+        }
+    }
+
     pub(crate) async fn play(&mut self, part: Duration) -> zctor::Result<()> {
-        self.begin(Phase::Healthy);
-        sleep(part).await;
+        self.load.run_for(part).await;
 
         self.begin(Phase::Rush);
         self.load.hurry(true);
-        sleep(part / 2).await;
+        self.load.run_for(part / 2).await;
         self.load.hurry(false);
 
         self.begin(Phase::Killed);
         self.site.kill().await;
         self.reaches(CircuitState::Open).await?;
-        sleep(part).await;
+        self.load.run_for(part).await;
 
         self.begin(Phase::Restarted);
         self.site.restart().await?;
         self.reaches(CircuitState::Closed).await?;
 
         self.begin(Phase::Recovered);
-        sleep(part).await;
+        self.load.run_for(part).await;
         Ok(())
     }
 
