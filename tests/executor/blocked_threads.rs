@@ -1,7 +1,7 @@
 //! Handlers that block their thread. They cannot be interrupted: the runtime reports the actor,
 //! replaces its worker, and counts a killed one as dead after the grace period.
 
-use crate::support::{Gate, child_process, eventually, within};
+use crate::support::{Gate, HANG, child_process, eventually, within};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
@@ -73,12 +73,16 @@ impl GuestActor for Room {
 }
 
 fn inn(workers: usize) -> System {
+    inn_with_limit(workers, HANG)
+}
+
+fn inn_with_limit(workers: usize, shutdown_limit: Duration) -> System {
     System::builder()
         .name("inn")
         .workers(workers)
         .grace(Duration::from_millis(60))
         .blocked_after(Duration::from_millis(40))
-        .shutdown_limit(Duration::from_secs(1))
+        .shutdown_limit(shutdown_limit)
         .build()
         .unwrap()
 }
@@ -232,7 +236,7 @@ fn kill_of_blocked_actor_ends_the_ask_in_its_handler() {
 #[test]
 fn shutdown_does_not_wait_for_blocked_threads() {
     within(30, || {
-        let system = inn(1);
+        let system = inn_with_limit(1, Duration::from_secs(1));
         let gate = Gate::default();
         // One is dead already, one is alive.
         let dead = blocker(&system, &gate);
@@ -245,7 +249,12 @@ fn shutdown_does_not_wait_for_blocked_threads() {
         alive.block().unwrap();
         second.await_arrival();
         let other = Guest::spawn(&system, Room::default());
-        let failure = system.shutdown().wait().unwrap_err();
+        // Only a poll enforces the timeout, so `other` has as long as it needs.
+        let mut shutdown = system.shutdown();
+        let mut cx = std::task::Context::from_waker(Waker::noop());
+        assert!(Pin::new(&mut shutdown).poll(&mut cx).is_pending());
+        other.stopped().wait().unwrap();
+        let failure = shutdown.wait().unwrap_err();
         let error = failure.downcast_ref::<ShutdownError>().unwrap();
         assert_eq!(error.killed(), [alive.label()]);
         assert_eq!(error.stuck(), [alive.label()]);

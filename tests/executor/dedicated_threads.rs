@@ -2,7 +2,7 @@
 
 #[cfg(target_os = "linux")]
 use crate::support::child_process;
-use crate::support::{Gate, eventually, within};
+use crate::support::{Gate, HANG, eventually, within};
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
@@ -89,11 +89,15 @@ impl OwnActor for Desk {
 }
 
 fn system() -> System {
+    system_with_limit(HANG)
+}
+
+fn system_with_limit(shutdown_limit: Duration) -> System {
     System::builder()
         .name("own")
         .workers(1)
         .grace(Duration::from_millis(50))
-        .shutdown_limit(Duration::from_secs(1))
+        .shutdown_limit(shutdown_limit)
         .build()
         .unwrap()
 }
@@ -256,7 +260,7 @@ fn killed_blocked_dedicated_actor_ends_after_grace() {
 #[test]
 fn shutdown_reports_blocked_dedicated_actor_as_stuck() {
     within(30, || {
-        let system = system();
+        let system = system_with_limit(Duration::from_secs(1));
         let gate = Gate::default();
         let own = Own::spawn(&system, Desk::default());
         own.block(gate.clone()).unwrap();

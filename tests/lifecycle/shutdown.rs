@@ -86,7 +86,12 @@ fn shutdown_kills_and_names_an_actor_that_never_stops() {
         let other = Guest::spawn(&system, Room::default());
         guest.stay().unwrap();
         let begun = Instant::now();
-        let failure = system.shutdown().wait().unwrap_err();
+        // Only a poll enforces the timeout, so `other` has as long as it needs.
+        let mut shutdown = system.shutdown();
+        let mut cx = task::Context::from_waker(task::Waker::noop());
+        assert!(std::pin::Pin::new(&mut shutdown).poll(&mut cx).is_pending());
+        other.stopped().wait().unwrap();
+        let failure = shutdown.wait().unwrap_err();
         assert!(begun.elapsed() >= Duration::from_millis(50));
         let error = failure.downcast_ref::<ShutdownError>().unwrap();
         assert_eq!(error.killed(), [guest.label()]);

@@ -147,8 +147,8 @@ fn slow_handler_gets_no_burst_of_ticks() {
         assert!(rings[0] - set >= 10 * MS);
         assert!(rings[1] - rings[0] >= 100 * MS);
         // Ten ticks were missed: one of them was queued, the others are skipped, and the next ones
-        // come at whole periods.
-        assert!(rings[4] - rings[1] >= 20 * MS, "a burst: {rings:?}");
+        // come at whole periods. The second handler may read the clock late, so this counts from the first.
+        assert!(rings[4] - rings[0] >= 120 * MS, "a burst: {rings:?}");
         alarm.ping().wait().unwrap();
         assert!(alarm.is_alive());
         alarm.kill();

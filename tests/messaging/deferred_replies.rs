@@ -183,13 +183,10 @@ fn late_reply_returns_its_value() {
     within(10, || {
         let system = executors::system();
         let (desk, replies) = desk(None, &system);
-        let error = desk
-            .hand_over(1)
-            .timeout(Duration::from_millis(10))
-            .wait()
-            .unwrap_err();
-        assert!(error.is_timeout());
+        let ask = desk.hand_over(1).timeout(Duration::from_millis(10)).send();
+        // Before the wait, because the actor skips an ask whose caller has seen the timeout.
         let late = replies.recv().unwrap();
+        assert!(ask.wait().unwrap_err().is_timeout());
         assert!(!late.is_awaited());
         let next = desk.hand_over(2).send();
         assert_eq!(late.try_send(77), Err(77));

@@ -192,7 +192,7 @@ impl<P: Protocol> Context<P> {
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let editor = Editor::spawn(&system, EditorState::default());
-    /// "hello".chars().try_for_each(|letter| editor.r#type(letter))?;
+    /// "hello".chars().for_each(|letter| editor.r#type(letter).or_drop());
     /// assert!(editor.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
     /// ```
@@ -236,7 +236,7 @@ impl<P: Protocol> Context<P> {
     /// # fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
     /// let session = Session::spawn(&system, SessionState);
-    /// session.line("hello".to_owned())?;
+    /// session.line("hello".to_owned()).or_drop(); // it may have timed out already
     /// assert!(session.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
     /// ```

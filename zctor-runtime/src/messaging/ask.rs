@@ -56,7 +56,7 @@ use crate::util::cold_option::ColdOption;
 /// let system = System::new()?;
 /// let oracle = Oracle::spawn(&system, OracleState);
 /// assert_eq!(oracle.answer().wait()?, 42);
-/// assert_eq!(oracle.answer().timeout(Duration::from_secs(1)).wait()?, 42);
+/// assert_eq!(oracle.answer().timeout(Duration::from_secs(60)).wait()?, 42);
 /// assert!(oracle.answer().timeout(Duration::ZERO).wait().unwrap_err().is_timeout());
 /// # system.shutdown().wait() }
 /// ```

@@ -28,13 +28,12 @@ use crate::util::wait_queue::{Ticket, WaitQueue};
 ///
 /// # fn main() -> zctor::Result<()> {
 /// let system = System::new()?;
-/// let twice = Rate::new(2, Duration::from_millis(20));
+/// let twice = Rate::new(2, Duration::from_secs(3600));
 /// let limiter = RateLimiter::new(twice, &system)?;
-/// assert!(limiter.try_acquire().is_ok());
+/// zctor::wait(limiter.acquire())??; // waits if there is no permit
 /// assert!(limiter.try_acquire().is_ok());
 /// let limited = limiter.try_acquire().unwrap_err();
-/// assert!(limited.retry_after() <= Duration::from_millis(10));
-/// zctor::wait(limiter.acquire())??;
+/// assert!(limited.retry_after() <= Duration::from_secs(1800));
 /// # system.shutdown().wait() }
 /// ```
 #[derive(Clone)]

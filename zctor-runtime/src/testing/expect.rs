@@ -40,7 +40,7 @@ use crate::testing::waitable::{TimedWait, block_on_check};
 /// let probe = Probe::<Oracle>::new(&system);
 /// let answer = probe.handle().answer().send();
 /// zctor::wait(async {
-///     let got = probe.expect(OracleKind::Answer).timeout(Duration::from_secs(1)).await;
+///     let got = probe.expect(OracleKind::Answer).timeout(Duration::from_secs(60)).await;
 ///     got.reply(42u32);
 /// })?;
 /// assert_eq!(answer.wait()?, 42);
