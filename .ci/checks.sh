@@ -68,11 +68,11 @@ strict_crate_has_no_warnings() {
 }
 
 expects() { # LINE COMMAND...
-  local line=$1 output
+  local line=$1 output status=0
   shift
-  output=$("$@") || return 1
+  output=$("$@") || status=$?
   printf '%s\n' "$output"
-  printf '%s\n' "$output" | grep -qE -- "$line"
+  [ "$status" = 0 ] && grep -qE -- "$line" <<<"$output"
 }
 
 stops_on_signal() { # SECONDS COMMAND...
