@@ -22,6 +22,8 @@ fn transfers_through_pgpool_with_lagging_standby_succeed_and_are_exact() {
     nodes[0].start(current(), &pgpool.url());
     let balancer = Balancer::of(&nodes[..1]);
     let mut load = Load::start(&balancer);
+    // Only a recent change is missing on the standby.
+    load.keep_full_pace();
     load.visit_all_shards();
 
     // With a long lag, shards move while the standby has their old owner and old states.

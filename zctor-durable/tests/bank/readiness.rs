@@ -20,6 +20,7 @@ fn node_without_database_is_unready_unless_all_are_without() {
     let mut load = Load::start(&Balancer::of(&nodes[1..]));
     wait_until_all_serve(&nodes);
 
+    load.progress();
     proxy.refuse(Links::All);
     let reaction = wait_until_others_serve(&nodes, &load);
     proxy.heal();
@@ -52,6 +53,7 @@ fn node_that_no_peer_reaches_gives_up_its_keys_until_partition_ends() {
     let mut load = Load::start(&Balancer::of(&nodes[1..]));
     wait_until_all_serve(&nodes);
 
+    load.progress();
     proxies[0].black_hole(Links::All);
     for proxy in &proxies[1..] {
         proxy.black_hole(Links::From("cut-off"));
@@ -77,7 +79,7 @@ fn wait_until_all_serve(nodes: &[Node]) {
 #[track_caller]
 fn wait_until_others_serve(nodes: &[Node; 3], load: &Load) -> Duration {
     let ([cut_off, others @ ..], begun) = (nodes, Instant::now());
-    load.wait_until("the node that is cut off fails /readyz", || {
+    load.wait_slowly_until("the node that is cut off fails /readyz", || {
         others.iter().for_each(assert_probes_pass);
         thread::sleep(Duration::from_millis(100));
         cut_off.readyz() == Some(503)

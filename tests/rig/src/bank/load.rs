@@ -1,8 +1,8 @@
 //! [`Load`]: the threads of the clients, and the audit of their results.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -24,6 +24,10 @@ const PROGRESS: u64 = 3;
 const PARALLEL: usize = 32;
 /// An account that no audit checks.
 const SCRATCH: &str = "scratch";
+/// The requests at the full pace after a wait. A fault usually follows a wait, and so meets these requests.
+const BURST: u32 = 48;
+/// The longest pause of a client after a burst.
+const SLOW_PAUSE: Duration = Duration::from_millis(800);
 
 /// The weight of a load.
 #[derive(Clone, Copy)]
@@ -31,12 +35,15 @@ pub struct Pace {
     /// The clients that make deposits, transfers and timers. Four others check reads and calls
     /// without an idempotency key.
     pub clients: u64,
-    /// The longest pause of a client between two requests.
+    /// The longest pause of a client between two requests, at the full pace.
     pub pause: Duration,
 }
 
 /// Clients that check each answer. Each wait fails as soon as one of them has seen a wrong answer, or
 /// a node in service has exited.
+///
+/// The clients have their full pace during [`Load::wait_until`] and [`Load::progress`], and shortly
+/// afterwards. Otherwise they slow down, because they would use a whole core while the nodes wait for a timeout.
 pub struct Load {
     pace: Pace,
     shared: Arc<Shared>,
@@ -51,6 +58,22 @@ struct Shared {
     /// The sheets of [`Load::call_during`], with one call each.
     single_calls: Mutex<Vec<Arc<Sheets>>>,
     is_stopping: AtomicBool,
+    /// The requests that are left before the clients slow down.
+    burst: AtomicU32,
+}
+
+impl Shared {
+    /// Counts a request, and returns the longest pause after it.
+    fn next_pause(&self, pace: Pace) -> Duration {
+        let counted = self
+            .burst
+            .fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1));
+        if counted.is_ok() {
+            pace.pause
+        } else {
+            SLOW_PAUSE
+        }
+    }
 }
 
 impl Load {
@@ -74,6 +97,7 @@ impl Load {
             sheets: [0, 1].map(Sheets::new),
             single_calls: Mutex::default(),
             is_stopping: AtomicBool::new(false),
+            burst: AtomicU32::new(0),
         });
         let threads = Vec::new();
         let mut load = Load {
@@ -97,6 +121,7 @@ impl Load {
     pub fn resume(&mut self) {
         assert!(self.threads.is_empty(), "the clients run already");
         self.shared.is_stopping.store(false, Relaxed);
+        self.speed_up(BURST);
         for _ in 0..self.pace.clients {
             self.add_client(|shared| shared.accounts.call(&shared.clients));
         }
@@ -111,15 +136,32 @@ impl Load {
         }
     }
 
+    /// Keeps the full pace from now on, for a test that looks for races throughout.
+    pub fn keep_full_pace(&self) {
+        self.speed_up(u32::MAX);
+    }
+
+    fn speed_up(&self, requests: u32) {
+        if self.shared.burst.fetch_max(requests, Relaxed) == 0 {
+            self.wake_clients();
+        }
+    }
+
+    fn wake_clients(&self) {
+        for client in &self.threads {
+            client.thread().unpark();
+        }
+    }
+
     fn add_client(&mut self, call: impl Fn(&Shared) + Send + 'static) {
         let shared = Arc::clone(&self.shared);
-        let (pause, seed) = (self.pace.pause, fastrand::u64(..));
+        let (pace, seed) = (self.pace, fastrand::u64(..));
         self.threads.push(thread::spawn(move || {
             // The seed of the test's thread then decides the requests too.
             fastrand::seed(seed);
             while !shared.is_stopping.load(Relaxed) {
                 call(&shared);
-                thread::sleep(pause.mul_f64(fastrand::f64()));
+                thread::park_timeout(shared.next_pause(pace).mul_f64(fastrand::f64()));
             }
         }));
     }
@@ -127,13 +169,23 @@ impl Load {
     /// Waits for the open requests, and sends no more.
     pub fn stop(&mut self) {
         self.shared.is_stopping.store(true, Relaxed);
+        self.wake_clients();
         let threads = std::mem::take(&mut self.threads);
         self.join("all requests are answered", threads);
     }
 
-    /// Waits for a condition.
+    /// Waits for a condition that the clients' requests bring about.
     #[track_caller]
     pub fn wait_until(&self, what: &str, mut condition: impl FnMut() -> bool) {
+        self.wait_slowly_until(what, || {
+            self.speed_up(BURST);
+            condition()
+        });
+    }
+
+    /// Waits for a condition that needs only time, and lets the clients slow down.
+    #[track_caller]
+    pub fn wait_slowly_until(&self, what: &str, mut condition: impl FnMut() -> bool) {
         wait_for(what, || {
             self.check();
             if condition() {
@@ -173,6 +225,7 @@ impl Load {
     /// Reads the keys of [`Load::visit_all_shards`], so that their owners have them in memory.
     pub fn read_all_shards(&self) {
         self.visit_all_meters(false);
+        self.speed_up(BURST);
     }
 
     fn visit_all_meters(&self, writes: bool) {
@@ -188,6 +241,7 @@ impl Load {
         let plan = |meter: &Meter| meter.plan(fastrand::u8(..10) < 3);
         let visits = Vec::from_iter(self.shared.meters.iter().map(plan));
         let calls = Vec::from_iter(visits.iter().map(|visit| visit.request.send(node.port())));
+        self.speed_up(BURST);
         node.thaw();
         let queued = visits.into_iter().zip(calls).enumerate();
         let what = "the queued requests are answered";
@@ -335,7 +389,7 @@ impl Load {
     }
 
     fn join<R>(&self, what: &str, threads: Vec<JoinHandle<R>>) -> Vec<R> {
-        self.wait_until(what, || threads.iter().all(JoinHandle::is_finished));
+        self.wait_slowly_until(what, || threads.iter().all(JoinHandle::is_finished));
         let results = threads.into_iter().map(JoinHandle::join);
         Vec::from_iter(results.map(|result| result.expect("a client has panicked")))
     }

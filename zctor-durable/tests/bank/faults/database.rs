@@ -96,6 +96,7 @@ fn killed_node_and_killed_pgbouncer_lose_nothing() {
     let mut bouncer = Bouncer::start_for(&server, "bank", &password(&server), 3);
     Stage::start(server, &[bouncer.port()], plain_nodes()).repeat(|stage| {
         nodes::kill(stage);
+        stage.load.progress();
         bouncer.kill_and_restart();
         let what = "after PgBouncer's restart, all keys answer after";
         stage.time_recovery(what, Instant::now(), None);

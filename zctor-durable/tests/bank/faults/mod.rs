@@ -10,7 +10,7 @@
 //!
 //! | variable | meaning |
 //! |---|---|
-//! | `ZCTOR_LONG_TESTS=N` | N rounds of each fault instead of one; a round on SQLite has 25 kills |
+//! | `ZCTOR_LONG_TESTS=N` | N rounds of each fault instead of one, with clients that never slow down; a round on SQLite has 25 kills |
 //! | `ZCTOR_FAULT_SEED=N` | the seed that a test has printed: the same choices, but not the same timing |
 //! | `ZCTOR_FULL_SPEED=1` | the clients send without pauses |
 //! | `ZCTOR_CHECK_TIMES=1` | a time that misses its target fails the test; add `--test-threads 1` |

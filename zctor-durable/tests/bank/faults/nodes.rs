@@ -139,7 +139,10 @@ pub fn freeze(stage: &mut Stage) {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn rolling_restart_fails_no_call() {
-    Stage::run(restart);
+    Stage::run(|stage| {
+        stage.load.keep_full_pace();
+        restart(stage);
+    });
 }
 
 pub fn restart(stage: &mut Stage) {

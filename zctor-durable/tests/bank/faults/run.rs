@@ -17,6 +17,10 @@ fn is_on(name: &str) -> bool {
     variable(name).is_some_and(|value| value != 0)
 }
 
+pub fn is_soak() -> bool {
+    is_on("ZCTOR_LONG_TESTS") || is_on("ZCTOR_FULL_SPEED")
+}
+
 pub fn rounds() -> Range<u64> {
     0..variable("ZCTOR_LONG_TESTS").unwrap_or(1).max(1)
 }

@@ -29,6 +29,8 @@ impl Bank {
         let (mut node, file) = (Node::new("bank"), File(path.display().to_string()));
         node.start(current(), &file.0);
         let load = Load::start_at(&Balancer::of([&node]), run::pace(8, 20));
+        // A kill at a random time must interrupt requests.
+        load.keep_full_pace();
         load.progress();
         Bank { load, node, file }
     }

@@ -75,6 +75,9 @@ impl Stage {
             was_restored: false,
             url,
         };
+        if run::is_soak() {
+            stage.load.keep_full_pace();
+        }
         wait_for_even_shards(&stage.nodes[..OWNERS]);
         stage
     }
