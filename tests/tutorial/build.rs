@@ -25,6 +25,8 @@ struct Project {
     /// Each version of a file that a program needs, with the name of its generated module.
     /// Programs share the versions that they have in common, to save compile time.
     modules: BTreeMap<String, String>,
+    /// The path of the test of shapes, before a page makes a change that it refuses.
+    first_shapes: Option<String>,
 }
 
 impl Project {
@@ -61,6 +63,14 @@ impl Project {
         self.modules.entry(code).or_insert(name).clone()
     }
 
+    /// Returns the path of the test in the current version of a file.
+    fn test(&mut self, file: &str) -> String {
+        let module = self.module(file);
+        let (_, test) = self.files[file].split_once("test]\n").unwrap();
+        let (_, signature) = test.split_once("fn ").unwrap();
+        format!("{module}::{}", signature.split_once('(').unwrap().0)
+    }
+
     /// Returns the code of the `Step` that runs a command.
     fn step(&mut self, command: &str) -> String {
         if command == "^C" {
@@ -70,9 +80,11 @@ impl Project {
         } else if command.ends_with("cargo run") {
             format!("Step::Run({command:?}, {}::main)", self.module("main"))
         } else if command == "cargo test" {
-            let (_, rest) = self.files["tests"].split_once("#[test]\nfn ").unwrap();
-            let test = rest.split_once('(').unwrap().0.to_owned();
-            format!("Step::Test({}::{test})", self.module("tests"))
+            format!("Step::Test({})", self.test("tests"))
+        } else if command == "cargo test shapes" {
+            let test = self.test("shapes");
+            self.first_shapes.get_or_insert_with(|| test.clone());
+            format!("Step::Test({test})")
         } else {
             format!("Step::Shell({command:?})")
         }
@@ -123,6 +135,10 @@ impl Project {
 fn adapt(code: &str) -> String {
     let mut code = code
         .replace("async fn main(", "pub async fn main(")
+        .replace(
+            "#[tokio::test]\n",
+            "#[tokio::main(flavor = \"current_thread\")]\npub ",
+        )
         .replace("#[test]\nfn ", "pub fn ");
     let literals = code
         .split('"')
@@ -141,6 +157,9 @@ fn main() {
     for link in summary.split("](tutorial/").skip(1) {
         code += &project.follow(link.split_once(".md").unwrap().0);
     }
+    // It runs in this package's folder, and so reads the committed `shapes.txt`.
+    let shapes = project.first_shapes.expect("a page tests the shapes");
+    code += &format!("#[test] fn shapes_match_committed_file() {{ {shapes}() }}\n");
     for (module, name) in &project.modules {
         code += &format!("mod {name} {{\n{}}}\n", adapt(module));
     }

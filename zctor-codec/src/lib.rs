@@ -80,6 +80,8 @@ pub use error::CodecError;
 pub use format::{decode_stored, decode_value, encode_value};
 #[doc(hidden)]
 pub use held_reply::HeldReply;
+#[doc(hidden)]
+pub use message::skipping_unknown_fields;
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
 #[doc(hidden)]

@@ -60,6 +60,13 @@ impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     }
 
     #[inline]
+    fn note_map(&self, name: Option<Name>) {
+        if EVOLVABLE {
+            type_names::note_map(name);
+        }
+    }
+
+    #[inline]
     fn refuse_if<E: ser::Error>(&self, is_lossy: bool, reason: &'static str) -> Result<(), E> {
         if is_lossy {
             self.refusal.set(Some(reason));
@@ -88,25 +95,30 @@ macro_rules! plain {
 }
 
 macro_rules! compound {
-    ($($method:ident($($name:ident: $type:ty),*) -> $parts:ident $([$noted:ident])?)*) => {$(
+    ($($method:ident($($name:ident: $type:ty),*) -> $parts:ident $([$noted:ident])? $({$map:expr})?)*) => {$(
         type $parts = Lossless<'a, S::$parts, EVOLVABLE>;
 
         #[inline]
         fn $method(self, $($name: $type),*) -> Result<Self::$parts, S::Error> {
             $(self.note($noted);)?
+            $(self.note_map($map);)?
             Ok(Lossless::new(self.inner.$method($($name),*)?, self.refusal))
         }
     )*};
 }
 
 macro_rules! variant_with_fields {
-    ($method:ident -> $parts:ident $(, $key:literal)?) => {
+    ($method:ident -> $parts:ident, is_struct = $is_struct:literal $(, $key:literal)?) => {
         type $parts = Lossless<'a, S::$parts, EVOLVABLE>;
 
         #[inline]
         fn $method(self, name: Name, index: u32, variant: Name, length: usize) -> Result<Self::$parts, S::Error> {
             self.note(name);
             self.note_tag(variant);
+            self.note_map(None);
+            if $is_struct {
+                self.note_map(Some(variant));
+            }
             // postcard writes the index like the length of a string, so the bytes complete one.
             let index = if EVOLVABLE { index } else { variant.len() as u32 };
             let mut parts = self.inner.$method(name, index, variant, length)?;
@@ -134,14 +146,14 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
 
     compound! {
         serialize_seq(length: Option<usize>) -> SerializeSeq
-        serialize_map(length: Option<usize>) -> SerializeMap
+        serialize_map(length: Option<usize>) -> SerializeMap {None}
         serialize_tuple(length: usize) -> SerializeTuple
         serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct [name]
-        serialize_struct(name: Name, length: usize) -> SerializeStruct [name]
+        serialize_struct(name: Name, length: usize) -> SerializeStruct [name] {Some(name)}
     }
 
-    variant_with_fields!(serialize_tuple_variant -> SerializeTupleVariant);
-    variant_with_fields!(serialize_struct_variant -> SerializeStructVariant, "name");
+    variant_with_fields!(serialize_tuple_variant -> SerializeTupleVariant, is_struct = false);
+    variant_with_fields!(serialize_struct_variant -> SerializeStructVariant, is_struct = true, "name");
 
     #[inline]
     fn serialize_unit_variant(
@@ -204,6 +216,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
     ) -> Result<S::Ok, S::Error> {
         self.note(name);
         self.note_tag(variant);
+        self.note_map(None);
         let value = self.wrap(value, false);
         if !EVOLVABLE {
             return (variant, value).serialize(self.inner);
@@ -226,6 +239,9 @@ macro_rules! parts {
 
             $(#[inline]
             fn $method<T: Serialize + ?Sized>(&mut self, $($key: Name,)? value: &T) -> Result<(), S::Error> {
+                if const { EVOLVABLE && size_of::<&T>() > size_of::<usize>() } {
+                    type_names::expect_literal();
+                }
                 let value = self.wrap(value, false);
                 self.inner.$method($($key,)? &value)
             })*

@@ -4,6 +4,7 @@
 //! the evolvable one, each has its tag and its length (`u32`, little-endian) before it, so that an
 //! unknown field is skipped without being parsed.
 
+use std::cell::Cell;
 use std::marker::PhantomData;
 
 use crate::budget::Budget;
@@ -63,6 +64,30 @@ fn write_named(
     Ok(())
 }
 
+thread_local! {
+    /// It is a thread-local, because generated code has no parameter for it.
+    static SKIPS_UNKNOWN: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Calls `decode`, in which even a strict format skips the unknown fields of a message.
+pub fn skipping_unknown_fields<R>(decode: &dyn Fn() -> R) -> R {
+    /// Puts the outer setting back, even after a panic.
+    struct Outer(bool);
+
+    impl Drop for Outer {
+        fn drop(&mut self) {
+            SKIPS_UNKNOWN.set(self.0);
+        }
+    }
+
+    let _outer = Outer(SKIPS_UNKNOWN.replace(true));
+    decode()
+}
+
+fn skips_unknown() -> bool {
+    SKIPS_UNKNOWN.get()
+}
+
 /// The decoder of one message.
 pub struct Reader<'a, F> {
     tag: &'a [u8],
@@ -82,7 +107,7 @@ impl<'a, F: Format> Reader<'a, F> {
         Ok(Reader {
             tag,
             rest,
-            budget: Budget::of(bytes).strict(F::STRICT),
+            budget: Budget::of(bytes).strict(F::STRICT && !skips_unknown()),
             known: Vec::new(),
             format: PhantomData,
         })
@@ -92,7 +117,7 @@ impl<'a, F: Format> Reader<'a, F> {
     /// in this build, and the leader has applied its own.
     pub fn set_committed(&mut self, is_committed: bool) {
         if is_committed {
-            self.budget = Budget::unlimited().strict(F::STRICT);
+            self.budget = Budget::unlimited().strict(self.budget.is_strict);
         }
     }
 
@@ -139,7 +164,11 @@ impl<'a, F: Format> Reader<'a, F> {
         while F::EVOLVABLE
             && let Some((tag, value, rest)) = split_named(self.rest)
         {
-            if F::STRICT && value != NONE && !self.known.iter().any(|it| it.as_bytes() == tag) {
+            if F::STRICT
+                && self.budget.is_strict
+                && value != NONE
+                && !self.known.iter().any(|it| it.as_bytes() == tag)
+            {
                 let error = CodecError::new("the receiver's version does not have it");
                 return Err(in_field(self.tag, &String::from_utf8_lossy(tag), &error));
             }

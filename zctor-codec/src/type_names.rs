@@ -15,6 +15,30 @@ pub struct TypeNames {
     pub types: Vec<&'static str>,
     /// The hash of each variant's name, and of each string, because an internal tag is a string.
     pub tags: Vec<u64>,
+    /// For each map of the output, in order, the name of its struct or variant if its keys are fields.
+    pub maps: Vec<Option<&'static str>>,
+    literals: Vec<Box<str>>,
+    expects_literal: bool,
+}
+
+/// Bounds the search, because a handwritten `Serialize` may pass its data as literals.
+const MAX_LITERALS: usize = 256;
+
+impl TypeNames {
+    /// Returns true if a key or a field was this string, as a bare `str`.
+    ///
+    /// Derived code writes an internal tag and the names in a flattened struct in that way. Data is
+    /// always a sized type, such as `String` or `&str`.
+    #[must_use]
+    pub fn is_literal(&self, text: &[u8]) -> bool {
+        self.literals.iter().any(|it| it.as_bytes() == text)
+    }
+
+    /// Returns true if there is any such string.
+    #[must_use]
+    pub fn has_literals(&self) -> bool {
+        !self.literals.is_empty()
+    }
 }
 
 thread_local! {
@@ -49,7 +73,21 @@ pub(crate) fn note_tag(tag: &str) {
         let mut hasher = DefaultHasher::new();
         hasher.write(tag.as_bytes());
         names.tags.push(hasher.finish());
+        if std::mem::take(&mut names.expects_literal)
+            && names.literals.len() < MAX_LITERALS
+            && !names.is_literal(tag.as_bytes())
+        {
+            names.literals.push(tag.into());
+        }
     });
+}
+
+pub(crate) fn note_map(name: Option<&'static str>) {
+    with_record(|names| names.maps.push(name));
+}
+
+pub(crate) fn expect_literal() {
+    with_record(|names| names.expects_literal = true);
 }
 
 #[inline]

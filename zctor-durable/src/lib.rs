@@ -82,6 +82,8 @@ mod backend;
 mod backoff;
 mod backports;
 mod call;
+mod check;
+mod chores;
 mod delivery;
 mod engine;
 mod error;
@@ -98,6 +100,8 @@ mod poison;
 pub mod postgres;
 mod rows;
 mod sample;
+#[cfg(feature = "test")]
+mod shapes;
 pub mod sim;
 mod store;
 mod survey;
@@ -120,6 +124,7 @@ pub use api::append::RowContext;
 pub use api::builder::{DurableBuilder, SpawnDurable};
 pub use api::durable::Durable;
 pub use api::handled::DurableHandled;
+pub use check::report::CheckReport;
 #[cfg(feature = "tracing")]
 pub use engine::traces::TracePropagator;
 pub use error::{ErrorKind, Pending, StoreError};

@@ -14,6 +14,7 @@ use crate::engine::hook::CommitHook;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Term;
 use crate::engine::{reader, writer};
+use crate::format::packed::forget_defaults;
 use crate::rows::open::OpenTables;
 use crate::sample::findings::Samples;
 use crate::survey::backlog::Backlogs;
@@ -28,11 +29,15 @@ pub(crate) struct Parts {
     pub(crate) tables: Arc<OpenTables>,
     pub(crate) changes: Arc<ChangedKeys>,
     pub(crate) samples: Arc<Samples>,
+    #[cfg(feature = "test")]
+    pub(crate) shapes: Arc<crate::shapes::observed::Observed>,
     pub(crate) traffic: Arc<AllTraffic>,
 }
 
 impl Parts {
     pub(crate) fn new(engine: Engine) -> Arc<Parts> {
+        // A simulation begins by opening a store.
+        forget_defaults();
         let engine = Arc::new(engine);
         let surveyor = Surveyor::new(&engine);
         Arc::new(Parts {
@@ -41,6 +46,8 @@ impl Parts {
             tables: OpenTables::new(&engine),
             changes: ChangedKeys::new(&engine),
             samples: Arc::default(),
+            #[cfg(feature = "test")]
+            shapes: Arc::default(),
             traffic: Arc::default(),
             surveyor,
             engine,
@@ -57,6 +64,8 @@ impl Parts {
             self.changes.clone(),
             self.samples.clone(),
         ];
+        #[cfg(feature = "test")]
+        let hooks = Vec::from_iter(hooks.into_iter().chain([self.shapes.clone() as _]));
         let work = "the commits of a durable store".to_owned();
         let shutdown = system.shutdown_hook(ShutdownPhase::Replicas, work);
         let engine = Arc::clone(&self.engine);

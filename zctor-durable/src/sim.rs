@@ -9,6 +9,9 @@ use zctor::extend::guard::lock;
 use crate::backend::memory::MemoryDatabase;
 use crate::backend::records::Address;
 use crate::backend::table::value::Value;
+use crate::format::json::unmarked;
+#[cfg(feature = "test")]
+use crate::shapes::{check::check, observed::Observed};
 use crate::store::Store;
 
 /// A database in memory that several systems can open in turn, as processes open a file, or share,
@@ -17,7 +20,12 @@ use crate::store::Store;
 /// It takes its delays and random numbers from the system that opens it. So in `zctor::sim`, the
 /// seed decides its faults, and a failure can be repeated. Cloning is cheap.
 #[derive(Clone, Default)]
-pub struct Database(Arc<Mutex<MemoryDatabase>>);
+pub struct Database(
+    Arc<Mutex<MemoryDatabase>>,
+    /// The enums of the store that was opened last.
+    #[cfg(feature = "test")]
+    Arc<Mutex<Arc<Observed>>>,
+);
 
 impl Database {
     /// Returns an empty database without faults.
@@ -30,7 +38,59 @@ impl Database {
     /// more.
     #[must_use]
     pub fn open(&self, system: &System) -> Store {
-        Store::on_tables(system, Arc::clone(&self.0))
+        let store = Store::on_tables(system, Arc::clone(&self.0));
+        #[cfg(feature = "test")]
+        lock(&self.1).clone_from(&store.parts.shapes);
+        store
+    }
+
+    /// Compares the enums on the store from the last [`open`](Database::open) with a *file of shapes* in
+    /// your repository, and says what each change means for a rolling update and a rollback. It needs the
+    /// feature `test`.
+    ///
+    /// The file describes the keys, states, messages, replies, errors and tables of the last release. It
+    /// also has samples of them, which your real decoders, upgrades and views read.
+    ///
+    /// | verdict | meaning |
+    /// |---|---|
+    /// | safe | old and new nodes run side by side, and a rollback works, as long as nothing new has been used |
+    /// | two steps | safe as two releases, which the report names |
+    /// | one way | the new release reads everything, but there is no way back |
+    /// | breaking | stored data becomes unreadable, invisible or different |
+    /// | unchecked | the type hides its shape, so only its samples are checked |
+    ///
+    /// To accept the changes and update the file, run the test with `ZCTOR_SHAPES=accept`, or for a
+    /// breaking change with `ZCTOR_SHAPES=accept-breaking`. The accepted file stands for the last release,
+    /// so deploy between the two steps of a change.
+    ///
+    /// Most samples are made from the types. For an untagged enum, a string with your own format, or a field
+    /// with `skip_serializing_if` beside `flatten`, first make calls that send or store such values. The check
+    /// cannot see a new meaning of the same shape, such as cents instead of euros.
+    ///
+    /// # Errors
+    ///
+    /// Fails with the report if the program differs from the file. Also fails if the file is damaged or has a
+    /// merge conflict, or if no enum runs. A missing file is written, and that call fails too, so that a file
+    /// that was never committed does not pass in CI.
+    ///
+    /// # Examples
+    ///
+    /// ```no_run
+    /// # async fn start(_: &zctor_durable::Store) -> zctor::Result<()> { Ok(()) }
+    /// # async fn test() -> zctor::Result<()> {
+    /// let system = zctor::System::on_tokio()?;
+    /// let database = zctor_durable::sim::Database::new();
+    /// // The function with which `main` starts the enums and the workers.
+    /// start(&database.open(&system)).await?;
+    /// database.check_shapes("shapes.txt").unwrap();
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[cfg(feature = "test")]
+    #[doc(alias = "compatibility", alias = "schema", alias = "snapshot")]
+    pub fn check_shapes(&self, path: impl AsRef<std::path::Path>) -> Result<(), crate::StoreError> {
+        let observed = Arc::clone(&lock(&self.1));
+        check(&observed, path.as_ref()).map_err(crate::StoreError::configuration)
     }
 
     /// Joins the database as a node of a simulated cluster, like [`Store::join`] with PostgreSQL. Do
@@ -153,7 +213,7 @@ impl Database {
     pub fn state(&self, kind: &str, key: &str) -> Option<String> {
         let tables = lock(&self.0);
         let row = tables.rows.states.get(&Address::new(kind, key))?;
-        Some(row.json.to_string())
+        Some(unmarked(&row.json).into_owned())
     }
 }
 

@@ -40,14 +40,28 @@ impl Example {
             // With equal names, one program would replace the other.
             let name = format!("{}-{commit}", self.name);
             let examples = tree.join(self.package).join("examples");
-            fs::rename(examples.join(self.name), examples.join(&name)).unwrap();
+            // A copy, because the manifest may name the example.
+            run(Command::new("cp")
+                .current_dir(examples)
+                .args(["-R", self.name, &name]));
             fs::rename(self.build(&tree, &name), &program).unwrap();
             fs::remove_dir_all(tree).unwrap();
         }
         program
     }
 
+    /// Builds the example from this tree, and returns cargo's lines of JSON, which name its libraries.
+    pub fn artifacts(&self) -> String {
+        let mut cargo = self.cargo(&repository(), self.name);
+        run(cargo.arg("--message-format=json-render-diagnostics"))
+    }
+
     fn build(&self, workspace: &Path, name: &str) -> PathBuf {
+        run(&mut self.cargo(workspace, name));
+        profile_folder().join("examples").join(name)
+    }
+
+    fn cargo(&self, workspace: &Path, name: &str) -> Command {
         let mut cargo = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
         cargo
             .current_dir(workspace)
@@ -64,8 +78,7 @@ impl Example {
                 cargo.env_remove(name);
             }
         }
-        run(&mut cargo);
-        profile_folder().join("examples").join(name)
+        cargo
     }
 
     /// Returns the options of the parent process that decide how dependencies are built. Cargo tells

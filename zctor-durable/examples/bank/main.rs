@@ -19,6 +19,8 @@
 //! Copies on several machines also need a name, an address and a certificate each, as in
 //! `--node bank-0 --link 10.0.0.5:7400 --tls /etc/bank/tls`.
 //!
+//! Before a rollout, run the new release with `--check`.
+//!
 //! `wallet.rs` has the actor, `http.rs` and `statement.rs` the routes, and `options.rs` the command
 //! line. On Ctrl-C or SIGTERM the service finishes the open requests, hands its accounts to the other
 //! nodes, and closes the store.
@@ -44,7 +46,7 @@ use crate::wallet::{Wallet, WalletState};
 #[tokio::main]
 async fn main() -> ExitCode {
     match run(Options::from_command_line()).await {
-        Ok(()) => ExitCode::SUCCESS,
+        Ok(code) => code,
         Err(error) => {
             eprintln!("bank: {error}");
             ExitCode::FAILURE
@@ -52,10 +54,10 @@ async fn main() -> ExitCode {
     }
 }
 
-async fn run(options: Options) -> zctor::Result<()> {
+async fn run(options: Options) -> zctor::Result<ExitCode> {
     if let Some(schema) = &options.print_sql {
         print!("{}", zctor_durable::postgres::tables_sql::<Wallet>(schema)?);
-        return Ok(());
+        return Ok(ExitCode::SUCCESS);
     }
     let system = match options.inspect {
         // With metrics, the inspector also shows handler times and failed requests.
@@ -65,11 +67,22 @@ async fn run(options: Options) -> zctor::Result<()> {
             .build()?,
         None => System::on_tokio()?,
     };
-    let served = serve(&system, &options).await;
+    let result = if options.check {
+        check(&system, &options).await
+    } else {
+        serve(&system, &options).await.map(|()| ExitCode::SUCCESS)
+    };
     // The web server stops first, so that open requests still find their wallets. The shutdown runs
     // after an error too, because the other nodes would otherwise have to wait for a timeout.
     let stopped = system.shutdown().await;
-    served.and(stopped)
+    result.and_then(|code| stopped.map(|()| code))
+}
+
+async fn check(system: &System, options: &Options) -> zctor::Result<ExitCode> {
+    let start = async |store: &Store| start_wallets(store, options).await;
+    let report = Store::check(system, &options.store, start).await?;
+    println!("{report}");
+    Ok(report.exit_code())
 }
 
 async fn serve(system: &System, options: &Options) -> zctor::Result<()> {
@@ -83,7 +96,7 @@ async fn serve(system: &System, options: &Options) -> zctor::Result<()> {
     }
     // The start waits for the database, and must not delay a signal.
     let wallets = tokio::select! {
-        wallets = start_wallets(system, options) => wallets?,
+        wallets = open_wallets(system, options) => wallets?,
         () = &mut signal => return Ok(()),
     };
 
@@ -105,17 +118,21 @@ the accounts are in {store}; try:
     Ok(())
 }
 
-async fn start_wallets(system: &System, options: &Options) -> zctor::Result<Durable<Wallet>> {
+async fn open_wallets(system: &System, options: &Options) -> zctor::Result<Durable<Wallet>> {
     let store = match options.cluster()? {
         Some(config) => Store::join(&Cluster::join(system, config).await?, &options.store).await?,
         None => Store::open(system, &options.store).await?,
     };
+    start_wallets(&store, options).await
+}
+
+async fn start_wallets(store: &Store, options: &Options) -> zctor::Result<Durable<Wallet>> {
     if options.caller_only {
-        return Ok(Wallet::durable_client(&store).await?);
+        return Ok(Wallet::durable_client(store).await?);
     }
     let wallets = Wallet::durable_builder()
         .keep_receipts(Duration::from_secs(options.keep_receipts))
-        .build(&store, |_key| WalletState::default());
+        .build(store, |_key| WalletState::default());
     Ok(wallets.await?)
 }
 
@@ -133,4 +150,15 @@ fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
             _ = tokio::signal::ctrl_c() => {}
         }
     })
+}
+
+/// Fails after a change of a stored type, and says whether a rolling update and a rollback survive it.
+#[tokio::test]
+async fn shapes() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    let database = zctor_durable::sim::Database::new();
+    let options: Options = clap::Parser::parse_from(["bank"]);
+    start_wallets(&database.open(&system), &options).await?;
+    database.check_shapes("examples/bank/shapes.txt").unwrap();
+    Ok(())
 }

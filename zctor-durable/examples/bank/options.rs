@@ -30,6 +30,9 @@ pub struct Options {
     /// Print the SQL that creates the table `entries` in PostgreSQL, for a service whose role may not.
     #[arg(long, value_name = "SCHEMA", num_args = 0..=1, default_missing_value = "zctor")]
     pub print_sql: Option<String>,
+    /// Check that this release can read the store, and exit. It writes nothing, so the service can keep running.
+    #[arg(long, conflicts_with_all = ["print_sql", "caller_only"])]
+    pub check: bool,
 
     /// The unique name of this node. With --tls it is the name in the node's certificate.
     #[arg(long, value_name = "NAME", requires = "link")]

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::sse::{self, KeepAlive, Sse};
 use axum::response::{Html, IntoResponse};
 use axum::routing::{get, post};
@@ -76,12 +76,21 @@ async fn place(
     State(shop): State<Shop>,
     Path(order): Path<u64>,
     Query(cart): Query<Cart>,
+    headers: HeaderMap,
 ) -> Response<(StatusCode, String)> {
     if cart.seats == 0 || !cart.customer.contains('@') {
         let rule = "an order needs a seat or more, and an e-mail address as `customer`\n";
         return Err((StatusCode::BAD_REQUEST, rule.to_owned()));
     }
-    let placed = shop.orders.get(order).place(cart).await.map_err(failure)?;
+    let mut ask = shop.orders.get(order).place(cart);
+    if let Some(id) = headers.get("idempotency-key") {
+        let rule = "an Idempotency-Key has only ASCII characters\n";
+        let id = id
+            .to_str()
+            .map_err(|_| (StatusCode::BAD_REQUEST, rule.to_owned()))?;
+        ask = ask.id(id);
+    }
+    let placed = ask.await.map_err(failure)?;
     let ended = shop.orders.watch(order).status().until(Status::has_ended);
     let status = tokio::select! {
         // The order is stored, so it stays accepted even if the watch fails.

@@ -14,7 +14,8 @@
 //! Open <http://127.0.0.1:3000/?event=1> in two tabs to see the seats being sold.
 //!
 //! With `--store postgres://…` and a `--listen` address for each, start as many copies as you like. The
-//! example `bank` shows the settings for copies on several machines.
+//! example `bank` shows the settings for copies on several machines. Before a rollout, run the new release
+//! with `--check`.
 //!
 //! Begin with `order.rs`, which has the checkout. It asks `event.rs` for seats, and gives jobs to
 //! `workers.rs`. `calendar.rs` has a nightly job, and `provider.rs` stands for a payment provider.
@@ -29,6 +30,8 @@ mod order;
 mod provider;
 mod workers;
 
+use std::net::SocketAddr;
+use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
@@ -67,16 +70,58 @@ struct Options {
     /// How long the payment provider takes for a charge.
     #[arg(long, value_name = "SECONDS", default_value_t = 2)]
     provider_delay: u64,
+    /// Check that this release can read the store, and exit. It writes nothing, so the shop can keep running.
+    #[arg(long)]
+    check: bool,
+}
+
+struct Actors {
+    events: Durable<Event>,
+    orders: Durable<Order>,
+    calendar: Durable<Calendar>,
 }
 
 #[tokio::main]
-async fn main() -> zctor::Result<()> {
+async fn main() -> zctor::Result<ExitCode> {
     let builder = System::builder().metrics(zctor::Metrics::Sampled);
     let (options, system) = (Options::parse(), builder.on_tokio().build()?);
-    let served = serve(&system, options).await;
+    let result = if options.check {
+        check(&system, &options).await
+    } else {
+        serve(&system, options).await.map(|()| ExitCode::SUCCESS)
+    };
     // Also after an error, so that the other nodes need not wait for a timeout.
     let stopped = system.shutdown().await;
-    served.and(stopped)
+    result.and_then(|code| stopped.map(|()| code))
+}
+
+/// Starts all enums and workers. The provider sends its webhooks to `address`.
+async fn start(store: &Store, options: &Options, address: SocketAddr) -> zctor::Result<Actors> {
+    let provider =
+        Provider::start(store, address, Duration::from_secs(options.provider_delay)).await?;
+    let payments = Payments::worker_builder().concurrency(32);
+    payments.build(store, PaymentsState { provider }).await?;
+    Mail::worker(store, MailState).await?;
+    let events = Event::durable(store, |_| EventState::default()).await?;
+    let orders = Order::durable_builder().resource(HoldTime(Duration::from_secs(options.hold)));
+    let orders = orders.build(store, |_| OrderState::default()).await?;
+    let calendar = Calendar::durable(store, |_| CalendarState {}).await?;
+    Ok(Actors {
+        events,
+        orders,
+        calendar,
+    })
+}
+
+async fn check(system: &System, options: &Options) -> zctor::Result<ExitCode> {
+    // A check runs no handler, so no webhook is sent.
+    let unused = SocketAddr::from(([127, 0, 0, 1], 0));
+    let report = Store::check(system, &options.store, async |store| {
+        start(store, options, unused).await
+    })
+    .await?;
+    println!("{report}");
+    Ok(report.exit_code())
 }
 
 async fn serve(system: &System, options: Options) -> zctor::Result<()> {
@@ -91,16 +136,8 @@ async fn serve(system: &System, options: Options) -> zctor::Result<()> {
     }
 
     let store = Store::open(system, &options.store).await?;
-    let provider =
-        Provider::start(&store, address, Duration::from_secs(options.provider_delay)).await?;
-    let payments = Payments::worker_builder().concurrency(32);
-    payments.build(&store, PaymentsState { provider }).await?;
-    Mail::worker(&store, MailState).await?;
-    let events = Event::durable(&store, |_| EventState::default()).await?;
-    let orders = Order::durable_builder().resource(HoldTime(Duration::from_secs(options.hold)));
-    let orders = orders.build(&store, |_| OrderState::default()).await?;
-    let calendar = Calendar::durable(&store, |_| CalendarState {}).await?;
-    calendar.get(()).start().await?;
+    let actors = start(&store, &options, address).await?;
+    actors.calendar.get(()).start().await?;
 
     println!(
         "listening on http://{address}; try:
@@ -113,8 +150,8 @@ or buy seats in a browser, at http://{address}/?event=1"
     );
     let closing = signal.boxed().shared();
     let shop = http::Shop {
-        events,
-        orders,
+        events: actors.events,
+        orders: actors.orders,
         wait: Duration::from_secs(options.wait),
         closing: closing.clone(),
     };
@@ -136,4 +173,17 @@ fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
             _ = tokio::signal::ctrl_c() => {}
         }
     })
+}
+
+/// Fails after a change of a stored type, and says whether a rolling update and a rollback survive it.
+#[tokio::test]
+async fn shapes() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    let database = zctor_durable::sim::Database::new();
+    let options = Options::parse_from(["tickets"]);
+    start(&database.open(&system), &options, options.listen.parse()?).await?;
+    database
+        .check_shapes("examples/tickets/shapes.txt")
+        .unwrap();
+    Ok(())
 }

@@ -18,6 +18,7 @@ use crate::engine::transaction::Lost;
 use crate::error::ErrorKind;
 use crate::format::limits::check_name;
 use crate::format::messages::TakeReply;
+use crate::format::packed::repeats;
 use crate::time::millis;
 
 /// The life of a receipt with an automatic ID. Only the handle that has made the ID repeats it.
@@ -162,12 +163,12 @@ impl Entity {
             .filter(|id| !matches!(id, CallId::Unrecorded(_)));
         let record = recorded.map(|id| (id.text(), digest()));
         // An automatic ID is new, unless an earlier attempt has an unknown outcome.
-        if let Some((id, digest)) = record
+        if let Some((id, _)) = record
             && (given.is_some() || attempt.doubt.is_some())
         {
             if let Some(receipt) = self.receipt(id).await? {
                 let caller = attempt.caller.as_deref_mut();
-                return repeat(&receipt, digest, id, caller);
+                return repeat(&receipt, &attempt.body, id, caller);
             }
             // The other half is the margin for delays, and for clocks that differ.
             if let Some(doubt) = attempt.doubt
@@ -184,11 +185,17 @@ impl Entity {
         typed.staged().origin = id.as_ref().map(|id| Origin::Request(Arc::clone(id.text())));
         let caller = attempt.caller.as_deref_mut();
         let reply = self.transact(typed, || hold_reply(take_reply, caller));
-        let reply = reply.await.map_err(|refusal| match refusal {
+        let mut reply = reply.await.map_err(|refusal| match refusal {
             Refusal::Invalid(error) => Miss::rejected(&error),
             Refusal::Backlog(reason) => Miss::of(RouteError::Unavailable(reason)),
         })?;
+        #[cfg(feature = "test")]
+        self.kind.parts.shapes.called(&attempt.body, &reply);
         if let (Some((id, digest)), Some(loaded)) = (record, &mut self.loaded) {
+            // An automatic ID is only repeated with the same bytes.
+            if given.is_some() {
+                repeats::summarize(&attempt.body, digest.cast_unsigned(), &mut reply);
+            }
             let receipt = Receipt {
                 digest,
                 reply: reply.into(),
@@ -257,11 +264,12 @@ fn hold_reply(
 /// Gives the caller the reply of the first call with this ID.
 fn repeat(
     receipt: &Receipt,
-    digest: i64,
+    request: &[u8],
     id: &str,
     caller: Option<&mut (dyn Replier + 'static)>,
 ) -> Result<(), Miss> {
-    if receipt.digest != digest {
+    let Some(reply) = repeats::reply_to(request, receipt.digest.cast_unsigned(), &receipt.reply)
+    else {
         let reason = format!(
             "the ID {id:?} was used for another message; give each request its own{NO_HANDLER}"
         );
@@ -269,9 +277,9 @@ fn repeat(
             RouteError::Rejected(reason),
             ErrorKind::ReusedId,
         ));
-    }
+    };
     caller
-        .map_or(Ok(()), |caller| caller.hold(&receipt.reply))
+        .map_or(Ok(()), |caller| caller.hold(reply))
         .map_err(|error| {
             Miss::of(RouteError::Encoding(format!(
                 "it was handled earlier, but its reply cannot be decoded: {error}"

@@ -19,7 +19,7 @@ use zctor::extend::{LogEntry, RouteError};
 use super::guarded::{guarded, with_timeout};
 use super::input::Input;
 use super::receipts::Receipts;
-use super::shared::KindState;
+use super::shared::{KindState, is_same_row};
 use super::staged::{Callback, Changes, Refusal, Staged};
 use super::typed::Typed;
 use crate::backend::records::{Address, StateRow, Write};
@@ -301,7 +301,7 @@ impl Entity {
                     .map_err(StoreError::unstorable)?,
             )
         };
-        if row == loaded.row {
+        if is_same_row(row.as_ref(), loaded.row.as_ref()) {
             return Ok(());
         }
         let mut views = Vec::with_capacity(self.kind.tables.views.len());

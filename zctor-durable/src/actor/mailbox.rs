@@ -9,7 +9,7 @@ use zctor_keyed::Keyed;
 
 use super::input::{Input, Unhandled};
 use super::traits::DurableActor;
-use crate::format::json;
+use crate::format::{json, messages};
 
 pub(crate) trait Mailboxes: Send + Sync {
     /// Decodes a key, which may panic, and returns its mailbox.
@@ -21,7 +21,7 @@ pub(crate) trait Mailbox: Send {
     fn actor(&self) -> Actor;
     /// Waits for a free slot.
     fn capacity(&self) -> Pin<Box<dyn Future<Output = usize> + Send>>;
-    /// Like [`HeldReply::decode_message`], but keeps the message.
+    /// Like [`messages::receive`], but keeps the message.
     fn decode(
         &mut self,
         bytes: &[u8],
@@ -62,7 +62,7 @@ impl<P: DurableActor> Mailbox for KeyMailbox<P> {
         actor: Option<Actor>,
         is_committed: bool,
     ) -> Result<Option<HeldReply>, String> {
-        let (envelope, reply) = HeldReply::decode_message::<P>(bytes, actor, is_committed)?;
+        let (envelope, reply) = messages::receive::<P>(bytes, actor, is_committed)?;
         self.message = Unhandled(Some(envelope));
         Ok(reply)
     }

@@ -19,6 +19,8 @@ mod queued;
 mod receipts;
 pub(crate) mod request_id;
 pub(crate) mod route;
+#[cfg(feature = "test")]
+pub(crate) mod shapes;
 pub(crate) mod shared;
 pub(crate) mod staged;
 pub(crate) mod start;

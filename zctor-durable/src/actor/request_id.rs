@@ -19,7 +19,8 @@ pub trait DurableAsk<P>: Sized {
     ///
     /// An ID is a text of 1 to 255 bytes, such as a UUID or the `Idempotency-Key` of an HTTP
     /// request. Each key has its own IDs. The same ID with another message fails with
-    /// `AskError::Rejected`. A query ignores its ID.
+    /// `AskError::Rejected`. A field that only one of two releases has makes no difference while it
+    /// has its default. A query ignores its ID.
     #[doc(alias = "idempotency_key")]
     #[must_use = "it does nothing unless it is awaited"]
     fn id(self, id: impl Display) -> Self

@@ -21,8 +21,8 @@ use crate::delivery::turn::TicketSink;
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
 use crate::format::bounds::{DurableKey, DurableState};
-use crate::format::json;
-use crate::format::limits::check_size;
+use crate::format::json::{self, Source};
+use crate::format::limits::{MAX_BYTES, check_size};
 use crate::parts::Parts;
 use crate::rows::tables::Tables;
 use crate::store::Store;
@@ -30,6 +30,7 @@ use crate::store::Store;
 pub(super) type Upgrade = Box<dyn Fn(u32, Value) -> Result<Value, Failure> + Send + Sync>;
 
 pub(crate) struct Settings {
+    pub(crate) has_strict_start: bool,
     pub(crate) handler_timeout: Duration,
     pub(crate) keep_receipts: Duration,
     pub(crate) max_attempts: u32,
@@ -42,6 +43,7 @@ pub(crate) struct Settings {
 impl Default for Settings {
     fn default() -> Settings {
         Settings {
+            has_strict_start: false,
             handler_timeout: Duration::from_secs(20),
             keep_receipts: Duration::from_secs(24 * 60 * 60),
             max_attempts: 12,
@@ -65,6 +67,7 @@ pub(crate) struct KindState {
     pub(super) orphans: AtomicUsize,
     pub(super) queued: Arc<QueuedIds>,
     pub(super) hashes: receipts::Used,
+    defaults: json::Defaults,
 }
 
 impl KindState {
@@ -100,6 +103,7 @@ impl KindState {
             orphans: AtomicUsize::new(0),
             queued: Arc::default(),
             hashes: Arc::default(),
+            defaults: json::Defaults::default(),
         }))
     }
 
@@ -119,13 +123,16 @@ impl KindState {
     }
 
     pub(super) fn encode<S: DurableState>(&self, state: &S) -> Result<StateRow, String> {
-        self.row_of(&|| json::encode_state(state))
+        self.row_of(&|| json::encode_state_with(state, &self.defaults))
     }
 
     fn row_of(&self, encode: &dyn Fn() -> Result<String, String>) -> Result<StateRow, String> {
         let json = catch(encode).flatten();
         let json = json.map_err(|error| format!("its new state cannot be stored: {error}"))?;
-        check_size("its new state", json.len())?;
+        // Marks do not count, or a state that an earlier release has stored could become too large.
+        if json.len() > MAX_BYTES {
+            check_size("its new state", json::unmarked(&json).len())?;
+        }
         Ok(StateRow {
             version: self.settings.version,
             json: json.into(),
@@ -134,8 +141,8 @@ impl KindState {
 
     pub(super) fn decode<S: DurableState>(&self, row: &StateRow) -> Result<S, String> {
         let mut state = None;
-        self.read(row, &mut |json| {
-            state = Some(json::load_state(json)?);
+        self.read(row, &mut |json, source| {
+            state = Some(json::load_state_from(json, source)?);
             Ok(())
         })?;
         Ok(state.expect("`read` has loaded it"))
@@ -145,16 +152,17 @@ impl KindState {
     fn read(
         &self,
         row: &StateRow,
-        load: &mut dyn FnMut(&str) -> Result<(), String>,
+        load: &mut dyn FnMut(&str, Source) -> Result<(), String>,
     ) -> Result<(), String> {
         let stored = row.version;
         let known = self.settings.version;
         let decode = || match &self.settings.upgrade {
-            _ if stored == known => load(&row.json),
+            _ if stored == known => load(&row.json, Source::Row),
             Some(upgrade) if stored < known => {
                 let change = |value| {
                     catch(|| upgrade(stored, value).map_err(|error| plain(&error))).flatten()
                 };
+                let load = |json: &str| load(json, Source::Upgrade);
                 json::upgrade_text(&row.json, &change, load).map_err(|error| {
                     format!("its upgrade from version {stored} has failed: {error}")
                 })
@@ -164,6 +172,16 @@ impl KindState {
             )),
         };
         catch(decode).flatten()
+    }
+}
+
+/// Returns true if two rows have the same state. Their marks can differ, since each process learns its own.
+pub(super) fn is_same_row(first: Option<&StateRow>, second: Option<&StateRow>) -> bool {
+    match (first, second) {
+        (Some(first), Some(second)) => {
+            first.version == second.version && json::is_same_state(&first.json, &second.json)
+        }
+        _ => first.is_none() && second.is_none(),
     }
 }
 

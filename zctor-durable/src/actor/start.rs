@@ -5,14 +5,17 @@ use std::sync::Arc;
 use super::inbox::KeyedInbox;
 use super::mailbox::Mailboxes;
 use super::shared::{KindState, Settings};
+use crate::backend::Backend;
 use crate::backend::records::StateRow;
 use crate::call::route::Access;
+use crate::check::program::{CheckMessage, Role};
+use crate::chores::rewrite::Form;
 use crate::delivery::dispatcher::Limits;
 use crate::error::StoreError;
-use crate::rows::fill::Compute;
+use crate::rows::fill::{self, Compute};
 use crate::rows::tables::Tables;
 use crate::sample::record::{CheckKey, Checker};
-use crate::sample::task;
+use crate::sample::{strict, task};
 use crate::store::Store;
 
 /// Prepares the tables of an enum, and claims its stored name.
@@ -23,54 +26,64 @@ pub(crate) async fn claim(
     settings: Settings,
     tables: fn() -> Result<Tables, StoreError>,
 ) -> Result<Arc<KindState>, StoreError> {
-    let tables = Arc::new(tables()?);
+    // Only the real store knows whether a key column was widened.
+    let backend: &dyn Backend = match &store.checked {
+        Some(program) => &*program.pages,
+        None => &*store.engine.backend,
+    };
+    let tables = Arc::new(tables()?.hosted(backend, settings.version).await?);
     store
         .prepare_tables(name, tables.all().cloned().collect())
         .await?;
-    KindState::claim(store, name, protocol, false, settings, tables)
+    let kind = KindState::claim(store, name, protocol, false, settings, tables)?;
+    store.erasures.wait(&kind.name, &store.engine.system).await;
+    Ok(kind)
 }
 
-/// Lets stored messages, watches and the calls of other nodes reach the actors.
+/// Returns what a rewrite needs to know about the enum's states.
+pub(crate) fn form(
+    kind: &Arc<KindState>,
+    recode: fn(&KindState, &StateRow) -> Result<StateRow, String>,
+) -> Arc<Form> {
+    let kind = Arc::clone(kind);
+    Arc::new(Form {
+        version: kind.settings.version,
+        recode: Box::new(move |row| recode(&kind, row)),
+    })
+}
+
+/// The actors of one enum, with the limits of the delivery to them.
+pub(crate) struct Actors {
+    pub(crate) protocol: &'static str,
+    pub(crate) mailboxes: Box<dyn Mailboxes>,
+    pub(crate) limits: Limits,
+}
+
+/// Lets stored messages, watches and the calls of other nodes reach the actors, and takes the sample.
+/// The scratch store of a check only keeps the decoders.
 pub(crate) async fn host(
     store: &Store,
     kind: &KindState,
-    protocol: &'static str,
-    mailboxes: Box<dyn Mailboxes>,
-    limits: Limits,
+    actors: Actors,
+    checker: Checker,
+    message: CheckMessage,
 ) -> Result<(), StoreError> {
-    let inbox = Arc::new(KeyedInbox {
-        protocol,
-        mailboxes,
-        parts: Arc::clone(&store.parts),
-        queued: Arc::clone(&kind.queued),
-    });
-    kind.dispatch(store.system.clone(), inbox.clone(), limits)?;
-    let publisher = &store.watches.publisher;
-    publisher.host(Arc::clone(&kind.name), Arc::downgrade(&inbox) as _);
-    if let Access::Shared(router) = &store.access {
-        router.host(Arc::clone(&kind.name), inbox);
-        router.prepare(Arc::clone(&kind.name)).await;
+    let protocol = actors.protocol;
+    if let Some(program) = &store.checked {
+        let role = Role::Actors {
+            checker,
+            tables: Arc::clone(&kind.tables),
+            version: kind.settings.version,
+            message,
+        };
+        program.add(&kind.name, protocol, role);
+        return Ok(());
     }
-    Ok(())
-}
-
-/// Begins to check some of the enum's stored keys in the background.
-pub(crate) fn sample(
-    store: &Store,
-    kind: &Arc<KindState>,
-    protocol: &'static str,
-    check_key: CheckKey,
-    check_state: fn(&KindState, &StateRow) -> Result<(), String>,
-    computer: &dyn Fn(usize) -> Compute,
-) {
-    let views = kind.tables.views.iter().enumerate();
-    let views = views.map(|(at, view)| (Arc::clone(&view.filling.table), computer(at)));
-    let shared = Arc::clone(kind);
-    let checker = Checker::new(
-        check_key,
-        Box::new(move |row| check_state(&shared, row)),
-        views.collect(),
-    );
+    if kind.settings.has_strict_start {
+        strict::require_fit(&kind.engine, &kind.name, protocol, checker).await?;
+        return connect(store, kind, actors).await;
+    }
+    connect(store, kind, actors).await?;
     task::spawn(
         &store.system,
         &kind.engine,
@@ -80,4 +93,45 @@ pub(crate) fn sample(
         &kind.tables,
         checker,
     );
+    Ok(())
+}
+
+async fn connect(store: &Store, kind: &KindState, actors: Actors) -> Result<(), StoreError> {
+    let inbox = Arc::new(KeyedInbox {
+        protocol: actors.protocol,
+        mailboxes: actors.mailboxes,
+        parts: Arc::clone(&store.parts),
+        queued: Arc::clone(&kind.queued),
+    });
+    kind.dispatch(store.system.clone(), inbox.clone(), actors.limits)?;
+    let publisher = &store.watches.publisher;
+    publisher.host(Arc::clone(&kind.name), Arc::downgrade(&inbox) as _);
+    if let Access::Shared(router) = &store.access {
+        router.host(Arc::clone(&kind.name), kind.settings.version, inbox);
+        router.prepare(Arc::clone(&kind.name)).await;
+    }
+    Ok(())
+}
+
+/// Begins to fill the enum's views in the background.
+pub(crate) fn fill_views(store: &Store, kind: &KindState, computer: &dyn Fn(usize) -> Compute) {
+    if store.checked.is_none() {
+        fill::spawn(&store.system, &kind.engine, &kind.tables, computer);
+    }
+}
+
+pub(crate) fn checker(
+    kind: &Arc<KindState>,
+    check_key: CheckKey,
+    check_state: fn(&KindState, &StateRow) -> Result<(), String>,
+    computer: &dyn Fn(usize) -> Compute,
+) -> Checker {
+    let views = kind.tables.views.iter().enumerate();
+    let views = views.map(|(at, view)| (Arc::clone(&view.filling.table), computer(at)));
+    let shared = Arc::clone(kind);
+    Checker::new(
+        check_key,
+        Box::new(move |row| check_state(&shared, row)),
+        views.collect(),
+    )
 }

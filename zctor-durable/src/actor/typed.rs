@@ -146,6 +146,16 @@ pub(crate) fn check_state<S: DurableState>(kind: &KindState, row: &StateRow) -> 
     Ok(())
 }
 
+pub(crate) fn recode_state<S: DurableState>(
+    kind: &KindState,
+    row: &StateRow,
+) -> Result<StateRow, String> {
+    let state = kind.decode::<S>(row)?;
+    let row = kind.encode(&state);
+    dispose(state);
+    row
+}
+
 /// Returns the function that computes the rows of the view with the index `at` from a stored state.
 pub(crate) fn view_computer<P, S>(system: &System, kind: Arc<KindState>, at: usize) -> Compute
 where

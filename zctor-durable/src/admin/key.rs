@@ -94,7 +94,9 @@ pub(crate) async fn read(
         state: summary.state.map(|(version, bytes, json)| StoredState {
             version,
             bytes,
-            json: json.filter(|_| with_data),
+            json: json
+                .filter(|_| with_data)
+                .map(|text| json::unmarked(&text).into_owned()),
         }),
         timers: list(&timers, None),
         tells: list(&tells, None),

@@ -16,13 +16,13 @@ use crate::actor::route::{Proxies, RoutedKind};
 use crate::actor::shared::Settings;
 use crate::actor::start;
 use crate::actor::traits::{DurableActor, tables_of};
-use crate::actor::typed::{Factory, check_key, check_state, view_computer};
+use crate::actor::typed::{Factory, check_key, check_state, recode_state, view_computer};
 use crate::call::route::Access;
+use crate::check::program::{Role, check_message};
 use crate::delivery::dispatcher::Limits;
 use crate::error::{Pending, StoreError};
 use crate::format::bounds::DurableState;
 use crate::format::json;
-use crate::rows::fill;
 use crate::store::Store;
 
 /// The functions of an enum with `#[actor(durable)]` that make its [`Durable`].
@@ -97,10 +97,13 @@ fn client<P: DurableActor>(store: &Store) -> Pending<Durable<P>> {
             )));
         };
         let tables = Arc::new(tables_of::<P>()?);
+        if let Some(program) = &owned.checked {
+            program.add(P::KIND, P::NAME, Role::Client);
+        }
         router.prepare(P::KIND.into()).await;
         let kind = RoutedKind::new(&owned, &router, P::KIND, P::NAME);
         let handles = Handles::Proxies(Arc::new(Proxies { kind, actors: None }));
-        Ok(Durable::new(owned, tables, handles))
+        Ok(Durable::new(owned, tables, handles, None))
     })
 }
 
@@ -157,7 +160,8 @@ impl<P: DurableActor> DurableBuilder<P> {
     ///
     /// `upgrade` gets the version and the JSON of an older row, and returns the JSON of the current
     /// version. It runs when the key is loaded, and the row is rewritten by the key's next command.
-    /// A program with a lower version refuses to load such a row.
+    /// A program with a lower version refuses to load such a row, so a node with a lower version gets
+    /// the key only while no node with this version runs. The enum's views are filled again.
     ///
     /// What `upgrade` keeps, moves or renames is loaded as it was stored, including the order of an
     /// object's keys. A `Value` shows an integer beyond 64 bits as a float close to it, and the
@@ -172,6 +176,20 @@ impl<P: DurableActor> DurableBuilder<P> {
     ) -> Self {
         self.settings.version = version;
         self.settings.upgrade = Some(Box::new(upgrade));
+        self
+    }
+
+    /// Makes [`build`](DurableBuilder::build) fail as [`Unreadable`](crate::ErrorKind::Unreadable) if a sampled
+    /// key, state or view does not fit this program. By default that is only a warning.
+    ///
+    /// The start then waits for the sample of up to 256 keys, before this enum handles a message or takes a
+    /// shard. Its tables are created first. After a failure, shut down, because the enum cannot be started again
+    /// on this `Store`.
+    ///
+    /// One state of a newer release can block a rollback or a restart, so take the value from your configuration.
+    /// To examine all keys, use [`Store::check`].
+    pub fn strict_start(mut self, is_strict: bool) -> Self {
+        self.settings.has_strict_start = is_strict;
         self
     }
 
@@ -262,7 +280,16 @@ impl<P: DurableActor> DurableBuilder<P> {
             let handler =
                 move |key| KeyHandler::new(Arc::clone(&shared), key, Arc::clone(&factory));
             let actors = keyed.build_spelled(&store.system, json::spelling(), handler);
-            start::host(&store, &kind, P::NAME, Box::new(actors.clone()), limits).await?;
+            let computer = |at| view_computer::<P, S>(&store.system, Arc::clone(&kind), at);
+            let checker = start::checker(&kind, check_key::<P::Key>, check_state::<S>, &computer);
+            let hosted = start::Actors {
+                protocol: P::NAME,
+                mailboxes: Box::new(actors.clone()),
+                limits,
+            };
+            start::host(&store, &kind, hosted, checker, check_message::<P>).await?;
+            #[cfg(feature = "test")]
+            crate::actor::shapes::register(&kind, crate::actor::shapes::of_actor::<P, S>);
             let handles = match &store.access {
                 Access::Sole(_) => Handles::Direct(actors),
                 Access::Shared(router) => Handles::Proxies(Arc::new(Proxies {
@@ -270,17 +297,9 @@ impl<P: DurableActor> DurableBuilder<P> {
                     actors: Some(actors),
                 })),
             };
-            let computer = |at| view_computer::<P, S>(&store.system, Arc::clone(&kind), at);
-            fill::spawn(&store.system, &kind.engine, &kind.tables, &computer);
-            start::sample(
-                &store,
-                &kind,
-                P::NAME,
-                check_key::<P::Key>,
-                check_state::<S>,
-                &computer,
-            );
-            Ok(Durable::new(store, Arc::clone(&kind.tables), handles))
+            start::fill_views(&store, &kind, &computer);
+            let form = Some(start::form(&kind, recode_state::<S>));
+            Ok(Durable::new(store, Arc::clone(&kind.tables), handles, form))
         })
     }
 }

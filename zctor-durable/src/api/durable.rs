@@ -11,6 +11,7 @@ use crate::actor::route::Proxies;
 use crate::actor::shared::address;
 use crate::actor::traits::DurableActor;
 use crate::admin::report::{KeyReport, Purged};
+use crate::chores::rewrite::Form;
 use crate::error::{Pending, StoreError};
 use crate::format::json;
 use crate::rows::convert::row::Row;
@@ -34,6 +35,8 @@ struct Shared<P: DurableActor> {
     kind: Arc<str>,
     tables: Arc<Tables>,
     handles: Handles<P>,
+    /// None for a client.
+    form: Option<Arc<Form>>,
 }
 
 pub(super) enum Handles<P: DurableActor> {
@@ -42,7 +45,12 @@ pub(super) enum Handles<P: DurableActor> {
 }
 
 impl<P: DurableActor> Durable<P> {
-    pub(super) fn new(store: Store, tables: Arc<Tables>, handles: Handles<P>) -> Self {
+    pub(super) fn new(
+        store: Store,
+        tables: Arc<Tables>,
+        handles: Handles<P>,
+        form: Option<Arc<Form>>,
+    ) -> Self {
         let kind = P::KIND.into();
         lock(&store.admin.key_checks).insert(Arc::clone(&kind), |text| {
             json::decode_key::<P::Key>(text).map(drop)
@@ -52,6 +60,7 @@ impl<P: DurableActor> Durable<P> {
             kind,
             tables,
             handles,
+            form,
         }))
     }
 
@@ -136,6 +145,37 @@ impl<P: DurableActor> Durable<P> {
         self.0
             .store
             .administer("the purge", async |admin| admin.purge(&key?).await)
+    }
+
+    /// Stores each state of this enum in the current [version](crate::DurableBuilder::version) and form, and
+    /// returns how many it has changed. After `Ok`, the next release needs no upgrade from an earlier version, and
+    /// no `#[serde(alias)]` in the state. Keys, stored messages and receipts are not rewritten.
+    ///
+    /// Call it on one node, when the rollout is complete and you will not roll back: `wallets.rewrite_states().await?`.
+    /// It cannot recognize a node that writes an old form under the same version, so raise the version to have
+    /// that checked.
+    ///
+    /// It starts no actor, and never overwrites a command. It pauses between batches so that other calls keep most
+    /// of their throughput, and logs its progress every 10 s. The number can be too low if an answer of the
+    /// database was lost.
+    ///
+    /// # Errors
+    ///
+    /// | [kind](StoreError::kind) | cause |
+    /// |---|---|
+    /// | `Unreadable` | Some states cannot be loaded or stored again. All others are rewritten, and the error has the count and the first keys |
+    /// | `Unavailable` | A node runs the enum with a lower version, or with a zctor that does not record its version; or the database has failed or kept a state locked for 30 s |
+    /// | `Configuration` | This is a [client](crate::SpawnDurable::durable_client), which does not know the state's type |
+    ///
+    /// # Cancel safety
+    ///
+    /// Dropping the future stops the rewrite after the current batch. Another call reads all states again, and
+    /// writes only the rest.
+    #[doc(alias = "migrate", alias = "backfill")]
+    pub fn rewrite_states(&self) -> Pending<u64> {
+        self.0
+            .store
+            .rewrite_states(&self.0.kind, self.0.form.as_ref())
     }
 
     /// Returns a page of the keys that have a stored state: at most `limit`, beginning after the

@@ -6,6 +6,7 @@
 //! replaced can write nothing more.
 
 pub(crate) mod batch;
+pub(crate) mod chores;
 mod debris;
 pub(crate) mod delivery;
 pub(crate) mod diagnosis;
@@ -14,6 +15,8 @@ pub(crate) mod location;
 pub(crate) mod lookup;
 pub(crate) mod memory;
 mod migration;
+pub(crate) mod page;
+pub(crate) mod pages;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
 pub(crate) mod recent;
@@ -32,14 +35,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::batch::Batch;
+use self::chores::Chores;
 use self::delivery::{LanePage, LaneRead, Scan, ScanPage};
 use self::diagnosis::Diagnosis;
 use self::lookup::Lookup;
 use self::records::{Address, Dead, Receipt, StateRow};
 use self::roster::Shards;
-use self::table::layout::{Cells, Table};
+use self::table::layout::{Cells, KeyColumn, Table};
 use self::table::rename::Rename;
 use self::table::selection::Selection;
+use self::table::stamp::Stamp;
 use crate::error::StoreError;
 use crate::ids::{CommitNumber, IdClock, MessageId, NodeId};
 use crate::time::{Millis, WallTime};
@@ -52,7 +57,7 @@ pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T
 
 /// A database. A read sees every commit of this node that was answered before the read is called, or
 /// else fails: see `seen.rs`.
-pub(crate) trait Backend: Lookup {
+pub(crate) trait Backend: Lookup + Chores {
     /// Applies the batch and moves the fence in one transaction, if the fence is where `step` begins.
     /// Refuses the batch if one of its `handled` tells has no row.
     /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
@@ -87,10 +92,13 @@ pub(crate) trait Backend: Lookup {
     /// it creates its table or adds a column. A store with one process then carries the marks over to
     /// the fence `node`, which a shared store does with each claim. Returns the columns that seem renamed.
     fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<Vec<Rename>>;
+    /// Finds out whether a table's `bigint` key was widened. The table may be missing.
+    fn key_column(&self, table: String) -> Answer<KeyColumn>;
     /// Returns rows of a user's table from one moment, which has all commits that any node has had answered.
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>>;
     /// Returns the shards whose marks are filled, and have their present epochs and this view's signature.
     fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards>;
+    fn stamps(&self, view: Arc<Table>) -> Answer<Vec<Stamp>>;
     fn backup(&self, path: PathBuf) -> Answer<()>;
     fn close(&self) -> Answer<()>;
     /// Names the file or the server, without a password.

@@ -26,6 +26,9 @@ pub(crate) trait Registry: Send + Sync + 'static {
     fn join(&self, applicant: Applicant) -> Answer<Option<Joined>>;
     /// Stores the processes that a node cannot reach, and returns the lists of all live nodes.
     fn exchange_links(&self, node: NodeId, unreached: Vec<ProcessId>) -> Answer<Unreached>;
+    /// Stores a node's version of a kind, and raises the shards' versions to it. It may forget the versions of
+    /// revoked nodes. Other nodes notice this only after a [`Change::Recorded`].
+    fn record_version(&self, record: VersionRecord) -> Answer<()>;
     /// Connects again, to another server if there is a choice.
     fn leave_server(&self);
     /// Reads one moment of the live nodes, and of the shards if `with_shards` is true.
@@ -85,7 +88,7 @@ pub(crate) struct Member {
     pub(crate) contact: Contact,
     /// Its commit number, which is also its heartbeat.
     pub(crate) number: CommitNumber,
-    /// The number of its last commit with a [`Change::Claim`] or a [`Change::Release`], or 0.
+    /// The number of its last commit with a [`Change::Claim`], [`Change::Release`] or [`Change::Recorded`], or 0.
     pub(crate) moved_at: CommitNumber,
     /// Rises with each commit that stores a message.
     pub(crate) clock: IdClock,
@@ -101,12 +104,32 @@ pub(crate) struct ShardRow {
     pub(crate) epoch: Epoch,
 }
 
+/// The versions of one kind's state: see `nodes/versions.rs`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct KindVersions {
+    /// Nodes of an earlier release are missing, and revoked nodes may remain.
+    pub(crate) hosts: BTreeMap<NodeId, u32>,
+    /// The highest version of the nodes that have claimed each shard.
+    pub(crate) shards: BTreeMap<u8, u32>,
+}
+
+pub(crate) struct VersionRecord {
+    pub(crate) node: NodeId,
+    pub(crate) kind: Arc<str>,
+    pub(crate) version: u32,
+    pub(crate) shards: Shards,
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Roster {
     /// In the order of `node`.
     pub(crate) members: Vec<Member>,
     /// All `SHARDS` holders of each kind that has a row, if they were asked for.
     pub(crate) shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
+    /// By kind, if the shards were asked for.
+    pub(crate) versions: BTreeMap<Arc<str>, KindVersions>,
+    /// False if the store lacks the optional tables of versions, or the shards were not asked for.
+    pub(crate) keeps_versions: bool,
     /// The highest clock of any node, including the revoked ones.
     pub(crate) clock: IdClock,
     /// The time of the database's server, if it has one.
@@ -130,6 +153,8 @@ pub(crate) enum Change {
     },
     /// Frees a shard, if the node has it.
     Release { kind: Arc<str>, shard: u8 },
+    /// Makes all nodes read the shards and their versions again.
+    Recorded,
     /// Revokes another fence, if it still has this number and is in no commit.
     Revoke { node: NodeId, number: CommitNumber },
     /// Revokes the node's own fence.

@@ -28,8 +28,8 @@ pub(crate) trait Inbox: Send + Sync {
 
 /// The nodes of a shared store, as the actors of one process see them.
 pub(crate) trait CallRouter: Send + Sync {
-    /// Lets this node take shards of a kind.
-    fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>);
+    /// Lets this node take shards of a kind, whose state has this version here.
+    fn host(&self, kind: Arc<str>, version: u32, inbox: Arc<dyn Inbox>);
 
     /// Notes that this node calls a kind, and waits a moment for a way to each of its shards. A node
     /// that shuts down takes no shards, so a message that is sent right before would otherwise be lost.

@@ -1,5 +1,6 @@
 //! Messages as bytes, and replies that are held back until their commit.
 
+use std::any::{Any, TypeId};
 use std::collections::BTreeMap;
 
 use zctor::extend::guard::{catch, dispose};
@@ -9,86 +10,178 @@ use zctor_codec::{CodecError, HeldReply, Remote, TypeNames, record_type_names};
 
 use super::body::Body;
 use super::limits::check_size;
+use super::packed::{self, Frame, Source};
 
 /// Takes the reply that a handler has given, and encodes it.
 pub(crate) type TakeReply = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
 
 type Encode<'a> = &'a mut dyn FnMut(&mut Vec<u8>) -> Result<(), CodecError>;
 
+/// Decodes a message, and passes the means to encode it again. The flag lifts the limit on memory.
+type Reopen = fn(&[u8], bool, &mut dyn FnMut(Encode<'_>)) -> Result<(), String>;
+
 /// Encodes a call. One that holds a struct or an enum is decoded here, to compare its types. For any
 /// other call, an error of decoding comes from the receiver.
 pub(crate) fn encode<P: Remote>(envelope: &Envelope<P>) -> Result<Vec<u8>, String> {
-    let (bytes, names) = write_message::<P>(envelope)?;
-    if !names.types.is_empty() {
-        read_back::<P>(&bytes, names)?;
-    }
-    Ok(bytes)
+    encode_typed::<P>(envelope, false)
 }
 
 /// Encodes a tell or a timer. One that cannot be decoded would block its lane permanently.
 pub(crate) fn encode_stored<P: Remote>(message: P) -> Result<Vec<u8>, String> {
-    let (bytes, names) = write_message::<P>(&extend::envelope(message))?;
-    read_back::<P>(&bytes, names).map(|()| bytes)
+    encode_typed::<P>(&extend::envelope(message), true)
 }
 
-fn write_message<P: Remote>(envelope: &Envelope<P>) -> Result<(Vec<u8>, TypeNames), String> {
-    write("the message", &mut |bytes| P::encode(envelope, bytes))
+fn encode_typed<P: Remote>(envelope: &Envelope<P>, is_stored: bool) -> Result<Vec<u8>, String> {
+    write_message(
+        &mut encoder::<P>(envelope),
+        reopen::<P>,
+        TypeId::of::<P>(),
+        is_stored,
+    )
 }
 
-fn read_back<P: Remote>(bytes: &[u8], names: TypeNames) -> Result<(), String> {
-    let decoded = HeldReply::decode_message::<P>(bytes, None, true);
-    let (decoded, _) =
-        decoded.map_err(|error| format!("the message cannot be decoded: {error}"))?;
-    let checked = check_types("the message", names, &mut |bytes| {
-        P::encode(&decoded, bytes)
-    });
+fn encoder<P: Remote>(
+    envelope: &Envelope<P>,
+) -> impl FnMut(&mut Vec<u8>) -> Result<(), CodecError> {
+    |bytes| P::encode(envelope, bytes)
+}
+
+fn reopen<P: Remote>(
+    bytes: &[u8],
+    is_committed: bool,
+    visit: &mut dyn FnMut(Encode<'_>),
+) -> Result<(), String> {
+    let (decoded, _) = HeldReply::decode_message::<P>(bytes, None, is_committed)?;
+    visit(&mut encoder::<P>(&decoded));
     dispose(decoded);
-    checked
+    Ok(())
+}
+
+fn write_message(
+    encode: Encode<'_>,
+    reopen: Reopen,
+    type_id: TypeId,
+    is_stored: bool,
+) -> Result<Vec<u8>, String> {
+    let what = "the message";
+    let (bytes, names) = write(what, encode)?;
+    let mut rewritten = Ok(None);
+    if is_stored || !is_flat(&names) {
+        reopen(&bytes, true, &mut |again| {
+            rewritten = check_types(what, &names, again)
+        })
+        .map_err(|error| format!("the message cannot be decoded: {error}"))?;
+    }
+    let source = Source {
+        frame: Frame::Message,
+        type_id,
+        names: &names,
+        rewrite: &|bytes| rewrite(reopen, bytes, true),
+    };
+    packed::mark(bytes, rewritten?, &source)
+}
+
+fn rewrite(reopen: Reopen, bytes: &[u8], is_committed: bool) -> Result<Vec<u8>, String> {
+    let mut rewritten = Ok(Vec::new());
+    reopen(bytes, is_committed, &mut |encode| {
+        rewritten = to_bytes(encode)
+    })?;
+    rewritten
+}
+
+fn to_bytes(encode: Encode<'_>) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::with_capacity(128);
+    catch(|| encode(&mut bytes))?.map_err(|error| error.to_string())?;
+    Ok(bytes)
 }
 
 fn write(what: &str, encode: Encode<'_>) -> Result<(Vec<u8>, TypeNames), String> {
-    let mut bytes = Vec::with_capacity(64);
-    let (encoded, names) =
-        record_type_names(|| catch(|| encode(&mut bytes).map_err(|error| error.to_string())));
-    encoded
-        .flatten()
-        .map_err(|error| format!("{what} cannot be encoded: {error}"))?;
+    let (encoded, names) = record_type_names(|| to_bytes(encode));
+    let bytes = encoded.map_err(|error| format!("{what} cannot be encoded: {error}"))?;
     check_size(what, bytes.len())?;
     Ok((bytes, names))
 }
 
 /// Fails if decoding has replaced one type with another. `encode` writes the decoded value, which may
-/// have fewer or more parts, because a `Deserialize` may tidy up.
-fn check_types(what: &str, before: TypeNames, encode: Encode<'_>) -> Result<(), String> {
-    if before.types.is_empty() {
-        return Ok(());
+/// have fewer or more parts, because a `Deserialize` may tidy up. Returns those bytes if it needed them.
+fn check_types(
+    what: &str,
+    before: &TypeNames,
+    encode: Encode<'_>,
+) -> Result<Option<Vec<u8>>, String> {
+    if is_flat(before) {
+        return Ok(None);
     }
     // A value that cannot be written a second time is no obstacle for its receiver.
-    let after = match write(what, encode) {
-        Ok((_, after)) if after.types != before.types => after,
-        _ => return Ok(()),
+    let Ok((bytes, after)) = write(what, encode) else {
+        return Ok(None);
     };
+    if after.types == before.types {
+        return Ok(Some(bytes));
+    }
     // A mix-up of untagged variants keeps the tags, so a replaced tag shows an intended conversion.
-    match replaced(before.types, after.types) {
-        Some((lost, gained)) if replaced(before.tags, after.tags).is_none() => Err(format!(
+    match replaced(&before.types, &after.types) {
+        Some((lost, gained)) if replaced(&before.tags, &after.tags).is_none() => Err(format!(
             "{what} would change: a `{lost}` in it would be decoded as a `{gained}`; give its \
              untagged enum a tag, or if that is intended, give both types one \
              `#[serde(rename = \"…\")]`"
         )),
-        _ => Ok(()),
+        _ => Ok(Some(bytes)),
     }
 }
 
+/// A struct with a flattened field is written as a map, without its name.
+fn is_flat(names: &TypeNames) -> bool {
+    names.types.is_empty() && !names.has_literals()
+}
+
 /// Returns an item that has become rarer and one that has become more frequent, if there are both.
-fn replaced<T: Copy + Ord>(before: Vec<T>, after: Vec<T>) -> Option<(T, T)> {
+fn replaced<T: Copy + Ord>(before: &[T], after: &[T]) -> Option<(T, T)> {
     let mut surplus = BTreeMap::<_, isize>::new();
     for (items, step) in [(before, -1), (after, 1)] {
-        for item in items {
+        for &item in items {
             *surplus.entry(item).or_default() += step;
         }
     }
     let with_sign = |sign| surplus.iter().find(|(_, count)| count.signum() == sign);
     Some((*with_sign(-1)?.0, *with_sign(1)?.0))
+}
+
+/// Like [`HeldReply::decode_message`], for a message that another release may have written. Drops the unknown
+/// fields that have their defaults, and fails if anything else would be lost.
+pub(crate) fn receive<P: Remote>(
+    bytes: &[u8],
+    actor: Option<Actor>,
+    is_committed: bool,
+) -> Result<(Envelope<P>, Option<HeldReply>), String> {
+    if let Ok((envelope, reply)) =
+        HeldReply::decode_message::<P>(bytes, actor.clone(), is_committed)
+    {
+        if is_intact(bytes, &mut encoder::<P>(&envelope)) {
+            return Ok((envelope, reply));
+        }
+        drop(reply);
+        dispose(envelope);
+    }
+    HeldReply::decode_message::<P>(
+        &trim(bytes, reopen::<P>, is_committed)?,
+        actor,
+        is_committed,
+    )
+}
+
+fn is_intact(sent: &[u8], encode: Encode<'_>) -> bool {
+    if !packed::is_marked(sent) {
+        return true;
+    }
+    // A value that cannot be written again cannot be checked, and waiting would not change that.
+    to_bytes(encode)
+        .ok()
+        .is_none_or(|rewritten| packed::is_intact(sent, &rewritten))
+}
+
+fn trim(bytes: &[u8], reopen: Reopen, is_committed: bool) -> Result<Vec<u8>, String> {
+    packed::trim(bytes, &|bytes| rewrite(reopen, bytes, is_committed))
 }
 
 /// Decodes a message. With an `actor`, the reply of an ask is held back, and else it is discarded.
@@ -98,7 +191,7 @@ pub(crate) fn decode<P: Remote>(
     bytes: &[u8],
     actor: Option<Actor>,
 ) -> Result<(Envelope<P>, Option<TakeReply>), String> {
-    let (envelope, reply) = HeldReply::decode_message::<P>(bytes, actor, true)?;
+    let (envelope, reply) = receive::<P>(bytes, actor, true)?;
     Ok((envelope, reply.map(take_later)))
 }
 
@@ -108,32 +201,39 @@ pub(crate) fn decode_stored<P: Remote>(
     actor: impl FnOnce() -> Actor,
 ) -> Result<(Envelope<P>, Option<TakeReply>), String> {
     let actor = body.header.asker.is_some().then(actor);
-    let (envelope, reply) = HeldReply::decode_message::<P>(body.message, actor, true)?;
+    let (envelope, reply) = receive::<P>(body.message, actor, true)?;
     Ok((envelope, reply.map(take_readable)))
 }
 
-/// Takes the reply to a stored ask.
+/// Takes the reply to a stored ask. It gets marks, because it becomes a part of a message.
 pub(crate) fn take_readable(mut reply: HeldReply) -> TakeReply {
     guard_reply(move || {
-        let bytes = take(&mut reply)?;
+        let (bytes, names) = take(&mut reply)?;
         // One that cannot be decoded would block its lane permanently.
-        let decoded = reply.reencode(&bytes, &mut Vec::new());
+        let mut rewritten = Vec::new();
+        let decoded = reply.reencode(&bytes, &mut rewritten);
         decoded.map_err(|error| format!("its reply cannot be decoded: {error}"))?;
-        Ok(bytes)
+        let source = Source {
+            frame: Frame::Reply,
+            type_id: <dyn Any>::type_id(reply.pending()),
+            names: &names,
+            rewrite: &|bytes| to_bytes(&mut |again| reply.reencode(bytes, again)),
+        };
+        packed::mark(bytes, Some(rewritten), &source)
     })
 }
 
 /// `hold_reply` reports a reply that cannot be decoded.
 pub(crate) fn take_later(mut reply: HeldReply) -> TakeReply {
-    guard_reply(move || take(&mut reply))
+    guard_reply(move || Ok(take(&mut reply)?.0))
 }
 
-fn take(reply: &mut HeldReply) -> Result<Vec<u8>, String> {
+fn take(reply: &mut HeldReply) -> Result<(Vec<u8>, TypeNames), String> {
     let (bytes, names) = write("its reply", &mut |bytes| reply.encode(bytes))?;
-    check_types("its reply", names, &mut |again| {
+    check_types("its reply", &names, &mut |again| {
         reply.reencode(&bytes, again)
     })?;
-    Ok(bytes)
+    Ok((bytes, names))
 }
 
 fn guard_reply(encode: impl FnOnce() -> Result<Vec<u8>, String> + Send + 'static) -> TakeReply {

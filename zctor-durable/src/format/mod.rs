@@ -1,7 +1,7 @@
 //! The bytes and the JSON of users' values, as they are stored and sent. Later releases must read all of it.
 //!
 //! `json/` has keys and states, and `messages.rs` messages and replies. `body.rs` wraps a message that is a
-//! request or an answer.
+//! request or an answer, and `packed/` handles the fields that only one of two releases has.
 
 pub(crate) mod body;
 pub(crate) mod bounds;
@@ -9,3 +9,6 @@ pub(crate) mod continuation;
 pub(crate) mod json;
 pub(crate) mod limits;
 pub(crate) mod messages;
+pub(crate) mod packed;
+#[cfg(feature = "test")]
+pub(crate) mod repack;

@@ -51,5 +51,9 @@ pub mod durable_storage {}
 pub mod durable_testing {}
 
 #[doc = include_str!("links.md")]
+#[doc = include_str!("durable-changes.md")]
+pub mod durable_changes {}
+
+#[doc = include_str!("links.md")]
 #[doc = include_str!("durable-support.md")]
 pub mod durable_support {}

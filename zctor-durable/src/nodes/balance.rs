@@ -1,8 +1,10 @@
 //! Decides which shards of a kind a node claims, and how many it gives away.
 //!
 //! Nodes may see different hosts, and need not agree, because a claim that comes second is skipped.
-//! The host with the fewest shards always deals the first free shard to itself, so none stays free.
+//! Of the hosts that may have the first free shard, the one with the fewest shards always deals it to
+//! itself, so none stays free.
 
+use crate::backend::roster::KindVersions;
 use crate::ids::NodeId;
 
 /// The most shards that a node releases at a time. Their keys pause until another node has claimed
@@ -13,19 +15,77 @@ const STEP: usize = 8;
 pub(super) struct ShardPlan {
     pub(super) claims: Vec<u8>,
     pub(super) surplus: usize,
+    /// The shards to release because only other hosts can read all of their states.
+    pub(super) too_new: Vec<u8>,
+}
+
+/// Says which hosts may have a shard. By default, all may.
+#[derive(Default)]
+pub(super) struct Eligibility {
+    versions: KindVersions,
+    /// The highest version of a live host. No shard needs more, so a rollback gets all shards.
+    highest: u32,
+}
+
+impl Eligibility {
+    /// A node of an earlier release has no recorded version, and expects all hosts to deal as it does. Beside such
+    /// a node, any other rule would leave shards free, or pass them back and forth.
+    pub(super) fn new(
+        versions: KindVersions,
+        mut live_hosts: impl Iterator<Item = NodeId>,
+    ) -> Eligibility {
+        let highest = live_hosts.try_fold(0, |highest: u32, host| {
+            Some(highest.max(*versions.hosts.get(&host)?))
+        });
+        highest.map_or_else(Eligibility::default, |highest| Eligibility {
+            versions,
+            highest,
+        })
+    }
+
+    fn version(&self, host: NodeId) -> u32 {
+        self.versions.hosts.get(&host).copied().unwrap_or(0)
+    }
+
+    fn allows(&self, host: NodeId, shard: u8) -> bool {
+        let recorded = self.versions.shards.get(&shard);
+        recorded.is_none_or(|recorded| self.version(host) >= self.highest.min(*recorded))
+    }
 }
 
 /// `owners` has the live owner of each shard. `hosts` are the nodes that can take shards, in order,
 /// including `me`. The shards of other owners stay where they are.
-pub(super) fn plan(me: NodeId, hosts: &[NodeId], owners: &[Option<NodeId>]) -> ShardPlan {
+pub(super) fn plan(
+    me: NodeId,
+    hosts: &[NodeId],
+    owners: &[Option<NodeId>],
+    eligibility: &Eligibility,
+) -> ShardPlan {
     let count = |host| owners.iter().filter(|owner| **owner == Some(host)).count();
     let mut counts = Vec::from_iter(hosts.iter().map(|host| (count(*host), *host)));
     let mut plan = ShardPlan::default();
     if !owners.contains(&None) {
-        plan.surplus = surplus((count(me), me), &counts);
+        let is_too_new = |shard: &u8| {
+            owners[usize::from(*shard)] == Some(me)
+                && !eligibility.allows(me, *shard)
+                && hosts.iter().any(|host| eligibility.allows(*host, *shard))
+        };
+        plan.too_new = (0..=u8::MAX).filter(is_too_new).take(STEP).collect();
+        let own = count(me);
+        let version = eligibility.version(me);
+        // An older host cannot take this node's shards, and a newer one cannot give it any.
+        let mut peers = counts.clone();
+        peers.retain(|(count, host)| {
+            let other = eligibility.version(*host);
+            other == version || other > version && *count < own
+        });
+        plan.surplus = surplus((own, me), &peers);
     }
     for (shard, _) in (0..=u8::MAX).zip(owners).filter(|(_, it)| it.is_none()) {
-        if let Some((count, poorest)) = counts.iter_mut().min() {
+        let eligible = counts
+            .iter_mut()
+            .filter(|(_, host)| eligibility.allows(*host, shard));
+        if let Some((count, poorest)) = eligible.min() {
             *count += 1;
             plan.claims.extend((*poorest == me).then_some(shard));
         }
@@ -52,7 +112,11 @@ mod tests {
     fn settle(hosts: &[NodeId], owners: &mut [Option<NodeId>]) -> usize {
         let mut claims = 0;
         for _ in 0..1_000 {
-            let plans = Vec::from_iter(hosts.iter().map(|me| (*me, plan(*me, hosts, owners))));
+            let plans = Vec::from_iter(
+                hosts
+                    .iter()
+                    .map(|me| (*me, plan(*me, hosts, owners, &Eligibility::default()))),
+            );
             if plans.iter().all(|(_, plan)| *plan == ShardPlan::default()) {
                 return claims;
             }
@@ -82,6 +146,43 @@ mod tests {
                 assert!((share..=share + 1).contains(&count), "{count} of {size}");
             }
         }
+    }
+
+    #[test]
+    fn versions_are_ignored_beside_a_host_of_an_earlier_release() {
+        let versions = KindVersions {
+            hosts: [(NodeId(1), 1), (NodeId(2), 2)].into(),
+            shards: (0..=u8::MAX).map(|shard| (shard, 2)).collect(),
+        };
+        let claims = |hosts: &[NodeId]| {
+            let eligibility = Eligibility::new(versions.clone(), hosts.iter().copied());
+            plan(NodeId(1), hosts, &[None; 256], &eligibility).claims
+        };
+        assert!(claims(&[1, 2].map(NodeId)).is_empty());
+        assert_eq!(
+            claims(&[1, 2, 3].map(NodeId)),
+            Vec::from_iter((0..=u8::MAX).step_by(3))
+        );
+    }
+
+    #[test]
+    fn second_rollout_releases_shards_only_as_fast_as_they_are_claimed() {
+        let hosts = [1, 2].map(NodeId);
+        let versions = KindVersions {
+            hosts: [(NodeId(1), 1), (NodeId(2), 2)].into(),
+            shards: (0..=u8::MAX).map(|shard| (shard, 2)).collect(),
+        };
+        let eligibility = Eligibility::new(versions, hosts.into_iter());
+        let mut owners = [Some(NodeId(1)); 256];
+        assert_eq!(
+            plan(NodeId(1), &hosts, &owners, &eligibility).too_new.len(),
+            STEP
+        );
+        owners[0] = None;
+        assert_eq!(
+            plan(NodeId(1), &hosts, &owners, &eligibility),
+            ShardPlan::default()
+        );
     }
 
     #[test]

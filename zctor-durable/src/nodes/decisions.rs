@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use zctor::extend::guard::lock;
 
-use super::balance;
+use super::balance::{self, Eligibility};
 use super::directory::Directory;
 use super::liveness::Liveness;
 use super::node::Node;
@@ -91,7 +91,13 @@ impl Decisions {
                 continue;
             }
             let hosts = Vec::from_iter(reached.iter().map(|it| it.node).chain([me]));
-            let plan = balance::plan(me, &hosts, &directory.owners(kind));
+            let all = hosts
+                .iter()
+                .copied()
+                .chain(unreached.iter().map(|it| it.node));
+            let eligibility = self.eligibility(own, kind, directory, all);
+            let plan = balance::plan(me, &hosts, &directory.owners(kind), &eligibility);
+            handovers.close_shards(kind, &plan.too_new);
             handovers.close(kind, plan.surplus);
             if comparison != Comparison::Pending
                 && self.may_claim(kind, &plan.claims, hosts.len() > unreached.len())
@@ -109,6 +115,26 @@ impl Decisions {
             changes.push(Change::Host(kinds));
         }
         changes
+    }
+
+    fn eligibility(
+        &self,
+        own: &Member,
+        kind: &Arc<str>,
+        directory: &Directory,
+        hosts: impl Iterator<Item = NodeId>,
+    ) -> Eligibility {
+        let Some(recorded) = &directory.versions else {
+            return Eligibility::default();
+        };
+        let mut versions = recorded.get(kind).cloned().unwrap_or_default();
+        // Once the others count on this node, it must go by the same records as they do.
+        if !own.kinds.contains(kind)
+            && let Some(version) = lock(&self.node.versions).get(kind)
+        {
+            versions.hosts.insert(own.node, *version);
+        }
+        Eligibility::new(versions, hosts)
     }
 
     fn may_claim(&mut self, kind: &Arc<str>, shards: &[u8], reaches_most: bool) -> bool {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::backend::roster::{Member, SHARDS, ShardRow};
+use crate::backend::roster::{KindVersions, Member, SHARDS, ShardRow};
 use crate::ids::{Epoch, NodeId};
 
 #[derive(Default)]
@@ -12,6 +12,8 @@ pub(super) struct Directory {
     /// In the order of `node`.
     pub(super) members: Vec<Member>,
     pub(super) shards: Arc<BTreeMap<Arc<str>, Vec<ShardRow>>>,
+    /// None if the store keeps none, or if another node has sent this directory.
+    pub(super) versions: Option<Arc<BTreeMap<Arc<str>, KindVersions>>>,
     /// The number of all claims so far. Two nodes that have the same number go by the same owners.
     pub(super) claims: i64,
 }
@@ -26,6 +28,7 @@ impl Directory {
         Directory {
             members,
             shards,
+            versions: None,
             claims,
         }
     }
@@ -57,12 +60,13 @@ impl Directory {
         self.members.iter().filter(hosts)
     }
 
-    /// Returns true if both have the same members, with the same kinds and shards.
+    /// Returns true if both have the same members, with the same kinds, shards and versions.
     pub(super) fn has_same_roles(&self, other: &Directory) -> bool {
         fn role(member: &Member) -> (NodeId, &[Arc<str>]) {
             (member.node, &member.kinds)
         }
         self.shards == other.shards
+            && self.versions == other.versions
             && self
                 .members
                 .iter()

@@ -4,6 +4,7 @@
 //! that keeps its fence moving, reads the roster, and commits the changes of `decisions.rs`, whose
 //! rules are the pure functions of `liveness.rs` and `balance.rs`. `router.rs` takes each call to the
 //! owner of its key, on another node through that node's `gateway.rs`. Begin with `shard_manager.rs`.
+//! `versions.rs` keeps a shard away from nodes that cannot read its states.
 //!
 //! Two more tasks find a node that should not serve. `partitions.rs` finds one that is cut off from the
 //! `majority.rs`, and `lookout.rs` one that is alone in an `outage.rs`, or uses one of the `copies.rs`.
@@ -35,4 +36,5 @@ mod shard_manager;
 mod shards;
 pub(crate) mod start;
 mod status;
+mod versions;
 mod wire;

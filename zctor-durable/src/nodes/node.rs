@@ -36,6 +36,8 @@ pub(super) struct Node {
     pub(super) has_left: AtomicBool,
     /// The kinds whose actors run here.
     pub(super) hosted: Mutex<BTreeMap<Arc<str>, Arc<dyn Inbox>>>,
+    /// The version of each hosted kind's state.
+    pub(super) versions: Mutex<BTreeMap<Arc<str>, u32>>,
     /// The kinds for which this node has handles.
     pub(super) called: Mutex<BTreeSet<Arc<str>>>,
     pub(super) directory: Mutex<Arc<Directory>>,
@@ -78,6 +80,7 @@ impl Node {
             status: Mutex::new(status),
             has_left: AtomicBool::new(false),
             hosted: Mutex::default(),
+            versions: Mutex::default(),
             called: Mutex::default(),
             directory: Mutex::default(),
             gateways: Mutex::default(),

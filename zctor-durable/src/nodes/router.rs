@@ -44,7 +44,8 @@ pub(super) struct Router {
 }
 
 impl CallRouter for Router {
-    fn host(&self, kind: Arc<str>, inbox: Arc<dyn Inbox>) {
+    fn host(&self, kind: Arc<str>, version: u32, inbox: Arc<dyn Inbox>) {
+        lock(&self.node.versions).insert(Arc::clone(&kind), version);
         lock(&self.node.hosted).insert(kind, inbox);
         self.node.review.notify_one();
     }

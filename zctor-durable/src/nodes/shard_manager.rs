@@ -19,6 +19,7 @@ use super::liveness::TICK;
 use super::node::Node;
 use super::pace::Pace;
 use super::shards::Handovers;
+use super::versions::Recorder;
 use crate::backend::records::Write;
 use crate::backend::roster::{
     Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster, Timeline,
@@ -44,6 +45,7 @@ pub(super) struct ShardManager {
     failure_timeout: Duration,
     handovers: Handovers,
     decisions: Decisions,
+    recorder: Recorder,
     /// The commit number at the last tick, and the time of that tick.
     beaten: (CommitNumber, Instant),
     /// True if this node's fence has moved in the last tick.
@@ -80,6 +82,7 @@ impl ShardManager {
             failure_timeout,
             handovers: Handovers::new(Arc::clone(&node)),
             decisions: Decisions::new(Arc::clone(&node), failure_timeout),
+            recorder: Recorder::default(),
             beaten: (CommitNumber::ZERO, system.now()),
             can_commit: true,
             read_at: system.now(),
@@ -135,12 +138,17 @@ impl ShardManager {
         let changes = self
             .decisions
             .decide(self.term.node, &before, &self.handovers);
+        let changes = self
+            .recorder
+            .prepare(&self.node, &*self.registry, &before, changes)
+            .await;
         if changes.is_empty() {
             return Round::Calm;
         }
         if !self.commit(&changes).await {
             return Round::Failed;
         }
+        self.recorder.committed();
         self.handovers.released(&changes);
         if self.read_roster().await.is_err() {
             return Round::Failed;
@@ -209,6 +217,11 @@ impl ShardManager {
 
     /// Returns true if the changes are stored. The committer has reported a failure.
     async fn commit(&self, changes: &[Change]) -> bool {
+        // A command cannot void the mark of a shard in the commit that releases the shard.
+        let is_release = |change: &Change| matches!(change, Change::Release { .. });
+        if changes.iter().any(is_release) && self.node.parts.tables.omits_keys() {
+            self.node.engine.barrier().await;
+        }
         let writes = changes.iter().cloned().map(Write::Change).collect();
         let chain = Chain::of(&self.term);
         self.node.engine.commit(Some(&chain), writes).await.is_ok()
@@ -268,7 +281,15 @@ impl ShardManager {
         } else {
             Arc::clone(&known.shards)
         };
-        let directory = Arc::new(Directory::new(roster.members, shards));
+        let versions = if has_moved {
+            roster.keeps_versions.then(|| Arc::new(roster.versions))
+        } else {
+            known.versions.clone()
+        };
+        let directory = Arc::new(Directory {
+            versions,
+            ..Directory::new(roster.members, shards)
+        });
         // Before the new shards are swept, so that a later notice by the old owners causes a sweep.
         *lock(&node.directory) = Arc::clone(&directory);
         let hosted = directory

@@ -75,6 +75,13 @@ impl Handovers {
         tenures.into_iter().take(count).for_each(|it| it.close());
     }
 
+    pub(super) fn close_shards(&self, kind: &str, shards: &[u8]) {
+        let tenures = shards
+            .iter()
+            .filter_map(|shard| self.kinds.get(kind)?.get(shard));
+        tenures.for_each(|tenure| tenure.close());
+    }
+
     fn closed(&self) -> impl Iterator<Item = (&Arc<str>, u8, &Tenure)> {
         let all = self.kinds.iter().flat_map(|(kind, tenures)| {
             tenures.iter().map(move |(shard, it)| (kind, *shard, &**it))

@@ -99,6 +99,8 @@ pub(super) type TakeRows =
 pub(crate) struct Declarations {
     pub(super) appended: Vec<Result<Table, String>>,
     pub(super) views: Vec<(Result<Table, String>, Query, TakeRows)>,
+    #[cfg(feature = "test")]
+    pub(super) types: Vec<(&'static str, super::convert::fields::DescribeRow)>,
 }
 
 type Query = Result<Vec<u8>, CodecError>;
@@ -129,6 +131,8 @@ impl<P, K: Serialize + DeserializeOwned> Declared<P, K> {
         self.all
             .appended
             .push(Table::of::<R::Row, K>(self.kind, None));
+        #[cfg(feature = "test")]
+        self.all.types.push((R::Row::TABLE, R::Row::zctor_describe));
     }
 
     /// Adds a view, whose rows are the reply to `query`.
@@ -137,6 +141,8 @@ impl<P, K: Serialize + DeserializeOwned> Declared<P, K> {
         let mut bytes = Vec::new();
         let query = (self.encode)(query, &mut bytes).map(|()| bytes);
         self.all.views.push((table, query, take_rows::<T>));
+        #[cfg(feature = "test")]
+        self.all.types.push((T::Row::TABLE, T::Row::zctor_describe));
     }
 }
 

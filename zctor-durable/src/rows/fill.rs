@@ -13,7 +13,9 @@ use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
 use super::filling::Filling;
+use super::progress::{Progress, trusts_marks};
 use super::tables::Tables;
+use super::upgrades::{PAUSED, UpgradePause};
 use crate::backend::records::{Address, StateRow, Write};
 use crate::backend::roster::Shards;
 use crate::backend::table::layout::{Cells, FIRST_FIELD, KEY, Table};
@@ -66,6 +68,7 @@ pub(crate) fn spawn(
             kind: view.filling.table.kind.as_str().into(),
             view: Arc::clone(&view.filling),
             compute: computer(at),
+            upgrades: UpgradePause::new(&view.filling.table),
             chunk: 4,
             backoff: MIN_PAUSE,
             shards: TenureByShard::new(),
@@ -94,6 +97,7 @@ struct Filler {
     kind: Arc<str>,
     view: Arc<Filling>,
     compute: Compute,
+    upgrades: UpgradePause,
     chunk: usize,
     backoff: Duration,
     /// The shards that are in a pass, or have had one and wait for their bad keys.
@@ -152,48 +156,64 @@ impl Filler {
 
     /// Fills the shards that need it. Returns true if another round should follow soon.
     async fn round(&mut self, owned: &TenureByShard) -> Result<bool, StoreError> {
-        let filled = self
-            .engine
-            .backend
-            .filled_shards(Arc::clone(&self.view.table))
-            .await?;
+        let Progress {
+            filled,
+            stamped,
+            begun,
+        } = Progress::read(&*self.engine.backend, &self.view.table).await?;
         let mut new = owned.clone();
-        new.retain(|shard, _| !filled.contains(*shard));
+        new.retain(|shard, _| !filled.contains(*shard) || !stamped.contains(*shard));
         lock(&self.view.status).shards = new.len();
         self.has_shards();
         self.fill(self.bad_keys.keys().cloned().collect(), false)
             .await;
+        let was_interrupted = new
+            .keys()
+            .any(|shard| begun.contains(*shard) && !self.shards.contains_key(shard));
         if self.bad_keys.is_empty() {
             self.shards
                 .retain(|shard, _| !self.overflowed.remove(shard));
         }
         new.retain(|shard, _| !self.shards.contains_key(shard));
         if !new.is_empty() {
-            self.mark(&new, MarkChange::Begin).await?;
+            self.upgrades
+                .before_pass(&self.engine, &self.kind, was_interrupted)
+                .await?;
+            // A shard that only lacks its stamp keeps its mark, so a view stays complete after an upgrade of zctor.
+            self.mark(&new, filled, MarkChange::Begin).await?;
             self.shards.extend(new.clone());
+            new.retain(|shard, _| !(filled.contains(*shard) && trusts_marks(&self.view.table)));
             self.pass(&new).await;
         }
         self.has_shards();
-        let bad = Shards::from_iter(self.bad_keys.keys().map(|key| shard_of(key)));
+        let mut bad = self.view.omitted.shards();
+        self.bad_keys
+            .keys()
+            .for_each(|key| bad.insert(shard_of(key)));
         let mut done = self.shards.clone();
         done.retain(|shard, _| !bad.contains(*shard) && !self.overflowed.contains(shard));
-        self.mark(&done, MarkChange::Finish).await?;
+        self.mark(&done, Shards::default(), MarkChange::Finish)
+            .await?;
         self.shards.retain(|shard, _| !done.contains_key(shard));
         self.report();
         Ok(!done.is_empty())
     }
 
-    /// Commits a change of marks before the release of any of their shards.
+    /// Commits a change of marks and stamps before the release of any of their shards.
     async fn mark(
         &mut self,
         shards: &TenureByShard,
+        only_stamps: Shards,
         change: fn(Vec<u8>) -> MarkChange,
     ) -> Result<(), StoreError> {
-        let write = Write::Marks(
-            Arc::clone(&self.view.table),
-            change(shards.keys().copied().collect()),
-        );
-        Ok(commit(&self.engine, shards, vec![write]).await?)
+        let all = || shards.keys().copied();
+        let marked = all()
+            .filter(|shard| !only_stamps.contains(*shard))
+            .collect();
+        let mut writes = vec![Write::Marks(Arc::clone(&self.view.table), change(marked))];
+        let stamp = self.view.stamp.clone();
+        writes.extend(stamp.map(|stamp| Write::Marks(stamp, change(all().collect()))));
+        Ok(commit(&self.engine, shards, writes).await?)
     }
 
     /// Returns early only if all of these shards have left.
@@ -238,7 +258,7 @@ impl Filler {
     ) -> Result<Vec<Arc<str>>, StoreError> {
         let table = Arc::clone(&self.view.table);
         let after = after
-            .map(|key| table.key_value(&key))
+            .map(|key| table.sought_key(&key))
             .transpose()
             .map_err(StoreError::unreadable)?;
         let (equal, range) = (Vec::new(), after.map(|key| (Excluded(key), Unbounded)));
@@ -318,6 +338,9 @@ impl Filler {
             let rows = match found {
                 Found::Actor(None, _) => Ok(Vec::new()),
                 _ if only_orphans => continue,
+                Found::Actor(Some(state), _) if self.upgrades.delays(&self.engine, &state) => {
+                    Err(PAUSED.to_owned())
+                }
                 Found::Actor(Some(state), _) => (self.compute)(&state, &key),
                 Found::Unreadable(error) => Err(unreadable(&error)),
                 Found::Receipt(_) | Found::ReceiptIds(_) => {
@@ -337,10 +360,16 @@ impl Filler {
                 }
                 // The column cannot hold this key, so the table has no row for it either.
                 (Ok(_), Err(_)) => {}
+                (Err(_), _) if table.is_too_narrow_for(&address.key) => {
+                    writes.push(self.view.omitted.add(&table, &address.key))
+                }
                 (Err(error), _) => bad_keys.push((address.key, error)),
             }
         }
-        let count = writes.len() as u64;
+        let count = writes
+            .iter()
+            .filter(|it| matches!(it, Write::Fill(..)))
+            .count() as u64;
         match (
             commit(&self.engine, &self.shards, writes).await,
             &keys[..done],
@@ -373,6 +402,9 @@ impl Filler {
         self.backoff = MIN_PAUSE;
         let count = self.bad_keys.len();
         self.set_error(self.bad_keys.values().next().map(|first| {
+            if first.ends_with(PAUSED) {
+                return first.clone();
+            }
             format!("{first}; mend the view, the type or the stored state ({count} so far, and other keys continue)")
         }));
     }

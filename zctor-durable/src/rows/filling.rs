@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
 
+use super::omitted::OmittedKeys;
 use crate::backend::batch::Batch;
 use crate::backend::table::layout::Table;
 use crate::backend::table::value::Value;
@@ -26,6 +27,8 @@ enum Progress {
 /// The state of one view in this process.
 pub(crate) struct Filling {
     pub(crate) table: Arc<Table>,
+    pub(super) stamp: Option<Arc<Table>>,
+    pub(super) omitted: OmittedKeys,
     /// By stored key, with the value of the column `key`.
     listed: Mutex<BTreeMap<Arc<str>, (Value, Progress)>>,
     pub(crate) status: Mutex<FillStatus>,
@@ -43,7 +46,9 @@ pub(crate) struct FillStatus {
 impl Filling {
     pub(crate) fn new(table: Table) -> Arc<Filling> {
         Arc::new(Filling {
+            stamp: table.stamp().map(Arc::new),
             table: Arc::new(table),
+            omitted: OmittedKeys::default(),
             listed: Mutex::default(),
             status: Mutex::default(),
         })

@@ -3,7 +3,8 @@
 //! `#[actor]` passes an enum's tables to `declared.rs`, `convert/` finds their columns, and `tables.rs` keeps
 //! them. `view.rs` computes the rows of each changed state, and `fill.rs` those of states that were stored
 //! before the view. `open.rs` takes part in each commit. `read.rs` is the typed read, on top of `paging.rs`.
-//! `renamed.rs` reports a column that seems renamed.
+//! `renamed.rs` reports a column that seems renamed, and `progress.rs` reads which shards are filled.
+//! `omitted.rs` has the keys that are too large for a view's table, and `upgrades.rs` prevents a crash loop.
 //!
 //! Each database has its statements in `backend/`, and `api/append.rs` gives the context its method.
 
@@ -11,9 +12,12 @@ pub(crate) mod convert;
 pub(crate) mod declared;
 pub(crate) mod fill;
 mod filling;
+mod omitted;
 pub(crate) mod open;
 pub(crate) mod paging;
+pub(crate) mod progress;
 pub(crate) mod read;
 mod renamed;
 pub(crate) mod tables;
+mod upgrades;
 pub(crate) mod view;

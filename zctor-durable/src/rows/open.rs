@@ -127,6 +127,12 @@ impl OpenTables {
             .any(|block| block.kind == kind && block.is_reported(now))
     }
 
+    /// Returns true if a command may void a mark: see `omitted.rs`.
+    pub(crate) fn omits_keys(&self) -> bool {
+        let views = &lock(&self.state).views;
+        views.iter().any(|view| !view.omitted.shards().is_empty())
+    }
+
     /// Returns the reason why an enum begins no command now.
     pub(crate) fn refusal(&self, kind: &str) -> Option<StoreError> {
         let now = || self.engine.system.now();
@@ -219,6 +225,9 @@ impl OpenTables {
                     ],
                 );
             }
+            if let Some(problem) = view.omitted.problem(&view.table) {
+                report.problem(CHECK, problem);
+            }
             let is_blocked = state
                 .blocks
                 .get(name)
@@ -246,11 +255,12 @@ impl CommitHook for OpenTables {
                         .add(TableWrite::View(rows.clone()));
                 }
             }
+            view.omitted.correct_marks(&view.table, batch);
             let is_claim = |change: &Change| matches!(change, Change::Claim { kind, .. } if **kind == *view.table.kind);
             if batch.changes.iter().any(is_claim) {
-                batch
-                    .marks
-                    .push((Arc::clone(&view.table), MarkChange::Carry));
+                for table in view.stamp.iter().chain([&view.table]) {
+                    batch.marks.push((Arc::clone(table), MarkChange::Carry));
+                }
             }
         }
     }
@@ -263,6 +273,16 @@ impl CommitHook for OpenTables {
             }
         }
         state.views.iter().for_each(|view| view.stored(batch));
+        let problems = Vec::from_iter(
+            state
+                .views
+                .iter()
+                .filter_map(|view| view.omitted.problem_to_log(&view.table)),
+        );
+        drop(state);
+        for Problem { text, detail, .. } in problems {
+            self.engine.warn(format_args!("{text}: {detail}"));
+        }
     }
 
     fn blocked(&self, table: &Table, error: &StoreError) {

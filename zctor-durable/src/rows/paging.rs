@@ -96,7 +96,7 @@ fn decode(all: &Selection, cursor: &str) -> Option<Vec<Value>> {
     let columns = &all.order[segment.equal.len()..];
     let fits = |(value, at): (&Value, &usize)| match value {
         Value::Null => all.table.columns[*at].is_nullable,
-        value => all.table.columns[*at].of.holds(value),
+        value => all.table.read_type(*at).holds(value),
     };
     let is_valid = rest.len() == columns.len()
         && rest.iter().zip(columns).all(fits)

@@ -12,6 +12,7 @@ use zctor_keyed::{AsKey, KeyedActor};
 use super::convert::row::{Index, Row};
 use super::declared::{Appends, Views};
 use super::paging;
+use super::progress::Progress;
 use crate::backend::roster::Shards;
 use crate::backend::table::layout::{Cells, KEY, Table, seq_of};
 use crate::backend::table::selection::{Segment, Selection};
@@ -122,7 +123,7 @@ impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
 
     /// Reads the rows of one key, in the order in which they were appended, or in which the view has them.
     pub fn of(mut self, key: impl AsKey<P::Key>) -> Rows<P, R, ()> {
-        let key = self.convert(|table, _| table.key_value(&json::encode_key(&key.into_key())?));
+        let key = self.convert(|table, _| table.sought_key(&json::encode_key(&key.into_key())?));
         self.selection.segments[0].equal.push(key);
         self.cast()
     }
@@ -137,7 +138,8 @@ impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
 
     /// Returns true if the table has this version of the view for all stored states.
     ///
-    /// While a view is being filled, reads work, but may lack rows or have old ones.
+    /// While a view is being filled, reads work, but may lack rows or have old ones. It is filled again when its
+    /// version or the [version of the state](crate::DurableBuilder::version) changes.
     ///
     /// # Errors
     ///
@@ -147,7 +149,7 @@ impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
         P: Views<R>,
     {
         self.run("checking", async |engine, all, _| {
-            Ok(engine.backend.filled_shards(all.table).await? == Shards::ALL)
+            Ok(Progress::read(&*engine.backend, &all.table).await?.filled == Shards::ALL)
         })
     }
 }

@@ -8,13 +8,18 @@ use super::convert::row::Row;
 use super::declared::Declarations;
 use super::filling::Filling;
 use super::view::View;
-use crate::backend::table::layout::Table;
+use crate::backend::Backend;
+use crate::backend::table::layout::{Host, KEY, KeyColumn, Table};
+use crate::backend::table::value::Type;
 use crate::error::StoreError;
 
 #[derive(Default)]
 pub(crate) struct Tables {
     appended: Vec<Arc<Table>>,
     pub(crate) views: Vec<View>,
+    /// The row type of each table.
+    #[cfg(feature = "test")]
+    pub(crate) types: Vec<(&'static str, super::convert::fields::DescribeRow)>,
 }
 
 impl Tables {
@@ -38,6 +43,8 @@ impl Tables {
             let query = query.map_err(|error| error.to_string())?;
             tables.views.push(View::new(filling, query, take_rows));
         }
+        #[cfg(feature = "test")]
+        tables.types.extend(declared.types);
         let is_repeated =
             |name: &&String| tables.all().filter(|table| table.name == **name).count() > 1;
         if let Some(name) = tables.all().map(|table| &table.name).find(is_repeated) {
@@ -46,6 +53,21 @@ impl Tables {
             ));
         }
         Ok(tables)
+    }
+
+    /// Returns the tables for a process that runs their enum.
+    pub(crate) async fn hosted(
+        mut self,
+        backend: &dyn Backend,
+        state_version: u32,
+    ) -> Result<Tables, StoreError> {
+        for table in &mut self.appended {
+            *table = Arc::new(hosted(table, backend, state_version).await?);
+        }
+        for view in &mut self.views {
+            view.filling = Filling::new(hosted(&view.filling.table, backend, state_version).await?);
+        }
+        Ok(self)
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = &Arc<Table>> {
@@ -62,4 +84,24 @@ impl Tables {
         let table = self.all().find(|table| table.name == R::TABLE);
         Arc::clone(table.expect("the compiler has checked that the enum declares it"))
     }
+}
+
+async fn hosted(
+    declared: &Table,
+    backend: &dyn Backend,
+    state_version: u32,
+) -> Result<Table, StoreError> {
+    let mut table = declared.clone();
+    let mut widening = None;
+    if table.columns[KEY].of == Type::Bigint {
+        match backend.key_column(table.name.clone()).await? {
+            KeyColumn::Wide => table.columns[KEY].of = Type::Numeric,
+            KeyColumn::Narrow(advice) => widening = Some(advice),
+        }
+    }
+    table.host = Some(Host {
+        state_version,
+        widening,
+    });
+    Ok(table)
 }

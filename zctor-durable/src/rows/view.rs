@@ -33,6 +33,9 @@ pub(crate) struct View {
 #[derive(PartialEq)]
 pub(crate) struct Digest(u64, usize);
 
+/// Stands for the rows of a key that is too large for the table.
+const OMITTED: Digest = Digest(0, usize::MAX);
+
 impl View {
     pub(super) fn new(filling: Arc<Filling>, query: Vec<u8>, take_rows: TakeRows) -> View {
         View {
@@ -78,9 +81,14 @@ impl View {
         known: Option<&Digest>,
     ) -> Result<(Option<Write>, Digest), StoreError> {
         let known = known.filter(|_| !self.filling.is_listed(key));
-        let key = self.filling.table.key_value(key);
-        let rows = ask.map(|ask| self.rows(&key, ask));
-        Ok(self.compare(key.ok(), rows.transpose()?.unwrap_or_default(), known))
+        let Filling { table, omitted, .. } = &*self.filling;
+        let value = table.key_value(key);
+        let rows = ask.map(|ask| self.rows(&value, ask)).transpose();
+        if rows.is_err() && table.is_too_narrow_for(key) {
+            let write = (known != Some(&OMITTED)).then(|| omitted.add(table, key));
+            return Ok((write, OMITTED));
+        }
+        Ok(self.compare(value.ok(), rows?.unwrap_or_default(), known))
     }
 
     fn compare(

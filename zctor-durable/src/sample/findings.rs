@@ -118,7 +118,7 @@ impl Sample {
 }
 
 /// Returns the headline and the remedy.
-fn wording(name: &str, cause: &Cause) -> (String, &'static str) {
+pub(crate) fn wording(name: &str, cause: &Cause) -> (String, &'static str) {
     match cause {
         Cause::Key => (
             format!("stored keys of `{name}` do not fit its key type"),

@@ -15,30 +15,23 @@ use zctor::extend::guard::lock;
 
 use super::findings::{Sample, Samples};
 use super::keys;
-use super::record::{Cause, Checker, Mismatch};
+use super::record::{Cause, Checker, MAX_BYTES, Mismatch, PAUSE};
 use crate::backend::records::Address;
+use crate::engine::exits::follows_unclean_exit;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::format::json::shard_of;
 use crate::ids::IdClock;
 use crate::rows::tables::Tables;
-use crate::time::Millis;
 
-/// Precedes each round, and the second look at a mismatch. A view that reads the clock in seconds has other
-/// rows by then.
-const PAUSE: Duration = Duration::from_millis(1_500);
 const PAUSE_PER_KEY: Duration = Duration::from_millis(1);
 const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
 
 /// How long a sample waits for further shards, or for a failing database.
 const MAX_DURATION: Duration = Duration::from_secs(5 * 60);
 
-/// Exceeds `MAX_DURATION` plus the longest delay of a restart, which is 5 minutes in Kubernetes.
-const RECENT: Millis = 30 * 60 * 1_000;
-
-/// A sample begins no further key after so many decoded bytes, or so many mismatches.
-const MAX_BYTES: usize = 64 << 20;
+/// A sample begins no further key after so many mismatches.
 const MAX_MISMATCHES: usize = 32;
 
 /// After a look for repairs, the task pauses for so many times its duration, within these limits.
@@ -136,6 +129,7 @@ impl Sampler {
             self.skip();
             return Ok(());
         }
+        self.checker.forget_marks();
         let mut suspects = Vec::new();
         for (key, tenure) in owned {
             if engine.is_stopping() || tenure.is_over() || !self.has_budget(suspects.len()) {
@@ -169,14 +163,12 @@ impl Sampler {
         if self.engine.is_stopping() {
             return Ok(());
         }
+        self.checker.forget_marks();
         let mut second = self.checker.check(&*self.engine.backend, key).await?;
         // The reads may have seen a commit whose answer has not arrived yet.
         self.engine.barrier().await;
         let is_unwritten = !tenure.is_over() && lock(&self.sample.unwritten).contains(key);
-        second.retain(|again| {
-            let is_same = |it: &Mismatch| it.cause == again.cause && it.evidence == again.evidence;
-            is_unwritten && first.iter().any(is_same)
-        });
+        second.retain(|again| is_unwritten && first.iter().any(|it| it.is_same(again)));
         self.settle(key, second);
         Ok(())
     }
@@ -236,6 +228,7 @@ impl Sampler {
 
     /// Checks the keys of each cause until one still has it. Each turn begins with another key.
     async fn forget_repaired(&mut self, turn: usize) -> Result<(), StoreError> {
+        self.checker.forget_marks();
         let known = lock(&self.sample.results).mismatches.clone();
         for (cause, keys) in known {
             let first = turn % keys.len().max(1);
@@ -251,12 +244,4 @@ impl Sampler {
         }
         Ok(())
     }
-}
-
-async fn follows_unclean_exit(engine: &Engine, kind: &Arc<str>) -> Result<bool, StoreError> {
-    if let Some(tenure) = &engine.owned.sole {
-        return Ok(tenure.inheritance.is_some());
-    }
-    let lost = engine.backend.last_lost_host(Arc::clone(kind)).await?;
-    Ok(lost.is_some_and(|clock| clock >= IdClock::at(engine.now() - RECENT)))
 }

@@ -8,8 +8,10 @@ use zctor::System;
 use zctor_cluster::Cluster;
 
 use super::Store;
+use super::checking::check_at;
 use crate::backend::location::{Location, is_file_url};
 use crate::backend::postgres::Password;
+use crate::check::report::CheckReport;
 use crate::error::{Pending, StoreError};
 
 /// The options of a store that is about to be opened, from [`Store::builder`].
@@ -93,6 +95,19 @@ impl StoreBuilder {
         Pending::named(cluster.system(), call, async move {
             Store::in_cluster(&owned, self.into_location()?, is_file_url).await
         })
+    }
+
+    /// Checks the store as [`Store::check`] does.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Store::check`], and if the password cannot be fetched.
+    pub async fn check<T, E: fmt::Display>(
+        self,
+        system: &System,
+        start: impl AsyncFnOnce(&Store) -> Result<T, E>,
+    ) -> Result<CheckReport, StoreError> {
+        check_at(system, self.into_location()?, start).await
     }
 
     /// Runs in the first poll, because `runtime.block_on(builder.open(…))` calls `open` outside the

@@ -92,6 +92,7 @@ impl Store {
             node.publisher,
             Access::Shared(node.router),
             node.repairs,
-        ))
+        )
+        .registered())
     }
 }

@@ -2,6 +2,8 @@
 
 #[cfg(feature = "postgres")]
 mod builder;
+mod checking;
+mod chores;
 #[cfg(feature = "postgres")]
 mod joining;
 mod support;
@@ -27,6 +29,8 @@ use crate::backend::sqlite::location::check_new_name;
 use crate::backend::table::layout::Table;
 use crate::backend::{Backend, Session};
 use crate::call::route::Access;
+use crate::check::program::Program;
+use crate::chores::erasures::Erasures;
 use crate::engine::clock::{Clock, wall_time};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{Inheritance, OwnedShards, Tenure, Term};
@@ -56,6 +60,9 @@ pub struct Store {
     pub(crate) access: Access,
     pub(crate) watches: Arc<Watches>,
     pub(crate) admin: Admin,
+    /// Set in the scratch store of a check, which collects the enums and runs none.
+    pub(crate) checked: Option<Arc<Program>>,
+    pub(crate) erasures: Arc<Erasures>,
 }
 
 impl Store {
@@ -107,7 +114,7 @@ impl Store {
         let opened = opened.await.map_err(|error| {
             StoreError::unavailable("the store was not opened").caused_by(error)
         })?;
-        opened.map(|(sqlite, session)| Store::on(system, Box::new(sqlite), &session))
+        opened.map(|(sqlite, session)| Store::on(system, Box::new(sqlite), &session).registered())
     }
 
     /// Returns an empty store in memory, for tests. It behaves like a file, but is lost with the
@@ -125,7 +132,7 @@ impl Store {
         let memory = Memory::new(services.clone(), tables);
         Store {
             system: system.unowned(),
-            ..Store::on(&services, Box::new(memory), &session)
+            ..Store::on(&services, Box::new(memory), &session).registered()
         }
     }
 
@@ -159,7 +166,6 @@ impl Store {
             letters: Letters::default(),
             key_checks: Arc::default(),
         };
-        inspector::register(&admin);
         Store {
             system: system.unowned(),
             engine: Arc::clone(&parts.engine),
@@ -167,7 +173,15 @@ impl Store {
             watches: Watches::new(publisher, Arc::clone(&parts.traffic)),
             parts,
             admin,
+            checked: None,
+            erasures: Arc::default(),
         }
+    }
+
+    /// Shows the store in the inspector.
+    fn registered(self) -> Store {
+        inspector::register(&self.admin);
+        self
     }
 
     /// Creates the tables of an enum that is about to start, or checks them.

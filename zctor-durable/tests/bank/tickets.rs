@@ -2,6 +2,8 @@
 //! each order ends.
 
 mod inspector_page;
+mod next_release;
+mod rollout;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -19,11 +21,12 @@ const SEATS: u32 = 150;
 /// The shard of the key `1`, which the format of the store fixes.
 const EVENT_SHARD: u8 = 70;
 
+const TICKETS: Example = Example {
+    package: "zctor-durable",
+    name: "tickets",
+};
+
 pub fn program() -> &'static Path {
-    const TICKETS: Example = Example {
-        package: "zctor-durable",
-        name: "tickets",
-    };
     static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| TICKETS.current("ZCTOR_TICKETS"));
     &PROGRAM
 }
@@ -31,21 +34,27 @@ pub fn program() -> &'static Path {
 struct Shop {
     nodes: [Node; 3],
     server: Server,
+    seats: u32,
     orders: u32,
 }
 
 impl Shop {
     fn open(server: Server, arguments: &[&str]) -> Shop {
+        Shop::with_seats(SEATS, server, arguments)
+    }
+
+    fn with_seats(seats: u32, server: Server, arguments: &[&str]) -> Shop {
         let mut nodes = ["a", "b", "c"].map(Node::new);
         for node in &mut nodes {
             arguments.iter().for_each(|it| node.argument(*it));
         }
         start_all(&mut nodes, program(), &server.url());
-        nodes[0].answer(&Request::post(format!("/events/1/open/{SEATS}")));
+        nodes[0].answer(&Request::post(format!("/events/1/open/{seats}")));
         let orders = 0;
         let shop = Shop {
             nodes,
             server,
+            seats,
             orders,
         };
         shop.wait_until_all_nodes_have_jobs();
@@ -145,7 +154,7 @@ impl Shop {
         let seats = self.nodes[0].answer(&Request::get("/events/1"));
         assert_eq!(
             seats.body(),
-            format!("{} free, 0 held, {sold} sold", SEATS - sold)
+            format!("{} free, 0 held, {sold} sold", self.seats - sold)
         );
         number("count(*) FROM orders WHERE status = 'Paid'")
     }

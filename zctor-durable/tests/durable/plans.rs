@@ -58,6 +58,14 @@ const PLANS: &[(&str, &[&str])] = &[
     ("(m.lane, m.position) >=", &["m (kind=? AND timer=? AND key=? AND (lane,position)>(?,?))", "f (rowid=?)"]),
     ("(key, lane, position) >=", &["messages (kind=? AND timer=? AND (key,lane,position)>(?,?,?))"]),
     ("length(body) FROM", &["dead_letters (rowid=?)"]),
+    ("SELECT s.version, s.state, s.key", &["s (kind=? AND key>?)"]),
+    ("(timer, key, lane, position) > (", &["messages (kind=? AND (timer,key,lane,position)>(?,?,?,?))"]),
+    // Chores, whose pages end early too.
+    ("UPDATE zctor_states", &["states (kind=? AND key=?)"]),
+    ("SELECT kind, key FROM zctor_states", &["states (kind=?)"]),
+    ("timer = 1 ORDER BY key;", &["messages (kind=? AND timer=?)"]),
+    ("FROM zctor_receipts WHERE kind = ?;", &["receipts (kind=?)"]),
+    ("FROM zctor_failures WHERE kind = ?;", &["failures (kind=?)"]),
     // The survey, which counts the waiting tells and the dead letters on a separate connection.
     ("SELECT min(kind)", &["states (kind>?)", "messages (kind>?)"]),
     ("timer = 0;", &["messages (kind=? AND timer=?)"]),

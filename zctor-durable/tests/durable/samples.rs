@@ -35,6 +35,21 @@ async fn stocked(rig: &Rig) -> Store {
     rig.open().await
 }
 
+/// Like `stocked`, but the view is filled for version 2. So only the sample runs a later upgrade to that version.
+async fn refilled(rig: &Rig) -> Store {
+    shelf::start_upgraded(&stocked(rig).await, &[1, 2]).await;
+    rig.sleep(10 * SECOND).await;
+    rig.stop().await;
+    rig.open().await
+}
+
+/// Replaces a node by one that fills the view for version 2.
+async fn refill(fleet: &Fleet, name: &str) {
+    fleet.shut_down(name).await;
+    shelf::start_upgraded(&fleet.join(name).await, &[1, 2]).await;
+    fleet.sleep(5 * SECOND).await;
+}
+
 /// Starts a release whose upgrade replaces the items.
 async fn upgrade(
     store: &Store,
@@ -162,7 +177,7 @@ fn one_key_of_another_shape_is_found_and_normalized_rows_are_no_problem() {
 #[test]
 fn stale_rows_are_a_problem_for_years_until_their_keys_are_written() {
     in_memory_once(async |rig| {
-        let store = stocked(&rig).await;
+        let store = refilled(&rig).await;
         let shelves = upgrade(&store, || vec![3]).await;
         rig.sleep(YEAR).await;
         assert_eq!(rig.problems().await, [STALE]);
@@ -192,7 +207,7 @@ fn stale_rows_end_with_a_higher_version_of_the_view() {
 #[test]
 fn failing_view_is_found_after_an_outage() {
     in_memory_once(async |rig| {
-        let _shelves = upgrade(&stocked(&rig).await, || vec![CURSED]).await;
+        let _shelves = upgrade(&refilled(&rig).await, || vec![CURSED]).await;
         rig.database.set_down(true);
         rig.sleep(5 * SECOND).await;
         rig.database.set_down(false);
@@ -209,7 +224,7 @@ fn rows_that_vary_are_no_problem() {
     on_both(async |rig| {
         let calls = AtomicU32::new(0);
         let varying = move || vec![u64::from(calls.fetch_add(1, SeqCst) % 2)];
-        let _shelves = upgrade(&stocked(&rig).await, varying).await;
+        let _shelves = upgrade(&refilled(&rig).await, varying).await;
         assert!(problems(&rig).await.is_empty());
         rig.stop().await;
         let sim = rig.sim.clone();
@@ -247,7 +262,7 @@ fn writes_and_faults_during_a_rollout_are_no_problem() {
 fn node_samples_after_clean_exits_and_beside_other_nodes() {
     on_fleet_once(async |fleet| {
         stock(&fleet.join("a").await).await;
-        fleet.sleep(5 * SECOND).await;
+        refill(&fleet, "a").await;
         fleet.shut_down("a").await;
         for name in ["b", "c"] {
             let _shelves = upgrade(&fleet.join(name).await, || vec![3]).await;
@@ -261,7 +276,7 @@ fn node_samples_after_clean_exits_and_beside_other_nodes() {
 fn repair_shows_while_the_sample_waits_for_other_shards() {
     on_fleet_once(async |fleet| {
         stock(&fleet.join("a").await).await;
-        fleet.sleep(5 * SECOND).await;
+        refill(&fleet, "a").await;
         let shelves = upgrade(&fleet.join("b").await, || vec![3]).await;
         fleet.sleep(10 * SECOND).await;
         assert_eq!(problems_of(&fleet, "b"), [STALE]);
@@ -284,7 +299,7 @@ async fn start_fatal(store: &Store, node: SimNode) {
 #[test]
 fn fatal_upgrade_ends_one_start() {
     on_both(async |rig| {
-        start_fatal(&stocked(&rig).await, rig.node.clone()).await;
+        start_fatal(&refilled(&rig).await, rig.node.clone()).await;
         rig.sleep(10 * SECOND).await;
         assert!(!rig.node.is_alive());
         rig.node.restart();
@@ -295,8 +310,26 @@ fn fatal_upgrade_ends_one_start() {
 }
 
 #[test]
+fn fatal_upgrade_in_a_filling_ends_one_start_and_is_tried_again_later() {
+    on_both(async |rig| {
+        start_fatal(&stocked(&rig).await, rig.node.clone()).await;
+        rig.sleep(10 * SECOND).await;
+        assert!(!rig.node.is_alive());
+        rig.node.restart();
+        start_fatal(&rig.open().await, rig.node.clone()).await;
+        rig.sleep(10 * SECOND).await;
+        assert_eq!(rig.problems().await, ["the view `items` cannot be filled"]);
+        rig.node.kill();
+        rig.node.restart();
+        let shelves = upgrade(&rig.open().await, || vec![3]).await;
+        rig.sleep(620 * SECOND).await;
+        assert!(shelf::is_complete(&shelves).await);
+    });
+}
+
+#[test]
 fn fatal_upgrade_of_one_key_ends_one_of_three_nodes_once() {
-    for delay in [SECOND, 12 * SECOND] {
+    for (delay, is_filled) in [(SECOND, false), (SECOND, true), (12 * SECOND, true)] {
         on_fleets(5, async |fleet| {
             edit(
                 &shelf::start(&fleet.join("old").await).await,
@@ -304,7 +337,9 @@ fn fatal_upgrade_of_one_key_ends_one_of_three_nodes_once() {
                 &[Edit::Dust],
             )
             .await;
-            fleet.sleep(5 * SECOND).await;
+            if is_filled {
+                refill(&fleet, "old").await;
+            }
             fleet.shut_down("old").await;
             let names = ["a", "b", "c"];
             let start =

@@ -7,8 +7,12 @@
 #![cfg(unix)]
 
 mod callers;
+mod chores;
 mod copy;
 mod delivery;
+mod large_keys;
+#[path = "../durable/meter.rs"]
+mod meter;
 mod names;
 #[allow(dead_code)]
 #[path = "../durable/notebook.rs"]
@@ -24,10 +28,12 @@ mod rows;
 #[allow(dead_code)]
 #[path = "../durable/rows/shelf.rs"]
 mod shelf;
+mod store_check;
 #[path = "../../../tests/support/mod.rs"]
 mod support;
 mod tls;
 mod urls;
+mod versions;
 mod wallet;
 
 use zctor_rig as postgres;

@@ -291,12 +291,15 @@ fn total<T: FromStr<Err: Debug> + Sum>(metrics: &Response, name: &str) -> T {
 pub fn wait_for_even_shards(nodes: &[Node]) {
     let share = SHARDS / u32::try_from(nodes.len()).unwrap();
     wait_for("the shards are spread evenly", || {
-        let shards = Vec::from_iter(nodes.iter().map(Node::shards));
-        let is_even = (shards.iter()).all(|count| (share..=share + 1).contains(count));
+        let mut shards = Vec::new();
+        let is_even = nodes.iter().map(Node::shards).all(|count| {
+            shards.push(count);
+            (share..=share + 1).contains(&count)
+        });
         if is_even && shards.iter().sum::<u32>() == SHARDS {
             return Ok(());
         }
-        // A scrape takes more processor time than many requests.
+        // A scrape takes more processor time than many requests, so the first uneven node ends a round.
         thread::sleep(Duration::from_millis(100));
         Err(format!("{shards:?}"))
     });

@@ -22,6 +22,8 @@ pub enum Cut {
     Late,
     /// The answer is lost, and the connection stays open.
     Silent,
+    /// The last byte of the request never arrives, and the connection stays open.
+    Frozen,
 }
 
 /// The next step of one direction of a link.
@@ -63,6 +65,9 @@ impl<'a> Relay<'a> {
             Some(Cut::Before) => Ok(Flow::Close),
             Some(Cut::Halfway) => {
                 (server.write_all(&bytes[..bytes.len() / 2])).map(|()| Flow::Close)
+            }
+            Some(Cut::Frozen) => {
+                (server.write_all(&bytes[..bytes.len() - 1])).map(|()| Flow::Continue)
             }
             Some(Cut::Late) => {
                 // By the end of the pause, the client has probably repeated the request, and made

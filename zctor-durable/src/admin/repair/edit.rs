@@ -63,32 +63,15 @@ impl<'a> Edit<'a> {
 
     /// Answers a request with `GaveUp`. Does nothing for a message that wants no answer.
     pub(super) async fn give_up(&mut self, row: &Listed, reason: &str) -> Result<(), StoreError> {
-        let Some(asker) = Body::parse(&row.message.body).header.asker else {
+        if Body::parse(&row.message.body).header.asker.is_none() {
             return Ok(());
-        };
+        }
         let whole = match row.is_whole() {
             true => None,
             false => Locator::of(row).find(&*self.engine.backend).await?,
         };
         let request = &whole.as_ref().unwrap_or(row).message;
-        let body = Body::parse(&request.body);
-        let error = format!(
-            "`{}` of {} has given up: {reason}",
-            plain(body.variant()),
-            self.key
-        );
-        if let Some(mut filled) = body.fill(Err(&error)) {
-            self.engine.traces.pass_on(body.message, &mut filled);
-            let to = Address::new(asker.kind, asker.key);
-            let answer = Message::tell(
-                self.key,
-                to,
-                self.engine.tell_id(),
-                Body::answer(request.id, &filled),
-            );
-            self.writes
-                .push(Write::Message(answer.slot(), Some(answer)));
-        }
+        self.writes.extend(gave_up(self.engine, request, reason));
         Ok(())
     }
 
@@ -115,4 +98,25 @@ impl<'a> Edit<'a> {
             self.parts.delivery.notify(&lane.to.kind, event);
         }
     }
+}
+
+/// Returns the write that answers a request with `GaveUp`, or None for a message that wants no answer.
+pub(crate) fn gave_up(engine: &Engine, request: &Message, reason: &str) -> Option<Write> {
+    let body = Body::parse(&request.body);
+    let asker = body.header.asker.as_ref()?;
+    let receiver = &request.lane.to;
+    let error = format!(
+        "`{}` of {receiver} has given up: {reason}",
+        plain(body.variant())
+    );
+    let mut filled = body.fill(Err(&error))?;
+    engine.traces.pass_on(body.message, &mut filled);
+    let to = Address::new(&*asker.kind, &*asker.key);
+    let answer = Message::tell(
+        receiver,
+        to,
+        engine.tell_id(),
+        Body::answer(request.id, &filled),
+    );
+    Some(Write::Message(answer.slot(), Some(answer)))
 }

@@ -2,7 +2,7 @@
 //!
 //! Each can be repeated, so its caller simply tries again after any failure.
 
-mod edit;
+pub(crate) mod edit;
 pub(crate) mod order;
 mod purge;
 

@@ -34,7 +34,7 @@ pub(super) async fn purge(
     remove_letters(&mut edit, purged).await?;
     remove_tells(&mut edit, purged).await?;
     for table in edit.parts.tables.of(&key.kind) {
-        if let (None, Ok(value)) = (&table.view, table.key_value(&key.key)) {
+        if let (None, Ok(value)) = (&table.view, table.sought_key(&key.key)) {
             // If the key moves meanwhile, later rows may belong to its next life.
             let rows = Segment {
                 equal: vec![value],

@@ -1,6 +1,7 @@
 //! A database in memory, which can fail on purpose.
 
 mod audit;
+mod chores;
 mod delivery;
 mod lookup;
 mod nodes;
@@ -24,11 +25,12 @@ use super::delivery::{LanePage, LaneRead, Scan, ScanPage};
 use super::erased::Erased;
 use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::records::{Address, Dead, Slot};
-use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
+use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached, VersionRecord};
 use super::seen::Seen;
-use super::table::layout::{Cells, Table};
+use super::table::layout::{Cells, KeyColumn, Table};
 use super::table::rename::Rename;
 use super::table::selection::Selection;
+use super::table::stamp::Stamp;
 use super::table::writes::MarkChange;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
@@ -303,14 +305,25 @@ impl Backend for Memory {
         let Records { tables, nodes, .. } = &mut lock(&self.tables).rows;
         let prepared = tables.prepare(&table);
         if prepared.is_ok() && !nodes.is_shared() {
-            tables.change_marks(nodes, node, &table, &MarkChange::Carry);
+            for view in table.stamp().iter().chain([&*table]) {
+                tables.change_marks(nodes, node, view, &MarkChange::Carry);
+            }
         }
         Box::pin(ready(prepared))
+    }
+
+    /// There is no SQL to widen a key here, and no earlier release shares this database.
+    fn key_column(&self, _: String) -> Answer<KeyColumn> {
+        Box::pin(ready(Ok(KeyColumn::Wide)))
     }
 
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
         let rows = self.query_on(false, move |rows| rows.tables.select(&selection));
         Box::pin(async { rows.await? })
+    }
+
+    fn stamps(&self, view: Arc<Table>) -> Answer<Vec<Stamp>> {
+        self.query_on(false, move |rows| rows.tables.stamps(&rows.nodes, &view))
     }
 
     fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards> {
@@ -356,6 +369,10 @@ impl Registry for Memory {
 
     fn exchange_links(&self, node: NodeId, unreached: Vec<ProcessId>) -> Answer<Unreached> {
         self.on_primary(move |rows| rows.nodes.exchange_links(node, unreached))
+    }
+
+    fn record_version(&self, record: VersionRecord) -> Answer<()> {
+        self.on_primary(move |rows| rows.nodes.record_version(record))
     }
 
     fn leave_server(&self) {}

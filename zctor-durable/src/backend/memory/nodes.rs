@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use crate::backend::records::Address;
 use crate::backend::roster::{
-    Applicant, Change, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Timeline,
-    Unreached,
+    Applicant, Change, Contact, Joined, KindVersions, MAX_NODES, Member, Roster, SHARDS, ShardRow,
+    Timeline, Unreached, VersionRecord,
 };
 use crate::backend::{Fence, Session, Step, first_clock};
 use crate::error::StoreError;
@@ -31,6 +31,7 @@ pub(super) struct Nodes {
     pub(super) timeline: i64,
     rows: BTreeMap<NodeId, NodeRow>,
     shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
+    versions: BTreeMap<Arc<str>, KindVersions>,
 }
 
 impl Nodes {
@@ -93,6 +94,15 @@ impl Nodes {
         }
         let list = |row: &NodeRow| (row.member.node, row.unreached.clone());
         self.live().map(list).collect()
+    }
+
+    pub(super) fn record_version(&mut self, record: VersionRecord) {
+        let versions = self.versions.entry(record.kind).or_default();
+        versions.hosts.insert(record.node, record.version);
+        for shard in record.shards.iter() {
+            let highest = versions.shards.entry(shard).or_default();
+            *highest = record.version.max(*highest);
+        }
     }
 
     fn add(&mut self, node: NodeId, slot: u16, contact: Contact, now: WallTime) -> Session {
@@ -193,6 +203,7 @@ impl Nodes {
                 }
                 self.own(step).member.moved_at = step.to;
             }
+            Change::Recorded => self.own(step).member.moved_at = step.to,
             Change::Revoke { node, number } => {
                 if let Some(row) = self.rows.get_mut(node) {
                     row.is_revoked |= row.member.number == *number;
@@ -211,6 +222,13 @@ impl Nodes {
         rows.map_or_else(ShardRow::default, |rows| {
             rows[usize::from(shard_of(&address.key))]
         })
+    }
+
+    pub(super) fn erase_shards(&mut self, kind: &str) -> usize {
+        if let Some(versions) = self.versions.get_mut(kind) {
+            versions.shards.clear();
+        }
+        self.shards.remove(kind).map_or(0, |rows| rows.len())
     }
 
     pub(super) fn is_shared(&self) -> bool {
@@ -247,6 +265,12 @@ impl Nodes {
             } else {
                 BTreeMap::new()
             },
+            versions: if with_shards {
+                self.versions.clone()
+            } else {
+                BTreeMap::new()
+            },
+            keeps_versions: with_shards,
             clock: self.clock(),
             now: None,
             timeline: Some(self.timeline),

@@ -29,8 +29,8 @@ pub(crate) struct Records {
     pub(super) failures: BTreeMap<MessageId, Failure>,
     /// The kind, the time and the ID of each failure.
     pub(super) retries: BTreeSet<(Arc<str>, WallTime, MessageId)>,
-    receipts: BTreeMap<(Address, Arc<str>), Receipt>,
-    expiries: BTreeSet<(WallTime, Address, Arc<str>)>,
+    pub(super) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
+    pub(super) expiries: BTreeSet<(WallTime, Address, Arc<str>)>,
     pub(super) dead: BTreeMap<MessageId, Dead>,
     pub(crate) tables: UserTables,
     /// The names of the tables that another program has locked.

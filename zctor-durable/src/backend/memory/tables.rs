@@ -10,7 +10,8 @@ use crate::backend::table::layout::{Cells, Column, KEY, SEQ, Table};
 use crate::backend::table::remedy::Dialect;
 use crate::backend::table::rename::{self, Rename};
 use crate::backend::table::selection::{Segment, Selection};
-use crate::backend::table::value::Value;
+use crate::backend::table::stamp::{STAMP_OF, Stamp};
+use crate::backend::table::value::{Type, Value};
 use crate::backend::table::writes::{MarkChange, TableBatch};
 use crate::error::StoreError;
 use crate::ids::{Epoch, NodeId};
@@ -31,6 +32,7 @@ struct Stored {
     /// By the positions of their columns. The primary key is one of them.
     indexes: BTreeMap<Vec<usize>, BTreeSet<Vec<Value>>>,
     marks: HashMap<u8, Mark>,
+    stamps: HashMap<u8, Mark>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -46,12 +48,18 @@ fn pick<T: Clone>(values: &[T], positions: &[usize]) -> Vec<T> {
 
 impl UserTables {
     pub(super) fn prepare(&mut self, table: &Table) -> Result<Vec<Rename>, StoreError> {
+        // Each `bigint` key is wide here. Errors name the type that the other stores begin with.
+        let table = &table.with_key(match table.columns[KEY].of {
+            Type::Numeric => Type::Bigint,
+            of => of,
+        });
         let stored = self.0.entry(table.name.clone()).or_insert_with(|| Stored {
             owner: (table.kind.clone(), table.view.is_some()),
             columns: table.columns.clone(),
             rows: BTreeMap::new(),
             indexes: [(vec![KEY, SEQ], BTreeSet::new())].into(),
             marks: HashMap::new(),
+            stamps: HashMap::new(),
         });
         let existing = stored.existing();
         let additions = plan(table, &existing).map_err(StoreError::configuration)?;
@@ -141,7 +149,11 @@ impl UserTables {
         view: &Table,
         change: &MarkChange,
     ) {
-        let Some(Stored { marks, .. }) = self.0.get_mut(&view.name) else {
+        let marks = match view.name.strip_prefix(STAMP_OF) {
+            Some(name) => self.0.get_mut(name).map(|stored| &mut stored.stamps),
+            None => self.0.get_mut(&view.name).map(|stored| &mut stored.marks),
+        };
+        let Some(marks) = marks else {
             return;
         };
         let signature = view.signature();
@@ -178,6 +190,19 @@ impl UserTables {
         filled.map(|(shard, _)| shard).collect()
     }
 
+    pub(super) fn stamps(&self, nodes: &Nodes, view: &Table) -> Vec<Stamp> {
+        let stored = self.0.get(&view.name);
+        let stamps = nodes.shards_of(&view.kind).filter_map(|(shard, row)| {
+            let mark = stored?.stamps.get(&shard)?;
+            Some(Stamp {
+                shard,
+                signature: mark.signature.clone(),
+                is_current: mark.is_filled && mark.epoch == row.epoch,
+            })
+        });
+        stamps.collect()
+    }
+
     /// Returns true if all shards are filled by one version of a view, like `zctor_views` in SQL.
     pub(super) fn is_complete(&self, nodes: &Nodes, name: &str) -> bool {
         self.0.get(name).is_some_and(|Stored { owner, marks, .. }| {
@@ -188,6 +213,19 @@ impl UserTables {
                     .is_some_and(|mark| is_current(mark) && mark.signature == marks[&0].signature)
             })
         })
+    }
+
+    pub(super) fn names_of(&self, kind: &str) -> Vec<String> {
+        let own = self.0.iter().filter(|(_, stored)| stored.owner.0 == kind);
+        let mut names = Vec::from_iter(own.map(|(name, _)| name.clone()));
+        names.sort();
+        names
+    }
+
+    pub(super) fn erase_marks(&mut self, kind: &str) -> usize {
+        let own = self.0.values_mut().filter(|stored| stored.owner.0 == kind);
+        own.map(|stored| stored.marks.drain().chain(stored.stamps.drain()).count())
+            .sum()
     }
 
     pub(crate) fn rows(&self, name: &str) -> impl Iterator<Item = &Vec<Value>> {

@@ -13,7 +13,7 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, TryStreamExt};
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
-use tokio_postgres::{Client, Error, Row};
+use tokio_postgres::{Client, Error, Row, SimpleQueryMessage, SimpleQueryRow};
 
 use super::Target;
 use super::errors::{Fault, is_about_cancelled_wait};
@@ -103,6 +103,26 @@ impl Connection {
         row.ok_or_else(|| {
             Fault::Unfit("a row of its own tables is missing; restore a backup".into())
         })
+    }
+
+    /// Runs statements without parameters as one transaction, and returns the last row.
+    pub(super) async fn query_script(
+        &self,
+        sql: &str,
+        limit: Duration,
+    ) -> Result<Option<SimpleQueryRow>, Fault> {
+        self.is_unreplicated.store(false, Relaxed);
+        let messages = self.within(limit, self.client.simple_query(sql)).await?;
+        if self.is_unreplicated.load(Relaxed) {
+            return Err(Fault::Unreplicated);
+        }
+        Ok(messages
+            .into_iter()
+            .rev()
+            .find_map(|message| match message {
+                SimpleQueryMessage::Row(row) => Some(row),
+                _ => None,
+            }))
     }
 
     pub(super) async fn run_script(&self, sql: &str, limit: Duration) -> Result<(), Fault> {

@@ -1,9 +1,10 @@
 //! A store in PostgreSQL, for any number of processes.
 //!
-//! Each call is one statement, and so one transaction and one round trip. It leaves nothing in the
-//! session, so a pooler may run the next one on another connection. The statements call the functions
+//! A commit or a load is one statement, and so one transaction and one round trip. No call leaves anything
+//! in the session, so a pooler may run the next one on another connection. Most statements call the functions
 //! in `migrations/`, whose plans the server keeps.
 
+mod chores;
 mod connection;
 pub(crate) mod copy;
 mod cursors;
@@ -20,6 +21,7 @@ pub(super) mod migrations;
 pub(crate) mod naming;
 mod nodes;
 mod opening;
+mod pages;
 mod pool;
 mod reads;
 pub(crate) mod schema;
@@ -27,6 +29,7 @@ mod slots;
 mod statement;
 mod support;
 pub(crate) mod tables;
+mod versions;
 mod writes;
 
 use std::future::ready;
@@ -53,11 +56,12 @@ use super::diagnosis::Diagnosis;
 use super::erased::Erased;
 use super::migration::Migration;
 use super::records::{Address, Dead};
-use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached};
+use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached, VersionRecord};
 use super::seen::Seen;
-use super::table::layout::{Cells, Table};
+use super::table::layout::{Cells, KeyColumn, Table};
 use super::table::rename::Rename;
 use super::table::selection::Selection;
+use super::table::stamp::Stamp;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Survey};
 use crate::error::{ErrorKind, StoreError};
 use crate::ids::{IdClock, MessageId, NodeId, ProcessId};
@@ -332,11 +336,25 @@ impl Backend for Postgres {
         )
     }
 
+    fn key_column(&self, table: String) -> Answer<KeyColumn> {
+        self.ask(Via::Tables, "read", move |connection, shared| {
+            tables::prepare::key_column(connection, shared.pool.target.schema(), table).boxed()
+        })
+    }
+
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
         self.ask(Via::Tables, "read", move |connection, shared| {
             Box::pin(async move {
                 tables::statements::select(connection, shared.scope(), &selection).await
             })
+        })
+    }
+
+    fn stamps(&self, view: Arc<Table>) -> Answer<Vec<Stamp>> {
+        self.ask(Via::Tables, "read", move |connection, shared| {
+            Box::pin(
+                async move { tables::statements::stamps(connection, shared.scope(), &view).await },
+            )
         })
     }
 
@@ -401,6 +419,14 @@ impl Registry for Postgres {
         )
     }
 
+    fn record_version(&self, record: VersionRecord) -> Answer<()> {
+        self.ask(
+            ConnectionUse::Write,
+            "write to",
+            move |connection, shared| versions::record(connection, shared.scope(), record).boxed(),
+        )
+    }
+
     fn leave_server(&self) {
         self.shared.pool.leave_server();
         self.shared.table_pool.leave_server();
@@ -408,7 +434,7 @@ impl Registry for Postgres {
 
     fn roster(&self, with_shards: bool) -> Answer<Roster> {
         self.ask(ConnectionUse::Load, "read", move |connection, shared| {
-            nodes::roster(connection, shared.scope(), with_shards).boxed()
+            nodes::roster(connection, shared, with_shards).boxed()
         })
     }
 }

@@ -7,6 +7,7 @@ use tokio_postgres::{Error, Row};
 use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint};
+use super::{Shared, versions};
 use crate::backend::roster::{
     Applicant, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
@@ -99,11 +100,21 @@ pub(super) async fn links(
 
 pub(super) async fn roster(
     connection: &Connection,
-    scope: Scope<'_>,
+    shared: &Shared,
     with_shards: bool,
 ) -> Result<Roster, Fault> {
-    let mut call = Statement::call(scope, "zctor_roster_2");
-    let mut roster = Roster::default();
+    let keeps_versions =
+        with_shards && versions::are_kept(connection, shared.pool.target.schema()).await?;
+    let function = if keeps_versions {
+        "zctor_roster_3"
+    } else {
+        "zctor_roster_2"
+    };
+    let mut call = Statement::call(shared.scope(), function);
+    let mut roster = Roster {
+        keeps_versions,
+        ..Roster::default()
+    };
     for row in connection.query(call.bind(with_shards)).await? {
         match row.try_get("part")? {
             "node" => roster.members.push(member(&row)?),
@@ -111,6 +122,7 @@ pub(super) async fn roster(
                 let kind: &str = row.try_get("name")?;
                 roster.shards.insert(kind.into(), holders(&row)?);
             }
+            "version" => versions::add_to(&mut roster, &row)?,
             _ => {
                 (roster.clock, roster.now) = (row.try_get("clock")?, row.try_get("server_time")?);
                 roster.timeline = row.try_get("timeline")?;

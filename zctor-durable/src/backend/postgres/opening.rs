@@ -8,7 +8,7 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::{Fault, ISOLATION_REMEDY};
-use super::migrations::MIGRATIONS;
+use super::migrations::{MIGRATIONS, is_optional, required};
 use super::schema::{
     self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, TURN, fill_in, identifier, in_turn,
 };
@@ -18,6 +18,9 @@ use crate::backend::migration::{FORMAT, Migration};
 
 /// The first version with `gen_random_uuid`, as in `server_version_num`.
 const OLDEST_SERVER: i32 = 130_000;
+
+/// The wait for another node that applies an optional migration.
+const BRIEF_TURN: Duration = Duration::from_secs(5);
 
 /// A setting of the server, and the event in which it loses commits.
 type Risk = (&'static str, &'static str);
@@ -38,7 +41,7 @@ impl Progress {
         let found = connection.query_one(&select).await?;
         let recognized: i32 = found.try_get(2)?;
         let mut recorded = 0;
-        if recognized == 2 && found.try_get(3)? {
+        if recognized == 3 && found.try_get(3)? {
             let select = Statement::new(fill_in(RECORDED, schema));
             recorded = connection.query_one(&select).await?.try_get(0)?;
         }
@@ -67,8 +70,11 @@ pub(super) async fn prepare(
     } else {
         // First, because a migration would get in the way of a restore.
         check_row(connection, target).await?;
-        if let Some(missing) = migrations.get(progress.applied) {
-            migrate(connection, schema, &sql(TURN), missing.name).await?;
+        let missing = migrations.get(progress.applied..).unwrap_or_default();
+        if let Some(needed) = missing.iter().find(|it| !is_optional(it)) {
+            migrate(connection, schema, &sql(TURN), needed.name).await?;
+        } else if !missing.is_empty() {
+            add_versions(connection, target, &progress, &sql(BRIEF_TURN)).await?;
         } else if progress.recorded < migrations.len() && progress.may_migrate {
             add_list(connection, target, &sql(Duration::ZERO)).await?;
         }
@@ -76,6 +82,35 @@ pub(super) async fn prepare(
     let wanted = migrations.iter().filter_map(Index::of).collect();
     tokio::spawn(indexes::build(target.clone(), wanted));
     Ok(risks)
+}
+
+/// Applies the optional migration, or logs why this node starts without it.
+async fn add_versions(
+    connection: &Connection,
+    target: &Target,
+    progress: &Progress,
+    sql: &str,
+) -> Result<(), Fault> {
+    let cause = if progress.may_migrate {
+        match connection.run_script(sql, CREATION).await {
+            Err(fault) if !fault.needs_new_connection() => {
+                fault.explain("migrate", target).to_string()
+            }
+            result => return result,
+        }
+    } else {
+        "its role may not change the schema".to_owned()
+    };
+    target.report(
+        LogEntry::warn("durable"),
+        format_args!(
+            "this node starts without the optional migration `0003_versions` ({cause}), so an older node may get \
+             keys that it cannot read; before you raise the version of a state, have an administrator run the SQL \
+             that `zctor-durable schema {}` prints, and then restart one node",
+            plain(target.schema())
+        ),
+    );
+    Ok(())
 }
 
 /// Adds the list to a store that lacks nothing else. A node works without it, so a refusal is no error.
@@ -170,14 +205,14 @@ async fn check_settings(connection: &Connection) -> Result<Vec<Risk>, Fault> {
     Ok(risks)
 }
 
-/// Fails unless the schema has a store with all of today's functions.
+/// Fails unless the schema has a store with all required migrations.
 pub(super) async fn require_current(connection: &Connection, schema: &str) -> Result<(), Fault> {
     let name = plain(schema);
     match Progress::of(connection, schema).await?.applied {
         0 => Err(Fault::Unfit(format!(
             "the schema `{name}` has no store; check the URL's database and `schema`"
         ))),
-        applied if applied < MIGRATIONS.len() => Err(Fault::Unfit(format!(
+        applied if applied < required(MIGRATIONS) => Err(Fault::Unfit(format!(
             "its schema is from an earlier release; start a node of this release, or run the SQL that \
              `zctor-durable schema {name}` prints, which disturbs no running node"
         ))),

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use super::migrations::MIGRATIONS;
+use super::migrations::{MIGRATIONS, required};
 use crate::backend::migration::{Migration, values};
 
 /// A statement that has met a lock is tried again this many times, with this pause, in which the running nodes continue.
@@ -37,7 +37,7 @@ const TABLES: [&str; 11] = [
 ];
 
 /// The condition that the store has created the relation `t` for a user's rows: it has a function of
-/// `sql/user_table.sql`.
+/// `sql/user_writer.sql`.
 pub(super) const IS_TABLE_OF_ROWS: &str = r#"EXISTS (
     SELECT FROM pg_proc p WHERE p.pronamespace = t.relnamespace AND starts_with(p.proname, 'zctor_write_')
         AND strpos(p.prosrc, format('."%s" IN ROW EXCLUSIVE MODE', t.relname)) > 0
@@ -113,6 +113,7 @@ pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> Str
     let sql = include_str!("sql/migrate.sql")
         .replace("{migrations}", &steps)
         .replace("{latest}", &migrations.len().to_string())
+        .replace("{required}", &required(migrations).to_string())
         .replace("{values}", &values(migrations))
         .replace("{recorded}", RECORDED)
         .replace("{store_text}", &literal(&qualified(schema, "zctor_store")))
@@ -138,15 +139,18 @@ pub(super) fn identify(schema: &str) -> String {
 pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     // The server reads such a name only with plain quotes.
     let quoted = schema.replace('"', "\"\"");
-    let tables = TABLES.map(|table| literal(&format!("\"{quoted}\".zctor_{table}")));
+    let name = |table: &str| literal(&format!("\"{quoted}\".zctor_{table}"));
+    let tables = TABLES.map(name);
     // A constant of the type regclass is looked up once, with the plan.
     let secured =
         (tables.each_ref()).map(|table| format!("row_security_active({table}::regclass)"));
-    // The releases of the first two migrations kept no list, and look for these functions too.
+    // The releases of the first two migrations kept no list, and look for these functions too. The third
+    // is optional, so it must not depend on the list either.
     let recognized = format!(
-        "CASE WHEN NOT {{has_store}} OR NOT {} THEN 0 WHEN NOT {} THEN 1 ELSE 2 END",
+        "CASE WHEN NOT {{has_store}} OR NOT {} THEN 0 WHEN NOT {} THEN 1 WHEN NOT {} THEN 2 ELSE 3 END",
         has(schema, "zctor_commit_1"),
         has(schema, "zctor_letters_1"),
+        has(schema, "zctor_roster_3"),
     );
     let is_readable = "has_table_privilege(c.oid, 'SELECT')";
     let is_own = "pg_has_role(c.relowner, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE')";
@@ -165,6 +169,8 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
         .replace("{is_table_of_rows}", IS_TABLE_OF_ROWS)
         .replace("{tables}", &format!("ARRAY[{}]", tables.join(", ")))
         .replace("{has_row_security}", &secured.join("\n        OR "))
+        .replace("{node_versions}", &name("node_versions"))
+        .replace("{shard_versions}", &name("shard_versions"))
         .replace("{settings}", &settings)
         .replace("{table_settings}", &table_settings)
         .replace("{schema_text}", &literal(schema))

@@ -309,6 +309,8 @@ fn changes<'a>(call: &mut Statement<'a>, changes: &'a [Change]) {
             Change::Host(kinds) => hosted = Some(kinds.iter().map(|kind| &**kind).collect()),
             Change::Claim { kind, shard, epoch } => claimed.push((&**kind, *shard, *epoch)),
             Change::Release { kind, shard } => released.push((&**kind, *shard)),
+            // The release of a shard that does not exist only sets `moved_at`.
+            Change::Recorded => released.push(("", 0)),
             Change::Revoke { node, number } => victims.push((*node, *number)),
             Change::Leave => leaves = true,
         }

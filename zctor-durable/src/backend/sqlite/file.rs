@@ -7,6 +7,7 @@ use std::time::Duration;
 use rusqlite::config::DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE as NO_CHECKPOINT;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Transaction, TransactionBehavior};
 
+use super::file_lock::{FileLock, open_lock_file};
 use super::migrations::{self, IDENTIFY, MIGRATIONS};
 use super::mistakes;
 use crate::backend::migration::FORMAT;
@@ -29,7 +30,7 @@ pub(super) struct Opened {
     pub(super) writer: Connection,
     pub(super) reader: Connection,
     pub(super) surveyor: Connection,
-    pub(super) lock: File,
+    pub(super) lock: FileLock,
     pub(super) session: Session,
 }
 
@@ -235,7 +236,7 @@ pub(super) fn is_new(connection: &Connection, path: &Path) -> Result<bool, Store
 
 /// Locks a file beside the database. Closing any descriptor of the database itself would drop
 /// SQLite's locks.
-fn lock(path: &Path) -> Result<File, StoreError> {
+fn lock(path: &Path) -> Result<FileLock, StoreError> {
     let name = beside(path, "-lock");
     let failed = |error| {
         StoreError::configuration(format_args!("cannot lock the store {path:?} with {name:?}"))
@@ -243,23 +244,14 @@ fn lock(path: &Path) -> Result<File, StoreError> {
             .with_remedy("the process must be allowed to write the folder")
     };
     let file = open_lock_file(&name).map_err(failed)?;
-    match file.try_lock() {
-        Ok(()) => Ok(file),
+    match FileLock::try_new(file) {
+        Ok(lock) => Ok(lock),
         Err(TryLockError::Error(error)) => Err(failed(error)),
         Err(TryLockError::WouldBlock) => Err(StoreError::unavailable(format_args!(
             "the store {path:?} is already open, and a SQLite store has one process; stop the other \
              process first, or clone the `Store` if it is this one"
         ))),
     }
-}
-
-/// Opens or creates a lock file. Windows refuses to lock a file that is open only for appending.
-pub(super) fn open_lock_file(name: &Path) -> std::io::Result<File> {
-    File::options()
-        .write(true)
-        .create(true)
-        .truncate(false)
-        .open(name)
 }
 
 pub(super) fn beside(path: &Path, suffix: &str) -> PathBuf {

@@ -11,20 +11,22 @@
 //! Outside of `tables/` and `migrations/`, write each statement as one string literal, so that
 //! `tests/durable/plans.rs` finds it.
 
+mod chores;
 mod delivery;
 mod file;
+mod file_lock;
 mod integers;
 pub(crate) mod location;
 mod lookup;
 pub(super) mod migrations;
 mod mistakes;
+mod pages;
 mod reads;
 #[cfg(feature = "postgres")]
 pub(crate) mod source;
 pub(super) mod tables;
 mod writes;
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
@@ -33,6 +35,7 @@ use zctor::System;
 use zctor::extend::guard::{lock, plain};
 
 use self::file::explain;
+use self::file_lock::FileLock;
 use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
@@ -40,9 +43,10 @@ use super::erased::Erased;
 use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::records::{Address, Dead, Slot};
 use super::roster::Shards;
-use super::table::layout::{Cells, Table};
+use super::table::layout::{Cells, KeyColumn, Table};
 use super::table::rename::Rename;
 use super::table::selection::Selection;
+use super::table::stamp::Stamp;
 use super::table::writes::altered;
 use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Session, Step, Survey};
 use crate::error::StoreError;
@@ -62,7 +66,7 @@ pub(crate) struct Sqlite {
     reader: Shared,
     surveyor: Shared,
     lister: Shared,
-    lock: Mutex<Option<File>>,
+    lock: Mutex<Option<FileLock>>,
 }
 
 impl Sqlite {
@@ -324,6 +328,10 @@ impl Backend for Sqlite {
         })
     }
 
+    fn key_column(&self, table: String) -> Answer<KeyColumn> {
+        self.list(move |connection| tables::schema::key_column(connection, &table))
+    }
+
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
         let rows =
             self.list(
@@ -333,6 +341,10 @@ impl Backend for Sqlite {
                 },
             );
         Box::pin(async { rows.await? })
+    }
+
+    fn stamps(&self, view: Arc<Table>) -> Answer<Vec<Stamp>> {
+        self.list(move |connection| tables::marks::stamps(connection, &view))
     }
 
     fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards> {

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use rusqlite::{Connection, OpenFlags, Row};
 
-use super::file::{beside, check_version, explain, is_new, open_lock_file};
+use super::file::{beside, check_version, explain, is_new};
+use super::file_lock::{FileLock, open_lock_file};
 use super::migrations;
 use super::mistakes::check_owner_of_log;
 use super::tables::schema;
@@ -20,7 +21,7 @@ pub(crate) struct Source {
     pub(crate) clock: i64,
     path: PathBuf,
     connection: Connection,
-    _lock: Option<File>,
+    _lock: Option<FileLock>,
 }
 
 impl Source {
@@ -107,7 +108,7 @@ pub(super) fn connect(path: &Path) -> Result<Connection, StoreError> {
 
 /// Takes the lock that a service takes. Returns None for a backup in a read-only folder: it has no
 /// lock file, so no service has it open.
-fn lock(path: &Path) -> Result<Option<File>, StoreError> {
+fn lock(path: &Path) -> Result<Option<FileLock>, StoreError> {
     let name = beside(path, "-lock");
     let failed = |error| {
         StoreError::configuration(format_args!("cannot lock {path:?} with {name:?}"))
@@ -124,8 +125,8 @@ fn lock(path: &Path) -> Result<Option<File>, StoreError> {
         opened => opened,
     };
     let file = file.map_err(failed)?;
-    match file.try_lock() {
-        Ok(()) => Ok(Some(file)),
+    match FileLock::try_new(file) {
+        Ok(lock) => Ok(Some(lock)),
         Err(TryLockError::Error(error)) => Err(failed(error)),
         Err(TryLockError::WouldBlock) => Err(StoreError::unavailable(format_args!(
             "the store {path:?} is open; stop its service first, because the copy would miss later \

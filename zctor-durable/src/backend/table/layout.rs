@@ -43,6 +43,24 @@ pub(crate) struct Table {
     pub(crate) columns: Vec<Column>,
     /// The positions of the columns of each index. Each ends with `KEY` and `SEQ`, so its order is total.
     pub(crate) indexes: Vec<Vec<usize>>,
+    /// None unless this process runs the enum.
+    #[serde(skip)]
+    pub(crate) host: Option<Host>,
+}
+
+/// The facts about a table that a process learns when it starts the enum.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Host {
+    pub(crate) state_version: u32,
+    /// The advice for a key that is too large.
+    pub(crate) widening: Option<String>,
+}
+
+/// The column that a database has for a key whose Rust type gives `bigint`.
+pub(crate) enum KeyColumn {
+    /// With the advice for widening it. A new table has this, because earlier releases start on no other.
+    Narrow(String),
+    Wide,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,6 +115,20 @@ impl Table {
             indexes,
             ..self
         })
+    }
+
+    pub(crate) fn with_key(&self, of: Type) -> Table {
+        let mut table = self.clone();
+        table.columns[KEY].of = of;
+        table
+    }
+
+    /// Returns the type of the values that a read may find in a column. Someone may have widened the key.
+    pub(crate) fn read_type(&self, column: usize) -> Type {
+        match (column, self.columns[column].of) {
+            (KEY, Type::Bigint) => Type::Numeric,
+            (_, of) => of,
+        }
     }
 
     pub(super) fn has_column(&self, name: &str) -> bool {

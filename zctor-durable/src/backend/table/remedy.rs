@@ -32,6 +32,20 @@ fn quoted(name: &str) -> String {
     format!("\"{}\"", plain(name).replace('"', "\"\""))
 }
 
+/// Returns the advice for a `bigint` key above `i64::MAX`.
+pub(crate) fn widen_key(table: &str, dialect: &Dialect) -> String {
+    let key = Column {
+        name: "key".to_owned(),
+        of: Type::Numeric,
+        is_nullable: false,
+    };
+    let run = Remedies { table, dialect }.change_type(&key, "bigint", "numeric");
+    format!(
+        "{run}. The column is used from the next start of each node. This is one way: zctor 0.1.3 can neither \
+         read that table nor start, and your own SQL gets another type for `key`"
+    )
+}
+
 impl Remedies<'_> {
     fn target(&self) -> String {
         match self.dialect {
@@ -96,8 +110,15 @@ impl Remedies<'_> {
             ("real", Type::Double) => "double",
             _ => return None,
         };
-        let run = if let Dialect::Sqlite { .. } = self.dialect {
-            // Both types have one storage class, so only the catalogue tells them apart.
+        Some(format!(
+            "{}. {ONE_WAY}",
+            self.change_type(column, from, stored)
+        ))
+    }
+
+    fn change_type(&self, column: &Column, from: &str, stored: &str) -> String {
+        if let Dialect::Sqlite { .. } = self.dialect {
+            // The catalogue has the types. Only a widened key changes its storage class, at the next start.
             let entry = |of| format!(r#"'"name":"{}","type":"{of}"'"#, column.name);
             self.run(&format!(
                 "UPDATE zctor_tables SET layout = replace(layout, {}, {}) WHERE name = '{}';",
@@ -115,8 +136,7 @@ impl Remedies<'_> {
                 "{run}, which blocks all reads and writes of the table while it rewrites each row, and needs disk \
                  space for a second copy"
             )
-        };
-        Some(format!("{run}. {ONE_WAY}"))
+        }
     }
 
     pub(super) fn rename(&self, from: &str, to: &Column) -> String {

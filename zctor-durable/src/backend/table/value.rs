@@ -13,6 +13,8 @@ pub(crate) enum Type {
     Smallint,
     Integer,
     Bigint,
+    /// A `bigint` key that was widened to hold each `u64` too.
+    Numeric,
     Real,
     Double,
     Text,
@@ -33,6 +35,7 @@ impl Type {
             Type::Smallint => "smallint",
             Type::Integer => "integer",
             Type::Bigint => "bigint",
+            Type::Numeric => "numeric(20,0)",
             Type::Real => "real",
             Type::Double => "double precision",
             Type::Text => "text",
@@ -51,9 +54,10 @@ impl Type {
         const TIMES: std::ops::Range<i64> = -62_135_596_800_000_000..253_402_300_800_000_000;
         match (self, value) {
             (Type::Boolean, Value::Boolean(_))
-            | (Type::Bigint, Value::Integer(_))
+            | (Type::Bigint | Type::Numeric, Value::Integer(_))
             | (Type::Bytea, Value::Bytes(_))
             | (Type::Uuid, Value::Uuid(_)) => true,
+            (Type::Numeric, Value::Large(number)) => i64::try_from(*number).is_err(),
             (Type::Smallint, Value::Integer(number)) => i16::try_from(*number).is_ok(),
             (Type::Integer, Value::Integer(number)) => i32::try_from(*number).is_ok(),
             (Type::Real, Value::Float(Float(number))) => {
@@ -75,6 +79,8 @@ pub(crate) enum Value {
     Null,
     Boolean(bool),
     Integer(i64),
+    /// A key above `i64::MAX`.
+    Large(u64),
     Float(Float),
     /// A string, or JSON.
     Text(String),
@@ -85,6 +91,15 @@ pub(crate) enum Value {
 }
 
 impl Value {
+    pub(crate) fn of_number(number: i128) -> Option<Value> {
+        let small = number.try_into().map(Value::Integer);
+        small.or_else(|_| number.try_into().map(Value::Large)).ok()
+    }
+
+    pub(crate) fn is_large(&self) -> bool {
+        matches!(self, Value::Large(_))
+    }
+
     /// Returns roughly its size in memory and in a statement.
     pub(crate) fn bytes(&self) -> usize {
         32 + match self {

@@ -28,6 +28,7 @@ fn entries(change: impl FnOnce(&mut Table)) -> Arc<Table> {
     let mut table = Table {
         name: "entries".to_owned(),
         kind: "Wallet".to_owned(),
+        host: None,
         view: None,
         columns: vec![
             column("key", Type::Integer, false),

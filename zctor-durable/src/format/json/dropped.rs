@@ -4,52 +4,77 @@
 //! still be known, for example as an alias or through `skip_serializing_if`. So the state is decoded
 //! again with nonsense in that field, and the field is unknown only if that changes nothing.
 //!
-//! The search misses a field if another element of the same list has a known field of that name,
-//! because the elements of a set cannot be matched by their index. Each probe decodes the whole
-//! state, so only the first suspect of each name is probed, and at most [`MAX_PROBES`] in all.
+//! The search misses a field if another element of the same list has the same tags and a known field of
+//! that name, because the elements of a set cannot be matched by their index. Only the first suspect of
+//! each name and tags is probed, and at most [`MAX_PROBES`] in all. Tags count only in a sealed row.
 //!
 //! A known field is reported too if it accepts any value and is not written again, for example a
 //! `serde_json::Value` with `#[serde(skip_serializing)]`. Its content would also be lost.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
-use serde::de::{DeserializeOwned, IgnoredAny};
+use super::comparison::{Comparison, MAX_PROBES, NONSENSE};
+use super::entries::{Entry, ancestry, path_of};
+use super::hash::{hash_name, join};
+use super::path::PathStep;
 
-use super::path::{PathStep, names, place};
-
-const MAX_PROBES: usize = 32;
-/// A value that only a type like `serde_json::Value` accepts.
-const NONSENSE: &str = r#"[{"?":[0.5]},"?",[false]]"#;
-
-/// Decodes a state without regard to unknown fields, and encodes it again.
-type Rewrite = fn(&str) -> Option<String>;
-
-/// Returns the path of a field of `json` that has had no effect on its state, whose text is `written`.
-pub(super) fn find(json: &str, written: &str, rewrite: Rewrite) -> Option<Vec<PathStep>> {
-    if written == json {
-        return None;
+/// Returns the path of a stored field that is not droppable, and has had no effect on its state.
+pub(super) fn find(comparison: &Comparison<'_>) -> Option<Vec<PathStep>> {
+    let Comparison {
+        stored,
+        written,
+        variants,
+        ..
+    } = comparison;
+    let places = written.iter().map(|entry| entry.place);
+    let kept = HashSet::<_>::from_iter(places.zip(tags(written, variants)));
+    let stored_tags = tags(stored, variants);
+    let is_kept = |index: usize| kept.contains(&(stored[index].place, stored_tags[index]));
+    let mut suspects = Vec::new();
+    let mut dropped_until = 0;
+    for (index, entry) in stored.iter().enumerate() {
+        if entry.name.is_none() || entry.span.start < dropped_until || is_kept(index) {
+            continue;
+        }
+        if entry.is_droppable {
+            dropped_until = entry.span.end;
+        } else {
+            suspects.push((entry, stored_tags[index]));
+        }
     }
-    let mut kept = HashSet::new();
-    find_field(written, |path, _| {
-        kept.insert(place(path));
-        false
-    });
+    // The alias of a variant makes suspects of all its fields, which must not use up the probes.
+    suspects.sort_by_key(|(entry, _)| comparison.written_places.contains(&entry.place));
+    let mut names = HashSet::new();
+    let (first, repeated): (Vec<_>, Vec<_>) = suspects
+        .into_iter()
+        .partition(|(entry, _)| names.insert(&entry.name));
     let mut probed = HashSet::new();
-    find_field(json, |path, start| {
-        !json[start..].trim_start().starts_with("null")
-            && !kept.contains(&place(path))
-            && probed.len() < MAX_PROBES
-            && probed.insert(names(path).last().map(str::to_owned))
-            && probe(json, start, rewrite)
-                .is_some_and(|it| byte_counts(&it) == byte_counts(written))
-    })
+    let suspects = first
+        .into_iter()
+        .chain(repeated)
+        .filter(|(entry, tags)| probed.insert((&entry.name, *tags)));
+    let (entry, _) = suspects.take(MAX_PROBES).find(|(entry, _)| {
+        let rewritten = comparison.rewrite(entry.value_span(), NONSENSE);
+        rewritten.is_some_and(|it| byte_counts(&it) == byte_counts(comparison.written_text))
+    })?;
+    Some(path_of(stored, entry))
 }
 
-/// Decodes `json` with nonsense in place of the value at `start`, and encodes the result.
-fn probe(json: &str, start: usize, rewrite: Rewrite) -> Option<String> {
-    let (_, length) = first_value::<IgnoredAny>(&json[start..])?;
-    let changed = [&json[..start], NONSENSE, &json[start + length..]].concat();
-    rewrite(&changed)
+/// Returns for each entry a hash of the tags of the objects around it.
+fn tags(entries: &[Entry<'_>], variants: &HashMap<String, bool>) -> Vec<u64> {
+    let mut objects = HashMap::new();
+    for entry in entries {
+        if let (Some(name), Some(tag)) = (&entry.name, entry.string())
+            && variants.get(tag) == Some(&true)
+        {
+            *objects.entry(entry.parent).or_insert(0) ^= join(hash_name(name), hash_name(tag));
+        }
+    }
+    let around = |entry| ancestry(entries, entry).filter_map(|it| objects.get(&it.parent));
+    entries
+        .iter()
+        .map(|entry| around(entry).copied().fold(0, join))
+        .collect()
 }
 
 /// Returns a summary of a text that does not depend on the order of its maps and sets.
@@ -57,37 +82,4 @@ fn byte_counts(text: &str) -> [usize; 256] {
     let mut counts = [0; 256];
     text.bytes().for_each(|byte| counts[usize::from(byte)] += 1);
     counts
-}
-
-/// Returns the path of the first field of valid JSON that `is_wanted`, which also gets the offset
-/// of the value. This works on text, because a `serde_json::Value` would round a `u128`.
-fn find_field(
-    json: &str,
-    mut is_wanted: impl FnMut(&[PathStep], usize) -> bool,
-) -> Option<Vec<PathStep>> {
-    let (mut path, mut offset, mut string) = (Vec::new(), 0, String::new());
-    loop {
-        let mut length = 1;
-        match (json.as_bytes().get(offset)?, path.last_mut()) {
-            (b'"', _) => (string, length) = first_value(&json[offset..])?,
-            (b'{', _) => path.push(PathStep::Name(String::new())),
-            (b'[', _) => path.push(PathStep::Index(0)),
-            (b'}' | b']', _) => drop(path.pop()),
-            (b',', Some(PathStep::Index(index))) => *index += 1,
-            (b':', Some(PathStep::Name(name))) => {
-                *name = std::mem::take(&mut string);
-                if is_wanted(&path, offset + 1) {
-                    return Some(path);
-                }
-            }
-            _ => {}
-        }
-        offset += length;
-    }
-}
-
-/// Returns the value at the start of `json`, and its length in bytes.
-pub(super) fn first_value<T: DeserializeOwned>(json: &str) -> Option<(T, usize)> {
-    let mut values = serde_json::Deserializer::from_str(json).into_iter();
-    Some((values.next()?.ok()?, values.byte_offset()))
 }

@@ -5,29 +5,50 @@
 //!
 //! # Writing a state
 //!
-//! [`encode_state`] decodes what it has written, so that no key is left with a state that it cannot
+//! [`encode_state_with`] decodes what it has written, so that no key is left with a state that it cannot
 //! load, and compares the shapes of the two states (`shape/`). It cannot notice a difference that
 //! `Serialize` hides: a field with `skip` or `skip_serializing`, or two variants of an untagged enum
 //! whose types have the same names for serde. It does not compare numbers and strings, because programs rely
-//! on a `Deserialize` that rounds or normalizes them.
+//! on a `Deserialize` that rounds or normalizes them. It marks the fields that have their defaults
+//! (`defaults/`, `marks.rs`).
 //!
 //! # Reading a state
 //!
-//! An unknown field would be lost with the next write, so it is an error unless it is `null`.
-//! `decode_state` finds the fields that a struct skips. It cannot see into `#[serde(flatten)]`
-//! and internally tagged or untagged enums, which serde reads from its own buffer. [`load_state`]
-//! also searches there, within the limits that `dropped.rs` lists. Neither function notices an
-//! unknown variant that `#[serde(other)]` accepts.
+//! An unknown field would be lost with the next write, so it is an error unless it is *droppable*: marked
+//! as a default, or an unmarked `null`. `decode.rs` finds the fields that a struct skips. It cannot see into
+//! `#[serde(flatten)]` and internally tagged or untagged enums, which serde reads from its own buffer.
+//! [`load_state_from`] also searches there (`dropped.rs`), and for unknown variants that `#[serde(other)]`
+//! accepts (`replaced.rs`). Both files list their limits.
+//!
+//! zctor 0.1.3 and earlier accepted such variants, and told no fields apart by their tags. Their rows must
+//! still load, so only a *sealed* row gets these two checks (`marks.rs`).
 
+mod comparison;
+mod decode;
+mod defaults;
+mod denied;
 mod dropped;
+mod entries;
+mod hash;
 mod key;
+mod marks;
 mod path;
+mod replaced;
+#[cfg(test)]
+mod rollback_tests;
 mod shape;
 mod state;
 #[cfg(test)]
 mod tests;
 mod upgrade;
+mod varying;
+mod written;
 
+pub(crate) use defaults::Defaults;
 pub(crate) use key::{decode_key, encode_key, fnv, shard_of, spelling};
-pub(crate) use state::{encode_state, encode_value, load_state};
+pub(crate) use marks::{is_same_state, unmarked};
+pub(crate) use state::{Source, encode_state_with, encode_value, load_state_from};
+#[cfg(test)]
+pub(crate) use state::{encode_state, load_state};
 pub(crate) use upgrade::upgrade_text;
+pub(crate) use varying::looks_like_now;

@@ -25,7 +25,7 @@ pub(super) fn at(path: &[PathStep], reason: impl Display) -> String {
 }
 
 /// Returns the names of a path. Indexes do not identify a value, since a set changes its order.
-pub(super) fn names(path: &[PathStep]) -> impl Iterator<Item = &str> {
+fn names(path: &[PathStep]) -> impl Iterator<Item = &str> {
     path.iter().filter_map(|step| match step {
         PathStep::Name(name) => Some(&**name),
         PathStep::Index(_) => None,

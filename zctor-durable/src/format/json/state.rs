@@ -1,160 +1,114 @@
 //! States as JSON.
 
-use std::cell::Cell;
-use std::io;
-
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_path_to_error::Segment;
 use zctor::extend::guard::plain;
 
-use super::path::{PathStep, at};
-use super::{dropped, shape};
+use super::comparison::Comparison;
+use super::decode::{Decoder, Failure, UNKNOWN, decode};
+use super::defaults::Defaults;
+use super::hash::hash_unordered;
+use super::marks::{is_same_state, is_sealed};
+use super::path::at;
+use super::written::{AnyState, text_of};
+use super::{denied, dropped, replaced, shape};
 
-const UNKNOWN: &str = "this version of the program does not know the field, and would lose it; run \
-    the newer version, keep the field, or remove it in an upgrade function \
-    (`DurableBuilder::version`)";
-const WRITE_ONLY: &str = "it is written but never read; use `#[serde(skip)]`, or read it too";
+const REPLACED: &str = "this version of the program does not know the variant, and would overwrite \
+    it with a fallback such as `#[serde(other)]`; run the newer version, keep the variant, or raise \
+    the state's version to accept the fallback (`DurableBuilder::version`)";
 
-/// Returns the JSON of a state, unless the state would visibly not come back from it.
+/// Where the text of a state comes from.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Source {
+    /// A row of this version, which a later release may have written.
+    Row,
+    /// An upgrade function. Its input is from an earlier release, so an unknown variant was retired.
+    Upgrade,
+}
+
+/// Returns the marked JSON of a state, unless the state would visibly not come back from it.
+pub(crate) fn encode_state_with<S: Serialize + DeserializeOwned>(
+    state: &S,
+    defaults: &Defaults,
+) -> Result<String, String> {
+    defaults.encode(state, Decoder::of::<S>())
+}
+
+/// Like [`encode_state_with`], for a single state.
+#[cfg(test)]
 pub(crate) fn encode_state<S: Serialize + DeserializeOwned>(state: &S) -> Result<String, String> {
-    // This comes first, because it limits the depth of the recursion.
-    let before = shape::of_state(state)?;
-    let json = serde_json::to_string(state).map_err(|error| plain(&error))?;
-    let decoded: S = decode(&json).map_err(Failure::of_new_state)?;
-    if shape::of_state(&decoded) != Ok(before) && !shape::is_converted(state, &decoded) {
-        return Err(shape::difference(state, &decoded));
-    }
-    Ok(json)
+    encode_state_with(state, &Defaults::default())
 }
 
 /// Returns the JSON of a value, unless it has something that JSON cannot keep.
 pub(crate) fn encode_value<T: Serialize>(value: &T) -> Result<String, String> {
-    shape::of_state(value)?;
+    shape::check(value)?;
     serde_json::to_string(value).map_err(|error| plain(&error))
 }
 
+/// Decodes a state, unless its next write would lose a field or a variant.
+pub(crate) fn load_state_from<S: Serialize + DeserializeOwned>(
+    json: &str,
+    source: Source,
+) -> Result<S, String> {
+    let decoder = Decoder::of::<S>();
+    match decode::<S>(json) {
+        Ok(state) => {
+            check_losses(json, &state, decoder, source)?;
+            Ok(state)
+        }
+        Err(failure) => decode_state(&recover(json, failure, decoder, source)?),
+    }
+}
+
+/// Like [`load_state_from`], for a row.
+#[cfg(test)]
+pub(crate) fn load_state<S: Serialize + DeserializeOwned>(json: &str) -> Result<S, String> {
+    load_state_from(json, Source::Row)
+}
+
 /// Decodes a state, and refuses unknown fields of plain structs.
-pub(crate) fn decode_state<S: DeserializeOwned>(json: &str) -> Result<S, String> {
+pub(super) fn decode_state<S: DeserializeOwned>(json: &str) -> Result<S, String> {
     decode(json).map_err(Failure::of_stored_state)
 }
 
-/// Like [`decode_state`], but also refuses unknown fields in flattened structs and in enums with
-/// an internal tag or none.
-pub(crate) fn load_state<S: Serialize + DeserializeOwned>(json: &str) -> Result<S, String> {
-    let state = decode_state(json)?;
-    let Ok(written) = serde_json::to_string(&state) else {
-        return Ok(state);
-    };
-    let rewrite = |json: &str| serde_json::to_string(&parse::<S>(json, &mut |_| {})?).ok();
-    match dropped::find(json, &written, rewrite) {
-        Some(path) => Err(at(&path, UNKNOWN)),
-        None => Ok(state),
-    }
-}
-
-enum Failure {
-    Unknown(Vec<PathStep>),
-    Invalid(Vec<PathStep>, String),
-}
-
-impl Failure {
-    fn of_new_state(self) -> String {
-        match self {
-            Failure::Unknown(path) => at(&path, WRITE_ONLY),
-            Failure::Invalid(path, error) => at(
-                &path,
-                format_args!(
-                    "it could not be loaded again ({error}); make `Deserialize` accept what \
-                 `Serialize` writes, for example with `#[serde(default)]` on a skipped field"
-                ),
-            ),
-        }
-    }
-
-    fn of_stored_state(self) -> String {
-        match self {
-            Failure::Unknown(path) => at(&path, UNKNOWN),
-            Failure::Invalid(path, error) => at(&path, error),
-        }
-    }
-}
-
-/// A closure's type would differ for each state, so that no two states could share the code of a field.
-type OnSkip<'a> = &'a mut dyn FnMut(serde_ignored::Path<'_>);
-
-fn parse<S: DeserializeOwned>(json: &str, on_skip: OnSkip<'_>) -> Option<S> {
-    let mut format = serde_json::Deserializer::from_str(json);
-    match serde_ignored::deserialize(&mut format, on_skip) {
-        Ok(state) if format.end().is_ok() => Some(state),
-        _ => None,
-    }
-}
-
-fn decode<S: DeserializeOwned>(json: &str) -> Result<S, Failure> {
-    let mut has_skipped = false;
-    match parse(json, &mut |_| has_skipped = true) {
-        Some(state) if !has_skipped => Ok(state),
-        _ => decode_slowly(json),
-    }
-}
-
-/// Decodes with a record of the path, and stops at the first skipped field that is not `null`.
+/// Returns a text that loads without a loss, if only droppable fields have caused `failure`.
 #[cold]
-fn decode_slowly<S: DeserializeOwned>(json: &str) -> Result<S, Failure> {
-    let input = Input {
-        rest: Cell::new(json.as_bytes()),
-        is_stopped: Cell::new(false),
+fn recover(
+    json: &str,
+    failure: Failure,
+    decoder: Decoder,
+    source: Source,
+) -> Result<String, String> {
+    let reduced = match failure {
+        Failure::Invalid(..) => denied::remove(json, decoder),
+        Failure::Unknown(_) => None,
     };
-    let mut on_skip: OnSkip<'_> = &mut |path| input.skip(&path);
-    let mut format = serde_json::Deserializer::from_reader(&input);
-    let watched = serde_ignored::Deserializer::new(&mut format, &mut on_skip);
-    match serde_path_to_error::deserialize(watched) {
-        Ok(state) => match format.end() {
-            Ok(()) => Ok(state),
-            Err(error) => Err(Failure::Invalid(Vec::new(), plain(&error))),
-        },
-        Err(error) => Err(input.explain(&error)),
-    }
+    let checked = reduced.and_then(|reduced| {
+        let check = |state: &dyn AnyState| Some(check_losses(&reduced, state, decoder, source));
+        Some(decoder.probe(&reduced, check)?.map(|()| reduced))
+    });
+    checked.unwrap_or_else(|| Err(failure.of_stored_state()))
 }
 
-/// JSON that can be inspected and stopped while it is being parsed.
-struct Input<'a> {
-    rest: Cell<&'a [u8]>,
-    is_stopped: Cell<bool>,
-}
-
-impl Input<'_> {
-    /// serde_ignored does not show the value. But it calls this before the value is read, and
-    /// serde_json does not read ahead of a colon, so the value is at the start of the rest.
-    fn skip(&self, path: &serde_ignored::Path<'_>) {
-        let is_null = self.rest.get().trim_ascii_start().starts_with(b"null");
-        if matches!(path, serde_ignored::Path::Map { .. }) && !is_null {
-            self.is_stopped.set(true);
-        }
+fn check_losses(
+    json: &str,
+    state: &dyn AnyState,
+    decoder: Decoder,
+    source: Source,
+) -> Result<(), String> {
+    let Some(written) = text_of(state).filter(|written| !is_same_state(written, json)) else {
+        return Ok(());
+    };
+    // A `HashMap` has another order after each load, and a comparison needs memory for each entry.
+    if hash_unordered(json) == hash_unordered(&written) {
+        return Ok(());
     }
-
-    fn explain(&self, error: &serde_path_to_error::Error<serde_json::Error>) -> Failure {
-        let steps = error.path().iter().map(|segment| match segment {
-            Segment::Seq { index } => PathStep::Index(*index),
-            other => PathStep::Name(other.to_string()),
-        });
-        if self.is_stopped.get() {
-            Failure::Unknown(steps.collect())
-        } else {
-            Failure::Invalid(steps.collect(), plain(error.inner()))
-        }
+    let checks_variants = source == Source::Row && is_sealed(json);
+    let variants = checks_variants.then(|| shape::variants(state)).flatten();
+    let comparison = Comparison::new(json, &written, variants.unwrap_or_default(), decoder);
+    if checks_variants && let Some(path) = replaced::find(&comparison) {
+        return Err(at(&path, REPLACED));
     }
-}
-
-impl io::Read for &Input<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.is_stopped.get() {
-            return Err(io::ErrorKind::InvalidData.into());
-        }
-        let mut rest = self.rest.get();
-        let length = rest.read(buffer)?;
-        self.rest.set(rest);
-        Ok(length)
-    }
+    dropped::find(&comparison).map_or(Ok(()), |path| Err(at(&path, UNKNOWN)))
 }

@@ -38,6 +38,7 @@ impl<'de> Deserializer<'de> for Decoder<'de> {
             // As in JSON, because the visitor of an unsigned type may have no `visit_i64`.
             Value::Integer(number @ 0..) => visitor.visit_u64(number.unsigned_abs()),
             Value::Integer(number) => visitor.visit_i64(*number),
+            Value::Large(number) => visitor.visit_u64(*number),
             Value::Float(number) => visitor.visit_f64(number.0),
             Value::Text(text) => visitor.visit_borrowed_str(text),
             Value::Bytes(bytes) => visitor.visit_borrowed_bytes(bytes),

@@ -7,6 +7,8 @@ use super::probe::{ProbedColumn, probe};
 use super::{decode, encode};
 use crate::backend::table::layout::{Column, FIRST_FIELD, KEY, SEQ, Table};
 use crate::backend::table::value::{Type, Value};
+#[cfg(feature = "test")]
+use crate::format::repack::{Repack, repack};
 
 const OTHER_TYPE: &str = "the table belongs to another row type; give each type a separate table";
 
@@ -28,6 +30,8 @@ pub struct Field<T> {
     probe: fn() -> ProbedColumn,
     encode: fn(&Column, &T) -> Result<Value, String>,
     decode: fn(&Column, &Value) -> Result<T, String>,
+    #[cfg(feature = "test")]
+    repack: Repack,
 }
 
 /// Returns the conversions of `T`.
@@ -36,6 +40,8 @@ pub fn field<T: RowField>() -> Field<T> {
         probe: probe::<T>,
         encode: encode::cell,
         decode: decode::cell,
+        #[cfg(feature = "test")]
+        repack: repack::<T>,
     }
 }
 
@@ -43,11 +49,16 @@ pub(super) fn in_column(column: &Column, reason: &str) -> String {
     format!("in the column `{}`, {reason}", column.name)
 }
 
+#[cfg(feature = "test")]
+pub(crate) type DescribeRow = fn(&mut Description);
+
 /// Collects the columns and the indexes of a table.
 #[derive(Debug)]
 pub struct Description {
     columns: Vec<(&'static str, ProbedColumn)>,
     indexes: Vec<Vec<usize>>,
+    #[cfg(feature = "test")]
+    types: Vec<(&'static str, Repack)>,
 }
 
 impl Description {
@@ -56,12 +67,23 @@ impl Description {
         Description {
             columns,
             indexes: Vec::new(),
+            #[cfg(feature = "test")]
+            types: Vec::new(),
         }
     }
 
     /// Adds the next column.
     pub fn column<T>(&mut self, field: Field<T>, name: &'static str) {
         self.columns.push((name, (field.probe)()));
+        #[cfg(feature = "test")]
+        self.types.push((name, field.repack));
+    }
+
+    #[cfg(feature = "test")]
+    pub(crate) fn types(describe: DescribeRow) -> Vec<(&'static str, Repack)> {
+        let mut description = Description::new(Type::Text);
+        describe(&mut description);
+        description.types
     }
 
     /// Adds an index on columns that were added before.
@@ -100,6 +122,7 @@ impl Description {
             view,
             columns: columns.collect(),
             indexes: self.indexes,
+            host: None,
         })
     }
 }

@@ -20,8 +20,28 @@ pub(super) fn column_type<K: DeserializeOwned>() -> Type {
 }
 
 impl Table {
-    /// Returns the value from which [`Table::stored_key`] makes this text.
+    /// Like [`Table::sought_key`], but fails unless this process can write the key.
     pub(crate) fn key_value(&self, stored: &str) -> Result<Value, String> {
+        let value = self.sought_key(stored)?;
+        if value.is_large() && self.columns[KEY].of != Type::Numeric {
+            return Err(self.too_large());
+        }
+        Ok(value)
+    }
+
+    pub(crate) fn is_too_narrow_for(&self, stored: &str) -> bool {
+        self.columns[KEY].of == Type::Bigint
+            && self.sought_key(stored).is_ok_and(|key| key.is_large())
+    }
+
+    pub(crate) fn too_large(&self) -> String {
+        let widening = self.host.as_ref().and_then(|host| host.widening.as_deref());
+        let remedy = widening.unwrap_or("widen the column");
+        format!("the key is above `i64::MAX`, and the column `key` is `bigint`; {remedy}")
+    }
+
+    /// Returns the value from which [`Table::stored_key`] makes this text.
+    pub(crate) fn sought_key(&self, stored: &str) -> Result<Value, String> {
         let column = &self.columns[KEY];
         let value = match column.of {
             Type::Text if stored.starts_with('"') => {
@@ -29,15 +49,14 @@ impl Table {
             }
             Type::Text => Some(Value::Text(stored.to_owned())),
             Type::Uuid => parse_uuid(stored).map(Value::Uuid),
-            _ => stored.parse().ok().map(Value::Integer),
+            _ => stored.parse().ok().and_then(Value::of_number),
         };
-        let value =
-            value.filter(|value| column.of.holds(value) && self.stored_key(value) == stored);
+        let value = value
+            .filter(|value| self.read_type(KEY).holds(value) && self.stored_key(value) == stored);
         value.ok_or_else(|| {
             let remedy = match column.of {
                 Type::Text => "use keys without a NUL",
                 Type::Uuid => "use keys that serde writes as a UUID with hyphens",
-                Type::Bigint => "use keys up to `i64::MAX`, or strings",
                 _ => "use a type of key that serde writes and reads as the same integer",
             };
             in_column(
@@ -55,6 +74,7 @@ impl Table {
             Value::Text(text) => text.clone(),
             Value::Uuid(uuid) => format_uuid(uuid),
             Value::Integer(number) => number.to_string(),
+            Value::Large(number) => number.to_string(),
             // Only another program can have written it.
             other => format!("{other:?}"),
         }

@@ -58,11 +58,14 @@ const MAX_INDEXED_BYTES: usize = 2_000;
 /// | jiff's `ZonedDateTime`, formerly `Zoned` | `text`, which keeps the zone. It cannot be in an index |
 /// | any other type | `jsonb`. It cannot be in an index |
 ///
-/// The column `key` is an integer or a `uuid` if the actor's key is one, and otherwise `text`.
+/// The column `key` is an integer or a `uuid` if the actor's key is one, and otherwise `text`. An integer of
+/// 128 bits is `text` too. A `u64` key above `i64::MAX` needs a wider column than `bigint`. Until you widen it, a
+/// view lacks that key and is incomplete, and an append fails. The health and the error name the SQL to run. A store
+/// in memory holds each `u64` key.
 ///
 /// # Limits
 ///
-/// On each store, a row fails its transaction if it has a NUL in a string, a NaN or an infinity, an integer
+/// On each store, a row fails its transaction if it has a NUL in a string, a NaN or an infinity, a field
 /// above `i64::MAX`, or a time outside the years 1 to 9999. A row has at most 1 MiB, and the strings and bytes
 /// in one index at most 2,000 bytes together.
 #[diagnostic::on_unimplemented(

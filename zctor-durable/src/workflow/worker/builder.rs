@@ -11,6 +11,7 @@ use super::RunBy;
 use super::runner::Runner;
 use crate::actor::shared::{KindState, Settings};
 use crate::call::route::Access;
+use crate::check::program::{Role, check_message};
 use crate::delivery::dispatcher::Limits;
 use crate::error::{Pending, StoreError};
 use crate::store::Store;
@@ -104,14 +105,20 @@ impl<W> WorkerBuilder<W> {
                 self.settings,
                 Arc::default(),
             )?;
+            if let Some(program) = &owned.checked {
+                program.add(W::KIND, W::NAME, Role::Worker(check_message::<W>));
+                return Ok(());
+            }
             let runner = Arc::new(Runner::<W, S>::new(&kind, owned.system.clone(), state));
+            #[cfg(feature = "test")]
+            crate::actor::shapes::register(&kind, crate::actor::shapes::of_messages::<W>);
             kind.dispatch(
                 owned.system,
                 runner.clone(),
                 Limits::of_worker(self.concurrency),
             )?;
             if let Access::Shared(router) = owned.access {
-                router.host(Arc::clone(&kind.name), runner);
+                router.host(Arc::clone(&kind.name), kind.settings.version, runner);
             }
             Ok(())
         })

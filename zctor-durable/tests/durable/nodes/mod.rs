@@ -19,3 +19,4 @@ mod progress;
 mod readiness;
 pub mod troubles;
 mod upgrades;
+mod versions;

@@ -2,8 +2,10 @@
 
 mod faults;
 mod filling;
+mod large_keys;
 mod reads;
 pub mod shelf;
+mod versions;
 mod writes;
 
 use zctor_durable::Durable;

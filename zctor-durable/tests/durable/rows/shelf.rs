@@ -134,3 +134,53 @@ pub async fn notes(shelves: &Durable<Shelf>, key: u64) -> Vec<u32> {
 pub async fn is_complete(shelves: &Durable<Shelf>) -> bool {
     shelves.rows::<Item>().is_complete().await.unwrap()
 }
+
+/// Starts version 2 of the state, whose upgrade replaces the items.
+pub async fn start_upgraded(store: &Store, items: &'static [u64]) -> Durable<Shelf> {
+    let upgrade = move |_, _| Ok(serde_json::json!({ "items": items, "dusted": 0 }));
+    let builder = Shelf::durable_builder().version(2, upgrade);
+    builder
+        .build(store, |_| ShelfState::default())
+        .await
+        .unwrap()
+}
+
+/// In order, with each length and each end of a range.
+pub const WIDE_KEYS: [u64; 7] = [
+    0,
+    9,
+    10_000,
+    (1 << 63) - 1,
+    1 << 63,
+    10_u64.pow(19),
+    u64::MAX,
+];
+
+pub fn sql_in(advice: &str) -> &str {
+    advice
+        .split('`')
+        .find(|part| part.ends_with(';'))
+        .expect(advice)
+}
+
+/// Asserts that both tables have one row for each of these keys, by reading pages of one row.
+pub async fn assert_keys(shelves: &Durable<Shelf>, keys: &[u64]) {
+    let mut item_cursor = None;
+    let mut note_cursor = None;
+    for (rising, falling) in keys.iter().zip(keys.iter().rev()) {
+        let page = shelves
+            .rows::<Item>()
+            .after(item_cursor)
+            .page(1)
+            .await
+            .unwrap();
+        assert_eq!(page.rows[0].key, *rising);
+        item_cursor = page.next;
+        let read = shelves.rows().by(Note::BY_NUMBER).descending();
+        let page = read.after(note_cursor).page(1).await.unwrap();
+        assert_eq!(page.rows[0].key, *falling);
+        note_cursor = page.next;
+        assert_eq!(notes(shelves, *rising).await.len(), 1);
+    }
+    assert_eq!((item_cursor, note_cursor), (None, None));
+}

@@ -93,10 +93,6 @@ fn bad_row_or_view_fails_only_its_own_transaction() {
             let error = fails_with(failed, &[words[0], words[1], "Shelf[1]"]);
             assert!(matches!(error, AskError::Rejected { .. }));
         }
-        fails_with(
-            shelves.get(u64::MAX).edit(vec![Add(1)]).await,
-            &["`items`", "key"],
-        );
         edit(&shelves, u64::MAX, &[Dust]).await;
         edit(&shelves, 1, &[Add(2)]).await;
         assert_eq!(items(&shelves).await, [(1, 1), (1, 2)]);

@@ -6,10 +6,10 @@ mod faults;
 mod format;
 mod jobs;
 mod nodes;
-mod planner;
+pub mod planner;
 mod repairs;
 mod times;
 #[cfg(feature = "tracing")]
 mod traces;
 mod updates;
-mod workshop;
+pub mod workshop;

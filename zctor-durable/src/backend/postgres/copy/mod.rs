@@ -26,6 +26,8 @@ use super::io_thread::IoThread;
 use super::tables::ddl::{self, Indexed};
 use super::{Target, opening, schema};
 use crate::backend::sqlite::source::Source;
+use crate::backend::table::layout::{KEY, Table};
+use crate::backend::table::value::Type::Numeric;
 use crate::error::StoreError;
 
 /// A live node moves its fence several times a second. A node whose fence is unchanged in this
@@ -113,6 +115,7 @@ impl Transfer {
         }
         let mut total = None;
         for table in user_tables {
+            let table = self.match_keys(name, table).await?;
             let rows;
             (source, rows) = self.fill(table, source).await?;
             *total.get_or_insert(0) += rows;
@@ -130,6 +133,20 @@ impl Transfer {
         self.adopt_identity(&source.store_id, source.clock).await?;
         self.client.batch_execute("COMMIT").await?;
         Ok(counts)
+    }
+
+    /// Widens the key on both sides if it is wide on one, because a binary `COPY` converts nothing.
+    async fn match_keys(&self, schema: &str, table: Table) -> Result<Table, Fault> {
+        let is_wide = format!("SELECT 1 WHERE {}", ddl::has_wide_key(schema, &table.name));
+        if !self.rows(&is_wide).await?.is_empty() {
+            return Ok(table.with_key(table.read_type(KEY)));
+        }
+        if table.columns[KEY].of == Numeric {
+            let target = schema::qualified(schema, &table.name);
+            let widen = format!("ALTER TABLE {target} ALTER key TYPE {}", Numeric.name());
+            self.client.batch_execute(&widen).await?;
+        }
+        Ok(table)
     }
 
     async fn rows(&self, sql: &str) -> Result<Vec<Row>, Fault> {

@@ -43,6 +43,7 @@ pub(super) struct Route {
     /// The server that was reached last. It is tried first, so that after a fail-over each new
     /// connection does not wait for the dead server.
     pub(super) latest: AtomicUsize,
+    pub(super) accepts_read_only: bool,
 }
 
 impl Login {
@@ -167,8 +168,9 @@ impl Route {
     ) -> Result<Login, LoginFailure> {
         let log_in = async {
             let (client, mut connection) = config.ssl_mode(mode).connect(tls.clone()).await?;
-            let is_writable = check_writable(&client, &mut connection).await?;
-            Ok(is_writable.then_some(Login {
+            let is_usable =
+                self.accepts_read_only || check_writable(&client, &mut connection).await?;
+            Ok(is_usable.then_some(Login {
                 client,
                 connection,
                 failure_with_tls: None,

@@ -88,6 +88,7 @@ impl Target {
             config: config(&parameters)?,
             timeout: seconds(parameters.number("connect_timeout", 10, 86_400)?),
             latest: AtomicUsize::new(0),
+            accepts_read_only: false,
         };
         let is_direct = route.config.get_ssl_negotiation() == SslNegotiation::Direct;
         if is_direct && !route.tls.is_required() {
@@ -131,8 +132,18 @@ impl Target {
 
     /// Returns a target that connects only to the host at this position.
     pub(super) fn of_host(&self, host: usize) -> Target {
+        self.rerouted(vec![self.route.servers[host].clone()], false)
+    }
+
+    /// Returns a target that also accepts a read-only session.
+    pub(super) fn for_reading(&self) -> Target {
+        self.rerouted(self.route.servers.clone(), true)
+    }
+
+    fn rerouted(&self, servers: Vec<Server>, accepts_read_only: bool) -> Target {
         let route = Route {
-            servers: vec![self.route.servers[host].clone()],
+            servers,
+            accepts_read_only,
             tls: self.route.tls.clone(),
             config: self.route.config.clone(),
             timeout: self.route.timeout,

@@ -5,4 +5,16 @@ use crate::backend::migration::{Migration, migration};
 pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0001_store": "tables", "nodes", "commit", "reads"),
     migration!("0002_delivery": "members", "checks", "delivery", "calls", "support"),
+    migration!("0003_versions"),
 ];
+
+/// A node starts without this migration if it cannot apply it.
+pub(super) fn is_optional(migration: &Migration) -> bool {
+    migration.name == "0003_versions"
+}
+
+/// Returns the number of the last migration that a node needs.
+pub(super) fn required(migrations: &[Migration]) -> usize {
+    let last = migrations.iter().rposition(|it| !is_optional(it));
+    last.map_or(0, |at| at + 1)
+}

@@ -37,12 +37,12 @@ IF {has_store} THEN
 END IF;
 
 applied := {recognized};
-IF applied = 2 AND {has_list} THEN
+IF applied = 3 AND {has_list} THEN
     recorded := ({recorded});
     applied := greatest(applied, recorded);
 END IF;
 
-IF applied < {latest} OR recorded < {latest} AND {may_migrate} THEN
+IF applied < {required} OR recorded < {latest} AND {may_migrate} THEN
 earlier := {objects};
 
 {migrations}
@@ -53,13 +53,15 @@ BEGIN
     SELECT m.number, m.name, {schema_text}::text AS applied_in FROM ({values}) m(number, name)
     WHERE {store_text}::regclass IS NOT NULL;
 EXCEPTION WHEN insufficient_privilege THEN
-    -- Another role may own the view. The first two migrations are recognized without it.
-    IF {latest} > 2 THEN
+    -- Another role may own the view. The first three migrations are recognized without it.
+    IF {latest} > 3 THEN
         RAISE;
     END IF;
 END;
 
 {rights}
+ELSIF applied < {latest} THEN
+    RAISE WARNING 'an optional migration was skipped; run this as the role that owns the tables of the store';
 END IF;
 
 PERFORM set_config('lock_timeout', patience, true);

@@ -13,14 +13,20 @@ const YEAR_2000: i64 = 10_957 * DAY;
 
 const JSONB_VERSION: u8 = 1;
 
+/// A `numeric` has digits of this base. Five of them hold each key.
+const BASE: u64 = 10_000;
+const DIGITS: u16 = 5;
+const NEGATIVE: u16 = 0x4000;
+
 type Converted<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-pub(super) fn array_of(of: Type) -> Sql {
+pub(in crate::backend::postgres) fn array_of(of: Type) -> Sql {
     match of {
         Type::Boolean => Sql::BOOL_ARRAY,
         Type::Smallint => Sql::INT2_ARRAY,
         Type::Integer => Sql::INT4_ARRAY,
         Type::Bigint => Sql::INT8_ARRAY,
+        Type::Numeric => Sql::NUMERIC_ARRAY,
         Type::Real => Sql::FLOAT4_ARRAY,
         Type::Double => Sql::FLOAT8_ARRAY,
         Type::Text => Sql::TEXT_ARRAY,
@@ -45,6 +51,10 @@ impl Cell<'_> {
             (_, Value::Boolean(is_true)) => out.put_u8(u8::from(*is_true)),
             (Type::Smallint, Value::Integer(number)) => out.put_i16(*number as i16),
             (Type::Integer, Value::Integer(number)) => out.put_i32(*number as i32),
+            (Type::Numeric, Value::Integer(number)) => {
+                write_numeric(number.unsigned_abs(), *number < 0, out)
+            }
+            (_, Value::Large(number)) => write_numeric(*number, false, out),
             (_, Value::Integer(number)) => out.put_i64(*number),
             (Type::Real, Value::Float(number)) => out.put_f32(number.0 as f32),
             (_, Value::Float(number)) => out.put_f64(number.0),
@@ -68,6 +78,7 @@ impl Cell<'_> {
             Value::Null => return None,
             Value::Boolean(is_true) => is_true.to_string(),
             Value::Integer(number) => number.to_string(),
+            Value::Large(number) => number.to_string(),
             Value::Float(number) => format!("{:e}", number.0),
             Value::Text(text) => text.clone(),
             Value::Bytes(bytes) => format!("\\x{}", hex(bytes)),
@@ -75,6 +86,39 @@ impl Cell<'_> {
             Value::Time(micros) => format_time(self.0, *micros),
         })
     }
+}
+
+/// The header has the number of digits, the exponent of the first digit, the sign and the scale.
+fn write_numeric(magnitude: u64, is_negative: bool, out: &mut BytesMut) {
+    let sign = if is_negative { NEGATIVE } else { 0 };
+    for word in [DIGITS, DIGITS - 1, sign, 0] {
+        out.put_u16(word);
+    }
+    for exponent in (0..DIGITS).rev() {
+        out.put_u16((magnitude / BASE.pow(exponent.into()) % BASE) as u16);
+    }
+}
+
+fn read_numeric(raw: &[u8]) -> Option<Value> {
+    let words = Vec::from_iter(raw.as_chunks().0.iter().copied().map(u16::from_be_bytes));
+    let [
+        _,
+        exponent @ 0..DIGITS,
+        sign @ (0 | NEGATIVE),
+        0,
+        ref digits @ ..,
+    ] = words[..]
+    else {
+        return None;
+    };
+    // The server omits the zeros at the end.
+    let digits = (0..=usize::from(exponent)).map(|at| digits.get(at).copied().unwrap_or(0));
+    let magnitude = digits.fold(0, |sum, digit| sum * i128::from(BASE) + i128::from(digit));
+    Value::of_number(if sign == NEGATIVE {
+        -magnitude
+    } else {
+        magnitude
+    })
 }
 
 impl ToSql for Cell<'_> {
@@ -96,6 +140,7 @@ impl FromSql<'_> for Value {
             Sql::INT2 => Value::Integer(i16::from_sql(of, raw)?.into()),
             Sql::INT4 => Value::Integer(i32::from_sql(of, raw)?.into()),
             Sql::INT8 => Value::Integer(i64::from_sql(of, raw)?),
+            Sql::NUMERIC => read_numeric(raw).ok_or("the key is no integer of 64 bits")?,
             Sql::FLOAT4 => Value::Float(Float(f32::from_sql(of, raw)?.into())),
             Sql::FLOAT8 => Value::Float(Float(f64::from_sql(of, raw)?)),
             Sql::BYTEA => Value::Bytes(raw.to_vec()),

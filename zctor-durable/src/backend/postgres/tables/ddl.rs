@@ -88,9 +88,32 @@ $tables$;\n"
 }
 
 fn table_sql(schema: &str, table: &Table, indexed: Indexed) -> String {
+    let writer = include_str!("../sql/user_writer.sql");
+    let create = include_str!("../sql/user_table.sql")
+        .replace("{additions}", &additions(schema, table, indexed));
+    let mut sql = fill_in_table(&(create + writer), schema, table);
+    if table.columns[KEY].of == Type::Bigint {
+        // An administrator runs this SQL for a role without rights, and it is made without a look at the table.
+        let writer = format!(
+            "IF {} THEN\n{writer}END IF;\n",
+            has_wide_key(schema, &table.name)
+        );
+        sql += &fill_in_table(&writer, schema, &table.with_key(Type::Numeric));
+    }
+    sql
+}
+
+/// Returns the condition that a table exists, and that its key was widened.
+pub(crate) fn has_wide_key(schema: &str, name: &str) -> String {
+    format!(
+        "EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass({}) AND attname = 'key' AND atttypid = 'numeric'::regtype)",
+        literal(&qualified(schema, name))
+    )
+}
+
+fn fill_in_table(template: &str, schema: &str, table: &Table) -> String {
     let (name, columns, function) = (&table.name, &table.columns, function(table));
-    include_str!("../sql/user_table.sql")
-        .replace("{additions}", &additions(schema, table, indexed))
+    template
         .replace("{has_table}", &exists(schema, name))
         .replace("{table_text}", &literal(&qualified(schema, name)))
         .replace("{table}", &format!("{{schema}}.\"{name}\""))

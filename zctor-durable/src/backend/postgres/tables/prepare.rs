@@ -17,8 +17,8 @@ use crate::backend::postgres::schema::{
 use crate::backend::postgres::statement::Statement;
 use crate::backend::postgres::{Target, indexes};
 use crate::backend::table::difference::{Existing, ExistingColumn, plan};
-use crate::backend::table::layout::{Column, FIRST_FIELD, Table};
-use crate::backend::table::remedy::Dialect;
+use crate::backend::table::layout::{Column, FIRST_FIELD, KeyColumn, Table};
+use crate::backend::table::remedy::{Dialect, widen_key};
 use crate::backend::table::rename::{self, Rename};
 
 struct Found {
@@ -74,6 +74,19 @@ pub(in crate::backend::postgres) async fn prepare(
     )))
 }
 
+pub(in crate::backend::postgres) async fn key_column(
+    connection: &Connection,
+    schema: &str,
+    name: String,
+) -> Result<KeyColumn, Fault> {
+    let select = Statement::new(format!("SELECT {}", ddl::has_wide_key(schema, &name)));
+    if connection.query_one(&select).await?.try_get(0)? {
+        return Ok(KeyColumn::Wide);
+    }
+    let dialect = Dialect::Postgres(qualified(schema, &name));
+    Ok(KeyColumn::Narrow(widen_key(&name, &dialect)))
+}
+
 /// Another node or a migration may have added the newer column. But each layout leaves its function behind,
 /// which shows whether a release had the older column in that position. A release with both columns, or with
 /// neither, shows that the addition and the removal were separate changes.
@@ -114,7 +127,11 @@ async fn find_renames(
 }
 
 /// Fails if row-level security can hide rows of the table.
-async fn check_policies(connection: &Connection, schema: &str, name: &str) -> Result<(), Fault> {
+pub(in crate::backend::postgres) async fn check_policies(
+    connection: &Connection,
+    schema: &str,
+    name: &str,
+) -> Result<(), Fault> {
     let table = qualified(schema, name);
     let mut check = Statement::new(format!(
         "SELECT {}.zctor_check_policies_1(ARRAY[$1])",
@@ -125,6 +142,19 @@ async fn check_policies(connection: &Connection, schema: &str, name: &str) -> Re
         Err(fault) if fault.is_lock_timeout() => Ok(()),
         result => result.map(drop),
     }
+}
+
+/// Returns what `prepare` would compare with the table, and changes nothing.
+pub(in crate::backend::postgres) async fn find(
+    connection: &Connection,
+    schema: &str,
+    table: Arc<Table>,
+) -> Result<Option<Existing>, Fault> {
+    let found = inspect(connection, schema, &table).await?;
+    if found.as_ref().is_some_and(|found| found.has_row_security) {
+        check_policies(connection, schema, &table.name).await?;
+    }
+    Ok(found.map(|found| found.existing))
 }
 
 fn no_right(schema: &str, Table { name, kind, .. }: &Table) -> Fault {

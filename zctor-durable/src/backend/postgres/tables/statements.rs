@@ -9,12 +9,13 @@ use crate::backend::postgres::connection::Connection;
 use crate::backend::postgres::diagnosis::session;
 use crate::backend::postgres::errors::Fault;
 use crate::backend::postgres::statement::{Scope, Statement, bigint};
-use crate::backend::roster::Shards;
+use crate::backend::roster::{SHARDS, Shards};
 use crate::backend::table::layout::{Cells, KEY, Table};
 use crate::backend::table::selection::Selection;
 use crate::backend::table::sql::list;
+use crate::backend::table::stamp::Stamp;
 use crate::backend::table::value::{Type, Value};
-use crate::backend::table::writes::{MarkChange, altered};
+use crate::backend::table::writes::{MarkChange, TableBatch, altered};
 use crate::ids::NodeId;
 
 /// Lets the batch's rows and marks follow the call of a commit, if its result `c` meets `is_applied`.
@@ -26,8 +27,9 @@ pub(in crate::backend::postgres) fn add_to_commit<'a>(
     batch: &'a Batch,
 ) {
     for rows in &batch.tables {
-        let (columns, deleted) = (&rows.table.columns, Vec::from_iter(rows.deleted_ranges()));
-        call.follow_with(scope, &function(&rows.table), is_applied, |call| {
+        let table = layout_for(rows);
+        let (columns, deleted) = (&table.columns, Vec::from_iter(rows.deleted_ranges()));
+        call.follow_with(scope, &function(&table), is_applied, |call| {
             bind_cells(call, columns[KEY].of, deleted.iter().map(|(key, ..)| *key));
             call.column(&deleted, |(_, first, _)| *first)
                 .column(&deleted, |(.., last)| *last);
@@ -48,6 +50,16 @@ pub(in crate::backend::postgres) fn add_to_commit<'a>(
                 .column(shards, |shard| i16::from(*shard));
         });
     }
+}
+
+/// A client, or a node that has started before the key was widened, may delete rows that it could not write.
+fn layout_for(rows: &TableBatch) -> Cow<'_, Table> {
+    let put = rows.put.keys().next_back().map(|(key, _)| key);
+    let mut keys = rows.deleted_ranges().map(|(key, ..)| key).chain(put);
+    if rows.table.columns[KEY].of == Type::Bigint && keys.any(Value::is_large) {
+        return Cow::Owned(rows.table.with_key(Type::Numeric));
+    }
+    Cow::Borrowed(&rows.table)
 }
 
 fn bind_cells<'a>(call: &mut Statement<'a>, of: Type, values: impl Iterator<Item = &'a Value>) {
@@ -71,7 +83,7 @@ pub(in crate::backend::postgres) async fn blame_in(
     match batch
         .tables
         .iter()
-        .find(|rows| fault.mentions(&function(&rows.table)))
+        .find(|rows| fault.mentions(&function(&layout_for(rows))))
     {
         Some(rows) => blame(connection, schema, &rows.table, fault).await,
         None => fault,
@@ -127,17 +139,35 @@ pub(in crate::backend::postgres) async fn select(
             .equal
             .first()
             .is_some_and(|first| *first != Value::Null);
-        Cow::from(selection.sql(segment, &from, |of, value| {
+        let mut has_large_key = false;
+        let mut query = selection.sql(segment, &from, |of, value| {
+            has_large_key |= value.is_large();
+            let of = if value.is_large() { Type::Numeric } else { of };
             arguments.push(Cell(of, value).text().map(Cow::from));
             let argument = format!("$1[{}]::{}", arguments.len(), of.name());
             match std::mem::take(&mut is_leading) {
                 true => format!("ANY (ARRAY[{argument}])"),
                 false => argument,
             }
-        }))
+        });
+        // The query serves both types of the key, so that reads continue while someone widens it.
+        if table.read_type(KEY) == Type::Numeric {
+            query.insert_str(
+                r#"SELECT t."key""#.len(),
+                &format!("::{}", Type::Numeric.name()),
+            );
+        }
+        // A `bigint` has no such key, and its index cannot show that.
+        if has_large_key && let Some(end) = query.rfind(" ORDER BY") {
+            query.insert_str(
+                end,
+                &format!(" AND pg_typeof((NULL::{from}).key) = 'numeric'::regtype"),
+            );
+        }
+        Cow::from(query)
     }));
-    let columns = list(&table.columns, |column| {
-        format!("{} {}", column.quoted(), column.of.name())
+    let columns = list(table.columns.iter().enumerate(), |(at, column)| {
+        format!("{} {}", column.quoted(), table.read_type(at).name())
     });
     let mut call = Statement::call(scope, "zctor_select_1").returning(&columns);
     call.bind(&*table.name)
@@ -167,4 +197,36 @@ pub(in crate::backend::postgres) async fn filled_shards(
             .map(|row| Ok(row.try_get::<_, i16>(0)? as u8))
             .collect(),
     }
+}
+
+pub(in crate::backend::postgres) async fn stamps(
+    connection: &Connection,
+    scope: Scope<'_>,
+    view: &Table,
+) -> Result<Vec<Stamp>, Fault> {
+    let schema = scope.schema;
+    let query = format!(
+        "SELECT m.shard, m.signature, m.is_filled AND m.epoch IS NOT DISTINCT FROM (
+            SELECT s.epoch FROM {schema}.zctor_shards s WHERE s.kind = $1[2] AND s.shard = m.shard
+        ) FROM {schema}.zctor_view_marks m WHERE m.name = $1[1]"
+    );
+    let name = view.stamp_name();
+    let mut call = Statement::call(scope, "zctor_select_1")
+        .returning("shard smallint, signature text, is_current boolean");
+    call.bind("zctor_view_marks")
+        .bind_array(Some(vec![&*query]))
+        .bind_array(Some(vec![&*name, &*view.kind]))
+        .bind(bigint(SHARDS));
+    let rows = match connection.query(&call).await {
+        Err(fault) if fault.is_missing_function() => Vec::new(),
+        rows => rows?,
+    };
+    let stamps = rows.iter().map(|row| {
+        Ok(Stamp {
+            shard: row.try_get::<_, i16>(0)? as u8,
+            signature: row.try_get(1)?,
+            is_current: row.try_get(2)?,
+        })
+    });
+    stamps.collect()
 }

@@ -10,6 +10,7 @@ use crate::backend::table::value::{Float, Type, Value};
 pub(super) fn storage_class(of: Type) -> &'static str {
     match of {
         Type::Boolean | Type::Smallint | Type::Integer | Type::Bigint => "INTEGER",
+        Type::Numeric => "ANY",
         Type::Real | Type::Double => "REAL",
         Type::Bytea => "BLOB",
         Type::Text
@@ -26,6 +27,8 @@ pub(super) fn parameter(of: Type, value: &Value) -> Stored {
         Value::Null => Stored::Null,
         Value::Boolean(is_true) => i64::from(*is_true).into(),
         Value::Integer(number) => (*number).into(),
+        // A string sorts after all integers, and with a fixed width like its number.
+        Value::Large(number) => format!("{number:020}").into(),
         Value::Float(number) => number.0.into(),
         Value::Text(text) => text.clone().into(),
         Value::Bytes(bytes) => bytes.clone().into(),
@@ -50,6 +53,7 @@ fn value(of: Type, stored: ValueRef<'_>) -> Option<Value> {
         (_, ValueRef::Integer(number)) => Value::Integer(number),
         (_, ValueRef::Real(number)) => Value::Float(Float(number)),
         (_, ValueRef::Blob(bytes)) => Value::Bytes(bytes.to_vec()),
+        (Type::Numeric, _) => Value::Large(stored.as_str().ok()?.parse().ok()?),
         (Type::Uuid, _) => Value::Uuid(parse_uuid(stored.as_str().ok()?)?),
         (Type::Timestamptz | Type::Timestamp | Type::Date, _) => {
             Value::Time(parse_time(stored.as_str().ok()?)?)

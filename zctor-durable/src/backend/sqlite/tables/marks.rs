@@ -4,6 +4,7 @@ use rusqlite::{Connection, Result};
 
 use crate::backend::roster::Shards;
 use crate::backend::table::layout::Table;
+use crate::backend::table::stamp::{STAMP_OF, Stamp};
 use crate::backend::table::writes::MarkChange;
 use crate::ids::{Epoch, NodeId};
 
@@ -41,8 +42,7 @@ pub(crate) fn change(
 }
 
 pub(crate) fn filled_shards(connection: &Connection, view: &Table) -> Result<Shards> {
-    let catalogue = "SELECT 1 FROM sqlite_schema WHERE name = 'zctor_view_marks'";
-    if !connection.prepare_cached(catalogue)?.exists([])? {
+    if !has_catalogue(connection)? {
         return Ok(Shards::default());
     }
     let mut select = connection.prepare_cached(
@@ -53,4 +53,43 @@ pub(crate) fn filled_shards(connection: &Connection, view: &Table) -> Result<Sha
     select
         .query_map((&view.name, view.signature()), |row| row.get::<_, u8>(0))?
         .collect()
+}
+
+pub(crate) fn stamps(connection: &Connection, view: &Table) -> Result<Vec<Stamp>> {
+    if !has_catalogue(connection)? {
+        return Ok(Vec::new());
+    }
+    let mut select = connection.prepare_cached(
+        "SELECT shard, signature, is_filled AND epoch = (SELECT max(id) FROM zctor_nodes)
+         FROM zctor_view_marks WHERE name = ?",
+    )?;
+    let stamps = select.query_map([view.stamp_name()], |row| {
+        Ok(Stamp {
+            shard: row.get(0)?,
+            signature: row.get(1)?,
+            is_current: row.get(2)?,
+        })
+    })?;
+    stamps.collect()
+}
+
+pub(super) fn has_catalogue(connection: &Connection) -> Result<bool> {
+    let catalogue = "SELECT 1 FROM sqlite_schema WHERE name = 'zctor_view_marks'";
+    connection.prepare_cached(catalogue)?.exists([])
+}
+
+pub(crate) fn tables_of(connection: &Connection, kind: &str) -> Result<Vec<String>> {
+    if !has_catalogue(connection)? {
+        return Ok(Vec::new());
+    }
+    let mut select =
+        connection.prepare("SELECT name FROM zctor_tables WHERE kind = ? ORDER BY name")?;
+    select.query_map([kind], |row| row.get(0))?.collect()
+}
+
+pub(crate) fn erase(connection: &Connection, kind: &str) -> Result<usize> {
+    connection.execute(
+        "DELETE FROM zctor_view_marks WHERE replace(name, ?, '') IN (SELECT name FROM zctor_tables WHERE kind = ?)",
+        [STAMP_OF, kind],
+    )
 }

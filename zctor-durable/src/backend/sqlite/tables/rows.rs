@@ -3,7 +3,7 @@
 use rusqlite::{Connection, Error, ErrorCode, Result, ffi, params_from_iter};
 
 use super::cells::{cells, parameter};
-use crate::backend::table::layout::{Cells, Column, KEY};
+use crate::backend::table::layout::{Cells, Column, KEY, Table};
 use crate::backend::table::selection::{Segment, Selection};
 use crate::backend::table::sql::list;
 use crate::backend::table::value::{Type, Value};
@@ -51,6 +51,23 @@ pub(crate) fn select(connection: &Connection, selection: &Selection) -> Result<V
         }
     }
     Ok(rows)
+}
+
+/// Returns the first rows of a key, within the caller's transaction.
+pub(crate) fn of_key(
+    connection: &Connection,
+    table: &Table,
+    key: &Value,
+    limit: usize,
+) -> Result<Vec<Cells>> {
+    let columns = list(&table.columns, |column| format!("t.{}", column.quoted()));
+    let sql = format!("SELECT {columns} FROM \"{}\" t WHERE key = ?", table.name);
+    let mut select = connection.prepare_cached(&sql)?;
+    let key = parameter(table.columns[KEY].of, key);
+    select
+        .query_map([key], |row| cells(&table.columns, row))?
+        .take(limit)
+        .collect()
 }
 
 fn query(selection: &Selection, segment: &Segment) -> (String, Vec<(Type, Value)>) {

@@ -6,8 +6,8 @@ use zctor::extend::guard::plain;
 use super::cells::storage_class;
 use super::marks;
 use crate::backend::table::difference::{Additions, Existing, ExistingColumn, plan};
-use crate::backend::table::layout::{Column, Table};
-use crate::backend::table::remedy::Dialect;
+use crate::backend::table::layout::{Column, KEY, KeyColumn, Table};
+use crate::backend::table::remedy::{Dialect, widen_key};
 use crate::backend::table::rename::{self, Rename};
 use crate::backend::table::sql::list;
 use crate::backend::table::value::Type;
@@ -44,6 +44,9 @@ pub(crate) fn prepare(
         let (columns, indexes) = (Vec::new(), (0..table.indexes.len()).collect());
         Additions { columns, indexes }
     } else {
+        if table.columns[KEY].of == Type::Numeric {
+            rebuild_with_wide_key(&file, name)?;
+        }
         let existing = existing(&file, table, known.as_ref())?;
         renames = rename::of_this_start(table, &existing);
         match plan(table, &existing) {
@@ -69,7 +72,9 @@ pub(crate) fn prepare(
     if is_new || !additions.columns.is_empty() {
         file.execute("DELETE FROM zctor_view_marks WHERE name = ?", [name])?;
     }
-    marks::change(&file, node, table, &MarkChange::Carry)?;
+    for view in table.stamp().iter().chain([table]) {
+        marks::change(&file, node, view, &MarkChange::Carry)?;
+    }
     // The types of the columns that only another version of the program has must not be forgotten.
     let mut all = table.clone();
     let others = known.into_iter().flat_map(|known| known.columns);
@@ -82,6 +87,60 @@ pub(crate) fn prepare(
     )?;
     file.commit()?;
     Ok(Ok(renames))
+}
+
+/// Returns what `prepare` would compare with the table, and changes nothing.
+pub(crate) fn find(file: &Connection, table: &Table) -> Result<Option<Existing>> {
+    let mut named = file.prepare("SELECT 1 FROM sqlite_schema WHERE name = ? COLLATE NOCASE")?;
+    if !named.exists([&table.name])? {
+        return Ok(None);
+    }
+    let mut known = None;
+    if named.exists(["zctor_tables"])? {
+        known = layout(file, &table.name)?;
+    }
+    if known.is_none() && is_empty_copy(file, &table.name)? {
+        known = Some(table.clone());
+    }
+    existing(file, table, known.as_ref()).map(Some)
+}
+
+pub(crate) fn key_column(file: &Connection, name: &str) -> Result<KeyColumn> {
+    // A copy of the schema has the table without its entry.
+    let wide = "SELECT name FROM pragma_table_info(?) WHERE name = 'key' AND type = 'ANY'";
+    let is_wide = |known: Table| {
+        known
+            .columns
+            .get(KEY)
+            .is_some_and(|key| key.of == Type::Numeric)
+    };
+    if !strings(file, wide, name)?.is_empty()
+        || marks::has_catalogue(file)? && layout(file, name)?.is_some_and(is_wide)
+    {
+        return Ok(KeyColumn::Wide);
+    }
+    Ok(KeyColumn::Narrow(widen_key(name, &dialect(file, name)?)))
+}
+
+/// SQLite cannot change the type of a column. Renaming a table would break or redirect the users' SQL views,
+/// so the rows are copied out and back.
+fn rebuild_with_wide_key(file: &Connection, name: &str) -> Result<()> {
+    const NARROW: &str = "(\"key\" INTEGER";
+    const DEFINITIONS: &str = "
+        SELECT sql FROM sqlite_schema WHERE tbl_name = ? COLLATE NOCASE AND sql IS NOT NULL ORDER BY type <> 'table'";
+    let definitions = strings(file, DEFINITIONS, name)?;
+    let Some((create, indexes)) = definitions
+        .split_first()
+        .filter(|(create, _)| create.contains(NARROW))
+    else {
+        return Ok(());
+    };
+    let create = create.replacen(NARROW, "(\"key\" ANY", 1);
+    file.execute_batch(&format!(
+        "CREATE TABLE zctor_former AS SELECT * FROM \"{name}\"; DROP TABLE \"{name}\"; {create};
+         INSERT INTO \"{name}\" SELECT * FROM zctor_former; DROP TABLE zctor_former"
+    ))?;
+    indexes.iter().try_for_each(|sql| file.execute_batch(sql))
 }
 
 /// Returns true for an empty table of our form. A copy of the schema has it without its entry.

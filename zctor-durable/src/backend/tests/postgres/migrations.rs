@@ -129,6 +129,7 @@ fn role_without_rights_starts_on_a_complete_store_and_else_names_the_command() {
     restore("db44560", &name);
     grant(&name);
     assert_eq!(join(&url, 1).keys(None, 9), "a");
+    assert!(log(url.clone()).contains(&format!("`zctor-durable schema {name}`")));
     // As in a copy from SQLite.
     SERVER.sql(&format!("SET ROLE {name}; {}", schema::sql(&name)));
 
@@ -216,7 +217,43 @@ fn start_skips_a_list_that_is_locked_or_refused() {
     assert_eq!(log_of_start().matches("no DDL").count(), 1);
     sql("DROP EVENT TRIGGER refuse");
     assert_eq!(log_of_start(), "");
-    assert_eq!(sql("SELECT count(*) FROM zctor.zctor_migrations"), "2");
+    assert_eq!(sql("SELECT count(*) FROM zctor.zctor_migrations"), "3");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn tables_of_versions_get_row_security_and_no_default_privileges() {
+    let name = new_schema();
+    let url = url_of_new_role(&name);
+    restore("db44560", &name);
+    grant(&name);
+    SERVER.sql(&format!(
+        "CREATE ROLE {name}_guest; GRANT USAGE ON SCHEMA {name} TO PUBLIC;
+         GRANT ALL ON {name}.zctor_nodes TO {name}_guest;
+         ALTER DEFAULT PRIVILEGES IN SCHEMA {name} GRANT ALL ON TABLES TO PUBLIC, pg_monitor;
+         ALTER TABLE {name}.zctor_nodes ENABLE ROW LEVEL SECURITY;
+         CREATE POLICY service ON {name}.zctor_nodes TO {name} USING (true);
+         CREATE POLICY few ON {name}.zctor_nodes USING (slot < 0) WITH CHECK (slot < 0)"
+    ));
+    let running = join(&url, 2);
+    SERVER.sql(&schema::sql(&name));
+    for table in ["node", "shard"].map(|of| format!("{name}.zctor_{of}_versions")) {
+        let access = SERVER.sql(&format!(
+            "SET ROLE {name}; INSERT INTO {table} VALUES ('K', 1, 2); SET ROLE {name}_guest;
+             SELECT count(*), has_table_privilege('pg_monitor', '{table}', 'SELECT, INSERT') FROM {table}"
+        ));
+        assert_eq!(access, "0|f");
+    }
+    assert_eq!(running.roster().versions["K"].shards, [(1, 2)].into());
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn start_skips_an_optional_migration_that_fails() {
+    let (name, url) = new_store();
+    restore("db44560", &name);
+    SERVER.sql(&format!("CREATE DOMAIN {name}.zctor_shard_versions text"));
+    assert!(!join(&url, 2).roster().keeps_versions);
 }
 
 /// Returns the name and the URL of a store whose role owns it, and is no superuser.

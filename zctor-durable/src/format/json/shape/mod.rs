@@ -5,6 +5,7 @@
 //! back in another one. Paths need allocations, so they are kept only in a second pass, after a
 //! failure.
 
+mod outline;
 mod parts;
 
 use std::any::type_name;
@@ -14,7 +15,9 @@ use std::fmt::{self, Display};
 use serde::ser::{self, Serialize, SerializeSeq, Serializer};
 use zctor::extend::guard::plain;
 
-use self::parts::Parts;
+pub(super) use self::outline::{FieldId, Focus, NO_FIELD, Outline};
+use self::parts::{Members, Parts};
+use super::hash::{hash_name, join};
 use super::path::{PathStep, at, place};
 
 /// The number of nested arrays and objects that serde_json reads.
@@ -48,10 +51,30 @@ impl<T: Serialize> Walkable for T {
     }
 }
 
-/// Checks a state, and returns the hash of its shape.
-pub(super) fn of_state(state: &dyn Walkable) -> Result<u64, String> {
-    let shape = state.walk(&mut Walk::default());
-    shape.map_err(|refusal| Walk::default().explain(state, refusal))
+/// Fails if a value has something that JSON cannot keep.
+pub(super) fn check(value: &dyn Walkable) -> Result<(), String> {
+    outline(value, Outline::default()).map(drop)
+}
+
+/// Checks a state, and returns the hash of its shape and the filled outline.
+pub(super) fn outline(state: &dyn Walkable, outline: Outline) -> Result<(u64, Outline), String> {
+    let mut walk = Walk {
+        outline,
+        ..Walk::default()
+    };
+    match state.walk(&mut walk) {
+        Ok(shape) => Ok((shape, walk.outline)),
+        Err(refusal) => Err(Walk::default().explain(state, refusal)),
+    }
+}
+
+/// Returns the names of the unit variants and tags in a state, with true for a tag.
+pub(super) fn variants(state: &dyn Walkable) -> Option<HashMap<String, bool>> {
+    let empty = Outline {
+        variants: Some(HashMap::new()),
+        ..Outline::default()
+    };
+    outline(state, empty).ok()?.1.variants
 }
 
 /// Returns true if the shapes differ only in the names of types, and a string has changed too. That
@@ -160,6 +183,7 @@ pub(super) struct Walk {
     census: Census,
     /// If set, the sum of the hashes of all strings. The names of types are then ignored.
     strings: Option<u64>,
+    outline: Outline,
 }
 
 // The shapes of leaves, and the seeds of other shapes.
@@ -172,20 +196,6 @@ const BYTES: u64 = 6;
 const SOME: u64 = 7;
 const LIST: u64 = 8;
 const OBJECT: u64 = 9;
-
-#[inline]
-fn join(first: u64, second: u64) -> u64 {
-    let hash =
-        (first.wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ second).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    hash ^ (hash >> 31)
-}
-
-#[inline]
-fn hash_name(name: &str) -> u64 {
-    name.bytes().fold(STRING, |hash, byte| {
-        hash.wrapping_mul(0x100_0000_01b3) ^ u64::from(byte)
-    })
-}
 
 #[inline]
 fn refuse_if(is_refused: bool, reason: &'static str) -> Result<(), ShapeError> {
@@ -223,9 +233,10 @@ impl Walk {
     }
 
     #[inline]
-    fn float(&self, is_finite: bool) -> Shape {
+    fn float(&mut self, value: f64) -> Shape {
+        self.outline.leaf(value.to_bits());
         refuse_if(self.key_budget.is_some(), FLOAT_IN_KEY)?;
-        refuse_if(!is_finite, NOT_FINITE)?;
+        refuse_if(!value.is_finite(), NOT_FINITE)?;
         refuse_if(self.in_map_key, BAD_MAP_KEY).map(|()| FLOAT)
     }
 
@@ -254,7 +265,9 @@ impl Walk {
 macro_rules! leaves {
     ($($shape:ident: $($method:ident($type:ty))*;)*) => {$($(
         #[inline]
-        fn $method(self, _: $type) -> Shape {
+        fn $method(self, value: $type) -> Shape {
+            let bits = value as u128;
+            self.outline.leaf(bits as u64 ^ ((bits >> 64) as u64).wrapping_mul(3));
             Ok($shape)
         }
     )*)*};
@@ -307,19 +320,26 @@ impl<'a> Serializer for &'a mut Walk {
         parts.close()
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Parts<'a>, ShapeError> {
+    fn serialize_map(self, length: Option<usize>) -> Result<Parts<'a>, ShapeError> {
         refuse_if(self.key_budget.is_some(), MAP_IN_KEY)?;
-        self.open(OBJECT, None)
+        let mut parts = self.open(OBJECT, None)?;
+        // serde does not know the length of a struct with a flattened field.
+        parts.members = if length.is_none() {
+            Members::Flattened
+        } else {
+            Members::Entries
+        };
+        Ok(parts)
     }
 
     #[inline]
     fn serialize_f32(self, value: f32) -> Shape {
-        self.float(value.is_finite())
+        self.float(value.into())
     }
 
     #[inline]
     fn serialize_f64(self, value: f64) -> Shape {
-        self.float(value.is_finite())
+        self.float(value)
     }
 
     #[inline]
@@ -327,18 +347,21 @@ impl<'a> Serializer for &'a mut Walk {
         if let Some(sum) = &mut self.strings {
             *sum = sum.wrapping_add(join(STRING, hash_name(value)));
         }
+        self.outline.string(value);
         self.spend(value.len()).map(|()| STRING)
     }
 
     /// In a state, this saves formatting each date and ID, which the shape does not depend on.
     fn collect_str<T: Display + ?Sized>(self, value: &T) -> Shape {
-        match self.key_budget {
-            Some(_) => self.serialize_str(&value.to_string()),
-            None => Ok(STRING),
+        if self.key_budget.is_some() || self.outline.is_watched() {
+            return self.serialize_str(&value.to_string());
         }
+        self.outline.has_names = true;
+        Ok(STRING)
     }
 
     fn serialize_bytes(self, value: &[u8]) -> Shape {
+        self.outline.leaf(value.len() as u64);
         self.spend(value.len())?;
         refuse_if(self.in_map_key, BAD_MAP_KEY).map(|()| BYTES)
     }
@@ -359,6 +382,7 @@ impl<'a> Serializer for &'a mut Walk {
 
     #[inline]
     fn serialize_unit_variant(self, name: Name, _: u32, variant: Name) -> Shape {
+        self.outline.variant(variant);
         Ok(self.named(name, hash_name(variant)))
     }
 
@@ -384,7 +408,9 @@ impl<'a> Serializer for &'a mut Walk {
         variant: Name,
         value: &T,
     ) -> Shape {
+        self.outline.has_names = true;
         let mut parts = self.open(self.named(name, OBJECT), None)?;
+        parts.members = Members::Entries;
         parts.field(variant, value)?;
         parts.close()
     }

@@ -2,8 +2,21 @@
 
 use serde::ser::{self, Serialize};
 
+use super::outline::{Expected, NO_FIELD, Position};
 use super::{LIST, Name, OBJECT, Shape, ShapeError, Walk, hash_name, join};
 use crate::format::json::path::PathStep;
+
+/// serde_json writes a `RawValue` or an exact number, and no object, for a struct with such a field.
+const RAW: &str = "$serde_json::private::";
+
+/// The kind of the members of an object.
+#[derive(PartialEq)]
+pub(super) enum Members {
+    Fields,
+    /// Those whose keys are `str` are fields.
+    Flattened,
+    Entries,
+}
 
 /// An open array or object.
 pub(in crate::format::json) struct Parts<'a> {
@@ -13,18 +26,88 @@ pub(in crate::format::json) struct Parts<'a> {
     index: usize,
     /// The shape of the last key of a map, and in the second pass its text.
     key: (u64, Option<String>),
+    pub(super) members: Members,
+    /// The hash of the last key of a map, if it names a field.
+    key_name: Option<u64>,
+    outer: Position,
+    /// A hash of the type, the variant and the tags so far.
+    owner: u64,
+    /// The hash of the name of the last field that was no tag, or 0.
+    previous: u64,
 }
 
 impl<'a> Parts<'a> {
     #[inline]
     pub(super) fn new(walk: &'a mut Walk, seed: u64, variant: Option<Name>) -> Self {
         Parts {
+            members: Members::Fields,
+            key_name: None,
+            outer: walk.outline.position,
+            owner: seed ^ variant.map_or(0, hash_name).rotate_left(1),
+            previous: 0,
             walk,
             variant,
             sum: seed,
             index: 0,
             key: (0, None),
         }
+    }
+
+    #[inline]
+    fn begin_member(&mut self, name: Option<u64>, is_str: bool) {
+        let outline = &mut self.walk.outline;
+        if let Some(name) = name {
+            let label = self.owner.rotate_left(7) ^ name;
+            let field = join(self.outer.label, label ^ self.previous.rotate_left(29));
+            outline.position = Position { label, field };
+        }
+        if is_str && (self.previous == 0 || self.members == Members::Flattened) {
+            outline.expected = Expected::Tag;
+            outline.name = 0;
+        }
+    }
+
+    #[inline]
+    fn end_member(&mut self, name: Option<u64>) {
+        let outline = &mut self.walk.outline;
+        let is_field = name.is_some() && self.members != Members::Entries;
+        outline.end_member(if is_field {
+            outline.position.field
+        } else {
+            NO_FIELD
+        });
+        outline.position = self.outer;
+        if std::mem::take(&mut outline.expected) != Expected::Tag {
+            self.previous = name.unwrap_or(self.previous);
+        } else if !outline.focus.ignores_tags {
+            self.owner = join(self.owner, outline.name);
+        }
+    }
+
+    #[inline]
+    fn end_field(&mut self, name: Name, label: u64) {
+        if name.starts_with(RAW) {
+            self.walk.outline.position = self.outer;
+            self.walk.outline.expected = Expected::Data;
+        } else {
+            self.end_member(Some(label));
+        }
+    }
+
+    #[inline]
+    fn begin_key(&mut self, is_str: bool) {
+        self.walk.in_map_key = true;
+        if is_str && self.members == Members::Flattened {
+            self.walk.outline.expected = Expected::FieldName;
+        }
+    }
+
+    #[inline]
+    fn end_key(&mut self) {
+        self.walk.in_map_key = false;
+        let outline = &mut self.walk.outline;
+        let is_name = std::mem::take(&mut outline.expected) == Expected::FieldName;
+        self.key_name = is_name.then_some(outline.name);
     }
 
     fn add<T: Serialize + ?Sized>(
@@ -58,7 +141,11 @@ impl<'a> Parts<'a> {
         name: Name,
         value: &T,
     ) -> Result<(), ShapeError> {
-        self.add(hash_name(name), || PathStep::Name(name.to_owned()), value)
+        let label = hash_name(name);
+        self.begin_member(Some(label), const { is_unsized::<T>() });
+        let result = self.add(label, || PathStep::Name(name.to_owned()), value);
+        self.end_field(name, label);
+        result
     }
 
     #[inline]
@@ -67,8 +154,15 @@ impl<'a> Parts<'a> {
         if let (Some(path), Some(_)) = (&mut self.walk.path, self.variant) {
             path.pop();
         }
+        if self.variant.is_some() {
+            self.walk.outline.end_member(NO_FIELD);
+        }
         Ok(join(self.variant.map_or(OBJECT, hash_name), self.sum))
     }
+}
+
+const fn is_unsized<T: ?Sized>() -> bool {
+    size_of::<&T>() > size_of::<usize>()
 }
 
 macro_rules! parts {
@@ -103,9 +197,9 @@ impl ser::SerializeMap for Parts<'_> {
     type Error = ShapeError;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), ShapeError> {
-        self.walk.in_map_key = true;
+        self.begin_key(const { is_unsized::<T>() });
         let shape = key.serialize(&mut *self.walk)?;
-        self.walk.in_map_key = false;
+        self.end_key();
         let text = self.walk.path.as_ref().and_then(|_| {
             let json = serde_json::to_string(key).ok()?;
             Some(serde_json::from_str(&json).unwrap_or(json))
@@ -116,7 +210,10 @@ impl ser::SerializeMap for Parts<'_> {
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), ShapeError> {
         let (label, text) = std::mem::take(&mut self.key);
-        self.add(label, || PathStep::Name(text.unwrap_or_default()), value)
+        self.begin_member(self.key_name, const { is_unsized::<T>() });
+        let result = self.add(label, || PathStep::Name(text.unwrap_or_default()), value);
+        self.end_member(self.key_name);
+        result
     }
 
     #[inline]

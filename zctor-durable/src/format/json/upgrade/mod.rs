@@ -19,6 +19,7 @@ use zctor::extend::guard::plain;
 
 use self::tokens::Tokens;
 use self::tree::JsonNode;
+use super::marks::unmarked;
 
 /// The user's function, for the version of one row.
 type Change<'a> = &'a dyn Fn(Value) -> Result<Value, String>;
@@ -29,7 +30,9 @@ pub(crate) fn upgrade_text<S>(
     change: Change<'_>,
     load: impl FnOnce(&str) -> Result<S, String>,
 ) -> Result<S, String> {
-    let root = JsonNode::parse(json)?;
+    // The function can move a value to a field with another default.
+    let json = unmarked(json);
+    let root = JsonNode::parse(&json)?;
     let tokens = Tokens::of(&root);
     let before = tokens.value(&root);
     let explain = |error| tokens.explain(error);

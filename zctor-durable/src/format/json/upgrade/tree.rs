@@ -6,7 +6,7 @@ use serde::de::IgnoredAny;
 use serde_json::{Number, Value};
 use zctor::extend::guard::plain;
 
-use crate::format::json::dropped::first_value;
+use crate::format::json::entries::first_value;
 use crate::format::json::shape::MAX_DEPTH;
 
 /// The most significant digits that serde_json writes for a float.

@@ -1,0 +1,84 @@
+//! Hands the decoders of a started enum to `shapes/`. The generic code is compiled for each enum of a test.
+
+use std::sync::Arc;
+
+use zctor::extend::Applier;
+use zctor::extend::guard::{lock, plain};
+use zctor::{HandledBy, System};
+use zctor_codec::__private::{Logged, field};
+use zctor_codec::{CodecError, HeldReply, Remote, Schema, decode_value};
+
+use super::shared::KindState;
+use super::traits::{DurableActor, tables_of};
+use super::typed::{check_key, view_computer};
+use crate::format::bounds::DurableState;
+use crate::format::json;
+use crate::format::repack::repack;
+use crate::shapes::observed::{Program, StoredTypes};
+
+pub(crate) fn register(kind: &Arc<KindState>, program: fn(System, Arc<KindState>) -> Program) {
+    // The kind owns this list.
+    let weak = Arc::downgrade(kind);
+    let make = move || {
+        weak.upgrade()
+            .map(|kind| program(kind.engine.system.clone(), kind))
+    };
+    lock(&kind.parts.shapes.programs).push(Arc::new(make));
+}
+
+pub(crate) fn of_messages<P: Remote>(system: System, kind: Arc<KindState>) -> Program {
+    let applier = Applier::<P>::new(&system, P::NAME);
+    Program {
+        name: Arc::clone(&kind.name),
+        variants: P::VARIANTS,
+        tags: zctor_codec::tags::<P>(),
+        schema: P::schema,
+        repack: Box::new(move |bytes| {
+            let (message, reply) =
+                HeldReply::decode_message::<P>(bytes, Some(applier.actor()), true)?;
+            let mut written = Vec::new();
+            P::encode(&message, &mut written).map_err(text)?;
+            Ok((written, reply))
+        }),
+        tables: Arc::clone(&kind.tables),
+        stored: None,
+    }
+}
+
+pub(crate) fn of_actor<P, S>(system: System, kind: Arc<KindState>) -> Program
+where
+    P: DurableActor + HandledBy<S>,
+    S: DurableState,
+{
+    let mut program = of_messages::<P>(system.clone(), Arc::clone(&kind));
+    // The file has the declared columns, whatever the simulated database has made of them.
+    if let Ok(declared) = tables_of::<P>() {
+        program.tables = Arc::new(declared);
+    }
+    let loader = Arc::clone(&kind);
+    program.stored = Some(StoredTypes {
+        repack_key: repack::<P::Key>,
+        key_text: |bytes| {
+            Ok(json::encode_key::<P::Key>(&decode_value(bytes).map_err(text)?)?.to_string())
+        },
+        check_key: check_key::<P::Key>,
+        repack_state: repack::<S>,
+        state_text: |bytes| json::encode_value::<S>(&decode_value(bytes).map_err(text)?),
+        state_schema: schema_of::<S>,
+        reload: Box::new(move |row| json::encode_value(&loader.decode::<S>(row)?)),
+        version: kind.settings.version,
+        view: Box::new(move |at| view_computer::<P, S>(&system, Arc::clone(&kind), at)),
+    });
+    program
+}
+
+/// Returns the schema of a message whose only field is a state.
+fn schema_of<S: DurableState>() -> Schema {
+    let mut schema = Schema::new::<Logged>("");
+    schema.variant("").field("", field::<S, Logged>());
+    schema
+}
+
+fn text(error: CodecError) -> String {
+    plain(&error)
+}

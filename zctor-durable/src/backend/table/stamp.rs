@@ -1,0 +1,36 @@
+//! [`Stamp`]: a second mark of a view's shard, whose signature has the version of the state and the key's type.
+//!
+//! The first mark cannot have them. Earlier releases and clients compare its whole signature, so they would
+//! consider the view incomplete, and old nodes would fill it again after each move.
+
+use super::layout::{KEY, SEQ, Table};
+
+/// Precedes the view's name in `zctor_view_marks`. No table has a space in its name.
+pub(crate) const STAMP_OF: &str = "stamp of ";
+
+pub(crate) struct Stamp {
+    pub(crate) shard: u8,
+    pub(crate) signature: String,
+    /// True if it is filled, and has the shard's present epoch.
+    pub(crate) is_current: bool,
+}
+
+impl Table {
+    pub(crate) fn stamp_name(&self) -> String {
+        format!("{STAMP_OF}{}", self.name)
+    }
+
+    /// Returns the made-up view whose marks are the stamps, if this process fills this table.
+    pub(crate) fn stamp(&self) -> Option<Table> {
+        let host = self.view.and(self.host.as_ref())?;
+        Some(Table {
+            name: self.stamp_name(),
+            kind: self.kind.clone(),
+            view: Some(host.state_version),
+            // A signature lists only the fields, so the key is repeated as one.
+            columns: [KEY, SEQ, KEY].map(|at| self.columns[at].clone()).into(),
+            indexes: Vec::new(),
+            host: None,
+        })
+    }
+}

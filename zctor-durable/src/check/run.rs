@@ -1,0 +1,249 @@
+//! The steps of a check: the tables and the states of each enum, and then all waiting messages.
+
+use std::io::Write;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use zctor::System;
+
+use super::messages;
+use super::program::{Enums, Program, Role};
+use super::report::{CheckReport, Coverage, EnumReport, SHOWN_KEYS};
+use super::views::{Readable, Shared, ViewCheck};
+use crate::backend::location::Location;
+use crate::backend::lookup::start_of_kind;
+use crate::backend::page::PagedState;
+use crate::backend::pages::{PAGE_ROWS, Pages};
+#[cfg(feature = "postgres")]
+use crate::backend::postgres::Postgres;
+use crate::backend::records::Address;
+use crate::backend::sqlite::Sqlite;
+use crate::backend::table::difference::plan;
+use crate::backend::table::layout::Table;
+use crate::backend::table::rename;
+use crate::error::StoreError;
+use crate::rows::tables::Tables;
+use crate::sample::record::Checker;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+pub(crate) async fn run(system: System, program: Arc<Program>) -> Result<CheckReport, StoreError> {
+    let mut enums = program.take();
+    if enums.is_empty() {
+        return Err(StoreError::configuration(
+            "the start function has started no enum; start each one on the store that `Store::check` passes, and await it",
+        ));
+    }
+    let mut check = Check {
+        pages: Arc::clone(&program.pages),
+        report: CheckReport::new(),
+        shown_at: system.now(),
+        system,
+    };
+    for (kind, started) in &mut enums {
+        check.report.of(kind).name = started.name.to_owned();
+        match &mut started.role {
+            Role::Actors {
+                checker,
+                tables,
+                version,
+                ..
+            } => {
+                let views = check.tables(kind, tables).await?;
+                check.states(kind, checker, views).await?;
+                note_upgrade(check.report.of(kind), *version);
+            }
+            Role::Worker(_) => {}
+            Role::Client => check.report.of(kind).coverage = Coverage::Foreign,
+        }
+    }
+    for kind in check.pages.kinds().await? {
+        if !enums.contains_key(&kind) {
+            check.not_started(&kind).await?;
+        }
+        check.messages(&kind, &mut enums).await?;
+    }
+    Ok(check.report)
+}
+
+pub(crate) async fn open(
+    system: &System,
+    location: Location,
+) -> Result<Arc<dyn Pages>, StoreError> {
+    match location {
+        Location::File(path) => {
+            let owned = system.clone();
+            let opened = system.spawn_blocking(move || Sqlite::for_pages(owned, &path));
+            let opened = opened.await.map_err(|error| {
+                StoreError::unavailable("the store was not opened").caused_by(error)
+            })?;
+            Ok(Arc::new(opened?))
+        }
+        #[cfg(feature = "postgres")]
+        Location::Postgres(target) => Ok(Arc::new(Postgres::for_pages(system, target).await?)),
+    }
+}
+
+struct Check {
+    system: System,
+    pages: Arc<dyn Pages>,
+    report: CheckReport,
+    shown_at: Instant,
+}
+
+impl Check {
+    async fn tables(
+        &mut self,
+        kind: &Arc<str>,
+        tables: &Tables,
+    ) -> Result<Vec<ViewCheck>, StoreError> {
+        let mut views = Vec::new();
+        for table in tables.all() {
+            let has_columns = self.table(kind, table).await?;
+            if table.view.is_some() {
+                views.push(ViewCheck::new(views.len(), Arc::clone(table), has_columns));
+            }
+        }
+        Ok(views)
+    }
+
+    /// Returns true if the program can read the table as it is.
+    async fn table(&mut self, kind: &Arc<str>, table: &Arc<Table>) -> Result<bool, StoreError> {
+        let existing = self.pages.existing(Arc::clone(table)).await?;
+        let report = self.report.of(kind);
+        let name = &table.name;
+        let Some(existing) = existing else {
+            report
+                .notes
+                .push(format!("the start must create the table `{name}`"));
+            return Ok(false);
+        };
+        let additions = match plan(table, &existing) {
+            Ok(additions) => additions,
+            Err(refusal) => {
+                report.refusals.push(refusal);
+                return Ok(false);
+            }
+        };
+        for column in table.names(&additions.columns) {
+            report.notes.push(format!(
+                "the start must add the column `{column}` to the table `{name}`"
+            ));
+        }
+        if !additions.indexes.is_empty() {
+            report
+                .notes
+                .push(format!("the start must add an index to the table `{name}`"));
+        }
+        for rename in rename::of_this_start(table, &existing) {
+            report.notes.push(format!(
+                "the column `{}` of the table `{name}` seems renamed to `{}`, for which the earlier rows would \
+                 read `None`; if so, keep the former name",
+                rename.from.name, rename.to.name
+            ));
+        }
+        Ok(additions.columns.is_empty())
+    }
+
+    async fn states(
+        &mut self,
+        kind: &Arc<str>,
+        checker: &mut Checker,
+        mut views: Vec<ViewCheck>,
+    ) -> Result<(), StoreError> {
+        let mut next = Some(String::new());
+        while let Some(from) = next {
+            let from = Address::new(Arc::clone(kind), from);
+            let page = self.pages.state_page(from, PAGE_ROWS).await?;
+            next = page.next_key();
+            let report = self.report.of(kind);
+            let readable = decode(kind, page.rows, checker, report);
+            let mut shared = Shared {
+                system: &self.system,
+                pages: &*self.pages,
+                checker,
+                report,
+            };
+            for view in &mut views {
+                view.check(&mut shared, &readable).await?;
+            }
+            self.show_progress(kind);
+        }
+        for view in views {
+            view.finish(self.report.of(kind));
+        }
+        Ok(())
+    }
+
+    /// Reads only a few keys, because the states may be another service's.
+    async fn not_started(&mut self, kind: &Arc<str>) -> Result<(), StoreError> {
+        let address = |key: &str| Address::new(Arc::clone(kind), key);
+        let page = self.pages.state_page(address(""), SHOWN_KEYS).await?;
+        let keys = page.rows.iter().map(|row| address(&row.key).to_string());
+        self.report.of(kind).coverage = Coverage::NotStarted(keys.collect());
+        Ok(())
+    }
+
+    /// The enums are not `Sync`, so only a mutable borrow keeps the future `Send`.
+    async fn messages(&mut self, kind: &Arc<str>, enums: &mut Enums) -> Result<(), StoreError> {
+        let mut next = Some(start_of_kind(Arc::clone(kind)));
+        while let Some(after) = next {
+            let page = self.pages.bodies(after).await?;
+            next = page.continues_after().map(|last| last.slot.clone());
+            for message in page.rows {
+                messages::check(enums, &message.slot.0, &message.body, &mut self.report);
+            }
+            self.show_progress(kind);
+        }
+        Ok(())
+    }
+
+    /// Writes to stderr, because the log shows only warnings by default.
+    fn show_progress(&mut self, kind: &Arc<str>) {
+        let now = self.system.now();
+        if now >= self.shown_at + PROGRESS_INTERVAL {
+            self.shown_at = now;
+            let _ = writeln!(
+                std::io::stderr(),
+                "checking {} so far",
+                self.report.of(kind).totals()
+            );
+        }
+    }
+}
+
+fn decode(
+    kind: &Arc<str>,
+    rows: Vec<PagedState>,
+    checker: &mut Checker,
+    report: &mut EnumReport,
+) -> Vec<Readable> {
+    let mut readable = Vec::new();
+    for PagedState {
+        key, state, stamp, ..
+    } in rows
+    {
+        report.states += 1;
+        if let Ok(state) = &state {
+            report.count_version(state.version);
+        }
+        let address = Address::new(Arc::clone(kind), key);
+        match checker.decode(&address.key, state) {
+            Ok(state) => readable.push(Readable {
+                address,
+                state,
+                stamp,
+            }),
+            Err(mismatch) => report.add_mismatch(&address, mismatch),
+        }
+    }
+    readable
+}
+
+fn note_upgrade(report: &mut EnumReport, version: u32) {
+    if report.has_version_below(version) {
+        report.notes.push(format!(
+            "this program writes version {version}, which a release with a lower version cannot read"
+        ));
+    }
+}

@@ -1,0 +1,116 @@
+//! The results of a walk beside the shape: which members of objects are fields, and a digest of the values.
+//!
+//! A *field ID* is the same for one field in all elements of a list or a map. It covers the field's type,
+//! variant and tags, the field before it, and the field around it. It leaves out the rest of the path, so a
+//! recursive type has few IDs.
+//!
+//! serde writes a flattened struct as a map, and an internal tag as a field. But it passes their names
+//! as `str`, whereas the data of a state is sized.
+
+use std::collections::HashMap;
+
+use crate::format::json::hash::{hash_name, join};
+
+pub(crate) type FieldId = u64;
+/// The ID of an entry of a map, and of a variant.
+pub(crate) const NO_FIELD: FieldId = 0;
+/// The digest has only the length of a longer string, unless its field is watched.
+const SHORT_STRING: usize = 40;
+
+/// The settings of a walk. Digests are comparable only under equal settings.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Focus {
+    /// A Bloom filter of the fields whose strings are worth formatting and hashing.
+    watched: u64,
+    pub(crate) ignores_tags: bool,
+}
+
+impl Focus {
+    pub(crate) fn watch(&mut self, field: FieldId) {
+        self.watched |= 1 << (field % 64);
+    }
+}
+
+/// The innermost field around a value.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Position {
+    /// A hash of the field's name and its owner.
+    pub(super) label: u64,
+    pub(super) field: FieldId,
+}
+
+#[derive(Default)]
+pub(crate) struct Outline {
+    /// If set, the ID of each member of an object, in the order in which the members end.
+    pub(crate) fields: Option<Vec<FieldId>>,
+    /// If set, the names of the unit variants and tags, with true for a tag.
+    pub(crate) variants: Option<HashMap<String, bool>>,
+    /// A hash of the leaves, which ignores their order.
+    pub(crate) digest: u64,
+    /// The value has a variant, or a string that another release may read as a variant.
+    pub(crate) has_names: bool,
+    pub(super) focus: Focus,
+    pub(super) position: Position,
+    pub(super) expected: Expected,
+    /// The hash of the last string that was no data.
+    pub(super) name: u64,
+}
+
+/// The meaning of the next string.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Expected {
+    #[default]
+    Data,
+    FieldName,
+    Tag,
+}
+
+impl Outline {
+    pub(crate) fn new(focus: Focus) -> Outline {
+        Outline {
+            focus,
+            ..Outline::default()
+        }
+    }
+
+    #[inline]
+    pub(super) fn leaf(&mut self, bits: u64) {
+        self.digest = self.digest.wrapping_add(join(self.position.field, bits));
+    }
+
+    #[inline]
+    pub(super) fn is_watched(&self) -> bool {
+        self.focus.watched & (1 << (self.position.field % 64)) != 0
+    }
+
+    pub(super) fn string(&mut self, text: &str) {
+        if self.expected == Expected::Data {
+            self.has_names = true;
+            let is_hashed = text.len() <= SHORT_STRING || self.is_watched();
+            return self.leaf(if is_hashed {
+                hash_name(text)
+            } else {
+                text.len() as u64
+            });
+        }
+        self.name = hash_name(text);
+        if self.expected == Expected::Tag {
+            self.leaf(self.name);
+            self.variant(text);
+        }
+    }
+
+    pub(super) fn variant(&mut self, name: &str) {
+        self.has_names = true;
+        if let Some(variants) = &mut self.variants {
+            *variants.entry(name.to_owned()).or_default() |= self.expected == Expected::Tag;
+        }
+    }
+
+    #[inline]
+    pub(super) fn end_member(&mut self, field: FieldId) {
+        if let Some(fields) = &mut self.fields {
+            fields.push(field);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Writes a state of any type, and notes where its fields end.
+
+use std::io;
+
+use serde::Serialize;
+use serde_json::ser::{Formatter, Serializer};
+use zctor::extend::guard::plain;
+
+use super::shape::{self, FieldId, Focus, NO_FIELD, Outline, Walkable};
+
+/// A state of any type, so that only its `Serialize` is compiled for each type.
+pub(super) trait AnyState: Walkable {
+    fn write_json(&self, format: &mut Serializer<Output, FlushMembers>) -> serde_json::Result<()>;
+}
+
+impl<S: Serialize> AnyState for S {
+    fn write_json(&self, format: &mut Serializer<Output, FlushMembers>) -> serde_json::Result<()> {
+        self.serialize(format)
+    }
+}
+
+/// The shape of a state, and the digest of its values.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct Fingerprint {
+    pub(super) shape: u64,
+    digest: u64,
+}
+
+impl Fingerprint {
+    pub(super) fn of(state: &dyn AnyState, focus: Focus) -> Option<Fingerprint> {
+        let (shape, Outline { digest, .. }) = shape::outline(state, Outline::new(focus)).ok()?;
+        Some(Fingerprint { shape, digest })
+    }
+}
+
+/// The JSON of a state, without marks.
+pub(super) struct Written {
+    pub(super) json: String,
+    pub(super) fingerprint: Fingerprint,
+    /// See [`Outline::has_names`].
+    pub(super) has_names: bool,
+    ids: Vec<FieldId>,
+    ends: Vec<usize>,
+}
+
+impl Written {
+    pub(super) fn of(state: &dyn AnyState, focus: Focus) -> Result<Written, String> {
+        let mut outline = Outline::new(focus);
+        outline.fields = Some(Vec::with_capacity(32));
+        // This comes first, because it limits the depth of the recursion.
+        let (shape, outline) = shape::outline(state, outline)?;
+        let mut ids = outline.fields.unwrap_or_default();
+        let (json, ends) = write(state, ids.len())?;
+        // Its `Serialize` has written something else the second time.
+        if ids.len() != ends.len() {
+            ids.clear();
+        }
+        Ok(Written {
+            json,
+            fingerprint: Fingerprint {
+                shape,
+                digest: outline.digest,
+            },
+            has_names: outline.has_names,
+            ids,
+            ends,
+        })
+    }
+
+    /// Returns each field with the offset of its end, in rising order.
+    pub(super) fn fields(&self) -> impl Iterator<Item = (FieldId, usize)> {
+        let members = self.ids.iter().copied().zip(self.ends.iter().copied());
+        members.filter(|(id, _)| *id != NO_FIELD)
+    }
+
+    pub(super) fn field_ending_at(&self, end: usize) -> Option<FieldId> {
+        let id = *self.ids.get(self.ends.binary_search(&end).ok()?)?;
+        (id != NO_FIELD).then_some(id)
+    }
+
+    pub(super) fn has_null_before(&self, end: usize) -> bool {
+        self.json.as_bytes()[..end].ends_with(b"null")
+    }
+}
+
+pub(super) fn text_of(state: &dyn AnyState) -> Option<String> {
+    Some(write(state, 0).ok()?.0)
+}
+
+fn write(state: &dyn AnyState, members: usize) -> Result<(String, Vec<usize>), String> {
+    let output = Output {
+        bytes: Vec::with_capacity(128 + 24 * members),
+        ends: Vec::with_capacity(members),
+    };
+    let mut format = Serializer::with_formatter(output, FlushMembers);
+    state
+        .write_json(&mut format)
+        .map_err(|error| plain(&error))?;
+    let Output { bytes, ends } = format.into_inner();
+    let json = String::from_utf8(bytes).map_err(|error| plain(&error))?;
+    Ok((json, ends))
+}
+
+/// Writes compact JSON, and flushes after each member of an object. A formatter cannot see the offset
+/// itself, and finding it later would take another pass over the text.
+pub(super) struct FlushMembers;
+
+impl Formatter for FlushMembers {
+    #[inline]
+    fn end_object_value<W: io::Write + ?Sized>(&mut self, output: &mut W) -> io::Result<()> {
+        output.flush()
+    }
+}
+
+pub(super) struct Output {
+    bytes: Vec<u8>,
+    /// The length at each flush.
+    ends: Vec<usize>,
+}
+
+impl io::Write for Output {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.bytes.write(bytes)
+    }
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.bytes.write_all(bytes)
+    }
+
+    #[inline]
+    fn flush(&mut self) -> io::Result<()> {
+        self.ends.push(self.bytes.len());
+        Ok(())
+    }
+}

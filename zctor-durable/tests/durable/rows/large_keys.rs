@@ -1,0 +1,96 @@
+//! Keys above `i64::MAX`.
+
+use zctor_durable::prelude::*;
+
+use super::shelf::Edit::{Add, Dust, Log};
+use super::shelf::{Shelf, WIDE_KEYS, assert_keys, edit, is_complete, items, notes, sql_in, start};
+use super::until_complete;
+use crate::MS;
+use crate::rig::{fails_with, in_memory_once, on_file};
+
+const OMITTED: &str = "the view `items` lacks the keys above `i64::MAX`";
+
+async fn read_and_purge(shelves: &Durable<Shelf>) {
+    assert_keys(shelves, &WIDE_KEYS).await;
+    shelves.purge(u64::MAX).await.unwrap();
+    assert_keys(shelves, &WIDE_KEYS[..6]).await;
+}
+
+#[test]
+fn store_in_memory_holds_each_key() {
+    in_memory_once(async |rig| {
+        let shelves = start(&rig.open().await).await;
+        for key in WIDE_KEYS {
+            edit(&shelves, key, &[Add(1), Log(1, None)]).await;
+        }
+        read_and_purge(&shelves).await;
+    });
+}
+
+#[test]
+fn narrow_tables_name_the_sql_that_widens_them() {
+    on_file(async |rig| {
+        let (small, large) = WIDE_KEYS.split_at(4);
+        let shelves = start(&rig.open().await).await;
+        for key in small {
+            edit(&shelves, *key, &[Add(1), Log(1, None)]).await;
+        }
+        edit(&shelves, u64::MAX, &[Dust]).await;
+        until_complete(&rig, &shelves).await;
+        for key in large {
+            edit(&shelves, *key, &[Add(1)]).await;
+            assert!(!is_complete(&shelves).await);
+            assert!(notes(&shelves, *key).await.is_empty());
+        }
+        assert_eq!(rig.problems().await, [OMITTED]);
+        let refused = shelves.get(u64::MAX).edit(vec![Log(1, None)]).await;
+        let for_notes = fails_with(refused, &["`notes`", "one way"]).to_string();
+        rig.stop().await;
+
+        let shelves = start(&rig.open().await).await;
+        let for_items = rig.report().await.problems.remove(0).1.detail;
+        assert!(!is_complete(&shelves).await);
+        assert_keys(&shelves, small).await;
+        rig.stop().await;
+
+        let own = "CREATE INDEX own ON notes (text); CREATE VIEW report AS SELECT * FROM notes INDEXED BY own";
+        for sql in [own, sql_in(&for_items), sql_in(&for_notes)] {
+            rig.sql().execute_batch(sql).unwrap();
+        }
+        until_complete(&rig, &start(&rig.open().await).await).await;
+        rig.stop().await;
+        let shelves = start(&rig.open().await).await;
+        assert!(is_complete(&shelves).await);
+        for key in large {
+            edit(&shelves, *key, &[Log(1, None)]).await;
+        }
+        let count = "SELECT count(*) FROM report WHERE key IN (9, '18446744073709551615')";
+        assert_eq!(rig.sql().query_row(count, [], |row| row.get(0)), Ok(2));
+        read_and_purge(&shelves).await;
+        assert_eq!(rig.problems().await, [""; 0]);
+    });
+}
+
+#[test]
+fn large_key_during_a_filling_keeps_the_view_incomplete_until_it_is_purged() {
+    for delay in [0, 5, 15] {
+        on_file(async |rig| {
+            let shelves = start(&rig.open().await).await;
+            edit(&shelves, 9, &[Add(1)]).await;
+            rig.stop().await;
+            rig.sql()
+                .execute_batch("DELETE FROM zctor_view_marks")
+                .unwrap();
+            let shelves = start(&rig.open().await).await;
+            rig.sleep(delay * MS).await;
+            edit(&shelves, u64::MAX, &[Add(1)]).await;
+            assert_eq!(rig.problems().await, [OMITTED]);
+            assert!(!is_complete(&shelves).await);
+            shelves.purge(u64::MAX).await.unwrap();
+            rig.stop().await;
+            let shelves = start(&rig.open().await).await;
+            until_complete(&rig, &shelves).await;
+            assert_eq!(items(&shelves).await, [(9, 1)]);
+        });
+    }
+}
