@@ -8,6 +8,7 @@
 
 mod address;
 mod baselines;
+mod chores;
 mod client;
 mod compare;
 mod crowd;
@@ -50,6 +51,7 @@ fn main() {
         ["scale"] => scale::curve(Folder::new().path()),
         ["old"] => threads().block_on(old_store::on_sqlite(Folder::new().path(), &options)),
         ["old", "postgres"] => threads().block_on(old_store::on_postgres(&options)),
+        ["chores", ..] => threads().block_on(chores::measure(Folder::new().path(), &options)),
         ["network"] => client().block_on(network::compare(&options)),
         ["workflows"] => client().block_on(workflows::compare(Folder::new().path(), &options)),
         ["waiting"] => client().block_on(waiting::on_sqlite(Folder::new().path(), &options)),

@@ -9,6 +9,7 @@ const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--round
        zctor-durable-benches waiting [postgres] [--quick] [--rounds N]
        zctor-durable-benches watches [latency] [hot] [idle] [kill] [--quick] [--rounds N] [--keys N]
        zctor-durable-benches rows [deposits] [pages] [fill] [soak] [--quick] [--rounds N] [--keys N]
+       zctor-durable-benches chores [sqlite] [postgres] [--quick] [--keys N]
        zctor-durable-benches nodes [--quick] [--rounds N]
        zctor-durable-benches growth [--minutes N] [--rate PER_SECOND] [--keep-receipts SECONDS]
        zctor-durable-benches old [postgres] [--quick]
