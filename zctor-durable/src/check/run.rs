@@ -50,7 +50,7 @@ pub(crate) async fn run(system: System, program: Arc<Program>) -> Result<CheckRe
                 ..
             } => {
                 let views = check.tables(kind, tables).await?;
-                check.states(kind, checker, views).await?;
+                check.states(kind, checker, tables, views).await?;
                 note_upgrade(check.report.of(kind), *version);
             }
             Role::Worker(_) => {}
@@ -149,8 +149,10 @@ impl Check {
         &mut self,
         kind: &Arc<str>,
         checker: &mut Checker,
+        tables: &Tables,
         mut views: Vec<ViewCheck>,
     ) -> Result<(), StoreError> {
+        let mut appended = Vec::from_iter(tables.all().filter(|table| table.view.is_none()));
         let mut next = Some(String::new());
         while let Some(from) = next {
             let from = Address::new(Arc::clone(kind), from);
@@ -158,6 +160,7 @@ impl Check {
             next = page.next_key();
             let report = self.report.of(kind);
             let readable = decode(kind, page.rows, checker, report);
+            appended.retain(|table| !note_large_key(report, table, &readable));
             let mut shared = Shared {
                 system: &self.system,
                 pages: &*self.pages,
@@ -238,6 +241,21 @@ fn decode(
         }
     }
     readable
+}
+
+/// Returns true if a table of appended rows is too narrow for one of these keys. That is only a note, because the
+/// key may never append a row.
+fn note_large_key(report: &mut EnumReport, table: &Table, states: &[Readable]) -> bool {
+    let mut addresses = states.iter().map(|readable| &readable.address);
+    let Some(large) = addresses.find(|address| table.is_too_narrow_for(&address.key)) else {
+        return false;
+    };
+    report.notes.push(format!(
+        "keys such as {large} cannot append to the table `{}`: {}",
+        table.name,
+        table.too_large()
+    ));
+    true
 }
 
 fn note_upgrade(report: &mut EnumReport, version: u32) {

@@ -165,6 +165,7 @@ impl Failing {
 
 /// Returns as much of a handler's error as a report shows.
 pub(crate) fn excerpt(error: &str) -> &str {
-    const MAX_BYTES: usize = 500;
+    // It holds the remedy for a large key, and leaves space in the inspector's 1,000 bytes.
+    const MAX_BYTES: usize = 850;
     prefix(error, MAX_BYTES)
 }

@@ -134,6 +134,10 @@ pub(crate) fn wording(name: &str, cause: &Cause) -> (String, &'static str) {
             format!("the view `{table}` of `{name}` fails for stored states"),
             "correct the view's handler, because it also fails the commands of these keys",
         ),
+        Cause::NarrowView(table) => (
+            format!("the view `{table}` of `{name}` lacks the keys above `i64::MAX`"),
+            "widen the column with that SQL, or purge these keys if they are mistakes",
+        ),
         Cause::StaleView(table) => (
             format!("the view `{table}` of `{name}` has stale rows"),
             "raise `#[view(version = …)]` to fill the table again, and let the view depend only on the \

@@ -37,6 +37,8 @@ pub(crate) enum Cause {
     Key,
     State,
     FailingView(String),
+    /// The view's column `key` cannot hold the key.
+    NarrowView(String),
     StaleView(String),
 }
 
@@ -144,8 +146,13 @@ impl Checker {
         let (table, compute) = &mut self.views[at];
         self.bytes += state.json.len() as u64;
         let rows = compute(state, &table.key_value(key));
-        let rows =
-            rows.map_err(|error| Mismatch::new(Cause::FailingView(table.name.clone()), error))?;
+        let rows = rows.map_err(|error| {
+            if table.is_too_narrow_for(key) {
+                Mismatch::new(Cause::NarrowView(table.name.clone()), table.too_large())
+            } else {
+                Mismatch::new(Cause::FailingView(table.name.clone()), error)
+            }
+        })?;
         Ok(Computed {
             digest: digest::of_rows(table, &rows),
             count: rows.len(),

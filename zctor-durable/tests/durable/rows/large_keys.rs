@@ -2,11 +2,13 @@
 
 use zctor_durable::prelude::*;
 
-use super::shelf::Edit::{Add, Dust, Log};
-use super::shelf::{Shelf, WIDE_KEYS, assert_keys, edit, is_complete, items, notes, sql_in, start};
+use super::shelf::Edit::{Add, Dust, Log, Tell};
+use super::shelf::{
+    Shelf, ShelfState, WIDE_KEYS, assert_keys, edit, is_complete, items, notes, sql_in, start,
+};
 use super::until_complete;
-use crate::MS;
 use crate::rig::{fails_with, in_memory_once, on_file};
+use crate::{MINUTE, MS, SECOND};
 
 const OMITTED: &str = "the view `items` lacks the keys above `i64::MAX`";
 
@@ -93,4 +95,40 @@ fn large_key_during_a_filling_keeps_the_view_incomplete_until_it_is_purged() {
             assert_eq!(items(&shelves).await, [(9, 1)]);
         });
     }
+}
+
+#[test]
+fn check_and_waiting_tell_name_the_whole_widening() {
+    on_file(async |rig| {
+        let check = async || {
+            let start =
+                async |store: &Store| Shelf::durable(store, |_| ShelfState::default()).await;
+            let report = Store::check(&rig.node.system(), rig.path(), start).await;
+            report.unwrap().to_string()
+        };
+        let shelves = start(&rig.open().await).await;
+        edit(&shelves, u64::MAX, &[Add(1)]).await;
+        edit(&shelves, 9, &[Tell(u64::MAX, vec![Log(1, None)])]).await;
+        rig.sleep(15 * SECOND).await;
+        let problems = rig.report().await.problems;
+        let (_, backlog) = problems
+            .iter()
+            .find(|(check, _)| check.id == "store_backlog")
+            .unwrap();
+        for words in ["restart each node", "another type for `key`"] {
+            assert!(backlog.detail.contains(words), "{}", backlog.detail);
+        }
+        let report = check().await;
+        assert!(report.contains("help: widen the column"), "{report}");
+        rig.stop().await;
+
+        for advice in report.lines().filter(|line| line.contains("one way")) {
+            rig.sql().execute_batch(sql_in(advice)).unwrap();
+        }
+        let shelves = start(&rig.open().await).await;
+        rig.sleep(MINUTE).await;
+        assert_keys(&shelves, &[u64::MAX]).await;
+        assert_eq!(rig.problems().await, [""; 0]);
+        assert!(!check().await.contains("i64::MAX"));
+    });
 }
