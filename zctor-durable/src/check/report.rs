@@ -214,8 +214,9 @@ impl EnumReport {
         }
         writeln!(
             f,
-            "    help: start it, or give a renamed enum `#[tag({kind:?})]`; if another service runs it, or \
-             you no longer need it, call `.ignore_enum({kind:?})` on the report"
+            "    help: start it, or give a renamed enum `#[tag({kind:?})]`; if another service runs it, call \
+             `.ignore_enum({kind:?})` on the report; if you have removed it, ignore it likewise, and after the \
+             rollout `store.retire({kind:?})` deletes its data permanently"
         )
     }
 }

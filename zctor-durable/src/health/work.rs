@@ -105,8 +105,10 @@ impl KindFacts<'_> {
         let is_starting = self.parts.engine.is_shared() && surveyor.is_starting();
         self.stored
             .filter(|_| !surveyor.is_claimed(self.kind) && !is_starting)?;
-        let detail =
-            format!("start its actors or its worker, or give a renamed enum `#[tag({name:?})]`");
+        let detail = format!(
+            "start its actors or its worker, or give a renamed enum `#[tag({name:?})]`; if you have removed \
+             it and will not roll back, `store.retire({name:?})` deletes its data permanently"
+        );
         Some(Problem::warning(format!("no enum claims the stored kind {name}")).detail(detail))
     }
 

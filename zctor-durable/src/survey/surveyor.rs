@@ -175,7 +175,8 @@ impl Surveyor {
             if !self.is_claimed(name) && lock(&self.unclaimed).insert(Arc::clone(name)) {
                 self.engine.warn(format_args!(
                     "no enum claims the stored kind {name:?}, so its tells and timers wait; start its \
-                     actors or its worker, or give a renamed enum `#[tag({name:?})]`"
+                     actors or its worker, or give a renamed enum `#[tag({name:?})]`; if you have removed it \
+                     and will not roll back, `store.retire({name:?})` deletes its data permanently"
                 ));
             }
         }

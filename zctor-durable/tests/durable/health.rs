@@ -108,3 +108,15 @@ fn manual_names_all_series_and_no_others() {
         );
     });
 }
+
+#[test]
+fn retiring_an_unclaimed_kind_ends_its_problem() {
+    on_file(async |rig| {
+        let (store, notebooks) = rig.start_with(|builder| builder).await;
+        run(&notebooks, "a", &[Pay("bob".to_owned(), 5)]).await;
+        let advice = rig.report().await.problems.remove(0).1.detail;
+        assert!(advice.contains(r#"store.retire("Wallet")"#), "{advice}");
+        store.retire("Wallet").await.unwrap();
+        assert_eq!(rig.problems().await, [""; 0]);
+    });
+}

@@ -211,6 +211,7 @@ fn jobs_and_continuations_are_decoded_and_nothing_runs() {
             &report,
             &[
                 r#"#[tag("Notebook")]"#,
+                r#"store.retire("Notebook")"#,
                 "Bare: not checked",
                 "failed: 1 problem",
             ],
