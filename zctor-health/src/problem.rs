@@ -72,6 +72,9 @@ pub struct Problem {
     pub protocols: Vec<&'static str>,
     /// True if requests to unreachable actors are symptoms of this problem.
     pub explains_unreachable: bool,
+    /// An error that the inspector appends to the headline. Unlike `text`, it may change between reports.
+    #[doc(hidden)]
+    pub cause: Option<String>,
 }
 
 impl Problem {
@@ -95,6 +98,7 @@ impl Problem {
             plural: None,
             protocols: Vec::new(),
             explains_unreachable: false,
+            cause: None,
         }
     }
 

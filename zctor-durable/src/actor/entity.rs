@@ -227,7 +227,7 @@ impl Entity {
             format!("the stored state of {address:#} cannot be read, and is left as it is: {error}")
         };
         let unreadable = &self.kind.parts.delivery.unreadable;
-        unreadable.report(&self.kind.engine, address, Record::State, &text);
+        unreadable.report(&self.kind.engine, address, Record::State, &text, error);
         Miss::Final(RouteError::Unavailable(text), kind)
     }
 

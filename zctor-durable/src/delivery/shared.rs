@@ -75,7 +75,7 @@ impl Delivery {
             "a stored message to {to} waits for a version that can read it: {error} ({lane})"
         );
         self.unreadable
-            .report(&self.engine, to, Record::Message, &text);
+            .report(&self.engine, to, Record::Message, &text, error);
     }
 }
 

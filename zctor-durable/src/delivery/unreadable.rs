@@ -17,14 +17,33 @@ pub(crate) enum Record {
     Message,
 }
 
+#[derive(Clone)]
+pub(crate) struct Reason {
+    /// The whole sentence, with the key.
+    pub(crate) text: String,
+    /// Only the decoder's error.
+    pub(crate) error: String,
+}
+
 #[derive(Default)]
-pub(crate) struct Unreadable(Mutex<BTreeMap<(Address, Record), String>>);
+pub(crate) struct Unreadable(Mutex<BTreeMap<(Address, Record), Reason>>);
 
 impl Unreadable {
     /// Notes a row for the health report, and logs it the first time.
-    pub(crate) fn report(&self, engine: &Engine, of: &Address, record: Record, text: &str) {
+    pub(crate) fn report(
+        &self,
+        engine: &Engine,
+        of: &Address,
+        record: Record,
+        text: &str,
+        error: &str,
+    ) {
+        let reason = Reason {
+            text: text.into(),
+            error: error.into(),
+        };
         let mut rows = lock(&self.0);
-        if rows.len() < CAPACITY && rows.insert((of.clone(), record), text.into()).is_none() {
+        if rows.len() < CAPACITY && rows.insert((of.clone(), record), reason).is_none() {
             drop(rows);
             engine.warn(format_args!("{text}"));
         }
@@ -38,10 +57,10 @@ impl Unreadable {
         }
     }
 
-    pub(crate) fn all(&self) -> Vec<(Address, Record, String)> {
+    pub(crate) fn all(&self) -> Vec<(Address, Record, Reason)> {
         let rows = lock(&self.0);
         rows.iter()
-            .map(|((of, record), error)| (of.clone(), *record, error.clone()))
+            .map(|((of, record), reason)| (of.clone(), *record, reason.clone()))
             .collect()
     }
 }

@@ -1,16 +1,17 @@
 //! The problems of stored rows that do not fit this program, from failed loads and from the samples.
 
+use zctor::extend::guard::plain;
 use zctor_health::{Problem, Report};
 
 use super::work::ROWS;
 use crate::backend::records::Address;
-use crate::delivery::unreadable::Record;
+use crate::delivery::unreadable::{Reason, Record};
 use crate::sample::findings::Finding;
 use crate::sample::record::Cause;
 
 /// The unreadable states of an enum are one problem: the sample's, if it knows keys that have not failed yet.
 pub(super) fn describe(
-    unreadable: &[(Address, Record, String)],
+    unreadable: &[(Address, Record, Reason)],
     findings: &[Finding],
     report: &mut Report,
 ) {
@@ -28,10 +29,18 @@ pub(super) fn describe(
     let other = unreadable
         .iter()
         .find(|(of, record, _)| *record != Record::State || !named.contains(&&of.kind));
-    if let Some((.., error)) = other {
-        report.problem(
-            ROWS,
-            Problem::warning("stored rows cannot be read").detail(error),
-        );
+    if let Some((of, record, reason)) = other {
+        let row = match record {
+            Record::State => "a state of",
+            Record::Message => "a message to",
+        };
+        // Programs compare the whole `text`, so the enum is in the cause.
+        let mut problem = Problem::warning("stored rows cannot be read").detail(&reason.text);
+        problem.cause = Some(format!(
+            "{row} `{}`: {}",
+            plain(&of.kind),
+            plain(&reason.error)
+        ));
+        report.problem(ROWS, problem);
     }
 }

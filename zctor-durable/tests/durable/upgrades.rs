@@ -57,6 +57,11 @@ fn unknown_field_fails_only_its_key_and_is_kept() {
         fails_with(pads.get("a").append(9).await, &["Notebook[a]", "padding"]);
         assert_eq!(pads.get("b").forward("a".to_owned()).await.unwrap(), [2]);
         assert_eq!(rig.problems().await, ["stored rows cannot be read"]);
+        let cause = rig.report().await.problems.remove(0).1.cause.unwrap();
+        assert!(
+            cause.contains("`Notebook`") && cause.contains("padding"),
+            "{cause}"
+        );
         let notebooks = rig.restart().await;
         rig.sleep(SECOND).await;
         assert_eq!(lines(&notebooks, "a").await, [1, 7]);

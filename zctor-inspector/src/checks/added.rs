@@ -3,7 +3,7 @@
 use super::facts::Facts;
 use super::finding::{Finding, Key, Ties};
 use crate::model::health::{Check, Severity};
-use crate::model::text::{TEXT_BYTES, bounded};
+use crate::model::text::{TEXT_BYTES, bounded, first_line};
 
 pub(super) fn findings(facts: &Facts<'_>) -> impl Iterator<Item = Finding> {
     let problems = facts.report.problems.iter();
@@ -17,6 +17,10 @@ pub(super) fn findings(facts: &Facts<'_>) -> impl Iterator<Item = Finding> {
             None,
             plural.as_ref().unwrap_or(&text),
         );
+        let text = match &problem.cause {
+            Some(cause) => format!("{text}: {}", first_line(cause)),
+            None => text,
+        };
         let detail = bounded(&problem.detail, TEXT_BYTES);
         Finding {
             severity: problem.severity,

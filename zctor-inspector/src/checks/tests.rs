@@ -480,6 +480,22 @@ fn problems_of_another_crate_are_merged_by_their_plural() {
 }
 
 #[test]
+fn cause_of_another_crate_is_in_the_headline() {
+    let mut problem = zctor_health::Problem::warning("rows are bad");
+    problem.cause = Some("no field `cents`".to_owned());
+    let mut report = Report::default();
+    report.problem(
+        zctor_health::Check::new("rows", "Rows", "one is bad"),
+        problem,
+    );
+    let health = check(&Facts {
+        report: &report,
+        ..facts(&[])
+    });
+    assert_eq!(health.problems[0].text, "rows are bad: no field `cents`");
+}
+
+#[test]
 fn chain_of_50_000_waits_is_one_problem() {
     let mut all = actors(&vec!["link"; 50_001]);
     handles(&mut all[50_000], 1.0);
