@@ -164,7 +164,7 @@ impl<P: DurableActor> Durable<P> {
     /// | [kind](StoreError::kind) | cause |
     /// |---|---|
     /// | `Unreadable` | Some states cannot be loaded or stored again. All others are rewritten, and the error has the count and the first keys |
-    /// | `Unavailable` | A node runs the enum with a lower version, or with a zctor that does not record its version; or the database has failed or kept a state locked for 30 s |
+    /// | `Unavailable` | A node runs the enum with a lower version, or with a zctor that does not record its version; above version 1, a node that ran it has vanished in the last 10 minutes; or the database has failed or kept a state locked for 30 s |
     /// | `Configuration` | This is a [client](crate::SpawnDurable::durable_client), which does not know the state's type |
     ///
     /// # Cancel safety

@@ -11,12 +11,16 @@ use super::records::{Address, Message, Slot, StateRow};
 use super::roster::{Member, Roster};
 use crate::error::StoreError;
 use crate::ids::NodeId;
+use crate::time::{Millis, WallTime};
 
 /// Each read sees all commits that any node has had answered. `sole` is the fence of a store's only
 /// process, and a write fails if that fence is revoked.
 pub(crate) trait Chores: Send + Sync + 'static {
     /// Returns the live nodes with the shards. A store with one process lists neither.
     fn nodes(&self) -> Answer<Roster>;
+    /// Returns the last node that was revoked while it ran the kind, and has not returned. A server uses its own
+    /// time instead of `now`.
+    fn last_loss(&self, kind: Arc<str>, now: WallTime) -> Answer<Option<Loss>>;
     /// Returns the states of the kind of `from` in the order of their keys' bytes, beginning with its key.
     fn state_page(&self, from: Address, limit: usize) -> Answer<Page<PagedState>>;
     /// Replaces each state that still has its old version and text.
@@ -28,6 +32,12 @@ pub(crate) trait Chores: Send + Sync + 'static {
     /// Fails as unavailable if a row is locked, or if a node of a shared store runs the kind. No node can
     /// claim one of its shards between that check and the deletion.
     fn erase(&self, erasure: Erasure, sole: Option<NodeId>) -> Answer<Deleted>;
+}
+
+pub(crate) struct Loss {
+    pub(crate) name: String,
+    /// The time since the node was revoked.
+    pub(crate) age: Millis,
 }
 
 #[derive(Clone)]

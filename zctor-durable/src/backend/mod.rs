@@ -69,8 +69,8 @@ pub(crate) trait Backend: Lookup + Chores {
     }
     /// Reads a fence row, which shows whether the states in memory are still current.
     fn fence(&self, node: NodeId) -> Answer<Fence>;
-    /// Returns the highest clock of the nodes that were revoked while they ran this kind. A node's clock is
-    /// at least the time of its start. Only a shared store needs this.
+    /// Returns the highest clock of the nodes that were revoked while they ran this kind, and have not
+    /// returned. A node's clock is at least the time of its start. Only a shared store needs this.
     fn last_lost_host(&self, _: Arc<str>) -> Answer<Option<IdClock>> {
         Box::pin(std::future::ready(Ok(None)))
     }

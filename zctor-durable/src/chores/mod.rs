@@ -4,6 +4,7 @@
 //! so another call continues with the work that is left.
 
 pub(crate) mod erasures;
+mod losses;
 mod pace;
 pub(crate) mod retire;
 pub(crate) mod rewrite;

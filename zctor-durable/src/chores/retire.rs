@@ -8,6 +8,7 @@ use std::sync::Arc;
 use zctor::extend::guard::plain;
 
 use super::erasures::Erasures;
+use super::losses;
 use super::pace::{Pace, sole_fence};
 use crate::admin::repair::edit::gave_up;
 use crate::backend::chores::{Erasure, Part, runners};
@@ -73,6 +74,7 @@ impl Retirement<'_> {
         let backend = &self.engine.backend;
         let kind = self.kind;
         self.check_nodes().await?;
+        losses::check(self.engine, &mut self.pace, kind, "retire").await?;
         let kinds = self.stored_kinds().await?;
         let tables = self
             .pace

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
+use super::losses;
 use super::pace::{Pace, sole_fence};
 use crate::backend::chores::{Swap, runners};
 use crate::backend::page::{Page, PagedState};
@@ -15,6 +16,7 @@ use crate::backend::records::{Address, StateRow};
 use crate::engine::queue::yield_now;
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
+use crate::format::json::{is_same_state, is_sealed, seal};
 
 /// An error names at most so many keys.
 const NAMED: usize = 5;
@@ -67,6 +69,11 @@ struct Rewrite<'a> {
 
 impl Rewrite<'_> {
     async fn run(&mut self) -> Result<(), StoreError> {
+        // The store forgets the version of a lost node, so each one may have a lower version.
+        if self.form.version > 1 {
+            self.check_nodes().await?;
+            losses::check(self.engine, &mut self.pace, self.kind, "rewrite_states").await?;
+        }
         let mut next = Some(String::new());
         while let Some(from) = next {
             self.check_nodes().await?;
@@ -169,7 +176,7 @@ impl Rewrite<'_> {
         {
             self.read += 1;
             bytes_of_poll += bytes;
-            match state.and_then(|old| Ok(((self.form.recode)(&old)?, old))) {
+            match state.and_then(|old| Ok((self.recode(&old)?, old))) {
                 Ok((new, old)) if self.is_current(&old, &new) => {}
                 Ok((new, old)) => swaps.push(Swap { key, old, new }),
                 Err(error) => {
@@ -186,6 +193,24 @@ impl Rewrite<'_> {
             }
         }
         swaps
+    }
+
+    /// A row without the seal loads even if `#[serde(other)]` replaces a variant. That loss must not be stored.
+    fn recode(&self, old: &StateRow) -> Result<StateRow, String> {
+        let new = (self.form.recode)(old)?;
+        if old.version == new.version
+            && !is_sealed(&old.json)
+            && !is_same_state(&old.json, &new.json)
+        {
+            let mut json = String::from(&*old.json);
+            seal(&mut json);
+            let sealed = StateRow {
+                version: old.version,
+                json: json.into(),
+            };
+            (self.form.recode)(&sealed)?;
+        }
+        Ok(new)
     }
 
     /// A `HashMap` has another order after each load, which is no reason to write its state. Other marks of

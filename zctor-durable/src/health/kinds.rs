@@ -127,6 +127,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
             );
         }
     }
+    parts.samples.describe_unchecked(report);
 }
 
 fn sample(work: &KindFacts<'_>, report: &mut Report) {

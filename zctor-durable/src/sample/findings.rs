@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::{lock, plain};
-use zctor_health::Problem;
+use zctor_health::{Panel, Problem, Report, Severity};
 
 use super::record::Cause;
 use crate::backend::Head;
@@ -17,7 +17,10 @@ use crate::rows::tables::Tables;
 
 const SHOWN_KEYS: usize = 3;
 
-/// The samples that are running, or have findings.
+const UNCHECKED: Panel =
+    Panel::new("Sample at the start", &["Enum", "Stored states"]).on_first_page();
+
+/// The samples that are running, have failed, or have findings.
 #[derive(Default)]
 pub(crate) struct Samples(Mutex<Vec<Arc<Sample>>>);
 
@@ -35,6 +38,8 @@ pub(super) struct Sample {
 #[derive(Default)]
 pub(super) struct Results {
     pub(super) checked: usize,
+    /// The status of a sample that was skipped or has failed.
+    pub(super) unchecked: Option<&'static str>,
     /// The keys of each cause, with their errors.
     pub(super) mismatches: BTreeMap<Cause, BTreeMap<Address, String>>,
 }
@@ -61,6 +66,20 @@ impl Samples {
 
     pub(super) fn remove(&self, sample: &Arc<Sample>) {
         lock(&self.0).retain(|other| !Arc::ptr_eq(other, sample));
+    }
+
+    /// Adds rows instead of problems, so that a killed process raises no alarm.
+    pub(crate) fn describe_unchecked(&self, report: &mut Report) {
+        let samples = lock(&self.0).clone();
+        for sample in samples {
+            if let Some(status) = lock(&sample.results).unchecked {
+                report.row(
+                    UNCHECKED,
+                    Severity::Ok,
+                    [sample.name, status].map(str::to_owned),
+                );
+            }
+        }
     }
 
     /// Returns the findings, and has them checked again for a later report.

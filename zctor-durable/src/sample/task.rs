@@ -6,11 +6,11 @@
 //! key's shard until its fence is revoked, so the next owner always learns of the loss.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use zctor::System;
-use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
 use super::findings::{Sample, Samples};
@@ -30,6 +30,12 @@ const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
 
 /// How long a sample waits for further shards, or for a failing database.
 const MAX_DURATION: Duration = Duration::from_secs(5 * 60);
+
+const PAUSE_AFTER_LOSS: Duration = Duration::from_secs(10);
+
+const SKIPPED: &str = "not checked, because a process has vanished without a shutdown; `Store::check` or a later start checks them";
+const FAILED: &str =
+    "not checked, because the database kept failing; `Store::check` or the next start checks them";
 
 /// A sample begins no further key after so many mismatches.
 const MAX_MISMATCHES: usize = 32;
@@ -57,11 +63,17 @@ pub(crate) fn spawn(
         checker,
         waiting: Vec::new(),
         logged: BTreeSet::new(),
+        started: engine.system.now(),
     };
     system.spawn(async move {
-        sampler.take_sample().await;
+        if sampler.take_sample().await.is_err() && !sampler.engine.is_stopping() {
+            sampler.report_unchecked(FAILED);
+        }
         sampler.follow_repairs().await;
-        samples.remove(&sampler.sample);
+        let is_taken = lock(&sampler.sample.results).unchecked.is_none();
+        if is_taken {
+            samples.remove(&sampler.sample);
+        }
     });
 }
 
@@ -73,36 +85,74 @@ struct Sampler {
     /// The chosen keys that have no verdict yet.
     waiting: Vec<Arc<str>>,
     logged: BTreeSet<Cause>,
+    started: Instant,
 }
 
 impl Sampler {
-    async fn take_sample(&mut self) {
+    async fn take_sample(&mut self) -> Result<(), StoreError> {
+        self.waiting = self.choose_keys().await?;
+        while self.check_keys().await?.is_break() {
+            self.report_unchecked(SKIPPED);
+            if !self.lost_node_returns().await {
+                break;
+            }
+            lock(&self.sample.results).unchecked = None;
+        }
+        Ok(())
+    }
+
+    async fn choose_keys(&mut self) -> Result<Vec<Arc<str>>, StoreError> {
+        while !self.engine.is_stopping() {
+            let chosen = keys::choose(&*self.engine.backend, &self.kind).await;
+            if chosen.is_ok() || self.engine.since(self.started) >= MAX_DURATION {
+                return chosen;
+            }
+            self.engine.system.sleep(PAUSE_AFTER_ERROR).await;
+        }
+        Ok(Vec::new())
+    }
+
+    /// Waits for a node that was only frozen. It gives up long before a new loss is forgotten, because a
+    /// sample that has ended a process would otherwise end its successor too.
+    async fn lost_node_returns(&mut self) -> bool {
+        let engine = Arc::clone(&self.engine);
+        while engine.is_shared()
+            && !engine.is_stopping()
+            && engine.since(self.started) < MAX_DURATION
+        {
+            let _ = self.forget_repaired(0).await;
+            engine.system.sleep(PAUSE_AFTER_LOSS).await;
+            if let Ok(false) = follows_unclean_exit(&engine, &self.kind).await {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Repeats `round`, and returns its last result.
+    async fn check_keys(&mut self) -> Result<ControlFlow<()>, StoreError> {
         let engine = Arc::clone(&self.engine);
         let begun = engine.system.now();
         let has_time = || !engine.is_stopping() && engine.since(begun) < MAX_DURATION;
-        // A failing database has its own report.
-        while has_time() {
-            if let Ok(keys) = keys::choose(&*engine.backend, &self.kind).await {
-                self.waiting = keys;
-                break;
-            }
-            engine.system.sleep(PAUSE_AFTER_ERROR).await;
-        }
         if engine.is_shared() && !self.waiting.is_empty() {
             // The next heartbeat stores the clock, which dates a loss even if the enum starts long after its store.
             engine.ids.pass(IdClock::at(engine.now()));
         }
+        let mut result = Ok(ControlFlow::Continue(()));
         while has_time() && !self.waiting.is_empty() && self.has_budget(0) {
             // The keys of other nodes keep this loop running for minutes, and a repair must show sooner.
             let _ = self.forget_repaired(0).await;
             engine.system.sleep(PAUSE).await;
-            let result = self.round().await;
+            result = self.round().await;
             lock(&self.sample.unwritten).clear();
             self.log();
-            if result.is_err() {
-                engine.system.sleep(PAUSE_AFTER_ERROR).await;
+            match result {
+                Ok(ControlFlow::Continue(())) => {}
+                Ok(ControlFlow::Break(())) => break,
+                Err(_) => engine.system.sleep(PAUSE_AFTER_ERROR).await,
             }
         }
+        result
     }
 
     fn mismatches(&self) -> usize {
@@ -114,8 +164,8 @@ impl Sampler {
         self.checker.bytes < MAX_BYTES && self.mismatches() + suspects < MAX_MISMATCHES
     }
 
-    /// Checks the waiting keys that this node owns now.
-    async fn round(&mut self) -> Result<(), StoreError> {
+    /// Checks the waiting keys that this node owns now. Breaks after an unclean exit.
+    async fn round(&mut self) -> Result<ControlFlow<()>, StoreError> {
         let engine = Arc::clone(&self.engine);
         let shards = engine.owned.of(&self.kind);
         let owned = Vec::from_iter(self.waiting.iter().filter_map(|key| {
@@ -123,11 +173,10 @@ impl Sampler {
             Some((address, shards.tenure(shard_of(key))?))
         }));
         if owned.is_empty() || engine.is_stopping() {
-            return Ok(());
+            return Ok(ControlFlow::Continue(()));
         }
         if follows_unclean_exit(&engine, &self.kind).await? {
-            self.skip();
-            return Ok(());
+            return Ok(ControlFlow::Break(()));
         }
         self.checker.forget_marks();
         let mut suspects = Vec::new();
@@ -150,7 +199,7 @@ impl Sampler {
         for (key, tenure, mismatches) in suspects {
             self.confirm(&key, tenure, &mismatches).await?;
         }
-        Ok(())
+        Ok(ControlFlow::Continue(()))
     }
 
     /// Keeps the mismatches that a second look finds too, unless someone may have written the key meanwhile.
@@ -187,13 +236,12 @@ impl Sampler {
         }
     }
 
-    fn skip(&mut self) {
-        self.waiting.clear();
+    /// Logs a warning, because a lower level is invisible without a subscriber of `tracing`.
+    fn report_unchecked(&self, status: &'static str) {
+        lock(&self.sample.results).unchecked = Some(status);
         let name = self.sample.name;
-        self.engine.system.report(
-            LogEntry::info("durable"),
-            format_args!("the stored states of `{name}` are not sampled, because a process has exited without a shutdown"),
-        );
+        self.engine
+            .warn(format_args!("the stored states of `{name}` are {status}"));
     }
 
     fn log(&mut self) {

@@ -102,6 +102,50 @@ fn rewrite_marks_the_defaults_of_unmarked_states() {
 }
 
 #[test]
+fn rewrite_stores_a_fallback_variant_only_with_a_higher_version() {
+    on_file(async |rig| {
+        let first = meters(&rig.open().await, 1).await;
+        let states = r#"INSERT INTO zctor_states VALUES
+            ('Meter', '1', 1, '{"count":1,"tariff":"Night"}'), ('Meter', '2', 1, '{"count":1,"tariff":"Light"}')"#;
+        rig.sql().execute(states, []).unwrap();
+        fails_with(
+            first.rewrite_states().await,
+            &["1 rewritten", "Meter[1]", "raise the state's version"],
+        );
+        let kept = "SELECT count(*) FROM zctor_states WHERE state ->> 'tariff' = 'Night'";
+        assert_eq!(rig.sql().query_row(kept, [], |row| row.get(0)), Ok(1));
+        let second = meters(&restart(&rig).await, 2).await;
+        assert_eq!(second.rewrite_states().await.unwrap(), 2);
+    });
+}
+
+#[test]
+fn chores_refuse_beside_a_vanished_node_unless_it_has_returned() {
+    on_fleet_once(async |fleet| {
+        seed(&fleet.join("old").await).await;
+        let new = meters(&fleet.join("new").await, 2).await;
+        fleet.sim.node("old").freeze();
+        fleet.sleep(20 * SECOND).await;
+        fails_with(
+            new.rewrite_states().await,
+            &["0 rewritten", "`old`", "may be frozen"],
+        );
+        fleet.sim.node("old").thaw();
+        fleet.sleep(10 * SECOND).await;
+        fleet.shut_down("old").await;
+        new.rewrite_states().await.unwrap();
+
+        let store = fleet.join("last").await;
+        fleet.sim.node("new").kill();
+        fleet.sleep(20 * SECOND).await;
+        fails_with(
+            store.retire("Meter").await,
+            &["(0 states", "`new`", "may be frozen"],
+        );
+    });
+}
+
+#[test]
 fn rewrite_ends_although_new_keys_keep_arriving() {
     on_file(async |rig| {
         let meters = meters(&rig.open().await, 2).await;

@@ -44,6 +44,16 @@ struct MeterState {
     tags: HashSet<u8>,
     #[serde(default)]
     unit: u8,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tariff: Option<Tariff>,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Tariff {
+    #[serde(alias = "Light")]
+    Day,
+    #[serde(other)]
+    Unknown,
 }
 
 #[handlers]
@@ -85,6 +95,7 @@ pub async fn meters(store: &Store, version: u32) -> Durable<Meter> {
         count: 0,
         tags: HashSet::new(),
         unit: 0,
+        tariff: None,
     };
     builder.build(store, state).await.unwrap()
 }

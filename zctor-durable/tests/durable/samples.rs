@@ -288,6 +288,53 @@ fn repair_shows_while_the_sample_waits_for_other_shards() {
     });
 }
 
+fn is_skipped(system: &System) -> bool {
+    format!("{:?}", zctor_health::collect(system)).contains("not checked, because a process")
+}
+
+#[test]
+fn sample_after_a_kill_is_shown_as_skipped_without_an_alarm() {
+    in_memory_once(async |rig| {
+        shelf::start_upgraded(&stocked(&rig).await, &[1, 2]).await;
+        rig.sleep(10 * SECOND).await;
+        rig.node.kill();
+        rig.node.restart();
+        let _shelves = upgrade(&rig.open().await, || vec![3]).await;
+        assert_eq!(problems(&rig).await, [""; 0]);
+        assert!(is_skipped(&rig.node.system()));
+        rig.sleep(31 * MINUTE).await;
+        assert!(is_skipped(&rig.node.system()));
+    });
+}
+
+#[test]
+fn sample_that_an_outage_has_prevented_is_shown() {
+    in_memory_once(async |rig| {
+        let _shelves = shelf::start::<Shelf>(&stocked(&rig).await).await;
+        rig.database.set_down(true);
+        rig.sleep(6 * MINUTE).await;
+        rig.database.set_down(false);
+        assert!(format!("{:?}", rig.report().await).contains("not checked, because the database"));
+    });
+}
+
+#[test]
+fn sample_continues_when_a_frozen_node_returns() {
+    on_fleet_once(async |fleet| {
+        stock(&fleet.join("a").await).await;
+        refill(&fleet, "a").await;
+        let store = fleet.join("b").await;
+        fleet.sim.node("a").freeze();
+        let _shelves = upgrade(&store, || vec![3]).await;
+        fleet.sleep(20 * SECOND).await;
+        assert!(is_skipped(&fleet.system("b")));
+        fleet.sim.node("a").thaw();
+        fleet.sleep(30 * SECOND).await;
+        assert_eq!(problems_of(&fleet, "b"), [STALE]);
+        assert!(!is_skipped(&fleet.system("b")));
+    });
+}
+
 async fn start_fatal(store: &Store, node: SimNode) {
     let fatal = move || {
         node.kill();

@@ -305,6 +305,12 @@ fn accepted_file_remembers_earlier_releases() {
             "rewrite_states",
         ],
     );
+    fs::write(
+        &path,
+        text.replace("  $.sizes: set", "  $.sizes: set; alias widths"),
+    )
+    .unwrap();
+    fails_with(without_step.check(&path), &["widths", "is upgraded to"]);
     let kept = Vec::from_iter(text.lines().filter(|line| !line.starts_with("  earlier")));
     fs::write(&path, kept.join("\n")).unwrap();
     without_step.check(&path).unwrap();

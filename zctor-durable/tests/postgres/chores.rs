@@ -153,9 +153,17 @@ async fn retirement_stops_for_a_starting_node_and_then_leaves_only_rows() {
         &retirement.await.unwrap().unwrap_err().to_string(),
         &["(0 states, 100 waiting", "`back` runs it"],
     );
-    sql.batch_execute("DELETE FROM zctor_nodes WHERE id = 1; COMMIT")
-        .await
-        .unwrap();
+    let loss = "UPDATE zctor_nodes SET revoked = true, revoked_at = now() WHERE id = 1; COMMIT";
+    sql.batch_execute(loss).await.unwrap();
+    has(
+        &store.retire("Meter").await.unwrap_err().to_string(),
+        &["`back`", "may be frozen"],
+    );
+    // Its process returns and shuts down. Another one was lost long ago.
+    let ends = "INSERT INTO zctor_nodes (id, clock, process, slot, name, address, host, kinds, revoked, revoked_at)
+        VALUES (2, 1, 1, 9, 'back', '', '', '{}', true, now()),
+            (3, 2, 2, 9, 'dead', '', '', '{Meter}', true, now() - interval '11 min')";
+    sql.batch_execute(ends).await.unwrap();
 
     for name in ["Meter'; --{table}", "Meter\0"] {
         assert!(store.retire(name).await.unwrap_err().is_invalid_input());

@@ -8,13 +8,14 @@ use super::records::Records;
 use super::{Fault, Memory, on_purpose};
 use crate::backend::Answer;
 use crate::backend::chores::{
-    Chores, Deleted, Erasure, Part, STARTED, Swap, Swapped, replaced, runners,
+    Chores, Deleted, Erasure, Loss, Part, STARTED, Swap, Swapped, replaced, runners,
 };
 use crate::backend::page::{Page, PagedState};
 use crate::backend::records::{Address, Message, Slot};
 use crate::backend::roster::Roster;
 use crate::error::StoreError;
 use crate::ids::NodeId;
+use crate::time::WallTime;
 
 impl Memory {
     fn change<T: Send + 'static>(
@@ -46,6 +47,10 @@ impl Chores for Memory {
                 Roster::default()
             }
         })
+    }
+
+    fn last_loss(&self, kind: Arc<str>, now: WallTime) -> Answer<Option<Loss>> {
+        self.query_on(false, move |rows| rows.nodes.last_loss(&kind, now))
     }
 
     fn state_page(&self, from: Address, limit: usize) -> Answer<Page<PagedState>> {

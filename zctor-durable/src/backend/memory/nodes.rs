@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
+use crate::backend::chores::Loss;
 use crate::backend::records::Address;
 use crate::backend::roster::{
     Applicant, Change, Contact, Joined, KindVersions, MAX_NODES, Member, Roster, SHARDS, ShardRow,
@@ -19,6 +20,7 @@ struct NodeRow {
     member: Member,
     slot: u16,
     is_revoked: bool,
+    revoked_at: Option<WallTime>,
     /// The commit number that a joining node has seen, and the time at which one first saw it.
     sighting: (CommitNumber, WallTime),
     unreached: Vec<ProcessId>,
@@ -79,6 +81,7 @@ impl Nodes {
             }
             row.is_revoked |= row.member.contact.process == contact.process;
         }
+        self.date_revocations(now);
         let taken: HashSet<_> = self.live().map(|row| row.slot).collect();
         let free = (0..MAX_NODES as u16).find(|slot| !taken.contains(slot));
         Ok(free.map(|slot| Joined {
@@ -122,6 +125,7 @@ impl Nodes {
                 member,
                 slot,
                 is_revoked,
+                revoked_at: None,
                 sighting: (CommitNumber::ZERO, now),
                 unreached: Vec::new(),
             },
@@ -151,13 +155,34 @@ impl Nodes {
         })
     }
 
+    /// A process that has returned has a later row, which replaces the earlier one once it has the kind or has ended.
+    fn lost_hosts(&self, kind: &Arc<str>) -> impl Iterator<Item = &NodeRow> {
+        self.rows.values().filter(move |row| {
+            let replaces = |later: &NodeRow| {
+                later.member.contact.process == row.member.contact.process
+                    && later.member.clock > row.member.clock
+                    && (later.is_revoked || later.member.kinds.contains(kind))
+            };
+            row.is_revoked && row.member.kinds.contains(kind) && !self.rows.values().any(replaces)
+        })
+    }
+
     pub(super) fn last_lost_host(&self, kind: &Arc<str>) -> Option<IdClock> {
-        let is_lost = |row: &&NodeRow| row.is_revoked && row.member.kinds.contains(kind);
-        self.rows
-            .values()
-            .filter(is_lost)
-            .map(|row| row.member.clock)
-            .max()
+        self.lost_hosts(kind).map(|row| row.member.clock).max()
+    }
+
+    pub(super) fn last_loss(&self, kind: &Arc<str>, now: WallTime) -> Option<Loss> {
+        let losses = self.lost_hosts(kind).map(|row| Loss {
+            name: row.member.contact.name.clone(),
+            age: now - row.revoked_at.unwrap_or(now),
+        });
+        losses.min_by_key(|loss| loss.age)
+    }
+
+    pub(super) fn date_revocations(&mut self, now: WallTime) {
+        for row in self.rows.values_mut().filter(|row| row.is_revoked) {
+            row.revoked_at.get_or_insert(now);
+        }
     }
 
     /// Moves a fence. Returns false if it is not where `step` begins.

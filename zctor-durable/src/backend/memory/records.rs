@@ -121,6 +121,7 @@ impl Records {
         for change in &batch.changes {
             self.nodes.change(step, change);
         }
+        self.nodes.date_revocations(batch.now);
         batch.tables.iter().for_each(|rows| self.tables.write(rows));
         for (view, change) in &batch.marks {
             self.tables

@@ -16,17 +16,24 @@ use super::schema::{exists, literal};
 use super::statement::{Scope, Statement, bigint, escape, unescape};
 use super::{Postgres, Shared, nodes, pages, versions};
 use crate::backend::Answer;
-use crate::backend::chores::{Chores, Deleted, Erasure, Part, STARTED, Swap, Swapped};
+use crate::backend::chores::{Chores, Deleted, Erasure, Loss, Part, STARTED, Swap, Swapped};
 use crate::backend::page::{PAGE_BYTES, Page, PagedState};
 use crate::backend::records::{Address, Lane, Message, Slot};
 use crate::backend::roster::{Roster, SHARDS};
 use crate::backend::table::stamp::STAMP_OF;
 use crate::ids::NodeId;
+use crate::time::WallTime;
 
 impl Chores for Postgres {
     fn nodes(&self) -> Answer<Roster> {
         self.ask(ConnectionUse::Survey, "read", |connection, shared| {
             nodes::roster(connection, shared, true).boxed()
+        })
+    }
+
+    fn last_loss(&self, kind: Arc<str>, _: WallTime) -> Answer<Option<Loss>> {
+        self.ask(ConnectionUse::Survey, "read", |connection, shared| {
+            last_loss(connection, shared.scope(), kind).boxed()
         })
     }
 
@@ -67,6 +74,28 @@ fn seen(scope: Scope<'_>) -> String {
         Some(mark) => format!("{}, {}", mark.node.0, mark.number.0),
         None => "NULL, NULL".to_owned(),
     }
+}
+
+async fn last_loss(
+    connection: &Connection,
+    scope: Scope<'_>,
+    kind: Arc<str>,
+) -> Result<Option<Loss>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT name, (extract(epoch FROM clock_timestamp() - revoked_at) * 1000)::bigint {lost}
+        AND revoked_at IS NOT NULL AND {schema}.zctor_check_1({seen}) ORDER BY revoked_at DESC LIMIT 1",
+        lost = nodes::lost_hosts(scope.schema),
+        schema = scope.schema,
+        seen = seen(scope)
+    ));
+    let rows = connection.query(select.bind(&*kind)).await?;
+    let loss = |row: &Row| {
+        Ok(Loss {
+            name: row.try_get(0)?,
+            age: row.try_get(1)?,
+        })
+    };
+    rows.first().map(loss).transpose()
 }
 
 /// Closes the connection of a transaction that has not committed, so that no other call runs inside it.

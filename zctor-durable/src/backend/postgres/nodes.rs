@@ -65,14 +65,22 @@ pub(super) async fn fence(
     })
 }
 
+/// Returns the `FROM` and `WHERE` of the nodes that were revoked while they ran the kind `$1`. A process that
+/// has returned has a later row, which replaces the earlier one once it has the kind or has ended.
+pub(super) fn lost_hosts(schema: &str) -> String {
+    format!(
+        "FROM {schema}.zctor_nodes n WHERE n.revoked AND $1 = ANY (n.kinds) AND NOT EXISTS (
+            SELECT FROM {schema}.zctor_nodes later WHERE later.process = n.process AND later.clock > n.clock
+                AND (later.revoked OR $1 = ANY (later.kinds)))"
+    )
+}
+
 pub(super) async fn last_lost_host(
     connection: &Connection,
     schema: &str,
     kind: Arc<str>,
 ) -> Result<Option<IdClock>, Fault> {
-    let mut select = Statement::new(format!(
-        "SELECT max(clock) FROM {schema}.zctor_nodes WHERE revoked AND $1 = ANY (kinds)"
-    ));
+    let mut select = Statement::new(format!("SELECT max(clock) {}", lost_hosts(schema)));
     Ok(connection
         .query_one(select.bind(&*kind))
         .await?

@@ -12,11 +12,12 @@ use super::reads::blob;
 use super::tables::marks;
 use super::{Sqlite, closed, pages, writes};
 use crate::backend::Answer;
-use crate::backend::chores::{Chores, Deleted, Erasure, Part, Swap, Swapped, replaced};
+use crate::backend::chores::{Chores, Deleted, Erasure, Loss, Part, Swap, Swapped, replaced};
 use crate::backend::page::{Page, PagedState};
 use crate::backend::records::{Address, Lane, Message, Slot};
 use crate::backend::roster::Roster;
 use crate::ids::NodeId;
+use crate::time::WallTime;
 
 impl Sqlite {
     fn change<T: Send + 'static>(
@@ -50,6 +51,10 @@ impl Sqlite {
 impl Chores for Sqlite {
     fn nodes(&self) -> Answer<Roster> {
         Box::pin(ready(Ok(Roster::default())))
+    }
+
+    fn last_loss(&self, _: Arc<str>, _: WallTime) -> Answer<Option<Loss>> {
+        Box::pin(ready(Ok(None)))
     }
 
     fn state_page(&self, from: Address, limit: usize) -> Answer<Page<PagedState>> {

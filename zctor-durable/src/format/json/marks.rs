@@ -17,14 +17,14 @@ pub(super) const CHOSEN_NULL: &str = "\t\t";
 const SEAL: &str = "\t";
 
 /// Appends the seal, except to a lone string, so that `WHERE state = '"Done"'` still matches.
-pub(super) fn seal(json: &mut String) {
+pub(crate) fn seal(json: &mut String) {
     if !is_sealed(json) {
         json.push_str(SEAL);
     }
 }
 
 /// A lone string is considered sealed, because a refusal is better than a lost state.
-pub(super) fn is_sealed(json: &str) -> bool {
+pub(crate) fn is_sealed(json: &str) -> bool {
     json.ends_with(SEAL) || json.ends_with('"')
 }
 

@@ -46,7 +46,7 @@ mod written;
 
 pub(crate) use defaults::Defaults;
 pub(crate) use key::{decode_key, encode_key, fnv, shard_of, spelling};
-pub(crate) use marks::{is_same_state, unmarked};
+pub(crate) use marks::{is_same_state, is_sealed, seal, unmarked};
 pub(crate) use state::{Source, encode_state_with, encode_value, load_state_from};
 #[cfg(test)]
 pub(crate) use state::{encode_state, load_state};

@@ -270,9 +270,8 @@ fn changed(subject: &Subject, old: &Section, new: &Described<'_>, file: &Section
                 .help("this is safe if both handlers change nothing"),
         );
     }
-    if findings.iter().all(|finding| finding.verdict != Breaking) {
-        findings.extend(samples::check(subject, old, new));
-    }
+    let is_breaking = findings.iter().any(|finding| finding.verdict == Breaking);
+    findings.extend(samples::check(subject, old, new, is_breaking));
     findings
 }
 

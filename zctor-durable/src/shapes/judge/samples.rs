@@ -11,8 +11,14 @@ use crate::shapes::describe::Described;
 use crate::shapes::section::{Earlier, Role, Section, Shape, Subject, escape, name_at};
 use crate::shapes::steady::steady;
 
-/// Returns a finding for the first sample that is refused or changed.
-pub(super) fn check(subject: &Subject, old: &Section, new: &Described<'_>) -> Option<Finding> {
+/// Returns a finding for the first sample that is refused or changed, unless a breaking change of the shape
+/// explains it. No shape shows the upgrade's steps, so the samples of former versions have a separate finding.
+pub(super) fn check(
+    subject: &Subject,
+    old: &Section,
+    new: &Described<'_>,
+    is_explained: bool,
+) -> Vec<Finding> {
     let role = subject.role;
     let report = |sample: &Earlier, release: &str, remedy: &str| {
         let error = read(role, sample, old, new).err()?;
@@ -35,13 +41,22 @@ pub(super) fn check(subject: &Subject, old: &Section, new: &Described<'_>) -> Op
                 .help(help),
         )
     };
-    let last = last_samples(role, old)
-        .find_map(|sample| report(&sample, "the last release", way_out(role)));
-    last.or_else(|| {
+    let earlier = |has_former_version: bool| {
         old.earlier
             .iter()
+            .filter(|sample| {
+                has_former_version == (sample.version.is_some() && sample.version != old.version)
+            })
             .find_map(|sample| report(sample, "an earlier release", &forgetting(role)))
-    })
+    };
+    let mut findings = Vec::new();
+    if !is_explained {
+        let last = last_samples(role, old)
+            .find_map(|sample| report(&sample, "the last release", way_out(role)));
+        findings.extend(last.or_else(|| earlier(false)));
+    }
+    findings.extend(earlier(true));
+    findings
 }
 
 /// Returns the old samples that the new release reads, and that show something that its own samples do not.
