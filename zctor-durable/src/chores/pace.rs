@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::backend::Answer;
 use crate::backoff::Backoff;
+use crate::engine::queue::yield_now;
 use crate::engine::shared::Engine;
 use crate::error::{ErrorKind, StoreError};
 use crate::ids::NodeId;
@@ -11,6 +12,8 @@ use crate::ids::NodeId;
 /// A chore pauses for so many times the duration of a step. So even a step that stops all other calls
 /// leaves them six sevenths of the time.
 const PAUSE_FACTOR: u32 = 6;
+/// On a shared store, other calls commit during a step, and most of its duration is spent waiting.
+const SHARED_PAUSE_FACTOR: u32 = 2;
 const MIN_PAUSE: Duration = Duration::from_millis(1);
 const MAX_PAUSE: Duration = Duration::from_secs(5);
 
@@ -63,8 +66,20 @@ impl<'a> Pace<'a> {
         if engine.since(self.logged_at) >= LOG_INTERVAL {
             self.log(&progress);
         }
-        self.sleep((took * PAUSE_FACTOR).clamp(MIN_PAUSE, MAX_PAUSE))
+        let factor = if engine.is_shared() {
+            SHARED_PAUSE_FACTOR
+        } else {
+            PAUSE_FACTOR
+        };
+        self.sleep((took * factor).clamp(MIN_PAUSE, MAX_PAUSE))
             .await
+    }
+
+    /// Lets other tasks run. Their time does not count toward this step, or it would lengthen the pause.
+    pub(super) async fn yield_now(&mut self) {
+        let yielded_at = self.engine.system.now();
+        yield_now().await;
+        self.step_begun += self.engine.since(yielded_at);
     }
 
     /// Waits for the next attempt of a step, or returns the error if there is none.

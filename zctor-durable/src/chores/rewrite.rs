@@ -13,7 +13,6 @@ use super::pace::{Pace, sole_fence};
 use crate::backend::chores::{Swap, runners};
 use crate::backend::page::{Page, PagedState};
 use crate::backend::records::{Address, StateRow};
-use crate::engine::queue::yield_now;
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
 use crate::format::json::{is_same_state, is_sealed, seal};
@@ -189,7 +188,7 @@ impl Rewrite<'_> {
             }
             if bytes_of_poll >= BYTES_PER_POLL {
                 bytes_of_poll = 0;
-                yield_now().await;
+                self.pace.yield_now().await;
             }
         }
         swaps
