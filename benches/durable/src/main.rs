@@ -10,6 +10,7 @@ mod address;
 mod baselines;
 mod chores;
 mod client;
+mod commits;
 mod compare;
 mod crowd;
 mod gauges;
@@ -47,6 +48,10 @@ fn main() {
         ["serve", name] => threads().block_on(serve::serve(name, &options)),
         ["start", keys, file] => {
             threads().block_on(scale::start(keys.parse().unwrap(), file.as_ref()));
+        }
+        ["commits", message, lines, calls] => {
+            let (lines, calls) = (lines.parse().unwrap(), calls.parse().unwrap());
+            threads().block_on(commits::run(Folder::new().path(), message, lines, calls));
         }
         ["scale"] => scale::curve(Folder::new().path()),
         ["old"] => threads().block_on(old_store::on_sqlite(Folder::new().path(), &options)),
