@@ -7,8 +7,8 @@ use zctor::extend::guard::plain;
 
 use crate::error::CodecError;
 use crate::fingerprint::Hash;
-use crate::format::{Compact, Format, read_all};
-use crate::values::{Codec, ReplyCodec};
+use crate::format::{Compact, Format, Logged, read_all};
+use crate::values::{Codec, RemoteField, ReplyCodec, field};
 use crate::vocabulary::{ShapeAt, Vocabulary};
 
 /// The number of differences that a mismatch lists.
@@ -85,6 +85,15 @@ impl Schema {
             evolvable: F::EVOLVABLE,
             variants: BTreeMap::new(),
         }
+    }
+
+    /// Returns the schema of a stored message whose only field is a `T`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_value<T: RemoteField>() -> Self {
+        let mut schema = Schema::new::<Logged>("");
+        schema.variant("").field("", field::<T, Logged>());
+        schema
     }
 
     /// Adds a tell without fields, and returns it.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use zctor::extend::Applier;
 use zctor::extend::guard::{lock, plain};
 use zctor::{HandledBy, System};
-use zctor_codec::__private::{Logged, field};
 use zctor_codec::{CodecError, HeldReply, Remote, Schema, decode_value};
 
 use super::shared::KindState;
@@ -64,19 +63,12 @@ where
         check_key: check_key::<P::Key>,
         repack_state: repack::<S>,
         state_text: |bytes| json::encode_value::<S>(&decode_value(bytes).map_err(text)?),
-        state_schema: schema_of::<S>,
+        state_schema: Schema::of_value::<S>,
         reload: Box::new(move |row| json::encode_value(&loader.decode::<S>(row)?)),
         version: kind.settings.version,
         view: Box::new(move |at| view_computer::<P, S>(&system, Arc::clone(&kind), at)),
     });
     program
-}
-
-/// Returns the schema of a message whose only field is a state.
-fn schema_of<S: DurableState>() -> Schema {
-    let mut schema = Schema::new::<Logged>("");
-    schema.variant("").field("", field::<S, Logged>());
-    schema
 }
 
 fn text(error: CodecError) -> String {
