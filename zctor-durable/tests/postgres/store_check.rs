@@ -66,6 +66,7 @@ fn read_only_role_checks_an_unmigrated_live_store_through_a_pooler() {
         ALTER ROLE reader SET default_transaction_read_only = on;
         GRANT USAGE ON SCHEMA zctor TO reader;
         GRANT SELECT ON ALL TABLES IN SCHEMA zctor TO reader;
+        GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA zctor TO reader;
         DROP VIEW zctor.zctor_migrations;
         UPDATE zctor.zctor_states SET version = 1 WHERE key = '4'",
         server.password()

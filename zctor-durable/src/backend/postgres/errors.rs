@@ -86,10 +86,6 @@ impl Fault {
         self.rollback_code() == Some(LOCKED)
     }
 
-    pub(super) fn is_schema_locked(&self) -> bool {
-        self.rollback_code() == Some(SCHEMA_LOCKED)
-    }
-
     pub(super) fn is_statement_timeout(&self) -> bool {
         self.rollback_code() == Some(CANCELLED)
     }

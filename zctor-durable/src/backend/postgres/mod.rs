@@ -4,6 +4,7 @@
 //! in the session, so a pooler may run the next one on another connection. Most statements call the functions
 //! in `migrations/`, whose plans the server keeps.
 
+mod callers;
 mod chores;
 mod connection;
 pub(crate) mod copy;

@@ -8,12 +8,12 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::{Fault, ISOLATION_REMEDY};
-use super::migrations::{MIGRATIONS, is_optional, required};
+use super::migrations::{MIGRATIONS, is_optional, required, risk_without};
 use super::schema::{
     self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, TURN, fill_in, identifier, in_turn,
 };
 use super::statement::Statement;
-use super::{Target, indexes};
+use super::{Target, callers, indexes};
 use crate::backend::migration::{FORMAT, Migration};
 
 /// The first version with `gen_random_uuid`, as in `server_version_num`.
@@ -30,8 +30,6 @@ struct Progress {
     has_store: bool,
     may_migrate: bool,
     applied: usize,
-    /// Below `applied` in a store of a release that kept no list.
-    recorded: usize,
 }
 
 impl Progress {
@@ -49,7 +47,6 @@ impl Progress {
             has_store: found.try_get(0)?,
             may_migrate: found.try_get(1)?,
             applied: recognized.max(recorded) as usize,
-            recorded: recorded as usize,
         })
     }
 }
@@ -63,71 +60,76 @@ pub(super) async fn prepare(
     let risks = check_settings(connection).await?;
     let schema = target.schema();
     let progress = Progress::of(connection, schema).await?;
-    let sql = |wait| in_turn(&schema::migrate(schema, migrations), wait);
+    let required = required(migrations);
+    let wait = if progress.applied < required {
+        TURN
+    } else {
+        BRIEF_TURN
+    };
+    let sql = |count| in_turn(&schema::migrate(schema, &migrations[..count]), wait);
     if !progress.has_store {
-        connection.run_script(&sql(TURN), CREATION).await?;
+        connection
+            .run_script(&sql(migrations.len()), CREATION)
+            .await?;
         check_row(connection, target).await?;
     } else {
         // First, because a migration would get in the way of a restore.
         check_row(connection, target).await?;
         let missing = migrations.get(progress.applied..).unwrap_or_default();
         if let Some(needed) = missing.iter().find(|it| !is_optional(it)) {
-            migrate(connection, schema, &sql(TURN), needed.name).await?;
-        } else if !missing.is_empty() {
-            add_versions(connection, target, &progress, &sql(BRIEF_TURN)).await?;
-        } else if progress.recorded < migrations.len() && progress.may_migrate {
-            add_list(connection, target, &sql(Duration::ZERO)).await?;
+            migrate(connection, schema, &sql(required), needed.name).await?;
+        }
+        // One by one, so that a failure does not undo the migrations before it.
+        for at in progress.applied.max(required)..migrations.len() {
+            if !add_optional(
+                connection,
+                target,
+                &progress,
+                &sql(at + 1),
+                &migrations[at..],
+            )
+            .await?
+            {
+                break;
+            }
         }
     }
+    callers::restrict(connection, target, wait).await?;
     let wanted = migrations.iter().filter_map(Index::of).collect();
     tokio::spawn(indexes::build(target.clone(), wanted));
     Ok(risks)
 }
 
-/// Applies the optional migration, or logs why this node starts without it.
-async fn add_versions(
+/// Applies the first missing migration, or logs why this node starts without them and returns false.
+async fn add_optional(
     connection: &Connection,
     target: &Target,
     progress: &Progress,
     sql: &str,
-) -> Result<(), Fault> {
+    missing: &[Migration],
+) -> Result<bool, Fault> {
     let cause = if progress.may_migrate {
         match connection.run_script(sql, CREATION).await {
             Err(fault) if !fault.needs_new_connection() => {
                 fault.explain("migrate", target).to_string()
             }
-            result => return result,
+            result => return result.map(|()| true),
         }
     } else {
         "its role may not change the schema".to_owned()
     };
+    let names = Vec::from_iter(missing.iter().map(|it| it.name)).join("` and `");
+    let risks = Vec::from_iter(missing.iter().map(risk_without)).join(", and ");
+    let plural = if missing.len() > 1 { "s" } else { "" };
     target.report(
         LogEntry::warn("durable"),
         format_args!(
-            "this node starts without the optional migration `0003_versions` ({cause}), so an older node may get \
-             keys that it cannot read; before you raise the version of a state, have an administrator run the SQL \
-             that `zctor-durable schema {}` prints, and then restart one node",
+            "this node starts without the optional migration{plural} `{names}` ({cause}), so {risks}; have an \
+             administrator run the SQL that `zctor-durable schema {}` prints, and then restart one node",
             plain(target.schema())
         ),
     );
-    Ok(())
-}
-
-/// Adds the list to a store that lacks nothing else. A node works without it, so a refusal is no error.
-async fn add_list(connection: &Connection, target: &Target, sql: &str) -> Result<(), Fault> {
-    let Err(fault) = connection.run_script(sql, CREATION).await else {
-        return Ok(());
-    };
-    if fault.needs_new_connection() {
-        return Err(fault);
-    }
-    if !fault.is_missing_right() && !fault.is_schema_locked() {
-        let error = fault.explain("create a view in", target);
-        let warning =
-            format_args!("this node starts without the optional view `zctor_migrations`: {error}");
-        target.report(LogEntry::warn("durable"), warning);
-    }
-    Ok(())
+    Ok(false)
 }
 
 async fn check_row(connection: &Connection, target: &Target) -> Result<(), Fault> {

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
+use super::callers;
 use super::migrations::{MIGRATIONS, required};
 use crate::backend::migration::{Migration, values};
 
@@ -118,6 +119,7 @@ pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> Str
         .replace("{recorded}", RECORDED)
         .replace("{store_text}", &literal(&qualified(schema, "zctor_store")))
         .replace("{rights}", include_str!("sql/rights.sql"))
+        .replace("{callers}", &callers::block("is_new"))
         .replace("{is_added}", "starts_with(c.relname, 'zctor_')");
     fill_in(&sql, schema)
 }
@@ -158,7 +160,14 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     let settings = format!("{PLAN_SETTINGS} SET lock_timeout = '3s'");
     // A commit waits only briefly for a user's row, because all enums share it.
     let table_settings = format!("{PLAN_SETTINGS} SET lock_timeout = '50ms' SET row_security = on");
-    sql.replace("{recognized}", &recognized)
+    let catalogue = include_str!("sql/catalogue.sql");
+    let functions = catalogue.find("IF NOT {has_functions}").unwrap_or_default();
+    let catalogue_functions =
+        catalogue[functions..].replace("{has_functions}", &has(schema, "zctor_select_1"));
+    sql.replace("{catalogue_functions}", &catalogue_functions)
+        .replace("{callers}", &callers::block("false"))
+        .replace("{users}", concat!("\n", include_str!("sql/users.sql")))
+        .replace("{recognized}", &recognized)
         .replace("{has_store}", &exists(schema, "zctor_store"))
         .replace(
             "{has_list}",

@@ -6,11 +6,22 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0001_store": "tables", "nodes", "commit", "reads"),
     migration!("0002_delivery": "members", "checks", "delivery", "calls", "support"),
     migration!("0003_versions"),
+    migration!("0004_operations": "rights", "statements", "servers"),
 ];
 
 /// A node starts without this migration if it cannot apply it.
 pub(super) fn is_optional(migration: &Migration) -> bool {
-    migration.name == "0003_versions"
+    matches!(migration.name, "0003_versions" | "0004_operations")
+}
+
+/// Returns what a store risks without this optional migration.
+pub(super) fn risk_without(migration: &Migration) -> &'static str {
+    match migration.name {
+        "0003_versions" => {
+            "an older node may get keys that it cannot read once you raise the version of a state"
+        }
+        _ => "the store lacks corrections for the administration of its database",
+    }
 }
 
 /// Returns the number of the last migration that a node needs.

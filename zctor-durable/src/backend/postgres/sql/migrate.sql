@@ -7,6 +7,8 @@
 --   GRANT USAGE ON SCHEMA {schema} TO service;
 --   GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {schema} TO service;
 --   GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {schema} TO service;
+--
+-- Then run this again, so that no other role may call the functions.
 
 DO $create$
 DECLARE
@@ -14,6 +16,7 @@ DECLARE
     applied integer;
     recorded integer := 0;
     earlier oid[];
+    is_new boolean;
 BEGIN
 
 IF current_setting('server_encoding') <> 'UTF8' THEN
@@ -28,7 +31,8 @@ IF NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = {schema_text}) THEN
     CREATE SCHEMA {schema};
 END IF;
 
-IF {has_store} THEN
+is_new := NOT {has_store};
+IF NOT is_new THEN
     IF EXISTS (SELECT FROM {schema}.zctor_store WHERE format <> 1) THEN
         RETURN;
     END IF;
@@ -53,8 +57,9 @@ BEGIN
     SELECT m.number, m.name, {schema_text}::text AS applied_in FROM ({values}) m(number, name)
     WHERE {store_text}::regclass IS NOT NULL;
 EXCEPTION WHEN insufficient_privilege THEN
-    -- Another role may own the view. The first three migrations are recognized without it.
-    IF {latest} > 3 THEN
+    -- Another role may own the view. The first three migrations are recognized without it, and later
+    -- optional ones are only repeated.
+    IF {required} > 3 THEN
         RAISE;
     END IF;
 END;
@@ -64,6 +69,8 @@ ELSIF applied < {latest} THEN
     RAISE WARNING 'an optional migration was skipped; run this as the role that owns the tables of the store';
 END IF;
 
+-- A new store does not know its service yet, which may get only the tables and rely on PUBLIC for the rest.
+{callers}
 PERFORM set_config('lock_timeout', patience, true);
 END
 $create$;

@@ -77,7 +77,7 @@ PERFORM pg_advisory_xact_lock(525654585202);
 PERFORM set_config('lock_timeout', '2s', true);
 earlier := {{objects}};
 
-{catalogue}\n{tables}\n{rights}
+{{callers}}\n{catalogue}\n{tables}\n{rights}
 -- Last, because running nodes cannot change these rows until the commit.
 DELETE FROM {{schema}}.zctor_view_marks WHERE name = ANY (created || altered);
 PERFORM set_config('lock_timeout', patience, true);

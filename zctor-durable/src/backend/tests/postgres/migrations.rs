@@ -114,7 +114,7 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
             }
         });
         if release == "db44560" {
-            // The nodes skip the list while another test has the advisory lock.
+            // The nodes skip optional migrations while another test has the advisory lock.
             SERVER.sql(&schema::sql(name));
         }
         assert_eq!(catalogue(name), expected, "{release}");
@@ -168,7 +168,7 @@ fn migration_widens_no_right() {
             bool_or(has_function_privilege('public', oid, 'EXECUTE'))
          FROM pg_proc WHERE pronamespace = '{name}'::regnamespace"
     );
-    assert_eq!(SERVER.sql(&rights), "t|f|f|f");
+    assert_eq!(SERVER.sql(&rights), "f|f|f|f");
 
     let function = format!("{name}.zctor_timeline_1");
     SERVER.sql(&format!("REVOKE ALL ON FUNCTION {function} FROM {name}; GRANT ALL ON FUNCTION {function} TO pg_monitor"));
@@ -183,7 +183,7 @@ fn migration_widens_no_right() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn start_skips_a_list_that_is_locked_or_refused() {
+fn start_skips_optional_work_that_is_locked_or_refused() {
     // Advisory locks and event triggers affect a whole database.
     let database = new_schema();
     SERVER.sql(&format!("CREATE DATABASE {database}"));
@@ -196,7 +196,7 @@ fn start_skips_a_list_that_is_locked_or_refused() {
     };
     let log_of_start = || log(url.clone());
     let create = schema::sql("zctor");
-    sql(&create);
+    sql(&create.repeat(2));
     let mut dump = SERVER.folder().command("pg_dump");
     sql(&zctor_rig::run(dump.args([
         "--clean",
@@ -208,16 +208,27 @@ fn start_skips_a_list_that_is_locked_or_refused() {
     sql("DROP VIEW zctor.zctor_migrations");
 
     let copy = Frozen::at(&url, &create);
-    assert_eq!(log_of_start(), "");
+    assert!(log_of_start().contains("migration `0004_operations`"));
     assert!(error_of(&schema::in_turn("", Duration::ZERO)).contains("advisory lock"));
     assert!(copy.runs("ROLLBACK"));
 
+    sql("GRANT ALL ON FUNCTION zctor.zctor_select_1 TO PUBLIC");
     sql("CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no DDL'; END $$;
          CREATE EVENT TRIGGER refuse ON ddl_command_start EXECUTE FUNCTION refuse()");
-    assert_eq!(log_of_start().matches("no DDL").count(), 1);
+    assert_eq!(log_of_start().matches("no DDL").count(), 2);
     sql("DROP EVENT TRIGGER refuse");
     assert_eq!(log_of_start(), "");
-    assert_eq!(sql("SELECT count(*) FROM zctor.zctor_migrations"), "3");
+    assert_eq!(
+        sql("SELECT count(*) FROM zctor.zctor_migrations"),
+        MIGRATIONS.len().to_string()
+    );
+
+    // As after a restore without privileges.
+    sql("GRANT ALL ON FUNCTION zctor.zctor_select_1 TO PUBLIC");
+    assert_eq!(log_of_start(), "");
+    let is_open =
+        "SELECT has_function_privilege('public', 'zctor.zctor_select_1'::regproc, 'EXECUTE')";
+    assert_eq!(sql(is_open), "f");
 }
 
 #[test]
@@ -229,7 +240,7 @@ fn tables_of_versions_get_row_security_and_no_default_privileges() {
     grant(&name);
     SERVER.sql(&format!(
         "CREATE ROLE {name}_guest; GRANT USAGE ON SCHEMA {name} TO PUBLIC;
-         GRANT ALL ON {name}.zctor_nodes TO {name}_guest;
+         GRANT ALL ON {name}.zctor_nodes, {name}.zctor_states TO {name}_guest;
          ALTER DEFAULT PRIVILEGES IN SCHEMA {name} GRANT ALL ON TABLES TO PUBLIC, pg_monitor;
          ALTER TABLE {name}.zctor_nodes ENABLE ROW LEVEL SECURITY;
          CREATE POLICY service ON {name}.zctor_nodes TO {name} USING (true);
@@ -254,6 +265,20 @@ fn start_skips_an_optional_migration_that_fails() {
     restore("db44560", &name);
     SERVER.sql(&format!("CREATE DOMAIN {name}.zctor_shard_versions text"));
     assert!(!join(&url, 2).roster().keeps_versions);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn optional_migration_that_fails_leaves_the_earlier_ones_applied() {
+    let (name, url) = new_store();
+    restore("format-1", &name);
+    let steps = MIGRATIONS.to_vec().leak();
+    steps[3].sql = "RAISE 'as ordered';";
+    start_with(&url, steps).unwrap();
+    assert_eq!(
+        SERVER.sql(&format!("SELECT max(number) FROM {name}.zctor_migrations")),
+        "3"
+    );
 }
 
 /// Returns the name and the URL of a store whose role owns it, and is no superuser.

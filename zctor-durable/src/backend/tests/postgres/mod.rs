@@ -9,6 +9,7 @@ mod migrations;
 mod opening;
 mod plans;
 pub(super) mod rig;
+mod rights;
 mod scans;
 mod schema_copies;
 mod table_locks;
