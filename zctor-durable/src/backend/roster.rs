@@ -15,8 +15,9 @@ use crate::time::WallTime;
 
 pub(crate) const SHARDS: usize = 256;
 
-/// The most live nodes, because an ID has ten bits for its node.
-pub(crate) const MAX_NODES: usize = 1_024;
+/// The most live nodes: each connects to all others, and a cluster allows it 256 peers. An ID has ten bits for
+/// its node's slot, and nodes up to 0.1.3 may take any of those slots.
+pub(crate) const MAX_NODES: usize = 257;
 
 /// The part of a database that only a shared store has.
 pub(crate) trait Registry: Send + Sync + 'static {

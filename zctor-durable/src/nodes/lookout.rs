@@ -125,7 +125,8 @@ impl Lookout {
                 self.members.push_front(member.contact.process);
             }
         }
-        self.members.truncate(MAX_NODES);
+        // The list also has former members.
+        self.members.truncate(4 * MAX_NODES);
     }
 
     /// Returns the reports of the nodes that serve this store, or a copy of it.

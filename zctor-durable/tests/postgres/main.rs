@@ -14,6 +14,7 @@ mod large_keys;
 #[path = "../durable/meter.rs"]
 mod meter;
 mod names;
+mod node_limit;
 #[allow(dead_code)]
 #[path = "../durable/notebook.rs"]
 mod notebook;
