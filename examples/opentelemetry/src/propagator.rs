@@ -14,7 +14,13 @@ impl zctor_durable::TracePropagator for TraceParent {
     fn context(&self, span: &Span) -> Option<String> {
         let mut headers = HashMap::new();
         TraceContextPropagator::new().inject_context(&span.context(), &mut headers);
-        headers.remove("traceparent")
+        let parent = headers.remove("traceparent")?;
+        let state = headers.remove("tracestate").unwrap_or_default();
+        Some(format!("{parent}\n{state}"))
+    }
+
+    fn has_tracestate(&self) -> bool {
+        true
     }
 
     fn set_parent(&self, span: &Span, context: &str) {
@@ -28,6 +34,10 @@ impl zctor_durable::TracePropagator for TraceParent {
 }
 
 fn parse(context: &str) -> opentelemetry::Context {
-    let headers = HashMap::from([("traceparent".to_owned(), context.to_owned())]);
+    let (parent, state) = context.split_once('\n').unwrap_or((context, ""));
+    let headers = HashMap::from([
+        ("traceparent".to_owned(), parent.to_owned()),
+        ("tracestate".to_owned(), state.to_owned()),
+    ]);
     TraceContextPropagator::new().extract(&headers)
 }

@@ -12,3 +12,5 @@ pub(crate) mod messages;
 pub(crate) mod packed;
 #[cfg(feature = "test")]
 pub(crate) mod repack;
+#[cfg(feature = "tracing")]
+pub(crate) mod trace;

@@ -74,16 +74,62 @@ impl TracePropagator for Paths {
     }
 }
 
+/// Sends an oversized `tracestate`, and attaches a span only if the entries that fit have arrived.
+struct WithState(Paths);
+
+impl WithState {
+    fn line() -> String {
+        format!("\na={},b={}", "x".repeat(253), "y".repeat(254))
+    }
+}
+
+impl TracePropagator for WithState {
+    fn context(&self, span: &Span) -> Option<String> {
+        let (id, excess) = (self.0.context(span)?, "z".repeat(200));
+        Some(format!("{id}{},c={excess}", Self::line()))
+    }
+
+    fn has_tracestate(&self) -> bool {
+        true
+    }
+
+    fn set_parent(&self, span: &Span, context: &str) {
+        self.0
+            .set_parent(span, context.strip_suffix(&Self::line()).unwrap());
+    }
+
+    fn add_link(&self, span: &Span, context: &str) {
+        self.0
+            .add_link(span, context.strip_suffix(&Self::line()).unwrap());
+    }
+}
+
+fn propagate(store: &Store, paths: &Paths, has_state: bool) {
+    match has_state {
+        true => store.propagate_traces(WithState(paths.clone())),
+        false => store.propagate_traces(paths.clone()),
+    }
+}
+
+/// The results of `has_tracestate` at the sender and at the receiver.
+const PAIRS: [(bool, bool); 3] = [(false, false), (true, true), (true, false)];
+
 fn request() -> Span {
     info_span!("request", otel.name = %"POST")
 }
 
 #[test]
 fn workflow_is_one_trace_across_a_restart() {
+    for (before, after) in PAIRS {
+        check_workflow(before, after);
+    }
+}
+
+fn check_workflow(before: bool, after: bool) {
     let paths = Paths::record(|paths| {
         in_memory_once(async |rig| {
             let office = rig.office().await;
-            office.store.propagate_traces(paths.clone());
+            propagate(&office.store, paths, before);
             rig.world.set_broken(true);
             let plans = [
                 ask(1, "n", &[crate::notebook::Step::FailIfBroken]),
@@ -98,7 +144,7 @@ fn workflow_is_one_trace_across_a_restart() {
             rig.sleep(SECOND).await;
             rig.stop().await;
             rig.world.set_broken(false);
-            rig.office().await.store.propagate_traces(paths.clone());
+            propagate(&rig.office().await.store, paths, after);
             rig.sleep(MINUTE).await;
         });
     });
@@ -120,11 +166,17 @@ fn workflow_is_one_trace_across_a_restart() {
 
 #[test]
 fn forwarded_call_continues_its_trace_and_matches_its_receipt() {
+    for (caller, owner) in PAIRS {
+        check_forwarded_call(caller, owner);
+    }
+}
+
+fn check_forwarded_call(caller: bool, owner: bool) {
     let paths = Paths::record(|paths| {
         on_fleet_once(async |fleet| {
-            fleet.host("a").await.store.propagate_traces(paths.clone());
+            propagate(&fleet.host("a").await.store, paths, owner);
             let store = fleet.join("web").await;
-            store.propagate_traces(paths.clone());
+            propagate(&store, paths, caller);
             let notebook = Notebook::durable_client(&store).await.unwrap().get("n");
             let chain = (0..33).fold(vec![], |steps, _| vec![ToSelf(steps)]);
             for _ in 0..2 {

@@ -1,0 +1,167 @@
+//! [`Stamp`]: the context of a trace in an encoded message. This is a stored format.
+//!
+//! The context is in the *names* of further fields, whose values are `None`. Each release skips such fields, and
+//! leaves them out of the digest of a receipt. Each name begins with the byte 255, which no other name has, and
+//! the number of stored messages in the trace so far. Then follows one of these:
+//!
+//! - the byte 254, and a part of the `tracestate`;
+//! - the whole context, if it fits;
+//! - the byte 255, and a part of a longer context.
+//!
+//! 0.1.3 reads only the last field, and only if that rest is UTF-8. So it gets a whole context or none.
+
+const MARK: u8 = 0xff;
+const STATE_PART: u8 = 0xfe;
+const CONTEXT_PART: u8 = 0xff;
+
+/// The length and the value of a field that is `None`.
+const NONE: [u8; 5] = [1, 0, 0, 0, 0xc0];
+
+/// The bytes of a name after its first two.
+const CAPACITY: usize = 253;
+
+const MAX_CONTEXT: usize = 1_024;
+
+/// W3C Trace Context asks for this much, and that long entries are the first to be dropped.
+const MAX_STATE: usize = 512;
+const LONG_ENTRY: usize = 128;
+
+pub(crate) struct Stamp {
+    pub(crate) hops: u8,
+    pub(crate) context: String,
+    /// The W3C `tracestate`, which may be empty.
+    pub(crate) state: String,
+}
+
+impl Stamp {
+    pub(crate) fn read(message: &[u8]) -> Option<Stamp> {
+        let (mut hops, mut context, mut state) = (None, Vec::new(), Vec::new());
+        for (name, _) in zctor_codec::fields_of(message)? {
+            match name {
+                [MARK, _, STATE_PART, part @ ..] => state.extend_from_slice(part),
+                [MARK, count, CONTEXT_PART, part @ ..] | [MARK, count, part @ ..] => {
+                    hops = Some(*count);
+                    context.extend_from_slice(part);
+                }
+                _ => {}
+            }
+        }
+        Some(Stamp {
+            hops: hops?,
+            context: String::from_utf8(context).ok()?,
+            state: String::from_utf8(state).unwrap_or_default(),
+        })
+    }
+
+    /// Appends the fields to a message that has no stamp yet.
+    pub(crate) fn write(&self, message: &mut Vec<u8>) {
+        let context = self.context.as_bytes();
+        if context.len() > MAX_CONTEXT {
+            return;
+        }
+        let mut field = |kind: &[u8], part: &[u8]| {
+            message.extend([(2 + kind.len() + part.len()) as u8, MARK, self.hops]);
+            message.extend(kind.iter().chain(part).chain(&NONE));
+        };
+        for part in shorten(&self.state).as_bytes().chunks(CAPACITY - 1) {
+            field(&[STATE_PART], part);
+        }
+        if context.len() <= CAPACITY {
+            field(&[], context);
+        } else {
+            for part in context.chunks(CAPACITY - 1) {
+                field(&[CONTEXT_PART], part);
+            }
+        }
+    }
+}
+
+/// Drops entries from the end of a `tracestate` until it fits, the long entries first.
+fn shorten(state: &str) -> String {
+    let mut excess = state.len().saturating_sub(MAX_STATE);
+    if excess == 0 {
+        return state.to_owned();
+    }
+    let mut entries = Vec::from_iter(state.rsplit(','));
+    for only_long in [true, false] {
+        entries.retain(|entry| {
+            let stays = excess == 0 || (only_long && entry.len() <= LONG_ENTRY);
+            if !stays {
+                excess = excess.saturating_sub(entry.len() + 1);
+            }
+            stays
+        });
+    }
+    entries.reverse();
+    entries.join(",")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Stamp;
+
+    const MESSAGE: &[u8] = b"\x01V\x01a\x01\0\0\0\x07";
+
+    fn stamped(context: &str, state: &str) -> Vec<u8> {
+        let mut message = MESSAGE.to_vec();
+        let stamp = Stamp {
+            hops: 3,
+            context: context.to_owned(),
+            state: state.to_owned(),
+        };
+        stamp.write(&mut message);
+        assert_eq!(zctor_codec::digest(&message), zctor_codec::digest(MESSAGE));
+        message
+    }
+
+    /// The reader of 0.1.3.
+    fn released(message: &[u8]) -> Option<(u8, &str)> {
+        match zctor_codec::fields_of(message)?.pop()? {
+            ([0xff, hops, context @ ..], _) => Some((*hops, str::from_utf8(context).ok()?)),
+            _ => None,
+        }
+    }
+
+    #[test]
+    fn known_stamps_keep_their_bytes() {
+        let context = b"\x04\xff\x03id\x01\0\0\0\xc0";
+        let state = b"\x06\xff\x03\xfea=b\x01\0\0\0\xc0";
+        assert_eq!(stamped("id", ""), [MESSAGE, context].concat());
+        assert_eq!(stamped("id", "a=b"), [MESSAGE, state, context].concat());
+    }
+
+    #[test]
+    fn each_length_returns_and_released_reader_gets_whole_context_or_none() {
+        let text = |length: usize| "x".repeat(length % 2) + &"é".repeat(length / 2);
+        for length in 0..=1_024 {
+            let (context, state) = (text(length), text(512 - length / 2));
+            let message = stamped(&context, &state);
+            assert_eq!(
+                released(&message),
+                (length <= 253).then_some((3, &*context))
+            );
+            let read = Stamp::read(&message).unwrap();
+            assert_eq!((read.hops, read.context, read.state), (3, context, state));
+        }
+        assert_eq!(stamped(&text(1_025), "a=b"), MESSAGE);
+        assert!(Stamp::read(MESSAGE).is_none());
+    }
+
+    #[test]
+    fn oversized_state_loses_long_entries_and_then_the_last() {
+        let state = |lengths: &[usize]| {
+            Vec::from_iter(lengths.iter().map(|it| format!("k={}", "v".repeat(it - 2)))).join(",")
+        };
+        let cases: [(&[usize], &[usize]); 5] = [
+            (&[255, 256], &[255, 256]),
+            (&[256, 256], &[256]),
+            (&[200, 201, 202, 9], &[200, 201, 9]),
+            (&[129, 128, 128, 128, 125, 3], &[128, 128, 128, 125]),
+            (&[9_000], &[]),
+        ];
+        for (sent, kept) in cases {
+            let read = Stamp::read(&stamped("id", &state(sent))).unwrap();
+            assert_eq!((&*read.context, read.state), ("id", state(kept)));
+        }
+    }
+}
