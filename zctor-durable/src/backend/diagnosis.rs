@@ -20,12 +20,14 @@ pub(crate) enum Cause {
     Standby(String),
     /// Without a table, the lock is on a row.
     Lock {
-        session: String,
+        holder: Holder,
         table: Option<String>,
     },
     Snapshot {
-        session: String,
+        holder: Holder,
     },
+    /// Describes a change to one of the store's tables, and its remedy.
+    Altered(String),
     /// Even a statement that does nothing takes long.
     Latency,
     /// The search for the cause gets no answer either.
@@ -34,13 +36,21 @@ pub(crate) enum Cause {
     Unknown(String),
 }
 
+/// A session, or whatever else has a lock or a snapshot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Holder {
+    pub(crate) name: String,
+    pub(crate) remedy: String,
+}
+
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Cause::Standby(names) => write!(f, "commits wait for a synchronous standby (`{names}`); start the standby, or change `synchronous_standby_names`"),
-            Cause::Lock { session, table: Some(table) } => write!(f, "{session} holds a lock on the table `{table}`; let it finish, or end it"),
-            Cause::Lock { session, table: None } => write!(f, "{session} holds a lock on a row of the store; let it finish, or end it"),
-            Cause::Snapshot { session } => write!(f, "{session} keeps an old snapshot, so vacuum removes no deleted rows; let it finish, or end it"),
+            Cause::Lock { holder: Holder { name, remedy }, table: Some(table) } => write!(f, "{name} holds a lock on the table `{table}`; {remedy}"),
+            Cause::Lock { holder: Holder { name, remedy }, table: None } => write!(f, "{name} holds a lock on a row of the store; {remedy}"),
+            Cause::Snapshot { holder: Holder { name, remedy } } => write!(f, "{name} keeps an old snapshot, so vacuum removes no deleted rows; {remedy}"),
+            Cause::Altered(flaw) => f.write_str(flaw),
             Cause::Latency => f.write_str("even an empty round trip to the server takes over 0.2 s, so the network or a pooler is slow, or the server is overloaded"),
             Cause::Silence => f.write_str("the server answers on no other connection either, so the network drops its packets, or it is frozen or overloaded"),
             Cause::Unknown(error) => write!(f, "the cause cannot be looked up: {error}"),

@@ -47,7 +47,10 @@ pub(super) async fn run(parts: Arc<Parts>) {
                 }
                 found => found,
             };
-            let is_weak = matches!(found, None | Some(Cause::Snapshot { .. }));
+            let is_weak = matches!(
+                found,
+                None | Some(Cause::Snapshot { .. } | Cause::Altered(_))
+            );
             if !is_weak || found == known || engine.uptime() - seen_at >= MEMORY {
                 (known, seen_at) = (found, engine.uptime());
             }

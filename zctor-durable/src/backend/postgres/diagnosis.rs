@@ -7,8 +7,9 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::Fault;
+use super::flaws;
 use super::statement::Statement;
-use crate::backend::diagnosis::Cause;
+use crate::backend::diagnosis::{Cause, Holder};
 use crate::time::WallTime;
 
 const SLOW_TRIP: Duration = Duration::from_millis(200);
@@ -24,7 +25,11 @@ pub(super) async fn cause(connection: &Connection, schema: &str) -> Result<Optio
             return Ok(Some(Cause::Latency));
         }
     }
-    Ok(found)
+    if found.is_some() {
+        return Ok(found);
+    }
+    let flaw = flaws::hindrance(connection, schema).await?;
+    Ok(flaw.map(Cause::Altered))
 }
 
 async fn among_sessions(connection: &Connection, schema: &str) -> Result<Option<Cause>, Fault> {
@@ -33,15 +38,47 @@ async fn among_sessions(connection: &Connection, schema: &str) -> Result<Option<
         return Ok(None);
     };
     let subject = row.try_get::<_, Option<&str>>(1)?.map(plain);
-    let session = session(&row)?;
+    let holder = holder(&row)?;
     Ok(Some(match row.try_get(0)? {
         "standby" => Cause::Standby(subject.unwrap_or_default()),
         "lock" => Cause::Lock {
-            session,
+            holder,
             table: subject,
         },
-        _ => Cause::Snapshot { session },
+        _ => Cause::Snapshot { holder },
     }))
+}
+
+fn holder(row: &Row) -> Result<Holder, Error> {
+    let name = text(row, "name")?;
+    let (name, remedy) = match row.try_get("holder")? {
+        "prepared" => (
+            format!("the prepared transaction {name}"),
+            format!(
+                "let its transaction manager finish it, or run `ROLLBACK PREPARED {name}` in the database `{}`",
+                text(row, "database")?
+            ),
+        ),
+        "feedback" => (
+            format!("the standby {name}"),
+            "end its long queries and let it catch up, or turn its `hot_standby_feedback` off"
+                .to_owned(),
+        ),
+        "slot" => (
+            format!("the unused replication slot {name}"),
+            format!(
+                "start its standby, or if that is gone, run `SELECT pg_drop_replication_slot({name})`"
+            ),
+        ),
+        "setting" => (format!("the setting {name}"), "set it to 0".to_owned()),
+        _ => (session(row)?, "let it finish, or end it".to_owned()),
+    };
+    Ok(Holder { name, remedy })
+}
+
+fn text(row: &Row, column: &str) -> Result<String, Error> {
+    let text: Option<&str> = row.try_get(column)?;
+    Ok(plain(text.unwrap_or_default()))
 }
 
 /// Describes the session of a row with the columns `pid`, `application_name` and `usename`.
@@ -49,11 +86,7 @@ pub(super) fn session(row: &Row) -> Result<String, Error> {
     let Some(pid) = row.try_get::<_, Option<i32>>("pid")? else {
         return Ok("a prepared transaction".to_owned());
     };
-    let text = |column| {
-        row.try_get::<_, Option<&str>>(column)
-            .map(|text| plain(text.unwrap_or_default()))
-    };
-    let (application, role) = (text("application_name")?, text("usename")?);
+    let (application, role) = (text(row, "application_name")?, text(row, "usename")?);
     let separator = if application.is_empty() { "" } else { ", " };
     Ok(format!(
         "the session {pid} ({application}{separator}as {role})"

@@ -13,6 +13,7 @@ mod delivery;
 mod diagnosis;
 mod endpoint;
 mod errors;
+mod flaws;
 mod hosts;
 mod indexes;
 mod integers;

@@ -95,6 +95,7 @@ pub(super) async fn prepare(
         }
     }
     callers::restrict(connection, target, wait).await?;
+    super::flaws::check(connection, target).await?;
     let wanted = migrations.iter().filter_map(Index::of).collect();
     tokio::spawn(indexes::build(target.clone(), wanted));
     Ok(risks)

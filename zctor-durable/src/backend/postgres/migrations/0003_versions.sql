@@ -79,11 +79,11 @@ BEGIN
     IF NOT EXISTS (SELECT FROM {schema}.zctor_nodes n WHERE n.id = self AND NOT n.revoked) THEN
         RETURN;
     END IF;
-    DELETE FROM {schema}.zctor_node_versions WHERE ctid = ANY (ARRAY(
-        SELECT v.ctid FROM {schema}.zctor_node_versions v
+    DELETE FROM {schema}.zctor_node_versions WHERE (kind, node) IN (
+        SELECT v.kind, v.node FROM {schema}.zctor_node_versions v
         WHERE v.node NOT IN (SELECT n.id FROM {schema}.zctor_nodes n WHERE NOT n.revoked)
         FOR UPDATE SKIP LOCKED
-    ));
+    );
     INSERT INTO {schema}.zctor_node_versions (kind, node, version) VALUES (own_kind, self, own_version)
     ON CONFLICT DO NOTHING;
     INSERT INTO {schema}.zctor_shard_versions AS v (kind, shard, version)

@@ -14,9 +14,11 @@ SELECT count(*) FROM (SELECT FROM {schema}.zctor_shards WHERE kind = {kind} FOR 
 WITH runners AS (
     SELECT FROM {schema}.zctor_nodes n WHERE NOT n.revoked
         AND ({kind} = ANY (n.kinds) OR n.id IN (SELECT node FROM {schema}.zctor_shards WHERE kind = {kind}))
+), locked AS MATERIALIZED (
+    SELECT tableoid, ctid FROM {schema}.{table} WHERE NOT EXISTS (SELECT FROM runners) AND {rows} FOR UPDATE NOWAIT
 ), deleted AS (
-    DELETE FROM {schema}.{table} WHERE ctid = ANY (ARRAY(
-        SELECT ctid FROM {schema}.{table} WHERE NOT EXISTS (SELECT FROM runners) AND {rows} FOR UPDATE NOWAIT
-    )) RETURNING {order}
+    -- A ctid is unique only within one partition.
+    DELETE FROM {schema}.{table} t USING locked l WHERE t.ctid = l.ctid AND t.tableoid = l.tableoid
+    RETURNING t.{order}
 )
 SELECT EXISTS (SELECT FROM runners), count(*), max({order}) FROM deleted

@@ -1,9 +1,11 @@
 //! The tests that only concern PostgreSQL.
 
+mod altered;
 mod answers;
 mod connections;
 mod faults;
 mod format;
+mod holders;
 mod locks;
 mod migrations;
 mod opening;
