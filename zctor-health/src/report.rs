@@ -76,6 +76,9 @@ pub struct Report {
     /// API.
     #[doc(hidden)]
     pub broken_factories: Vec<&'static str>,
+    /// The IDs of the checks that cannot work, each with the reason. This is not a public API.
+    #[doc(hidden)]
+    pub unchecked: Vec<(&'static str, &'static str)>,
 }
 
 impl Report {

@@ -10,6 +10,8 @@ pub(crate) trait Diagnosis: Send + Sync {
     fn cause(&self) -> Answer<Option<Cause>>;
     /// Returns the error of the last login, if it has failed.
     fn login_error(&self) -> Option<StoreError>;
+    /// Returns why a replaced server cannot be recognized, with the remedy.
+    fn why_server_unchecked(&self) -> Option<&'static str>;
     /// Stores the time at which commits were found missing, for each node's survey. None deletes all such times.
     fn record_loss(&self, at: Option<WallTime>) -> Answer<()>;
 }

@@ -58,6 +58,8 @@ pub(crate) struct Applicant {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timeline {
     pub(crate) number: i64,
+    /// Only the timelines of one system can be compared.
+    pub(crate) system: Option<i64>,
     pub(crate) mark: Mark,
 }
 
@@ -137,6 +139,8 @@ pub(crate) struct Roster {
     pub(crate) now: Option<WallTime>,
     /// The number of the server's [`Timeline`], if it tells that.
     pub(crate) timeline: Option<i64>,
+    /// The identifier that the server shares with its standbys, if it tells that.
+    pub(crate) system: Option<i64>,
 }
 
 /// A write of the node that commits. A change whose condition fails is skipped, and fails nothing.

@@ -7,7 +7,7 @@ use zctor_health::{Check, Panel, Problem, Report, Series, Severity};
 
 use super::text::{age, duration, rate};
 use crate::backend::Survey;
-use crate::backend::diagnosis::Cause;
+use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::engine::meters::Counts;
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
@@ -31,6 +31,11 @@ const HISTORY: Check = Check::new(
     "store_history",
     "Lost commits",
     "the database has gone back in time, and that is not acknowledged yet",
+);
+const SERVER: Check = Check::new(
+    "store_server",
+    "Replaced servers",
+    "a node refuses a server that a fail-over or an upgrade has replaced",
 );
 
 const STORE: Panel = Panel::new(
@@ -128,6 +133,11 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
         ],
     );
 
+    let diagnosis = engine.backend.diagnosis();
+    if let Some(why) = diagnosis.and_then(Diagnosis::why_server_unchecked) {
+        report.check(SERVER);
+        report.unchecked.push((SERVER.id, why));
+    }
     let mut checks = vec![(WRITES, problem), (DEAD, letters(&survey))];
     checks.extend(engine.is_shared().then(|| (HISTORY, loss(engine, &survey))));
     for (check, problem) in checks {

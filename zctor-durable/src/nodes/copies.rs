@@ -40,6 +40,9 @@ pub(super) struct Rank {
     /// The first clock of the node's fence, which is about the time at which it joined.
     pub(super) joined_at: IdClock,
     pub(super) node: NodeId,
+    /// PostgreSQL's system identifier. Earlier releases send none.
+    #[serde(default)]
+    pub(super) system: Option<i64>,
 }
 
 impl Rank {
@@ -47,7 +50,11 @@ impl Rank {
     /// former primary. Ask this only about nodes that have shared a roster, because a copy for staging
     /// has a later timeline too.
     pub(super) fn is_promoted_over(&self, other: &Rank) -> bool {
-        matches!((self.timeline, other.timeline), (Some(own), Some(other)) if own > other)
+        // An earlier release compares any timelines, and both nodes must come to the same result.
+        let is_foreign =
+            matches!((self.system, other.system), (Some(own), Some(other)) if own != other);
+        !is_foreign
+            && matches!((self.timeline, other.timeline), (Some(own), Some(other)) if own > other)
     }
 
     /// Returns true if this node keeps serving, when the timelines do not decide.
@@ -133,6 +140,22 @@ mod tests {
                 now,
             )
         })
+    }
+
+    #[test]
+    fn timelines_of_two_systems_decide_nothing() {
+        let rank = |timeline, system| Rank {
+            timeline: Some(timeline),
+            hosts: 1,
+            joined_at: IdClock::default(),
+            node: NodeId(7),
+            system,
+        };
+        let is_promoted = |system| rank(2, Some(1)).is_promoted_over(&rank(1, system));
+        assert_eq!(
+            [Some(1), Some(2), None].map(is_promoted),
+            [true, false, true]
+        );
     }
 
     #[test]

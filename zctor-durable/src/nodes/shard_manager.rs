@@ -314,7 +314,7 @@ impl ShardManager {
         if lock(&node.coverage).observe(&others, own, roster.clock, at) {
             node.parts.delivery.sweep_all();
         }
-        self.note_read(number, &directory, roster.timeline);
+        self.note_read(number, &directory, roster.timeline, roster.system);
         if has_moved {
             lock(&node.moves).record(&directory, at);
             node.parts.surveyor.note_move();
@@ -324,7 +324,13 @@ impl ShardManager {
     }
 
     /// Shows the lookout a read of the roster that has succeeded.
-    fn note_read(&self, number: u64, directory: &Directory, timeline: Option<i64>) {
+    fn note_read(
+        &self,
+        number: u64,
+        directory: &Directory,
+        timeline: Option<i64>,
+        system: Option<i64>,
+    ) {
         let is_committing = |member: &&Member| self.decisions.liveness.is_committing(member.node);
         let committing = directory.members.iter().filter(is_committing);
         let mut status = lock(&self.node.status);
@@ -339,7 +345,11 @@ impl ShardManager {
                 |known: Timeline| known.mark.node == node && known.mark.number > number;
             if !status.timeline.is_some_and(has_gone_back) {
                 let mark = Mark { node, number };
-                status.timeline = timeline.map(|number| Timeline { number, mark });
+                status.timeline = timeline.map(|number| Timeline {
+                    number,
+                    system,
+                    mark,
+                });
             }
         }
         status.committing = committing

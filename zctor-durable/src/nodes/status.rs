@@ -74,6 +74,7 @@ impl Status {
     pub(super) fn rank(&self) -> Rank {
         Rank {
             timeline: self.timeline.map(|timeline| timeline.number),
+            system: self.timeline.and_then(|timeline| timeline.system),
             hosts: self.hosts,
             joined_at: self.joined_at,
             node: self.term.node,

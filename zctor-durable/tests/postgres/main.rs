@@ -26,6 +26,7 @@ mod repairs;
 mod rig;
 mod round_trips;
 mod rows;
+mod servers;
 #[allow(dead_code)]
 #[path = "../durable/rows/shelf.rs"]
 mod shelf;

@@ -86,6 +86,9 @@ pub(super) fn outcomes(facts: &Facts<'_>) -> Vec<Outcome> {
             Check::Blocked | Check::OldMail | Check::Lost | Check::Failures
         );
         let why_not = (needs_metrics && !facts.has_metrics).then_some(NO_METRICS);
+        let mut unchecked = facts.report.unchecked.iter();
+        let why_not =
+            why_not.or(unchecked.find_map(|&(id, why)| (Check::Added(id) == check).then_some(why)));
         Outcome {
             check,
             title,

@@ -63,9 +63,12 @@ impl Nodes {
             let other = "the simulated database has another store than at the start of this node";
             return Err(StoreError::configuration(other));
         }
-        if applicant.timeline.is_some_and(|Timeline { number, mark }| {
-            self.timeline < number && self.fence(mark.node).number < mark.number
-        }) {
+        if applicant
+            .timeline
+            .is_some_and(|Timeline { number, mark, .. }| {
+                self.timeline < number && self.fence(mark.node).number < mark.number
+            })
+        {
             return Err(StoreError::unavailable(
                 "the simulated database is a former primary",
             ));
@@ -299,6 +302,7 @@ impl Nodes {
             clock: self.clock(),
             now: None,
             timeline: Some(self.timeline),
+            system: None,
         }
     }
 }

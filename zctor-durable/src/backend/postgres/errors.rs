@@ -35,6 +35,7 @@ const NO_RIGHT: &str = "42501";
 const OUT_OF_MEMORY: &str = "53200";
 const LOCKED: &str = "55P03";
 const CANCELLED: &str = "57014";
+const TOO_MANY_ROWS: &str = "P0003";
 
 pub(super) enum Fault {
     /// There is no connection, so nothing was sent.
@@ -126,6 +127,10 @@ impl Fault {
             .of_server()
             .filter(|_| classes.iter().any(|class| code.starts_with(class)))?;
         Some(plain(error.message()))
+    }
+
+    pub(super) fn is_too_many_rows(&self) -> bool {
+        self.rollback_code() == Some(TOO_MANY_ROWS)
     }
 
     pub(super) fn is_missing_function(&self) -> bool {

@@ -18,6 +18,7 @@ mod hosts;
 mod indexes;
 mod integers;
 mod io_thread;
+mod lineage;
 mod lookup;
 pub(super) mod migrations;
 pub(crate) mod naming;
@@ -25,10 +26,12 @@ mod nodes;
 mod opening;
 mod pages;
 mod pool;
+mod published;
 mod reads;
 pub(crate) mod schema;
 mod slots;
 mod statement;
+mod store_row;
 mod support;
 pub(crate) mod tables;
 mod versions;
@@ -50,6 +53,7 @@ use self::cursors::Cursors;
 pub(crate) use self::endpoint::{Password, Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
+use self::lineage::Lineage;
 use self::pool::{ConnectionUse, Pool};
 use self::statement::Scope;
 use super::batch::Batch;
@@ -83,6 +87,7 @@ struct Shared {
     /// Quoted for SQL.
     schema: String,
     seen: Seen,
+    lineage: Lineage,
     cursors: Mutex<Cursors>,
 }
 
@@ -124,13 +129,14 @@ impl Postgres {
             pool: Pool::new(target.clone()),
             table_pool: Pool::new(target),
             seen: Seen::default(),
+            lineage: Lineage::default(),
             cursors: Mutex::default(),
         });
         let thread = IoThread::start().await?;
         let target = shared.pool.target.clone();
         thread
             .run(async move { hosts::choose(&target).await })
-            .await?;
+            .await??;
         Ok(Postgres { thread, shared })
     }
 
@@ -150,7 +156,8 @@ impl Postgres {
         });
         let others = others.await?;
         let prepared = postgres.ask(ConnectionUse::Write, "open", |connection, shared| {
-            opening::prepare(connection, &shared.pool.target, migrations).boxed()
+            let change = opening::prepare(connection, &shared.pool.target, migrations).boxed();
+            published::watch(connection, &shared.pool.target, change).boxed()
         });
         for (setting, event) in prepared.await? {
             let target = &postgres.shared.pool.target;
@@ -333,7 +340,9 @@ impl Backend for Postgres {
             Via::Tables,
             "prepare a table in",
             move |connection, shared| {
-                tables::prepare::prepare(connection, &shared.pool.target, table).boxed()
+                let change =
+                    tables::prepare::prepare(connection, &shared.pool.target, table).boxed();
+                published::watch(connection, &shared.pool.target, change).boxed()
             },
         )
     }

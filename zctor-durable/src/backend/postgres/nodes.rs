@@ -7,7 +7,7 @@ use tokio_postgres::{Error, Row};
 use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint};
-use super::{Shared, versions};
+use super::{Shared, lineage, store_row, versions};
 use crate::backend::roster::{
     Applicant, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
@@ -27,10 +27,14 @@ pub(super) async fn join(
     call.bind(applicant.store_id.as_deref());
     call.bind(bigint(applicant.patience.as_millis()));
     let timeline = applicant.timeline;
-    call.bind(timeline.map(|timeline| timeline.number));
+    call.bind(lineage::lowest_timeline(connection, timeline).await?);
     call.bind(timeline.map(|timeline| timeline.mark.node));
     call.bind(timeline.map(|timeline| timeline.mark.number));
-    let row = connection.query_one(&call).await?;
+    let row = connection.query_one(&call).await;
+    if row.as_ref().is_err_and(Fault::is_too_many_rows) {
+        store_row::check(&store_row::read(connection, schema).await?, schema)?;
+    }
+    let row = row?;
     let Some(slot) = row.try_get::<_, Option<i32>>(0)? else {
         return Ok(None);
     };
@@ -118,12 +122,16 @@ pub(super) async fn roster(
     } else {
         "zctor_roster_2"
     };
-    let mut call = Statement::call(shared.scope(), function);
+    let call = || {
+        let mut call = Statement::call(shared.scope(), function);
+        call.bind(with_shards);
+        call
+    };
     let mut roster = Roster {
         keeps_versions,
         ..Roster::default()
     };
-    for row in connection.query(call.bind(with_shards)).await? {
+    for row in shared.lineage.query(connection, call).await? {
         match row.try_get("part")? {
             "node" => roster.members.push(member(&row)?),
             "kind" => {
@@ -134,9 +142,11 @@ pub(super) async fn roster(
             _ => {
                 (roster.clock, roster.now) = (row.try_get("clock")?, row.try_get("server_time")?);
                 roster.timeline = row.try_get("timeline")?;
+                roster.system = row.try_get("system")?;
             }
         }
     }
+    shared.lineage.note(&roster);
     Ok(roster)
 }
 

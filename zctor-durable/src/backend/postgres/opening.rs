@@ -13,7 +13,7 @@ use super::schema::{
     self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, TURN, fill_in, identifier, in_turn,
 };
 use super::statement::Statement;
-use super::{Target, callers, indexes};
+use super::{Target, callers, flaws, indexes, store_row};
 use crate::backend::migration::{FORMAT, Migration};
 
 /// The first version with `gen_random_uuid`, as in `server_version_num`.
@@ -95,7 +95,7 @@ pub(super) async fn prepare(
         }
     }
     callers::restrict(connection, target, wait).await?;
-    super::flaws::check(connection, target).await?;
+    flaws::check(connection, target).await?;
     let wanted = migrations.iter().filter_map(Index::of).collect();
     tokio::spawn(indexes::build(target.clone(), wanted));
     Ok(risks)
@@ -135,7 +135,7 @@ async fn add_optional(
 
 async fn check_row(connection: &Connection, target: &Target) -> Result<(), Fault> {
     let schema = target.schema();
-    let select = Statement::new(fill_in("SELECT format FROM {schema}.zctor_store", schema));
+    let select = store_row::select(&identifier(schema));
     let mut rows = connection.query(&select).await?;
     if rows.is_empty() {
         connection
@@ -146,19 +146,7 @@ async fn check_row(connection: &Connection, target: &Target) -> Result<(), Fault
             format_args!("the store {target} had tables but no rows, so it starts as a new store");
         target.report(LogEntry::warn("durable"), warning);
     }
-    let [row] = &rows[..] else {
-        let select = "SELECT concat(string_agg(id, ' and ')) FROM {schema}.zctor_store";
-        let select = Statement::new(fill_in(select, schema));
-        let ids = plain(connection.query_one(&select).await?.try_get::<_, &str>(0)?);
-        return Err(Fault::Unfit(format!(
-            "its table `zctor_store` has {} rows instead of one, with the IDs {ids}, as after a restore of \
-             data into another store; stop all nodes, keep the ID that came with the data, and remove any \
-             other with `DELETE FROM {}.zctor_store WHERE id = '…'`, which deletes no state or message",
-            rows.len(),
-            identifier(schema)
-        )));
-    };
-    check_format(row.try_get(0)?)
+    store_row::check(&rows, &identifier(schema))
 }
 
 async fn migrate(

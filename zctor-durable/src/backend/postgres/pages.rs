@@ -12,14 +12,13 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::opening::check_format;
 use super::pool::ConnectionUse::Survey;
 use super::reads::{bytes, count, text};
-use super::schema::{fill_in, qualified};
+use super::schema::{fill_in, identifier, qualified};
 use super::statement::{Scope, Statement, bigint, escape, unescape};
 use super::tables::cells::{Cell, array_of};
 use super::tables::prepare::{self, check_policies};
-use super::{Postgres, Target};
+use super::{Postgres, Target, store_row};
 use crate::backend::Answer;
 use crate::backend::page::{PAGE_BYTES, Page, PagedState};
 use crate::backend::pages::{PAGE_ROWS, PagedMessage, Pages, RowsOf};
@@ -87,8 +86,8 @@ async fn require_store(connection: &Connection, schema: &str) -> Result<(), Faul
             check_policies(connection, schema, table).await?;
         }
     }
-    let format = Statement::new(fill_in("SELECT format FROM {schema}.zctor_store", schema));
-    check_format(connection.query_one(&format).await?.try_get(0)?)
+    let schema = identifier(schema);
+    store_row::check(&store_row::read(connection, &schema).await?, &schema)
 }
 
 async fn kinds(connection: &Connection, schema: &str) -> Result<Vec<Arc<str>>, Fault> {

@@ -119,6 +119,12 @@ impl<'a> Statement<'a> {
         self
     }
 
+    /// Adds a column to the result of a call.
+    pub(super) fn with(mut self, value: &str, name: &str) -> Self {
+        let _ = write!(self.followers, ", {value} AS {name}");
+        self
+    }
+
     /// Calls another function afterwards, if the result `c` meets a condition. `bind` gives it its parameters.
     pub(super) fn follow_with(
         &mut self,

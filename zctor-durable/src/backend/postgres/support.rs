@@ -66,6 +66,10 @@ impl Diagnosis for Postgres {
         self.shared.pool.login_error()
     }
 
+    fn why_server_unchecked(&self) -> Option<&'static str> {
+        self.shared.lineage.why_unchecked()
+    }
+
     fn record_loss(&self, at: Option<WallTime>) -> Answer<()> {
         self.ask(
             ConnectionUse::Survey,

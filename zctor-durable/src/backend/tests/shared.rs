@@ -111,6 +111,7 @@ fn join_refuses_an_earlier_timeline_that_lacks_a_commit(join: JoinAs) {
         let mark = Mark { node: id, number };
         let timeline = Some(Timeline {
             number: timeline,
+            system: None,
             mark,
         });
         let joined = node.backend.join(Applicant {

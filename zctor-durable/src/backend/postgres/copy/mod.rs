@@ -24,7 +24,7 @@ use self::tables::{Copied, FAILURES, TABLES};
 use super::errors::{Fault, is_about_cancelled_wait};
 use super::io_thread::IoThread;
 use super::tables::ddl::{self, Indexed};
-use super::{Target, opening, schema};
+use super::{Target, hosts, schema, store_row};
 use crate::backend::sqlite::source::Source;
 use crate::backend::table::layout::{KEY, Table};
 use crate::backend::table::value::Type::Numeric;
@@ -53,6 +53,7 @@ pub(crate) async fn copy(path: PathBuf, target: Target) -> Result<CopiedCounts, 
     let copied = thread.run(async move {
         let source = spawn_blocking(move || Source::open(&path)).await;
         let source = source.map_err(panicked)??;
+        hosts::choose(&target).await?;
         let is_unreplicated = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_unreplicated);
         let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
@@ -161,9 +162,8 @@ impl Transfer {
         self.client.batch_execute(&schema::identify(name)).await?;
         let lock = format!("LOCK TABLE {schema}.zctor_store IN EXCLUSIVE MODE");
         self.client.batch_execute(&lock).await?;
-        let format = format!("SELECT format FROM {schema}.zctor_store");
-        let format = self.client.query_typed_one(&format, &[]).await?;
-        opening::check_format(format.try_get(0)?)
+        let select = store_row::select(schema).sql();
+        store_row::check(&self.rows(&select).await?, schema)
     }
 
     /// Fails if a node is alive. The others are revoked, in case they are only frozen.

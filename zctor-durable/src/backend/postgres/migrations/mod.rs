@@ -6,7 +6,7 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0001_store": "tables", "nodes", "commit", "reads"),
     migration!("0002_delivery": "members", "checks", "delivery", "calls", "support"),
     migration!("0003_versions"),
-    migration!("0004_operations": "rights", "statements", "servers"),
+    migration!("0004_operations": "rights", "statements"),
 ];
 
 /// A node starts without this migration if it cannot apply it.
