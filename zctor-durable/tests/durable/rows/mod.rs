@@ -5,6 +5,7 @@ mod filling;
 mod large_keys;
 mod reads;
 pub mod shelf;
+mod sizes;
 mod versions;
 mod writes;
 

@@ -61,7 +61,10 @@ pub(crate) fn of_key(
     limit: usize,
 ) -> Result<Vec<Cells>> {
     let columns = list(&table.columns, |column| format!("t.{}", column.quoted()));
-    let sql = format!("SELECT {columns} FROM \"{}\" t WHERE key = ?", table.name);
+    let sql = format!(
+        "SELECT {columns} FROM \"{}\" t WHERE key = ? ORDER BY seq",
+        table.name
+    );
     let mut select = connection.prepare_cached(&sql)?;
     let key = parameter(table.columns[KEY].of, key);
     select

@@ -38,8 +38,9 @@ pub(crate) fn prepare(
     let mut renames = Vec::new();
     let additions = if is_new {
         let columns = list(&table.columns, |column| column.definition(storage_class));
+        // In a table WITHOUT ROWID, as 0.1.3 has made them, a row of over 1,000 bytes takes an extra page.
         file.execute_batch(&format!(
-            "CREATE TABLE \"{name}\" ({columns}, PRIMARY KEY (key, seq)) STRICT, WITHOUT ROWID"
+            "CREATE TABLE \"{name}\" ({columns}, PRIMARY KEY (key, seq)) STRICT"
         ))?;
         let (columns, indexes) = (Vec::new(), (0..table.indexes.len()).collect());
         Additions { columns, indexes }
@@ -146,7 +147,10 @@ fn rebuild_with_wide_key(file: &Connection, name: &str) -> Result<()> {
 /// Returns true for an empty table of our form. A copy of the schema has it without its entry.
 fn is_empty_copy(file: &Connection, name: &str) -> Result<bool> {
     let sql = strings(file, "SELECT sql FROM sqlite_schema WHERE name = ?", name)?;
-    let is_ours = |sql: &String| sql.ends_with("PRIMARY KEY (key, seq)) STRICT, WITHOUT ROWID");
+    let is_ours = |sql: &String| {
+        sql.trim_end_matches(", WITHOUT ROWID")
+            .ends_with("PRIMARY KEY (key, seq)) STRICT")
+    };
     let rows = format!("SELECT 1 FROM \"{name}\"");
     Ok(sql.iter().any(is_ours) && !file.prepare(&rows)?.exists([])?)
 }
