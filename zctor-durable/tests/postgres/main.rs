@@ -6,6 +6,7 @@
 
 #![cfg(unix)]
 
+mod abandoned;
 mod callers;
 mod chores;
 mod copy;

@@ -1,7 +1,7 @@
 //! [`Connection`]: runs statements, and gives up on a server that is silent.
 //!
-//! It never sends a cancel request, because the server reports a commit as successful even if its
-//! wait for a standby was cancelled.
+//! The server does not notice a closed socket during a statement, so a read that is given up gets a cancel
+//! request. A write never does, because that would end its wait for a standby, and show an unreplicated commit.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -9,20 +9,45 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, Either, join, select};
 use futures_util::{FutureExt, TryStreamExt};
+use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 use tokio_postgres::{Client, Error, Row, SimpleQueryMessage, SimpleQueryRow};
 
-use super::Target;
+use super::endpoint::Canceller;
 use super::errors::{Fault, is_about_cancelled_wait};
 use super::statement::{Statement, is_writable};
+use super::{Target, io_thread};
 use crate::error::StoreError;
 
-pub(super) struct Connection {
+/// The time for which a cancel request delays the next call. It is short, because the server may be gone.
+pub(super) const CANCEL_WAIT: Duration = Duration::from_secs(1);
+
+/// The time for which the request continues in the background.
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A cancel request keeps its session open, because a pooler would give the server's process to another client.
+struct Session {
     client: Client,
     task: AbortHandle,
+    canceller: Box<Canceller>,
+    is_cancelled: AtomicBool,
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        if self.is_cancelled.load(Relaxed) {
+            self.task.abort();
+        }
+    }
+}
+
+pub(super) struct Connection {
+    session: Arc<Session>,
+    /// The current call writes nothing.
+    is_reading: AtomicBool,
     host: usize,
     /// The server has warned of a cancelled wait during the current statement.
     is_unreplicated: Arc<AtomicBool>,
@@ -33,17 +58,22 @@ impl Connection {
         let is_unreplicated = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_unreplicated);
         let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
-        let (client, task, host) = target.connect(on_notice).boxed().await?;
+        let (client, task, host, canceller) = target.connect(on_notice).boxed().await?;
         Ok(Connection {
-            client,
-            task,
+            session: Arc::new(Session {
+                client,
+                task,
+                canceller,
+                is_cancelled: AtomicBool::new(false),
+            }),
+            is_reading: AtomicBool::new(false),
             host,
             is_unreplicated,
         })
     }
 
     pub(super) fn is_closed(&self) -> bool {
-        self.client.is_closed()
+        self.session.client.is_closed()
     }
 
     /// Returns the position of its server in the list of hosts.
@@ -53,7 +83,39 @@ impl Connection {
 
     /// Closes the socket. A drop would wait for the answer to the current statement, maybe forever.
     pub(super) fn abort(&self) {
-        self.task.abort();
+        self.session.task.abort();
+    }
+
+    /// Returns true if it must not be used again, because a cancel request could hit the next statement.
+    pub(super) fn is_cancelled(&self) -> bool {
+        self.session.is_cancelled.load(Relaxed)
+    }
+
+    async fn cancel(&self) {
+        self.session.is_cancelled.store(true, Relaxed);
+        let session = Arc::clone(&self.session);
+        let (sending, sent) = oneshot::channel::<()>();
+        io_thread::spawn(async move {
+            let _ = timeout(CANCEL_TIMEOUT, session.canceller.send()).await;
+            drop((session, sending));
+        });
+        let _ = timeout(CANCEL_WAIT, sent).await;
+    }
+
+    /// Runs statements that write nothing, and cancels them at their timeout or when they are `abandoned`.
+    pub(super) async fn read<T>(
+        &self,
+        work: BoxFuture<'_, T>,
+        abandoned: impl Future<Output = ()>,
+    ) -> T {
+        self.is_reading.store(true, Relaxed);
+        let result = match select(work, pin!(abandoned)).await {
+            Either::Left((result, _)) => result,
+            // The call keeps its turn until the statement has ended, so that sessions do not pile up.
+            Either::Right(((), work)) => join(self.cancel(), work).await.1,
+        };
+        self.is_reading.store(false, Relaxed);
+        result
     }
 
     /// Repeats the check with which a login ends.
@@ -67,7 +129,11 @@ impl Connection {
         step: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Fault> {
         let Ok(result) = timeout(limit, step).await else {
-            self.abort();
+            if self.is_reading.load(Relaxed) {
+                self.cancel().boxed().await;
+            } else {
+                self.abort();
+            }
             return Err(Fault::Silent(limit));
         };
         Ok(result?)
@@ -84,9 +150,15 @@ impl Connection {
     }
 
     async fn fetch(&self, statement: &Statement<'_>) -> Result<Vec<Row>, Fault> {
+        if self.is_cancelled() {
+            return Err(given_up());
+        }
         self.is_unreplicated.store(false, Relaxed);
         let (sql, limit) = (statement.sql(), statement.timeout);
-        let sent = self.client.query_typed_raw(&sql, statement.parameters());
+        let sent = self
+            .session
+            .client
+            .query_typed_raw(&sql, statement.parameters());
         let mut stream = pin!(self.within(limit, sent).await?);
         let mut rows = Vec::new();
         while let Some(row) = self.within(limit, stream.try_next()).await? {
@@ -105,14 +177,22 @@ impl Connection {
         })
     }
 
-    /// Runs statements without parameters as one transaction, and returns the last row.
+    /// Runs statements without parameters as one transaction, and returns the last row. The server
+    /// applies the timeout too, unless its own is shorter. That never ends a wait for a standby.
     pub(super) async fn query_script(
         &self,
         sql: &str,
         limit: Duration,
     ) -> Result<Option<SimpleQueryRow>, Fault> {
         self.is_unreplicated.store(false, Relaxed);
-        let messages = self.within(limit, self.client.simple_query(sql)).await?;
+        let millis = limit.as_millis();
+        let sql = Statement::new(format!(
+            "SELECT WHERE CASE WHEN current_setting('statement_timeout')::interval NOT BETWEEN '1ms' AND '{millis}ms'
+                THEN set_config('statement_timeout', '{millis}', true) IS NULL END; {sql}"
+        )).sql();
+        let messages = self
+            .within(limit, self.session.client.simple_query(&sql))
+            .await?;
         if self.is_unreplicated.load(Relaxed) {
             return Err(Fault::Unreplicated);
         }
@@ -126,6 +206,11 @@ impl Connection {
     }
 
     pub(super) async fn run_script(&self, sql: &str, limit: Duration) -> Result<(), Fault> {
-        self.within(limit, self.client.batch_execute(sql)).await
+        self.within(limit, self.session.client.batch_execute(sql))
+            .await
     }
+}
+
+pub(super) fn given_up() -> Fault {
+    Fault::Busy("the call was given up".into())
 }

@@ -48,7 +48,7 @@ use zctor::System;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
-use self::connection::Connection;
+use self::connection::{Connection, given_up};
 use self::cursors::Cursors;
 pub(crate) use self::endpoint::{Password, Target, check_schema};
 use self::errors::Fault;
@@ -174,7 +174,9 @@ impl Postgres {
     }
 
     /// Runs `work` on the thread, when its connection is free. The outer error is a panic.
-    fn run(&self, via: Via, work: Call) -> Answer<Result<Erased, Fault>> {
+    fn run(&self, via: Via, is_read: bool, work: Call) -> Answer<Result<Erased, Fault>> {
+        // The caller may have the last handle, and its read must still be cancelled.
+        let thread = is_read.then(|| self.thread.clone());
         let shared = Arc::clone(&self.shared);
         let (mut wanted, caller) = oneshot::channel::<()>();
         let done = self.thread.run(async move {
@@ -187,22 +189,27 @@ impl Postgres {
                     Via::Tables => shared.table_pool.spare_turn().boxed(),
                 };
                 match select(wanted.closed().boxed(), turn).await {
-                    Either::Left(_) => {
-                        return Err(Fault::Busy("the call was given up".into()));
-                    }
+                    Either::Left(_) => return Err(given_up()),
                     Either::Right((turn, _)) => turn,
                 }
             };
-            let result = match turn.connection().await {
-                Ok(connection) => work(connection, &shared).await,
-                Err(fault) => Err(fault),
+            let result = if is_read {
+                turn.read(&mut wanted, |connection| work(connection, &shared))
+                    .await
+            } else {
+                match turn.connection().await {
+                    Ok(connection) => work(connection, &shared).await,
+                    Err(fault) => Err(fault),
+                }
             };
             turn.end(&result);
+            drop(thread);
             result
         });
         done.inspect(move |_| drop(caller)).boxed()
     }
 
+    /// With the verb "read", `work` must write nothing, because it may be cancelled.
     fn ask<T: Send + 'static>(
         &self,
         via: impl Into<Via>,
@@ -214,7 +221,9 @@ impl Postgres {
     }
 
     fn run_explained(&self, via: Via, verb: &'static str, work: Call) -> Answer<Erased> {
-        let done = self.run(via, work);
+        // A read of the fence decides the outcome of a commit.
+        let is_read = verb == "read" && !matches!(via, Via::Own(ConnectionUse::Write));
+        let done = self.run(via, is_read, work);
         let shared = Arc::clone(&self.shared);
         Box::pin(async move {
             let result = done.await?;
@@ -255,7 +264,7 @@ impl Backend for Postgres {
         let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
-        let done = self.run(Via::Own(ConnectionUse::Write), work);
+        let done = self.run(Via::Own(ConnectionUse::Write), false, work);
         Box::pin(async move {
             let result = done.await.map_err(Failed::Unknown)?;
             let result = result.map(Erased::restore::<(Commit, Heads)>);

@@ -4,17 +4,18 @@
 //! because its password was rotated. So each is checked before its next statement, while logins run
 //! in the background. A call takes the first connection that is known to work.
 
+use std::future::pending;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::future::{Either, select};
-use tokio::sync::{self, Notify};
+use futures_util::future::{BoxFuture, Either, join, select};
+use tokio::sync::{self, Notify, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
-use super::connection::Connection;
+use super::connection::{CANCEL_WAIT, Connection, given_up};
 use super::errors::Fault;
 use super::slots::{OpenConnection, PATIENCE, Slots};
 use super::{Target, io_thread};
@@ -28,6 +29,9 @@ const LONGEST_WAIT: Duration = Duration::from_secs(10);
 
 /// Surveys that take longer stay off a node's last connection, because they would delay heartbeats.
 const SLOW_SURVEY: Duration = Duration::from_secs(1);
+
+/// A read may continue for so long without its caller, because cancelling it costs the connection.
+const GRACE: Duration = Duration::from_secs(1);
 
 /// The use of a connection. Calls with the same purpose take turns.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,6 +58,8 @@ struct Shared {
     target: Target,
     slots: Mutex<Slots>,
     changed: Notify,
+    /// Changes when the pool closes. Each read under way has a receiver.
+    closing: watch::Sender<()>,
 }
 
 /// The exclusive use of a connection.
@@ -71,6 +77,7 @@ impl Pool {
             target: target.clone(),
             slots: Mutex::default(),
             changed: Notify::new(),
+            closing: watch::channel(()).0,
         });
         Pool {
             target,
@@ -127,10 +134,12 @@ impl Pool {
         });
     }
 
-    /// Fails later calls. Waits for the commit that is under way, but not for a slow read.
+    /// Fails later calls. Waits for the commit that is under way, and cancels slow reads.
     pub(super) async fn close(&self) {
         self.shared.change(Slots::close);
-        drop(self.turn(ConnectionUse::Write).await);
+        self.shared.closing.send_replace(());
+        let reads = timeout(GRACE + CANCEL_WAIT, self.shared.closing.closed());
+        drop(join(self.turn(ConnectionUse::Write), reads).await);
     }
 }
 
@@ -225,6 +234,29 @@ impl Lease<'_> {
         }
     }
 
+    /// Runs statements that write nothing, until the receiver of `wanted` is dropped or the pool closes.
+    pub(super) async fn read<'a, T>(
+        &'a mut self,
+        wanted: &mut oneshot::Sender<()>,
+        work: impl FnOnce(&'a Connection) -> BoxFuture<'a, Result<T, Fault>>,
+    ) -> Result<T, Fault> {
+        let shared = self.shared;
+        let mut closing = shared.closing.subscribe();
+        let connection = match select(pin!(wanted.closed()), pin!(self.connection())).await {
+            Either::Left(_) => return Err(given_up()),
+            Either::Right((connection, _)) => connection?,
+        };
+        let abandoned = async {
+            select(pin!(wanted.closed()), pin!(closing.changed())).await;
+            sleep(GRACE).await;
+            // While logins fail, the connection cannot be replaced, so the read has until its timeout.
+            if lock(&shared.slots).failure().is_some() {
+                pending::<()>().await;
+            }
+        };
+        connection.read(work(connection), abandoned).await
+    }
+
     /// Ends the turn, whose statements have had this result.
     pub(super) fn end<T>(mut self, result: &Result<T, Fault>) {
         let Some((open, at, since)) = self.taken.take() else {
@@ -236,7 +268,8 @@ impl Lease<'_> {
         if is_wrong_server {
             self.shared.target.try_last(open.connection.host());
         }
-        let works = !fault.is_some_and(Fault::needs_new_connection);
+        let works =
+            !fault.is_some_and(Fault::needs_new_connection) && !open.connection.is_cancelled();
         self.shared.change(|slots| slots.put_back(at, open, works));
     }
 }

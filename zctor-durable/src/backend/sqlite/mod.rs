@@ -16,6 +16,7 @@ mod delivery;
 mod file;
 mod file_lock;
 mod integers;
+mod interrupt;
 pub(crate) mod location;
 mod lookup;
 pub(super) mod migrations;
@@ -36,6 +37,7 @@ use zctor::extend::guard::{lock, plain};
 
 use self::file::explain;
 use self::file_lock::FileLock;
+use self::interrupt::Interruptible;
 use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
@@ -139,16 +141,31 @@ impl Sqlite {
         })
     }
 
+    /// Like `blocking`, for a read that ends when its answer is dropped.
+    fn interruptible<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Path, Interruptible) -> Result<T, StoreError> + Send + 'static,
+    ) -> Answer<T> {
+        let (caller, read) = interrupt::pair();
+        let done = self.spawn(Box::new(|path| work(path, read).map(Erased::new)));
+        Box::pin(async move {
+            let _caller = caller;
+            done.await.map(Erased::restore)
+        })
+    }
+
     fn query<T: Send + 'static>(
         &self,
         connection: &Shared,
         query: impl FnOnce(&Connection, &Path) -> rusqlite::Result<T> + Send + 'static,
     ) -> Answer<T> {
         let connection = Arc::clone(connection);
-        self.blocking(move |path| {
+        self.interruptible(move |path, read| {
             let connection = lock(&connection);
             let connection = connection.as_ref().ok_or_else(|| closed(path))?;
-            query(connection, path).map_err(|error| explain(path, "read", error))
+            let failed = |error| explain(path, "read", error);
+            let _reading = read.begin(connection).map_err(failed)?;
+            query(connection, path).map_err(failed)
         })
     }
 
@@ -167,7 +184,7 @@ impl Sqlite {
     ) -> Answer<T> {
         let (lister, reader) = (Arc::clone(&self.lister), Arc::clone(&self.reader));
         let files = Arc::clone(&self.files);
-        self.blocking(move |path| {
+        self.interruptible(move |path, read| {
             let mut lister = lock(&lister);
             // `close` takes the reader before the lister, so no connection outlasts it.
             if lister.is_none() && lock(&reader).is_some() {
@@ -175,7 +192,9 @@ impl Sqlite {
                 *lister = Some(file::connect_reader(path)?);
             }
             let connection = lister.as_ref().ok_or_else(|| closed(path))?;
-            query(connection).map_err(|error| explain(path, "read", error))
+            let failed = |error| explain(path, "read", error);
+            let _reading = read.begin(connection).map_err(failed)?;
+            query(connection).map_err(failed)
         })
     }
 }

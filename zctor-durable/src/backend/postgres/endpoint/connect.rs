@@ -18,6 +18,7 @@ use tokio_postgres::tls::MakeTlsConnect;
 use tokio_postgres::{AsyncMessage, Client, Config, Connection, Socket};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
+use super::cancel::Canceller;
 use super::failure::{LoginFailure, LoginFailures};
 use super::server::Server;
 use super::tls::{Mode, Tls};
@@ -28,6 +29,7 @@ type Stream = <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream;
 
 pub(super) struct Login {
     client: Client,
+    canceller: Box<Canceller>,
     connection: Connection<Socket, Stream>,
     /// Why `sslmode=prefer` has fallen back to plain text.
     pub(super) failure_with_tls: Option<LoginFailure>,
@@ -50,7 +52,7 @@ impl Login {
     pub(super) fn spawn(
         self,
         on_notice: impl Fn(DbError) + Send + 'static,
-    ) -> (Client, AbortHandle) {
+    ) -> (Client, AbortHandle, Box<Canceller>) {
         let mut connection = self.connection;
         let task = io_thread::spawn(async move {
             // After an error, the client's calls fail because the connection is dropped.
@@ -60,7 +62,7 @@ impl Login {
                 }
             }
         });
-        (self.client, task)
+        (self.client, task, self.canceller)
     }
 }
 
@@ -171,6 +173,7 @@ impl Route {
             let is_usable =
                 self.accepts_read_only || check_writable(&client, &mut connection).await?;
             Ok(is_usable.then_some(Login {
+                canceller: Canceller::new(&client, config, tls),
                 client,
                 connection,
                 failure_with_tls: None,

@@ -3,6 +3,7 @@
 //! tokio-postgres has a parser and a loop over hosts too. They are not used, because they lack half
 //! of libpq's `sslmode`s, limit only the TCP handshake in time, and report only the last host.
 
+mod cancel;
 mod connect;
 mod failure;
 mod parameters;
@@ -30,6 +31,7 @@ use zctor::System;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
 
+pub(super) use self::cancel::Canceller;
 use self::connect::Route;
 use self::failure::LoginFailures;
 use self::parameters::{Environment, Pairs, Parameters};
@@ -184,7 +186,7 @@ impl Target {
     pub(crate) async fn connect(
         &self,
         on_notice: impl Fn(DbError) + Send + 'static,
-    ) -> Result<(Client, AbortHandle, usize), StoreError> {
+    ) -> Result<(Client, AbortHandle, usize, Box<Canceller>), StoreError> {
         let failed = |why: LoginFailures| {
             StoreError::of_database(why.kind(), "connect to", self).caused_by(why)
         };
@@ -204,8 +206,8 @@ impl Target {
             );
             self.report(LogEntry::warn("durable"), warning);
         }
-        let (client, task) = login.spawn(on_notice);
-        Ok((client, task, host))
+        let (client, task, canceller) = login.spawn(on_notice);
+        Ok((client, task, host, canceller))
     }
 }
 

@@ -229,7 +229,7 @@ fn failed_lookup_names_the_host() {
     Arc::get_mut(&mut target.route).unwrap().servers[0].host = "d\0b".to_owned();
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_all().build().unwrap();
-    let error = runtime.block_on(target.connect(drop)).unwrap_err();
+    let error = runtime.block_on(target.connect(drop)).err().unwrap();
     let text = error.to_string();
     assert!(text.contains(r"ada@d\u{0}b:5432/shop"), "{text}");
     assert!(text.contains("the host was not found"), "{text}");
