@@ -20,7 +20,7 @@ pub(super) fn risk_without(migration: &Migration) -> &'static str {
         "0003_versions" => {
             "an older node may get keys that it cannot read once you raise the version of a state"
         }
-        _ => "the store lacks corrections for the administration of its database",
+        _ => "calls could be applied twice if you partition `zctor_receipts`",
     }
 }
 
