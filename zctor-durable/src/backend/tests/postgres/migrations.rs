@@ -96,7 +96,11 @@ fn released_migrations_are_unchanged() {
         fill_in,
         &[0xaa4f_4552_b1ca_8552, 0xe4fd_4fd1_9afa_5a80],
     );
-    assert_eq!(digest(&catalogue), 0x7db6_70e9_e523_7c98);
+    assert_eq!(
+        digest(&catalogue),
+        0x7db6_70e9_e523_7c98,
+        "catalogue.sql is released, and `0004_operations` includes it; replace its functions in a migration"
+    );
 }
 
 #[test]
