@@ -6,6 +6,7 @@ use super::rig::{
     url_of_new_role,
 };
 use super::support::Server;
+use crate::backend::Commit;
 use crate::backend::chores::{Chores, Erasure, Part};
 use crate::backend::diagnosis::Diagnosis;
 use crate::backend::postgres::migrations::MIGRATIONS;
@@ -163,4 +164,20 @@ fn missing_index_and_unlogged_table_are_named_until_their_remedies() {
             server.sql(remedy(warning));
         }
     }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn repeated_commit_finds_its_fence_if_redundant_updates_are_suppressed() {
+    let (name, url) = new_store();
+    SERVER.sql(&schema::sql(&name));
+    SERVER.sql(&format!(
+        "CREATE TRIGGER suppress BEFORE UPDATE ON {name}.zctor_nodes
+         FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()"
+    ));
+    let node = join(&url, 1);
+    let from = node.fence().number.0;
+    let commit = || node.commit(from, 0, &[state("K", "a", "1")]);
+    assert_eq!(commit(), Commit::Applied);
+    assert_eq!(commit(), Commit::Fenced(node.fence()));
 }

@@ -1,4 +1,5 @@
--- Both commits are as before, except for the purge at their ends: a ctid is unique only within one partition.
+-- Corrects the purge at the end of both commits, because a ctid is unique only within one partition,
+-- and the read of a fence that has moved.
 CREATE OR REPLACE FUNCTION {schema}.zctor_commit_1(
     self bigint, from_number bigint, to_number bigint, new_clock bigint,
     state_kinds text[], state_keys text[], state_versions bigint[], state_texts text[],
@@ -40,8 +41,10 @@ BEGIN
     is_applied := FOUND;
     IF NOT is_applied THEN
         -- A write, so that the answer waits until a synchronous standby has what it shows.
-        UPDATE {schema}.zctor_nodes n SET commit_number = n.commit_number WHERE n.id = self
-        RETURNING n.commit_number, n.revoked INTO number, is_revoked;
+        UPDATE {schema}.zctor_nodes n SET commit_number = n.commit_number WHERE n.id = self;
+        -- RETURNING would be empty under suppress_redundant_updates_trigger. The row is then only locked,
+        -- which waits for the standby too.
+        SELECT n.commit_number, n.revoked INTO number, is_revoked FROM {schema}.zctor_nodes n WHERE n.id = self;
         RETURN;
     END IF;
 
