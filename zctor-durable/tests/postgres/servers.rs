@@ -109,11 +109,11 @@ fn second_row_of_the_store_is_named_by_each_reader() {
     assert_eq!(node.deposit("alice", 1), 2);
     node.stop();
 
-    let edit = |sql: &str| rusqlite::Connection::open(file)?.execute_batch(sql);
-    edit("INSERT INTO zctor_store VALUES ('second')").unwrap();
-    is_refused(file, &["`zctor_store` has the IDs"]);
-    fails(&mut copy, 1, &["`zctor_store` has the IDs"]);
-    edit(&remedy(&refusal(file), "DELETE", "second")).unwrap();
+    // SQLite has always used the first row, so a service may be running on such a file.
+    let sqlite = rusqlite::Connection::open(file).unwrap();
+    let insert = "INSERT INTO zctor_store VALUES ('second')";
+    sqlite.execute_batch(insert).unwrap();
+    drop(sqlite);
     Node::start(file).stop();
 }
 

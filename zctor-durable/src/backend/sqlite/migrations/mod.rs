@@ -1,7 +1,6 @@
 //! The migrations of a store in SQLite. Never change one that was released.
 
 use rusqlite::{Connection, Result, Transaction};
-use zctor::extend::guard::plain;
 
 use crate::backend::migration::{Migration, migration, values};
 
@@ -42,23 +41,13 @@ pub(super) fn has_store(file: &Connection) -> Result<bool> {
 pub(super) const IDENTIFY: &str = "INSERT INTO zctor_store SELECT lower(hex(randomblob(8))) \
     WHERE NOT EXISTS (SELECT 1 FROM zctor_store)";
 
-/// Returns the reason why the store has no clear ID. An empty copy of a schema needs none.
+/// Returns the reason why a store that lacks its row is not just an empty copy of a schema.
 pub(super) fn objection(file: &Connection) -> Result<Option<String>> {
     let has_rows = |table: &str| {
         let select = format!("SELECT 1 FROM \"{}\"", table.replace('"', "\"\""));
         file.prepare(&select)?.exists([])
     };
-    let ids = "SELECT count(DISTINCT id), coalesce(group_concat(id, ' and '), '') FROM zctor_store";
-    let (count, ids): (i64, String) = file.query_row(ids, [], |row| row.try_into())?;
-    if count > 1 {
-        return Ok(Some(format!(
-            "its table `zctor_store` has the IDs {} instead of one, as after a restore of data into another \
-             store; keep the ID that came with the data, and remove any other in `sqlite3` with \
-             `DELETE FROM zctor_store WHERE id = '…'`, which deletes no state or message",
-            plain(&ids)
-        )));
-    }
-    if count == 1 {
+    if has_rows("zctor_store")? {
         return Ok(None);
     }
     let tables = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'sqlite_*'";
