@@ -55,7 +55,7 @@ fn holder(row: &Row) -> Result<Holder, Error> {
         "prepared" => (
             format!("the prepared transaction {name}"),
             format!(
-                "let its transaction manager finish it, or run `ROLLBACK PREPARED {name}` in the database `{}`",
+                "let its transaction manager finish it, or if its changes are not wanted, run `ROLLBACK PREPARED {name}` in the database `{}`",
                 text(row, "database")?
             ),
         ),

@@ -1,4 +1,4 @@
--- Returns the harmful changes to the tables of a store, as JSON: see flaws.rs. It locks none of those tables.
+-- Returns the harmful changes to the tables of a store, as JSON: see flaws.rs. It locks only inheriting tables.
 SET LOCAL jit = off;
 WITH RECURSIVE needs(name, is_key, columns, condition) AS (VALUES
     -- The keys are those that an ON CONFLICT depends on.
