@@ -34,6 +34,7 @@ mod shelf;
 mod store_check;
 #[path = "../../../tests/support/mod.rs"]
 mod support;
+mod table_upkeep;
 mod tls;
 mod urls;
 mod versions;

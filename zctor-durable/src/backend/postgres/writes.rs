@@ -14,7 +14,7 @@ use super::connection::Connection;
 use super::cursors::{Cursors, Purge};
 use super::errors::{Fault, LOCK_REMEDY};
 use super::statement::{Scope, Statement, bigint, escape};
-use super::tables::statements::{add_to_commit, blame_in};
+use super::tables::statements::{add_to_commit, blame_in, check_deletions};
 use crate::backend::batch::Batch;
 use crate::backend::records::Lane;
 use crate::backend::roster::Change;
@@ -30,6 +30,7 @@ pub(super) async fn commit(
     batch: &Batch,
     cursors: &Mutex<Cursors>,
 ) -> Result<(Commit, Heads), Fault> {
+    check_deletions(connection, schema, batch).await?;
     let scope = Scope { schema, seen: None };
     let mut purge = lock(cursors).purge.next(batch);
     if step.slack == 0 && is_plain(batch) {

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use super::obstacles::{REPACK_REMEDY, is_repacking};
+use super::partitions::{has_index, is_partitioned};
 use crate::backend::postgres::schema::{Index, exists, fill_in, has, is_valid, literal, qualified};
 use crate::backend::table::layout::{Column, KEY, Table};
 use crate::backend::table::sql::list;
@@ -11,6 +13,9 @@ use crate::format::json::fnv;
 /// The last function of `sql/catalogue.sql`.
 pub(super) const LATEST_FUNCTION: &str = "zctor_select_1";
 
+/// The OID of the table in a template.
+const OID: &str = "to_regclass({table_text})";
+
 /// The tables whose missing indexes the SQL builds, which blocks their writes meanwhile.
 #[derive(Clone, Copy)]
 pub(crate) enum Indexed {
@@ -18,7 +23,8 @@ pub(crate) enum Indexed {
     All,
 }
 
-/// Returns the name of the function that writes this layout. Raise its number when its body changes.
+/// Returns the name of the function that writes this layout. A corrected body keeps the name, so that running
+/// nodes get the correction, and a role that may create nothing still starts.
 pub(super) fn function(table: &Table) -> String {
     let columns = table
         .columns
@@ -31,6 +37,25 @@ pub(super) fn function(table: &Table) -> String {
         "zctor_write_1_{:016x}",
         fnv(parts.flat_map(|part| part.bytes().chain([0])))
     )
+}
+
+/// Returns the condition that the function `p` for this layout of the table `oid` is from zctor 0.1.3, and meets
+/// `test`. That function deletes nothing in partitions, and does not make vacuum yield.
+pub(super) fn has_old_writer(table: &Table, oid: &str, test: &str) -> String {
+    format!(
+        "EXISTS (
+    SELECT FROM pg_proc p JOIN pg_class c ON c.relnamespace = p.pronamespace
+    WHERE c.oid = {oid} AND p.proname = '{}' AND strpos(p.prosrc, 'MODE NOWAIT') > 0
+        AND {test}
+)",
+        function(table)
+    )
+}
+
+pub(super) fn may_correct_writer(table: &Table, oid: &str) -> String {
+    let is_own =
+        "pg_has_role(p.proowner, 'USAGE') AND has_schema_privilege(p.pronamespace, 'CREATE')";
+    has_old_writer(table, oid, is_own)
 }
 
 pub(super) fn index(table: &Table, index: &[usize]) -> Index {
@@ -114,6 +139,7 @@ pub(crate) fn has_wide_key(schema: &str, name: &str) -> String {
 fn fill_in_table(template: &str, schema: &str, table: &Table) -> String {
     let (name, columns, function) = (&table.name, &table.columns, function(table));
     template
+        .replace("{may_correct}", &may_correct_writer(table, OID))
         .replace("{has_table}", &exists(schema, name))
         .replace("{table_text}", &literal(&qualified(schema, name)))
         .replace("{table}", &format!("{{schema}}.\"{name}\""))
@@ -155,7 +181,7 @@ END IF;"
     }
     for columns in &table.indexes {
         let index = index(table, columns);
-        let name = &index.name;
+        let Index { name, keys, .. } = &index;
         let create = format!("CREATE INDEX {}", index.definition(schema));
         let _ = match indexed {
             Indexed::New => writeln!(
@@ -164,9 +190,22 @@ END IF;"
             ),
             Indexed::All => writeln!(
                 sql,
-                "IF NOT {} THEN\n    {create};\nELSIF NOT {} THEN\n    REINDEX INDEX {{schema}}.\"{name}\";\nEND IF;",
-                exists(schema, name),
+                "IF NOT (CASE WHEN {is_partitioned} THEN {} ELSE {} END) THEN
+    IF {} THEN
+        RAISE 'pg_repack would corrupt a new index of the table `{{name}}`; {REPACK_REMEDY}';
+    ELSIF {is_partitioned} THEN
+        CREATE INDEX ON {{table}} {keys};
+    ELSIF NOT {} THEN
+        {create};
+    ELSE
+        REINDEX INDEX {{schema}}.\"{name}\";
+    END IF;
+END IF;",
+                has_index(OID, keys),
                 is_valid(schema, name),
+                is_repacking(OID),
+                exists(schema, name),
+                is_partitioned = is_partitioned(OID),
             ),
         };
     }

@@ -6,5 +6,7 @@
 
 pub(super) mod cells;
 pub(crate) mod ddl;
+pub(super) mod obstacles;
+pub(super) mod partitions;
 pub(super) mod prepare;
 pub(super) mod statements;

@@ -9,6 +9,7 @@ use tokio::time::sleep;
 use zctor::extend::guard::plain;
 
 use super::ddl::{self, Indexed, LATEST_FUNCTION};
+use super::{obstacles, partitions};
 use crate::backend::postgres::connection::Connection;
 use crate::backend::postgres::errors::Fault;
 use crate::backend::postgres::schema::{
@@ -24,6 +25,7 @@ use crate::backend::table::rename::{self, Rename};
 struct Found {
     existing: Existing,
     has_functions: bool,
+    may_correct_writer: bool,
     is_owner: bool,
     /// True if the store has created it, but `zctor_tables` has lost its entry. `sql/user_table.sql`
     /// adds the entry only if the table is empty.
@@ -52,6 +54,9 @@ pub(in crate::backend::postgres) async fn prepare(
                 return Err(no_right(schema, &table));
             }
             if additions.columns.is_empty() && found.has_functions && !found.is_unlisted {
+                if found.may_correct_writer {
+                    correct_writer(connection, schema, &table).await?;
+                }
                 let missing = additions.indexes.iter();
                 let missing = missing.map(|at| ddl::index(&table, &table.indexes[*at]));
                 tokio::spawn(indexes::build(target.clone(), missing.collect()));
@@ -72,6 +77,15 @@ pub(in crate::backend::postgres) async fn prepare(
         "the table `{name}` needs another column, and another session keeps using it; see `pg_stat_activity`, \
          and start again when that transaction has ended"
     )))
+}
+
+/// The former function is right on a plain table, so a refusal leaves the correction to a later start.
+async fn correct_writer(connection: &Connection, schema: &str, table: &Table) -> Result<(), Fault> {
+    let sql = in_turn(&ddl::sql(schema, [table], Indexed::New), PAUSE);
+    match connection.run_script(&sql, CREATION).await {
+        Err(fault) if fault.needs_new_connection() => Err(fault),
+        _ => Ok(()),
+    }
 }
 
 pub(in crate::backend::postgres) async fn key_column(
@@ -164,27 +178,16 @@ fn no_right(schema: &str, Table { name, kind, .. }: &Table) -> Fault {
     ))
 }
 
-/// Returns None if the schema has nothing with the table's name.
-async fn inspect(
-    connection: &Connection,
-    schema: &str,
-    table: &Table,
-) -> Result<Option<Found>, Fault> {
-    let mut select = Statement::new(format!(
-        "SELECT {} AND t.relkind = 'r', {} AND {}, pg_has_role(t.relowner, 'USAGE'),
+fn inspection(schema: &str, table: &Table) -> String {
+    format!(
+        "SELECT {}, {} AND {} AND NOT {}, pg_has_role(t.relowner, 'USAGE'),
             {IS_TABLE_OF_ROWS},
             coalesce(a.names, '{{}}'), coalesce(a.types, '{{}}'), coalesce(a.are_nullable, '{{}}'),
             ARRAY(SELECT k.attname::text FROM pg_index i JOIN pg_attribute k ON k.attrelid = i.indexrelid
                 WHERE i.indrelid = t.oid AND i.indisprimary ORDER BY k.attnum),
             ARRAY(SELECT c.relname::text FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
                 WHERE i.indrelid = t.oid AND i.indisvalid),
-            ARRAY(SELECT format('the trigger `%s`', tgname) FROM pg_trigger WHERE tgrelid = t.oid AND NOT tgisinternal
-                UNION ALL SELECT format('the rule `%s`', rulename) FROM pg_rewrite WHERE ev_class = t.oid
-                UNION ALL SELECT format('the constraint `%s`', conname) FROM pg_constraint
-                    WHERE t.oid IN (conrelid, confrelid) AND contype IN ('c', 'f', 'x')
-                UNION ALL SELECT format('the unique index `%s`', indexrelid::regclass) FROM pg_index
-                    WHERE indrelid = t.oid AND indisunique AND NOT indisprimary),
-            row_security_active(t.oid)
+            {}, row_security_active(t.oid), {}, {}, CASE t.relkind WHEN 'p' THEN {} END
         FROM pg_class t, LATERAL (
             SELECT array_agg(attname::text ORDER BY attnum) AS names,
                 array_agg(format_type(atttypid, atttypmod) ORDER BY attnum) AS types,
@@ -194,7 +197,21 @@ async fn inspect(
         exists(schema, "zctor_tables"),
         has(schema, LATEST_FUNCTION),
         has(schema, &ddl::function(table)),
-    ));
+        ddl::has_old_writer(table, "t.oid", "t.relkind = 'p'"),
+        obstacles::to_writes(),
+        ddl::may_correct_writer(table, "t.oid"),
+        obstacles::to_storage(table.view.is_some()),
+        partitions::index_keys("t.oid"),
+    )
+}
+
+/// Returns None if the schema has nothing with the table's name.
+async fn inspect(
+    connection: &Connection,
+    schema: &str,
+    table: &Table,
+) -> Result<Option<Found>, Fault> {
+    let mut select = Statement::new(inspection(schema, table));
     select.bind(std::borrow::Cow::from(qualified(schema, &table.name)));
     let Some(row) = connection.query(&select).await?.pop() else {
         return Ok(None);
@@ -221,17 +238,42 @@ async fn inspect(
         None
     };
     let is_unlisted = has_catalogue && listed.is_none() && row.try_get(3)?;
-    let existing = Existing {
+    let own = (table.kind.clone(), table.view.is_some());
+    let mut existing = Existing {
         dialect: Dialect::Postgres(qualified(schema, &table.name)),
         columns: columns.collect(),
-        owner: listed.or_else(|| is_unlisted.then(|| (table.kind.clone(), table.view.is_some()))),
+        owner: listed.or_else(|| is_unlisted.then(|| own.clone())),
         primary_key: strings(7)?,
         indexes: table.indexes_among(&strings(8)?),
         obstacles: strings(9)?.iter().map(plain).collect(),
     };
+    let mut refusal = row.try_get::<_, Option<&str>>(12)?;
+    if let Some(keys) = row.try_get::<_, Option<Vec<String>>>(13)? {
+        let found = table
+            .indexes
+            .iter()
+            .filter(|index| keys.contains(&ddl::index(table, index).keys));
+        existing.indexes = found.map(|index| table.names(index)).collect();
+        // PostgreSQL requires the partition key in the primary key. The fence keeps `(key, seq)` unique.
+        existing.primary_key.truncate(FIRST_FIELD);
+        if existing.primary_key != ["key", "seq"] {
+            refusal.get_or_insert(
+                "it is partitioned, and has no primary key that begins with (key, seq); give it one, with any \
+                 other columns of the partition key at the end",
+            );
+        }
+    }
+    if let Some(reason) = refusal.filter(|_| existing.owner == Some(own)) {
+        let Table { name, kind, .. } = table;
+        return Err(Fault::Unfit(format!(
+            "`{kind}` cannot use the table `{name}`, which is left as it is: {}",
+            plain(reason)
+        )));
+    }
     Ok(Some(Found {
         existing,
         has_functions: row.try_get(1)?,
+        may_correct_writer: row.try_get(11)?,
         is_owner: row.try_get(2)?,
         is_unlisted,
         has_row_security: row.try_get(10)?,

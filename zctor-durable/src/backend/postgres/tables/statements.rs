@@ -3,7 +3,8 @@
 use std::borrow::Cow;
 
 use super::cells::{Cell, array_of};
-use super::ddl::function;
+use super::ddl::{function, has_old_writer};
+use super::partitions::tree;
 use crate::backend::batch::Batch;
 use crate::backend::postgres::connection::Connection;
 use crate::backend::postgres::diagnosis::session;
@@ -16,7 +17,11 @@ use crate::backend::table::sql::list;
 use crate::backend::table::stamp::Stamp;
 use crate::backend::table::value::{Type, Value};
 use crate::backend::table::writes::{MarkChange, TableBatch, altered};
+use crate::error::ErrorKind;
 use crate::ids::NodeId;
+
+/// A read is repeated so often behind vacuum's lock, and waits 50 ms each time.
+const REPEATS: u32 = 40;
 
 /// Lets the batch's rows and marks follow the call of a commit, if its result `c` meets `is_applied`.
 pub(in crate::backend::postgres) fn add_to_commit<'a>(
@@ -73,6 +78,46 @@ fn bind_view<'a, 'b>(call: &'b mut Statement<'a>, view: &'a Table) -> &'b mut St
         .bind(Cow::from(view.signature()))
 }
 
+/// Returns the OID of the table whose name is `$1`.
+fn oid_in(schema: &str) -> String {
+    format!(
+        "(SELECT oid FROM pg_class WHERE relname = $1::name AND relnamespace = (
+            SELECT relnamespace FROM pg_class WHERE oid = (SELECT tableoid FROM {schema}.zctor_store LIMIT 1)
+        ))"
+    )
+}
+
+/// Fails if a deletion of appended rows would have no effect, because their table was partitioned after a start
+/// that could not correct its function.
+pub(in crate::backend::postgres) async fn check_deletions(
+    connection: &Connection,
+    schema: &str,
+    batch: &Batch,
+) -> Result<(), Fault> {
+    for rows in &batch.tables {
+        let Table {
+            name, kind, view, ..
+        } = &*rows.table;
+        if view.is_some() || rows.deleted_ranges().next().is_none() {
+            continue;
+        }
+        let is_futile = has_old_writer(&layout_for(rows), &oid_in(schema), "c.relkind = 'p'");
+        let mut select = Statement::new(format!("SELECT {is_futile}"));
+        if connection
+            .query_one(select.bind(&**name))
+            .await?
+            .try_get(0)?
+        {
+            let reason = format!(
+                "the table `{name}` is partitioned, and its function from zctor 0.1.3 cannot delete rows there; have \
+                 an administrator run the SQL that `zctor_durable::postgres::tables_sql::<{kind}>` returns"
+            );
+            return Err(Fault::Table(name.clone(), reason, ErrorKind::Configuration));
+        }
+    }
+    Ok(())
+}
+
 /// Names the table if that is why a commit has failed.
 pub(in crate::backend::postgres) async fn blame_in(
     connection: &Connection,
@@ -114,15 +159,28 @@ async fn lock_holder(
 ) -> Result<Option<String>, Fault> {
     let mut select = Statement::new(format!(
         "SELECT l.pid, a.application_name, a.usename::text
-        FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
+        FROM pg_locks l
         JOIN pg_stat_activity a ON a.pid = l.pid AND a.datname = current_database()
-        WHERE c.relname = $1::name AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND c.relnamespace = (
-            SELECT relnamespace FROM pg_class WHERE oid = (SELECT tableoid FROM {schema}.zctor_store LIMIT 1)
-        )
-        ORDER BY l.mode IN ('RowShareLock', 'RowExclusiveLock'), l.granted DESC, a.xact_start NULLS FIRST LIMIT 1"
+        WHERE l.relation = ANY ({}) AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock')
+        ORDER BY l.mode IN ('RowShareLock', 'RowExclusiveLock'), l.granted DESC, a.xact_start NULLS FIRST LIMIT 1", tree(&oid_in(schema))
     ));
     let row = connection.query(select.bind(table)).await?.pop();
     Ok(row.as_ref().map(session).transpose()?)
+}
+
+/// Returns true if at most a vacuum keeps reads out of a table. Vacuum soon yields to a session that waits.
+async fn is_readable_soon(
+    connection: &Connection,
+    schema: &str,
+    table: &str,
+) -> Result<bool, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT 1 FROM pg_locks l JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
+        WHERE l.relation = ANY ({}) AND l.mode = 'AccessExclusiveLock'
+            AND NOT EXISTS (SELECT FROM pg_stat_progress_vacuum v WHERE v.pid = l.pid)",
+        tree(&oid_in(schema))
+    ));
+    Ok(connection.query(select.bind(table)).await?.is_empty())
 }
 
 pub(in crate::backend::postgres) async fn select(
@@ -174,7 +232,16 @@ pub(in crate::backend::postgres) async fn select(
         .bind_array(Some(queries))
         .bind_array(Some(arguments))
         .bind(bigint(selection.limit));
-    match connection.query(&call).await {
+    let mut result = connection.query(&call).await;
+    for _ in 0..REPEATS {
+        if !result.as_ref().is_err_and(Fault::is_lock_timeout)
+            || !is_readable_soon(connection, scope.schema, &table.name).await?
+        {
+            break;
+        }
+        result = connection.query(&call).await;
+    }
+    match result {
         Ok(rows) => rows
             .iter()
             .map(|row| (0..row.len()).map(|at| Ok(row.try_get(at)?)).collect())

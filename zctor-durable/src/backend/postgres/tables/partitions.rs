@@ -1,0 +1,42 @@
+//! SQL about a table that an operator may have partitioned. Each `table` is an expression for its OID.
+//!
+//! It reads the catalogues directly, because `pg_partition_tree` and `pg_get_indexdef` wait for locks.
+
+use crate::backend::postgres::schema::literal;
+
+/// Returns the array of the table and its partitions at all levels.
+pub(in crate::backend::postgres) fn tree(table: &str) -> String {
+    format!(
+        "ARRAY(
+    WITH RECURSIVE tree(part) AS (
+        SELECT ({table})::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = part
+    ) SELECT part FROM tree
+)"
+    )
+}
+
+pub(in crate::backend::postgres) fn is_partitioned(table: &str) -> String {
+    format!("EXISTS (SELECT FROM pg_partitioned_table WHERE partrelid = {table})")
+}
+
+/// Returns the array of the table's valid, plain indexes, each written like `Index::keys`. The indexes of a
+/// partitioned table are recognized by this, because `CREATE TABLE … LIKE` gives them new names.
+pub(super) fn index_keys(table: &str) -> String {
+    format!(
+        r#"ARRAY(
+    SELECT '(' || string_agg(
+        format('"%s"%s', a.attname, CASE i.indoption[place] WHEN 2 THEN ' NULLS FIRST' END), ', ' ORDER BY place
+    ) || ')'
+    FROM pg_index i CROSS JOIN generate_series(0, i.indnatts - 1) place
+    JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[place] AND a.attcollation = i.indcollation[place]
+    JOIN pg_opclass o ON o.oid = i.indclass[place] AND o.opcdefault
+    JOIN pg_am m ON m.oid = o.opcmethod AND m.amname = 'btree'
+    WHERE i.indrelid = {table} AND i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL AND i.indoption[place] IN (0, 2)
+    GROUP BY i.indexrelid, i.indnatts HAVING count(*) = i.indnatts
+)"#
+    )
+}
+
+pub(in crate::backend::postgres) fn has_index(table: &str, keys: &str) -> String {
+    format!("({} = ANY ({}))", literal(keys), index_keys(table))
+}
