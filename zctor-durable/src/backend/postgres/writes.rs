@@ -14,7 +14,7 @@ use super::connection::Connection;
 use super::cursors::{Cursors, Purge};
 use super::errors::{Fault, LOCK_REMEDY};
 use super::statement::{Scope, Statement, bigint, escape};
-use super::tables::statements::{add_to_commit, blame_in, check_deletions};
+use super::tables::statements::{add_to_commit, check_deletions, run_commit};
 use crate::backend::batch::Batch;
 use crate::backend::records::Lane;
 use crate::backend::roster::Change;
@@ -153,11 +153,7 @@ async fn send(
 ) -> Result<Row, Fault> {
     // The server is silent while it receives and writes the rows.
     call.timeout += Duration::from_secs(batch.bytes() as u64 >> 20);
-    let row = match connection.query_one(&call).await {
-        Err(fault) => Err(blame_in(connection, schema, batch, fault).await),
-        row => row,
-    };
-    match row {
+    match run_commit(connection, schema, batch, &call).await {
         Err(fault) if fault.is_lock_timeout() => {
             end_stalled_attempt(connection, schema, step.node).await?;
             Err(fault)

@@ -1,6 +1,10 @@
 //! The calls that write and read the users' tables, and their errors.
 
 use std::borrow::Cow;
+use std::time::Duration;
+
+use tokio::time::Instant;
+use tokio_postgres::Row;
 
 use super::cells::{Cell, array_of};
 use super::ddl::{function, has_old_writer};
@@ -20,8 +24,9 @@ use crate::backend::table::writes::{MarkChange, TableBatch, altered};
 use crate::error::ErrorKind;
 use crate::ids::NodeId;
 
-/// A read is repeated so often behind vacuum's lock, and waits 50 ms each time.
-const REPEATS: u32 = 40;
+/// How long a statement is repeated behind vacuum's lock. Vacuum yields to a session that waits, but may need more
+/// than the lock timeout for that, and takes the lock again if the session has left.
+const VACUUM_WAIT: Duration = Duration::from_secs(1);
 
 /// Lets the batch's rows and marks follow the call of a commit, if its result `c` meets `is_applied`.
 pub(in crate::backend::postgres) fn add_to_commit<'a>(
@@ -118,20 +123,32 @@ pub(in crate::backend::postgres) async fn check_deletions(
     Ok(())
 }
 
-/// Names the table if that is why a commit has failed.
-pub(in crate::backend::postgres) async fn blame_in(
+/// Runs the call of a commit, and names the table if that is why it has failed.
+pub(in crate::backend::postgres) async fn run_commit(
     connection: &Connection,
     schema: &str,
     batch: &Batch,
-    fault: Fault,
-) -> Fault {
-    match batch
-        .tables
-        .iter()
-        .find(|rows| fault.mentions(&function(&layout_for(rows))))
-    {
-        Some(rows) => blame(connection, schema, &rows.table, fault).await,
-        None => fault,
+    call: &Statement<'_>,
+) -> Result<Row, Fault> {
+    let begun = Instant::now();
+    loop {
+        let fault = match connection.query_one(call).await {
+            Ok(row) => return Ok(row),
+            Err(fault) => fault,
+        };
+        let mut tables = batch.tables.iter();
+        let Some(rows) = tables.find(|rows| fault.mentions(&function(&layout_for(rows)))) else {
+            return Err(fault);
+        };
+        let may_repeat = fault.is_lock_timeout()
+            && begun.elapsed() < VACUUM_WAIT
+            && matches!(
+                is_locked_by_vacuum(connection, schema, &rows.table.name).await,
+                Ok(Some(true))
+            );
+        if !may_repeat {
+            return Err(blame(connection, schema, &rows.table, fault).await);
+        }
     }
 }
 
@@ -168,19 +185,20 @@ async fn lock_holder(
     Ok(row.as_ref().map(session).transpose()?)
 }
 
-/// Returns true if at most a vacuum keeps reads out of a table. Vacuum soon yields to a session that waits.
-async fn is_readable_soon(
+/// Returns true if each exclusive lock on a table belongs to a vacuum, and None if there is no such lock.
+async fn is_locked_by_vacuum(
     connection: &Connection,
     schema: &str,
     table: &str,
-) -> Result<bool, Fault> {
+) -> Result<Option<bool>, Fault> {
     let mut select = Statement::new(format!(
-        "SELECT 1 FROM pg_locks l JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
-        WHERE l.relation = ANY ({}) AND l.mode = 'AccessExclusiveLock'
-            AND NOT EXISTS (SELECT FROM pg_stat_progress_vacuum v WHERE v.pid = l.pid)",
+        "SELECT bool_and(EXISTS (SELECT FROM pg_stat_progress_vacuum v WHERE v.pid = l.pid))
+        FROM pg_locks l JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
+        WHERE l.relation = ANY ({}) AND l.mode = 'AccessExclusiveLock'",
         tree(&oid_in(schema))
     ));
-    Ok(connection.query(select.bind(table)).await?.is_empty())
+    let row = connection.query_one(select.bind(table)).await?;
+    Ok(row.try_get(0)?)
 }
 
 pub(in crate::backend::postgres) async fn select(
@@ -232,13 +250,12 @@ pub(in crate::backend::postgres) async fn select(
         .bind_array(Some(queries))
         .bind_array(Some(arguments))
         .bind(bigint(selection.limit));
+    let begun = Instant::now();
     let mut result = connection.query(&call).await;
-    for _ in 0..REPEATS {
-        if !result.as_ref().is_err_and(Fault::is_lock_timeout)
-            || !is_readable_soon(connection, scope.schema, &table.name).await?
-        {
-            break;
-        }
+    while result.as_ref().is_err_and(Fault::is_lock_timeout)
+        && begun.elapsed() < VACUUM_WAIT
+        && is_locked_by_vacuum(connection, scope.schema, &table.name).await? != Some(false)
+    {
         result = connection.query(&call).await;
     }
     match result {
