@@ -26,19 +26,19 @@ use crate::time::WallTime;
 
 impl Chores for Postgres {
     fn nodes(&self) -> Answer<Roster> {
-        self.ask(ConnectionUse::Survey, "read", |connection, shared| {
+        self.query(ConnectionUse::Survey, |connection, shared| {
             nodes::roster(connection, shared, true).boxed()
         })
     }
 
     fn last_loss(&self, kind: Arc<str>, _: WallTime) -> Answer<Option<Loss>> {
-        self.ask(ConnectionUse::Survey, "read", |connection, shared| {
+        self.query(ConnectionUse::Survey, |connection, shared| {
             last_loss(connection, shared.scope(), kind).boxed()
         })
     }
 
     fn state_page(&self, from: Address, limit: usize) -> Answer<Page<PagedState>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             pages::states(connection, shared.scope(), from, limit).boxed()
         })
     }
@@ -50,13 +50,13 @@ impl Chores for Postgres {
     }
 
     fn tell_page(&self, after: Slot, limit: usize) -> Answer<Page<Message>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             tells(connection, shared.scope(), after, limit).boxed()
         })
     }
 
     fn tables_of(&self, kind: Arc<str>) -> Answer<Vec<String>> {
-        self.ask(ConnectionUse::Survey, "read", |connection, shared| {
+        self.query(ConnectionUse::Survey, |connection, shared| {
             tables(connection, shared, kind).boxed()
         })
     }

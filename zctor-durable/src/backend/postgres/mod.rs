@@ -209,21 +209,28 @@ impl Postgres {
         done.inspect(move |_| drop(caller)).boxed()
     }
 
-    /// With the verb "read", `work` must write nothing, because it may be cancelled.
+    /// Runs a read, and cancels it if it is given up. So `work` must write nothing.
+    fn query<T: Send + 'static>(
+        &self,
+        via: impl Into<Via>,
+        work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
+    ) -> Answer<T> {
+        let done = self.explained("read", self.run(via.into(), true, erase(work)));
+        Box::pin(async { done.await.map(Erased::restore) })
+    }
+
+    /// Runs `work`, and never cancels it. The verb is for the error message.
     fn ask<T: Send + 'static>(
         &self,
         via: impl Into<Via>,
         verb: &'static str,
         work: impl for<'a> FnOnce(&'a Connection, &'a Shared) -> Work<'a, T> + Send + 'static,
     ) -> Answer<T> {
-        let done = self.run_explained(via.into(), verb, erase(work));
+        let done = self.explained(verb, self.run(via.into(), false, erase(work)));
         Box::pin(async { done.await.map(Erased::restore) })
     }
 
-    fn run_explained(&self, via: Via, verb: &'static str, work: Call) -> Answer<Erased> {
-        // A read of the fence decides the outcome of a commit.
-        let is_read = verb == "read" && !matches!(via, Via::Own(ConnectionUse::Write));
-        let done = self.run(via, is_read, work);
+    fn explained(&self, verb: &'static str, done: Answer<Result<Erased, Fault>>) -> Answer<Erased> {
         let shared = Arc::clone(&self.shared);
         Box::pin(async move {
             let result = done.await?;
@@ -279,19 +286,20 @@ impl Backend for Postgres {
     }
 
     fn fence(&self, node: NodeId) -> Answer<Fence> {
+        // This read is never cancelled, because it decides the outcome of a commit.
         self.ask(ConnectionUse::Write, "read", move |connection, shared| {
             nodes::fence(connection, &shared.schema, node).boxed()
         })
     }
 
     fn last_lost_host(&self, kind: Arc<str>) -> Answer<Option<IdClock>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             nodes::last_lost_host(connection, &shared.schema, kind).boxed()
         })
     }
 
     fn read(&self, reads: Vec<Read>) -> Answer<Vec<Result<Found, StoreError>>> {
-        let found = self.ask(ConnectionUse::Load, "read", move |connection, shared| {
+        let found = self.query(ConnectionUse::Load, move |connection, shared| {
             Box::pin(async move { reads::read(connection, shared.scope(), &reads).await })
         });
         Box::pin(found.map_ok(|found| found.into_iter().map(Ok).collect()))
@@ -307,31 +315,31 @@ impl Backend for Postgres {
         } else {
             Via::Own(ConnectionUse::Survey)
         };
-        self.ask(via, "read", move |connection, shared| {
+        self.query(via, move |connection, shared| {
             Box::pin(async move { delivery::scan(connection, shared.scope(), &scan).await })
         })
     }
 
     fn lanes(&self, read: LaneRead) -> Answer<Vec<LanePage>> {
-        self.ask(ConnectionUse::Load, "read", move |connection, shared| {
+        self.query(ConnectionUse::Load, move |connection, shared| {
             Box::pin(async move { delivery::lanes(connection, shared.scope(), &read).await })
         })
     }
 
     fn backlog(&self, to: Address) -> Answer<u64> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             Box::pin(async move { delivery::backlog(connection, shared.scope(), &to).await })
         })
     }
 
     fn survey(&self, now: WallTime, crowded: u64) -> Answer<Survey> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             reads::survey(connection, shared.scope(), now, crowded).boxed()
         })
     }
 
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             Box::pin(async move {
                 reads::keys(connection, shared.scope(), &kind, after.as_deref(), limit).await
             })
@@ -339,7 +347,7 @@ impl Backend for Postgres {
     }
 
     fn dead_letters(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             reads::dead_letters(connection, shared.scope(), from, limit).boxed()
         })
     }
@@ -357,13 +365,13 @@ impl Backend for Postgres {
     }
 
     fn key_column(&self, table: String) -> Answer<KeyColumn> {
-        self.ask(Via::Tables, "read", move |connection, shared| {
+        self.query(Via::Tables, move |connection, shared| {
             tables::prepare::key_column(connection, shared.pool.target.schema(), table).boxed()
         })
     }
 
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
-        self.ask(Via::Tables, "read", move |connection, shared| {
+        self.query(Via::Tables, move |connection, shared| {
             Box::pin(async move {
                 tables::statements::select(connection, shared.scope(), &selection).await
             })
@@ -371,7 +379,7 @@ impl Backend for Postgres {
     }
 
     fn stamps(&self, view: Arc<Table>) -> Answer<Vec<Stamp>> {
-        self.ask(Via::Tables, "read", move |connection, shared| {
+        self.query(Via::Tables, move |connection, shared| {
             Box::pin(
                 async move { tables::statements::stamps(connection, shared.scope(), &view).await },
             )
@@ -379,7 +387,7 @@ impl Backend for Postgres {
     }
 
     fn filled_shards(&self, view: Arc<Table>) -> Answer<Shards> {
-        self.ask(Via::Tables, "read", move |connection, shared| {
+        self.query(Via::Tables, move |connection, shared| {
             Box::pin(async move {
                 tables::statements::filled_shards(connection, shared.scope(), &view).await
             })
@@ -453,7 +461,7 @@ impl Registry for Postgres {
     }
 
     fn roster(&self, with_shards: bool) -> Answer<Roster> {
-        self.ask(ConnectionUse::Load, "read", move |connection, shared| {
+        self.query(ConnectionUse::Load, move |connection, shared| {
             nodes::roster(connection, shared, with_shards).boxed()
         })
     }

@@ -33,7 +33,7 @@ impl Postgres {
     /// Connects to a store of any release, even if the role is read-only.
     pub(crate) async fn for_pages(system: &System, target: Target) -> Result<Postgres, StoreError> {
         let postgres = Postgres::new(system, target.for_reading()).await?;
-        let checked = postgres.ask(Survey, "read", |connection, shared| {
+        let checked = postgres.query(Survey, |connection, shared| {
             require_store(connection, shared.pool.target.schema()).boxed()
         });
         checked.await.map(|()| postgres)
@@ -42,25 +42,25 @@ impl Postgres {
 
 impl Pages for Postgres {
     fn kinds(&self) -> Answer<Vec<Arc<str>>> {
-        self.ask(Survey, "read", |connection, shared| {
+        self.query(Survey, |connection, shared| {
             kinds(connection, &shared.schema).boxed()
         })
     }
 
     fn bodies(&self, after: Slot) -> Answer<Page<PagedMessage>> {
-        self.ask(Survey, "read", |connection, shared| {
+        self.query(Survey, |connection, shared| {
             bodies(connection, &shared.schema, after).boxed()
         })
     }
 
     fn existing(&self, table: Arc<Table>) -> Answer<Option<Existing>> {
-        self.ask(Survey, "read", |connection, shared| {
+        self.query(Survey, |connection, shared| {
             prepare::find(connection, shared.pool.target.schema(), table).boxed()
         })
     }
 
     fn view_rows(&self, view: Arc<Table>, keys: Vec<RowsOf>) -> Answer<Vec<Option<Vec<Cells>>>> {
-        self.ask(Survey, "read", |connection, shared| {
+        self.query(Survey, |connection, shared| {
             view_rows(connection, &shared.schema, view, keys).boxed()
         })
     }

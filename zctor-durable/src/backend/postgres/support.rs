@@ -22,7 +22,7 @@ impl Postgres {
         target: Target,
     ) -> Result<Postgres, StoreError> {
         let postgres = Postgres::new(system, target).await?;
-        let checked = postgres.ask(ConnectionUse::Survey, "read", |connection, shared| {
+        let checked = postgres.query(ConnectionUse::Survey, |connection, shared| {
             opening::require_current(connection, shared.pool.target.schema()).boxed()
         });
         checked.await.map(|()| postgres)
@@ -31,25 +31,25 @@ impl Postgres {
 
 impl Lookup for Postgres {
     fn summary(&self, of: Address) -> Answer<Summary> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             lookup::summary(connection, shared.scope(), of).boxed()
         })
     }
 
     fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             lookup::messages(connection, shared.scope(), from, limit, max_body).boxed()
         })
     }
 
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             lookup::sent(connection, shared.scope(), sender, from, limit).boxed()
         })
     }
 
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {
-        self.ask(ConnectionUse::Survey, "read", move |connection, shared| {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
             lookup::letters(connection, shared.scope(), search).boxed()
         })
     }
@@ -57,7 +57,7 @@ impl Lookup for Postgres {
 
 impl Diagnosis for Postgres {
     fn cause(&self) -> Answer<Option<Cause>> {
-        self.ask(Via::Spare, "read", |connection, shared| {
+        self.query(Via::Spare, |connection, shared| {
             diagnosis::cause(connection, shared.pool.target.schema()).boxed()
         })
     }
