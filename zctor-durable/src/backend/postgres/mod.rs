@@ -41,7 +41,7 @@ use std::future::ready;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-use futures_util::future::{BoxFuture, Either, select};
+use futures_util::future::{BoxFuture, Either, join, select};
 use futures_util::{FutureExt, TryFutureExt};
 use tokio::sync::oneshot;
 use zctor::System;
@@ -403,8 +403,7 @@ impl Backend for Postgres {
     fn close(&self) -> Answer<()> {
         let shared = Arc::clone(&self.shared);
         Box::pin(self.thread.run(async move {
-            shared.table_pool.close().await;
-            shared.pool.close().await
+            join(shared.table_pool.close(), shared.pool.close()).await;
         }))
     }
 
