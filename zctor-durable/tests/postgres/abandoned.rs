@@ -1,5 +1,7 @@
 //! A read that its node gives up ends on the server, and a commit is never cancelled.
 
+use std::collections::HashSet;
+
 use futures_util::FutureExt;
 use zctor_durable::prelude::*;
 
@@ -83,6 +85,36 @@ fn read_ends_on_the_server_after_a_timeout_a_drop_or_a_shutdown() {
         let (bouncer, pgpool) = (Bouncer::start(&server), Pgpool::start(&server, &standby));
         let second_host = url(&[standby.port(), server.port()]) + "?sslmode=require";
         reads_end(&server, &[second_host, bouncer.url(), pgpool.url()]);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn dropped_read_of_rows_needs_no_new_login() {
+    within(30, || {
+        let server = Server::start();
+        let node = Node::start(server.url());
+        let shelves = Bare::durable(&node.store, |_| ShelfState::default());
+        let shelves = shelves.wait().unwrap();
+        delay_reads(&server, 0);
+        delay_reads(&server, 86_400);
+        let mut sessions = HashSet::new();
+        for round in 1..=3 {
+            let mut page = shelves.rows::<Note>().page(1);
+            assert!((&mut page).now_or_never().is_none());
+            until_begun(&server, round);
+            eventually("the read sleeps", || {
+                let pid =
+                    server.sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'");
+                sessions.extend(pid.parse::<u32>());
+                !pid.is_empty()
+            });
+            drop(page);
+            until_ended(&server);
+        }
+        // The reads of rows share two connections.
+        assert!(sessions.len() <= 2, "{sessions:?}");
+        node.stop();
     });
 }
 

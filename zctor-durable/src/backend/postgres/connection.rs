@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use futures_util::future::{BoxFuture, Either, join, select};
+use futures_util::future::{BoxFuture, Either, select};
 use futures_util::{FutureExt, TryStreamExt};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
@@ -91,28 +91,41 @@ impl Connection {
         self.session.is_cancelled.load(Relaxed)
     }
 
-    async fn cancel(&self) {
+    /// Sends a cancel request. The future returns true once the server has handled the request.
+    fn cancel(&self) -> BoxFuture<'static, bool> {
         self.session.is_cancelled.store(true, Relaxed);
         let session = Arc::clone(&self.session);
         let (sending, sent) = oneshot::channel::<()>();
         io_thread::spawn(async move {
-            let _ = timeout(CANCEL_TIMEOUT, session.canceller.send()).await;
-            drop((session, sending));
+            if let Ok(Some(())) = timeout(CANCEL_TIMEOUT, session.canceller.send()).await {
+                let _ = sending.send(());
+            }
         });
-        let _ = timeout(CANCEL_WAIT, sent).await;
+        sent.map(|sent| sent.is_ok()).boxed()
     }
 
     /// Runs statements that write nothing, and cancels them at their timeout or when they are `abandoned`.
+    /// With `may_reuse`, the connection stays usable if the request has ended the abandoned statement.
     pub(super) async fn read<T>(
         &self,
-        work: BoxFuture<'_, T>,
+        work: BoxFuture<'_, Result<T, Fault>>,
         abandoned: impl Future<Output = ()>,
-    ) -> T {
+        may_reuse: bool,
+    ) -> Result<T, Fault> {
         self.is_reading.store(true, Relaxed);
         let result = match select(work, pin!(abandoned)).await {
             Either::Left((result, _)) => result,
             // The call keeps its turn until the statement has ended, so that sessions do not pile up.
-            Either::Right(((), work)) => join(self.cancel(), work).await.1,
+            Either::Right(((), work)) => {
+                let handled = self.cancel();
+                let result = work.await;
+                if !(may_reuse && result.as_ref().is_err_and(Fault::is_statement_timeout)) {
+                    let _ = timeout(CANCEL_WAIT, handled).await;
+                } else if handled.await {
+                    self.session.is_cancelled.store(false, Relaxed);
+                }
+                result
+            }
         };
         self.is_reading.store(false, Relaxed);
         result
@@ -130,7 +143,7 @@ impl Connection {
     ) -> Result<T, Fault> {
         let Ok(result) = timeout(limit, step).await else {
             if self.is_reading.load(Relaxed) {
-                self.cancel().boxed().await;
+                let _ = timeout(CANCEL_WAIT, self.cancel()).await;
             } else {
                 self.abort();
             }

@@ -178,6 +178,8 @@ impl Postgres {
         // The caller may have the last handle, and its read must still be cancelled.
         let thread = is_read.then(|| self.thread.clone());
         let shared = Arc::clone(&self.shared);
+        // Commits may borrow the other connections, which must not risk a late cancel request.
+        let may_reuse = matches!(via, Via::Tables);
         let (mut wanted, caller) = oneshot::channel::<()>();
         let done = self.thread.run(async move {
             // While the server is away, calls that were given up must not pile up.
@@ -194,8 +196,10 @@ impl Postgres {
                 }
             };
             let result = if is_read {
-                turn.read(&mut wanted, |connection| work(connection, &shared))
-                    .await
+                turn.read(&mut wanted, may_reuse, |connection| {
+                    work(connection, &shared)
+                })
+                .await
             } else {
                 match turn.connection().await {
                     Ok(connection) => work(connection, &shared).await,

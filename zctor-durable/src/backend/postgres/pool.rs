@@ -30,7 +30,7 @@ const LONGEST_WAIT: Duration = Duration::from_secs(10);
 /// Surveys that take longer stay off a node's last connection, because they would delay heartbeats.
 const SLOW_SURVEY: Duration = Duration::from_secs(1);
 
-/// A read may continue for so long without its caller, because cancelling it costs the connection.
+/// A read may continue for so long without its caller, because cancelling it may cost the connection.
 const GRACE: Duration = Duration::from_secs(1);
 
 /// The use of a connection. Calls with the same purpose take turns.
@@ -238,6 +238,7 @@ impl Lease<'_> {
     pub(super) async fn read<'a, T>(
         &'a mut self,
         wanted: &mut oneshot::Sender<()>,
+        may_reuse: bool,
         work: impl FnOnce(&'a Connection) -> BoxFuture<'a, Result<T, Fault>>,
     ) -> Result<T, Fault> {
         let shared = self.shared;
@@ -254,7 +255,9 @@ impl Lease<'_> {
                 pending::<()>().await;
             }
         };
-        connection.read(work(connection), abandoned).await
+        connection
+            .read(work(connection), abandoned, may_reuse)
+            .await
     }
 
     /// Ends the turn, whose statements have had this result.
