@@ -1,8 +1,35 @@
 //! The space that rows take in a SQLite file.
 
+use zctor::prelude::*;
+use zctor_durable::Row;
+use zctor_durable::prelude::*;
+
 use super::shelf::Edit::Log;
-use super::shelf::{edit, notes, start};
+use super::shelf::{ShelfState, edit, notes, start};
 use crate::rig::{Rig, on_file};
+
+#[actor(durable, key = u64, appends(LongNote))]
+enum Diary {
+    Fill { bytes: usize },
+}
+
+/// A shelf's note without its indexes, which limit the length of the text.
+#[derive(Row)]
+#[row(table = "notes")]
+struct LongNote {
+    number: u32,
+    text: String,
+}
+
+#[handlers]
+impl DiaryActor for ShelfState {
+    fn fill(&mut self, bytes: usize, ctx: &mut Context<Diary>) {
+        for number in 0..40 {
+            let text = "x".repeat(bytes);
+            ctx.append(LongNote { number, text });
+        }
+    }
+}
 
 /// Returns the bytes of a table and its primary key.
 fn size(rig: &Rig, table: &str) -> i64 {
@@ -30,9 +57,12 @@ async fn append(rig: &Rig, bytes: usize) -> usize {
 
 #[test]
 fn row_takes_what_it_takes_in_a_plain_table() {
-    for bytes in [500, 1_100, 1_900] {
+    for bytes in [500, 1_100, 1_900, 3_000, 5_200] {
         on_file(async |rig| {
-            assert_eq!(append(&rig, bytes).await, 40);
+            let diaries = start::<Diary>(&rig.open().await).await;
+            diaries.get(7_u64).fill(bytes).await.unwrap();
+            rig.stop().await;
+            assert!(size(&rig, "notes") > i64::try_from(40 * bytes).unwrap());
             assert!(is_compact(&rig), "{bytes}");
         });
     }
