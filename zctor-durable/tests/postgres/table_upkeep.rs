@@ -160,9 +160,8 @@ fn unfit_storage_is_refused_with_sql_that_loses_nothing() {
         );
         server.sql("DROP VIEW zctor.notes; ALTER TABLE zctor.moved RENAME TO notes");
         for (change, words) in [
-            ("ALTER TABLE odd SET UNLOGGED", "`zctor.odd` is unlogged"),
             (
-                "CREATE TABLE heir () INHERITS (items)",
+                "CREATE TABLE heir () INHERITS (items); INSERT INTO heir TABLE items",
                 "`zctor.heir` inherits",
             ),
             (
@@ -176,6 +175,22 @@ fn unfit_storage_is_refused_with_sql_that_loses_nothing() {
         eventually("the view is filled", || {
             server.sql("SELECT count(*) FROM zctor.items") == "8"
         });
+        node.stop();
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn unlogged_table_archive_and_empty_heir_refuse_no_start() {
+    within(20, || {
+        let server = Server::start();
+        let node = Node::start(server.url());
+        server.sql(&tables_sql::<Shelf>("zctor").unwrap());
+        server.sql(
+            "ALTER TABLE zctor.notes SET UNLOGGED; CREATE TABLE heir () INHERITS (zctor.items);
+            CREATE TABLE archive (UNIQUE (number)) INHERITS (zctor.notes)",
+        );
+        assert_eq!(numbers(&start_with_notes(&node)).len(), 8);
         node.stop();
     });
 }

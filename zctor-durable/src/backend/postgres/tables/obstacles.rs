@@ -39,16 +39,21 @@ pub(super) fn to_writes() -> String {
                     SELECT attnum FROM pg_attribute WHERE attrelid = part AND attname IN ('key', 'seq')
                 )
             )
-    ) obstacles(what)
+    ) obstacles(what) WHERE part = t.oid OR t.relkind = 'p'
 )",
         tree("t.oid")
     )
 }
 
+/// The harm and the remedy if the relation `c` inherits from a table of rows.
+const INHERITS: &str = "(SELECT format(
+    '`%1$s` inherits from `%2$s`, so reads include its rows, but no commit replaces or deletes them; run \
+     `ALTER TABLE %1$s NO INHERIT %2$s;`, which keeps those rows in `%1$s`', c.oid::regclass, inhparent::regclass
+) FROM pg_inherits WHERE inhrelid = c.oid ORDER BY inhparent <> t.oid LIMIT 1)";
+
 /// Returns why the relation `t` cannot hold the rows, with the remedy, or else null.
 ///
-/// A view's marks notice a loss of rows by the table's file. A partitioned table has no file, and an unlogged
-/// table keeps its file when a crash empties it.
+/// A view's marks notice a loss of rows by the table's file. A partitioned table has no file.
 pub(super) fn to_storage(is_view: bool) -> String {
     format!(
         "(SELECT reason FROM pg_class c, LATERAL (SELECT CASE
@@ -58,12 +63,21 @@ pub(super) fn to_storage(is_view: bool) -> String {
     WHEN t.relkind = 'p' AND {is_view} THEN format(
         'it is partitioned, and a view would not notice the loss of a partition; run `DROP TABLE %s;` and start \
          again, which fills a new table from the states', t.oid::regclass)
-    WHEN t.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhrelid = c.oid AND inhparent = t.oid) THEN format(
-        'the table `%1$s` inherits from it, so reads show rows that no commit deletes; run \
-         `ALTER TABLE %1$s NO INHERIT %2$s;`, which keeps those rows in `%1$s`', c.oid::regclass, t.oid::regclass)
-    WHEN c.relkind = 'r' AND c.relpersistence = 'u' THEN format(
-        '`%1$s` is unlogged, so a crash or a fail-over empties it; run `ALTER TABLE %1$s SET LOGGED;`', c.oid::regclass)
+    WHEN {is_view} AND c.oid <> t.oid THEN CASE WHEN pg_relation_size(c.oid) > 0 THEN {INHERITS} END
 END) reasons(reason) WHERE c.oid = ANY ({}) AND reason IS NOT NULL LIMIT 1)",
+        tree("t.oid")
+    )
+}
+
+/// Returns the array of warnings about the relation `t`, each with its remedy.
+pub(super) fn risks() -> String {
+    format!(
+        "ARRAY(SELECT risk FROM pg_class c, LATERAL (SELECT CASE
+    WHEN c.oid <> t.oid AND NOT c.relispartition THEN {INHERITS}
+    WHEN c.relkind = 'r' AND c.relpersistence = 'u' THEN format(
+        '`%1$s` is unlogged, so a crash of the server or a fail-over empties it; run `ALTER TABLE %1$s SET LOGGED;`, \
+         which blocks the table while it rewrites each row', c.oid::regclass)
+END) risks(risk) WHERE c.oid = ANY ({}) AND risk IS NOT NULL)",
         tree("t.oid")
     )
 }

@@ -1,11 +1,12 @@
 //! Checks a user's table at the start of its enum, and adds what it lacks.
 //!
 //! The check reads only the catalogues. So it needs no right to create anything, and waits for no lock
-//! unless the table has row-level security.
+//! unless the table has row-level security, or is a view from which another table inherits.
 
 use std::sync::Arc;
 
 use tokio::time::sleep;
+use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
 
 use super::ddl::{self, Indexed, LATEST_FUNCTION};
@@ -31,6 +32,7 @@ struct Found {
     /// adds the entry only if the table is empty.
     is_unlisted: bool,
     has_row_security: bool,
+    risks: Vec<String>,
 }
 
 pub(in crate::backend::postgres) async fn prepare(
@@ -54,6 +56,10 @@ pub(in crate::backend::postgres) async fn prepare(
                 return Err(no_right(schema, &table));
             }
             if additions.columns.is_empty() && found.has_functions && !found.is_unlisted {
+                for risk in found.risks.iter().map(plain) {
+                    let warning = format_args!("in the store {target}, the table {risk}");
+                    target.report(LogEntry::warn("durable"), warning);
+                }
                 if found.may_correct_writer {
                     correct_writer(connection, schema, &table).await?;
                 }
@@ -187,7 +193,7 @@ fn inspection(schema: &str, table: &Table) -> String {
                 WHERE i.indrelid = t.oid AND i.indisprimary ORDER BY k.attnum),
             ARRAY(SELECT c.relname::text FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
                 WHERE i.indrelid = t.oid AND i.indisvalid),
-            {}, row_security_active(t.oid), {}, {}, CASE t.relkind WHEN 'p' THEN {} END
+            {}, row_security_active(t.oid), {}, {}, CASE t.relkind WHEN 'p' THEN {} END, {}
         FROM pg_class t, LATERAL (
             SELECT array_agg(attname::text ORDER BY attnum) AS names,
                 array_agg(format_type(atttypid, atttypmod) ORDER BY attnum) AS types,
@@ -202,6 +208,7 @@ fn inspection(schema: &str, table: &Table) -> String {
         ddl::may_correct_writer(table, "t.oid"),
         obstacles::to_storage(table.view.is_some()),
         partitions::index_keys("t.oid"),
+        obstacles::risks(),
     )
 }
 
@@ -277,6 +284,7 @@ async fn inspect(
         is_owner: row.try_get(2)?,
         is_unlisted,
         has_row_security: row.try_get(10)?,
+        risks: strings(14)?,
     }))
 }
 
