@@ -21,7 +21,7 @@ const BY_RANGE: &str = r#"CREATE TABLE notes (LIKE former, PRIMARY KEY (key, seq
 
 /// Makes the functions behave like the functions of zctor 0.1.3.
 const OUTDATE: &str = "DO $$ BEGIN EXECUTE (
-    SELECT string_agg(replace(replace(pg_get_functiondef(oid), 'MODE;', 'MODE NOWAIT;'), 'AND pg_rel', 'AND false AND pg_rel'), ';')
+    SELECT string_agg(replace(replace(pg_get_functiondef(oid), 'MODE;', 'MODE NOWAIT;'), 'pg_relation_filenode(', '('), ';')
     FROM pg_proc WHERE starts_with(proname, 'zctor_write_')
 ); END $$";
 
@@ -224,7 +224,8 @@ fn commit_gets_a_lock_that_yields_only_to_waiters_as_in_vacuum() {
         let server = Server::start();
         let node = Node::start(server.url());
         let shelves = start(&node).unwrap();
-        let vacuum = "DO $$ BEGIN LOCK zctor.notes;
+        let vacuum =
+            "DO $$ BEGIN LOCK zctor.notes IN SHARE UPDATE EXCLUSIVE MODE; LOCK zctor.notes;
             WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND mode = 'RowExclusiveLock')
             LOOP PERFORM pg_sleep(0.01); END LOOP;
         END $$";

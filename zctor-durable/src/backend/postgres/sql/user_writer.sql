@@ -7,8 +7,18 @@ RETURNS boolean LANGUAGE plpgsql
 DECLARE
     part record;
 BEGIN
-    -- Vacuum gives up its exclusive lock only for a session that waits.
-    LOCK TABLE ONLY {table} IN ROW EXCLUSIVE MODE;
+    BEGIN
+        LOCK TABLE ONLY {table} IN ROW EXCLUSIVE MODE NOWAIT;
+    EXCEPTION WHEN lock_not_available THEN
+        -- A wait delays all enums. But vacuum, which also has this weaker lock, yields only to a session that waits.
+        IF NOT EXISTS (
+            SELECT FROM pg_locks l
+            WHERE l.relation = to_regclass({table_text}) AND l.mode = 'ShareUpdateExclusiveLock' AND l.granted
+        ) THEN
+            RAISE;
+        END IF;
+        LOCK TABLE ONLY {table} IN ROW EXCLUSIVE MODE;
+    END;
     IF row_security_active({table_text}) THEN
         PERFORM {schema}.zctor_check_policies_1(ARRAY[{table_text}]);
     END IF;

@@ -45,7 +45,7 @@ pub(super) fn has_old_writer(table: &Table, oid: &str, test: &str) -> String {
     format!(
         "EXISTS (
     SELECT FROM pg_proc p JOIN pg_class c ON c.relnamespace = p.pronamespace
-    WHERE c.oid = {oid} AND p.proname = '{}' AND strpos(p.prosrc, 'MODE NOWAIT') > 0
+    WHERE c.oid = {oid} AND p.proname = '{}' AND strpos(p.prosrc, 'pg_relation_filenode(') = 0
         AND {test}
 )",
         function(table)
