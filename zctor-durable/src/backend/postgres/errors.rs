@@ -30,6 +30,7 @@ const NOT_EMPTY: &str = "ZC006";
 const SCHEMA_LOCKED: &str = "ZC007";
 
 const READ_ONLY: &str = "25006";
+const NO_TABLE: &str = "42P01";
 const NO_FUNCTION: &str = "42883";
 const NO_RIGHT: &str = "42501";
 const OUT_OF_MEMORY: &str = "53200";
@@ -133,8 +134,8 @@ impl Fault {
         self.rollback_code() == Some(TOO_MANY_ROWS)
     }
 
-    pub(super) fn is_missing_function(&self) -> bool {
-        self.rollback_code() == Some(NO_FUNCTION)
+    pub(super) fn is_missing_function_or_table(&self) -> bool {
+        matches!(self.rollback_code(), Some(NO_FUNCTION | NO_TABLE))
     }
 
     pub(super) fn is_missing_right(&self) -> bool {
@@ -266,7 +267,7 @@ fn remedy(code: &str) -> Option<&'static str> {
             "the role lacks a right: `zctor-durable schema` prints the SQL that creates the tables, \
              and in its first comment the GRANTs for this role; have an administrator run both"
         }
-        "3F000" | "42P01" | NO_FUNCTION | "42703" => {
+        "3F000" | NO_TABLE | NO_FUNCTION | "42703" => {
             "the store's tables or functions are missing or changed; if a backup of an earlier \
              release was restored, restart this node, and otherwise restore them"
         }

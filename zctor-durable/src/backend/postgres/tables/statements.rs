@@ -275,7 +275,7 @@ pub(in crate::backend::postgres) async fn filled_shards(
     let mut call = Statement::call(scope, "zctor_filled_1");
     match connection.query(bind_view(&mut call, view)).await {
         // No node has started an enum with a table yet.
-        Err(fault) if fault.is_missing_function() => Ok(Shards::default()),
+        Err(fault) if fault.is_missing_function_or_table() => Ok(Shards::default()),
         rows => rows?
             .iter()
             .map(|row| Ok(row.try_get::<_, i16>(0)? as u8))
@@ -302,7 +302,7 @@ pub(in crate::backend::postgres) async fn stamps(
         .bind_array(Some(vec![&*name, &*view.kind]))
         .bind(bigint(SHARDS));
     let rows = match connection.query(&call).await {
-        Err(fault) if fault.is_missing_function() => Vec::new(),
+        Err(fault) if fault.is_missing_function_or_table() => Vec::new(),
         rows => rows?,
     };
     let stamps = rows.iter().map(|row| {
