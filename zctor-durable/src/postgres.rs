@@ -46,7 +46,7 @@ pub fn schema_sql(schema: &str) -> Result<String, StoreError> {
 ///
 /// A service does that itself when it starts the enum. If its role may not, print this SQL into a migration
 /// whenever a row's type has changed, and run it after the SQL of [`schema_sql`]. While it builds an index,
-/// the commands of this enum wait.
+/// the commands of this enum wait. So for a large table, first run the `CREATE INDEX CONCURRENTLY` in its comments.
 ///
 /// # Errors
 ///

@@ -134,6 +134,86 @@ fn role_that_cannot_correct_its_function_is_refused_only_with_partitions() {
     });
 }
 
+/// Returns the block of SQL in a page that contains `words`.
+fn documented(page: &str, words: &str) -> String {
+    let page =
+        std::fs::read_to_string(format!("{}/../{page}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    let mut blocks = page
+        .split("```")
+        .filter_map(|part| part.strip_prefix("sql"));
+    blocks.find(|sql| sql.contains(words)).unwrap().to_owned()
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn documented_partitioning_keeps_rights_and_a_lost_grant_is_named() {
+    within(20, || {
+        let server = Server::start();
+        Node::start(server.url()).stop();
+        server.sql(&format!(
+            "{} CREATE ROLE service LOGIN PASSWORD '{}'; GRANT USAGE ON SCHEMA zctor TO service;
+            GRANT ALL ON ALL TABLES IN SCHEMA zctor TO service; GRANT ALL ON ALL FUNCTIONS IN SCHEMA zctor TO service;
+            CREATE ROLE mon; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO mon",
+            tables_sql::<Shelf>("zctor").unwrap(),
+            server.password()
+        ));
+        let node = Node::start(url_as("service", &[server.port()]));
+        let shelves = start_with_notes(&node);
+        let recipe = documented("docs/rows.md", "PARTITION BY")
+            .replace("order_steps", "notes")
+            .replace("at)", "number)")
+            .replace("(at,", "(number,")
+            .replace("-01-01", "");
+        server.sql(&recipe);
+        log(&shelves, 8);
+        let audit = documented("SECURITY.md", "REVOKE");
+        assert_eq!(server.sql(&audit), "");
+        server.sql(
+            "CREATE TABLE public.later PARTITION OF zctor.notes FOR VALUES FROM (50) TO (60);
+            GRANT SELECT ON zctor.zctor_receipts TO mon; REVOKE ALL ON zctor.notes FROM service",
+        );
+        has(
+            &server.sql(&audit),
+            &["later FROM mon", "zctor_receipts FROM mon"],
+        );
+
+        let follow = |error: String, grant| {
+            has(&error, &[grant]);
+            server.sql(grant);
+        };
+        follow(
+            purge(&shelves).unwrap_err().to_string(),
+            "GRANT SELECT ON zctor.notes TO service",
+        );
+        follow(
+            purge(&shelves).unwrap_err().to_string(),
+            "GRANT INSERT, UPDATE, DELETE ON zctor.notes TO service",
+        );
+        log(&shelves, 9);
+        node.stop();
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn printed_sql_builds_no_index_after_the_statements_in_its_comments() {
+    let server = Server::start();
+    Node::start(server.url()).stop();
+    let sql = tables_sql::<Shelf>("zctor").unwrap();
+    server.sql(&format!(
+        "{sql} ALTER TABLE zctor.notes DROP text, DROP number, ADD number bigint NOT NULL"
+    ));
+    let advice = sql.lines().filter_map(|line| line.strip_prefix("--   "));
+    for statement in advice.filter(|line| line.contains(r#"."notes""#)) {
+        server.sql(statement);
+    }
+    assert_eq!(server.sql(INDEXES), "4");
+    let files = "SELECT pg_relation_filenode(indexrelid) FROM pg_index ORDER BY 1";
+    let before = server.sql(files);
+    server.sql(&format!("BEGIN; {sql} COMMIT"));
+    assert_eq!(server.sql(files), before);
+}
+
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn unfit_storage_is_refused_with_sql_that_loses_nothing() {

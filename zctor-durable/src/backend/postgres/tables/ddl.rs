@@ -87,6 +87,7 @@ pub(crate) fn sql<'a>(
     let sql = format!(
         "-- The tables of rows in a zctor-durable store, which must exist already. This is one statement. It
 -- only adds what is missing, with the rights of the store's tables, and nodes can keep running meanwhile.
+-- But a new index blocks the writes to its table, unless you first follow the comment above that index.
 
 DO $tables$
 DECLARE
@@ -165,6 +166,30 @@ fn fill_in_table(template: &str, schema: &str, table: &Table) -> String {
         .replace("{on_conflict}", &table.on_conflict("IS DISTINCT FROM"))
 }
 
+/// Returns a comment with the statements that build an index without blocking writes.
+fn concurrent_build(schema: &str, table: &Table, columns: &[usize]) -> String {
+    let index = index(table, columns);
+    let mut statements = String::new();
+    for column in table
+        .columns_at(columns)
+        .filter(|column| column.is_nullable)
+    {
+        let _ = writeln!(
+            statements,
+            "--   BEGIN; SET LOCAL lock_timeout = '500ms'; ALTER TABLE {{table}} ADD COLUMN IF NOT EXISTS {}; COMMIT;",
+            column.definition(Type::name)
+        );
+    }
+    format!(
+        "-- Commands wait while this builds the index. If a large table lacks it, first run this outside the migration:
+{statements}--   CREATE INDEX CONCURRENTLY {};
+-- If the table is partitioned, build it on each partition instead: CREATE INDEX CONCURRENTLY ON <partition> {};
+-- A failed build leaves an invalid index. Remove that with DROP INDEX CONCURRENTLY, and build it again.",
+        index.definition(schema),
+        index.keys
+    )
+}
+
 /// `IF NOT EXISTS` in these statements would lock the table even if nothing is missing.
 fn additions(schema: &str, table: &Table, indexed: Indexed) -> String {
     let mut sql = String::new();
@@ -190,7 +215,8 @@ END IF;"
             ),
             Indexed::All => writeln!(
                 sql,
-                "IF NOT (CASE WHEN {is_partitioned} THEN {} ELSE {} END) THEN
+                "{advice}
+IF NOT (CASE WHEN {is_partitioned} THEN {} ELSE {} END) THEN
     IF {} THEN
         RAISE 'pg_repack would corrupt a new index of the table `{{name}}`; {REPACK_REMEDY}';
     ELSIF {is_partitioned} THEN
@@ -206,6 +232,7 @@ END IF;",
                 is_repacking(OID),
                 exists(schema, name),
                 is_partitioned = is_partitioned(OID),
+                advice = concurrent_build(schema, table, columns),
             ),
         };
     }

@@ -180,7 +180,8 @@ pub(in crate::backend::postgres) async fn find(
 fn no_right(schema: &str, Table { name, kind, .. }: &Table) -> Fault {
     Fault::Unfit(format!(
         "the table `{name}` is missing or lacks something, and this role may not add it; have an administrator run \
-         the SQL that `zctor_durable::postgres::tables_sql::<{kind}>({schema:?})` returns, which includes the grants"
+         the SQL that `zctor_durable::postgres::tables_sql::<{kind}>({schema:?})` returns, which includes the grants. \
+         Commands wait while it builds an index, so for a large table, first run the CREATE INDEX CONCURRENTLY in its comments"
     ))
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use tokio_postgres::Row;
+use zctor::extend::guard::plain;
 
 use super::cells::{Cell, array_of};
 use super::ddl::{function, has_old_writer};
@@ -27,6 +28,10 @@ use crate::ids::NodeId;
 /// How long a statement is repeated behind vacuum's lock. Vacuum yields to a session that waits, but may need more
 /// than the lock timeout for that, and takes the lock again if the session has left.
 const VACUUM_WAIT: Duration = Duration::from_secs(1);
+
+/// The privileges that a role needs on a table.
+const TO_READ: &str = "SELECT";
+const TO_WRITE: &str = "SELECT, INSERT, UPDATE, DELETE";
 
 /// Lets the batch's rows and marks follow the call of a commit, if its result `c` meets `is_applied`.
 pub(in crate::backend::postgres) fn add_to_commit<'a>(
@@ -147,12 +152,18 @@ pub(in crate::backend::postgres) async fn run_commit(
                 Ok(Some(true))
             );
         if !may_repeat {
-            return Err(blame(connection, schema, &rows.table, fault).await);
+            return Err(blame(connection, schema, &rows.table, TO_WRITE, fault).await);
         }
     }
 }
 
-async fn blame(connection: &Connection, schema: &str, table: &Table, fault: Fault) -> Fault {
+async fn blame(
+    connection: &Connection,
+    schema: &str,
+    table: &Table,
+    privileges: &str,
+    fault: Fault,
+) -> Fault {
     let name = &table.name;
     let reason = match fault.about_a_table() {
         None => return fault,
@@ -163,9 +174,38 @@ async fn blame(connection: &Connection, schema: &str, table: &Table, fault: Faul
                 "{holder} has a lock on the table `{name}` or on one of its rows; let it finish or end it, and build indexes with `CONCURRENTLY`"
             )
         }
+        Some(cause) if fault.is_missing_right() => {
+            match missing_grant(connection, schema, name, privileges).await {
+                Ok(Some(grant)) => format!(
+                    "the table `{name}` is missing, changed or not accessible ({cause}); as its owner, run `{grant}`"
+                ),
+                _ => altered(table, &cause),
+            }
+        }
         Some(cause) => altered(table, &cause),
     };
     Fault::Table(name.clone(), reason, fault.kind())
+}
+
+/// Returns the `GRANT` for the `privileges` that this role lacks on a table, and None if it has them all.
+async fn missing_grant(
+    connection: &Connection,
+    schema: &str,
+    table: &str,
+    privileges: &str,
+) -> Result<Option<String>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT format('GRANT %s ON %s.%I TO %I', string_agg(p, ', '), t.relnamespace::regnamespace, t.relname, current_user)
+        FROM pg_class t, unnest(string_to_array($2, ', ')) p
+        WHERE t.oid = {} AND NOT has_table_privilege(t.oid, p) GROUP BY t.relnamespace, t.relname",
+        oid_in(schema)
+    ));
+    let row = connection
+        .query(select.bind(table).bind(privileges))
+        .await?
+        .pop();
+    row.map(|row| Ok(plain(row.try_get::<_, &str>(0)?)))
+        .transpose()
 }
 
 /// Returns the session that has the strongest and oldest lock on a table. Its query may have customers' data.
@@ -263,7 +303,7 @@ pub(in crate::backend::postgres) async fn select(
             .iter()
             .map(|row| (0..row.len()).map(|at| Ok(row.try_get(at)?)).collect())
             .collect(),
-        Err(fault) => Err(blame(connection, scope.schema, table, fault).await),
+        Err(fault) => Err(blame(connection, scope.schema, table, TO_READ, fault).await),
     }
 }
 
