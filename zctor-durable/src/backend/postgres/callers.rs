@@ -10,20 +10,8 @@ use zctor::extend::guard::plain;
 use super::Target;
 use super::connection::Connection;
 use super::errors::Fault;
-use super::schema::{CREATION, fill_in, in_turn};
+use super::schema::{CREATION, fill_in, in_turn, restrictions};
 use super::statement::Statement;
-
-fn statements(is_new: &str) -> String {
-    include_str!("sql/callers.sql").replace("{is_new}", is_new)
-}
-
-/// Returns PL/pgSQL. Under the condition `is_new`, it restricts only the functions that run text.
-pub(super) fn block(is_new: &str) -> String {
-    format!(
-        "DECLARE\n    statement text;\nBEGIN\nFOR statement IN\n{}LOOP\n    EXECUTE statement;\nEND LOOP;\nEND;\n",
-        statements(is_new)
-    )
-}
 
 /// Restricts the functions that this role owns. A node works without that, so a refusal is only logged.
 pub(super) async fn restrict(
@@ -49,7 +37,7 @@ pub(super) async fn restrict(
 }
 
 async fn try_restrict(connection: &Connection, schema: &str, wait: Duration) -> Result<(), Fault> {
-    let select = Statement::new(fill_in(&statements("false"), schema));
+    let select = Statement::new(fill_in(&restrictions("false"), schema));
     if connection.query(&select).await?.is_empty() {
         return Ok(());
     }

@@ -14,7 +14,7 @@ use super::schema::{
 };
 use super::statement::Statement;
 use super::{Target, callers, flaws, indexes, store_row};
-use crate::backend::migration::{FORMAT, Migration};
+use crate::backend::migration::Migration;
 
 /// The first version with `gen_random_uuid`, as in `server_version_num`.
 const OLDEST_SERVER: i32 = 130_000;
@@ -208,16 +208,6 @@ pub(super) async fn require_current(connection: &Connection, schema: &str) -> Re
              `zctor-durable schema {name}` prints, which disturbs no running node"
         ))),
         _ => Ok(()),
-    }
-}
-
-pub(super) fn check_format(format: i32) -> Result<(), Fault> {
-    match format {
-        FORMAT => Ok(()),
-        other => Err(Fault::Unfit(format!(
-            "it has format {other}, and this version of zctor-durable knows only format {FORMAT}; \
-             run the newer version that has written it"
-        ))),
     }
 }
 

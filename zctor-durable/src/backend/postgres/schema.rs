@@ -3,7 +3,6 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use super::callers;
 use super::migrations::{MIGRATIONS, required};
 use crate::backend::migration::{Migration, values};
 
@@ -119,9 +118,22 @@ pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> Str
         .replace("{recorded}", RECORDED)
         .replace("{store_text}", &literal(&qualified(schema, "zctor_store")))
         .replace("{rights}", include_str!("sql/rights.sql"))
-        .replace("{callers}", &callers::block("is_new"))
+        .replace("{callers}", &restricting_block("is_new"))
         .replace("{is_added}", "starts_with(c.relname, 'zctor_')");
     fill_in(&sql, schema)
+}
+
+/// Returns the query for the statements that keep the functions from other roles.
+pub(super) fn restrictions(is_new: &str) -> String {
+    include_str!("sql/callers.sql").replace("{is_new}", is_new)
+}
+
+/// Returns PL/pgSQL. Under the condition `is_new`, it restricts only the functions that run text.
+fn restricting_block(is_new: &str) -> String {
+    format!(
+        "DECLARE\n    statement text;\nBEGIN\nFOR statement IN\n{}LOOP\n    EXECUTE statement;\nEND LOOP;\nEND;\n",
+        restrictions(is_new)
+    )
 }
 
 /// Limits how long `sql` waits for the advisory lock that all stores of a database share.
@@ -166,7 +178,7 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     let catalogue_functions =
         catalogue[functions..].replace("{has_functions}", &has(schema, "zctor_select_1"));
     sql.replace("{catalogue_functions}", &catalogue_functions)
-        .replace("{callers}", &callers::block("false"))
+        .replace("{callers}", &restricting_block("false"))
         .replace("{users}", concat!("\n", include_str!("sql/users.sql")))
         .replace("{recognized}", &recognized)
         .replace("{has_store}", &exists(schema, "zctor_store"))

@@ -5,8 +5,8 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::opening::check_format;
 use super::statement::Statement;
+use crate::backend::migration::FORMAT;
 
 /// `schema` is quoted, here and below.
 pub(super) fn select(schema: &str) -> Statement<'static> {
@@ -36,6 +36,16 @@ pub(super) fn check(rows: &[Row], schema: &str) -> Result<(), Fault> {
              other with `DELETE FROM {schema}.zctor_store WHERE id = '…'`, which deletes no state or message",
             rows.len(),
             plain(&ids(rows)?.join(" and "))
+        ))),
+    }
+}
+
+fn check_format(format: i32) -> Result<(), Fault> {
+    match format {
+        FORMAT => Ok(()),
+        other => Err(Fault::Unfit(format!(
+            "it has format {other}, and this version of zctor-durable knows only format {FORMAT}; \
+             run the newer version that has written it"
         ))),
     }
 }
