@@ -1,15 +1,16 @@
 //! A supervisor that ends between two turns of a plan leaves no actor and no half-changed pool.
 //!
-//! Each test runs in a handler on the only worker, so it acts between the turns of the supervisor.
+//! Each test runs in a handler, and counts the turns of the supervisor. That needs a simulation: if a busy machine
+//! delays a real worker, the monitor thread takes its next task, and the order of the turns changes.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::task::{self, Poll, Waker};
 
-use crate::executors;
-use crate::support::{HANG, within};
+use crate::support::within;
 use zctor::prelude::*;
+use zctor::sim::{Schedule, Sim};
 use zctor::{Handle, PoolOf};
 
 /// More children than two turns take.
@@ -98,12 +99,16 @@ impl DriverActor for Driving {
 
 fn drive(test: Test) {
     within(60, move || {
-        // No spare thread joins a worker that a busy machine delays.
-        let builder = executors::builder_with(1).blocked_after(HANG);
-        let system = builder.quiet().build().unwrap();
-        let driver = Driver::spawn(&system, Driving(test));
-        driver.drive().wait().unwrap();
-        system.shutdown().wait().unwrap();
+        let sim = Sim::builder(0)
+            .schedule(Schedule::RoundRobin)
+            .quiet()
+            .build();
+        let driver = Driver::spawn(sim.system(), Driving(test));
+        sim.block_on(async {
+            driver.drive().await.unwrap();
+            sim.system().shutdown().await.unwrap();
+        })
+        .unwrap();
     });
 }
 
