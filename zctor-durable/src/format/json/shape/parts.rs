@@ -13,7 +13,7 @@ const RAW: &str = "$serde_json::private::";
 #[derive(PartialEq)]
 pub(super) enum Members {
     Fields,
-    /// Those whose keys are `str` are fields.
+    /// A member is a field if its key is a `str`.
     Flattened,
     Entries,
 }
