@@ -104,6 +104,18 @@ impl NatsEndpoint {
     }
 }
 
+impl Drop for NatsEndpoint {
+    /// Closes the lanes that were not taken, including those that the link's thread is accepting.
+    fn drop(&mut self) {
+        // A lane that is sent after the receiver's drop stays in the channel until all senders are
+        // gone. The client has one, and the lane keeps the client, so the lane would never close.
+        let mut accepted = std::mem::replace(&mut *lock(&self.accepted), mpsc::channel(1).1);
+        accepted.close();
+        let drain = async move { while accepted.recv().await.is_some() {} };
+        self.connection.thread.handle().spawn(drain);
+    }
+}
+
 impl Endpoint for NatsEndpoint {
     fn address(&self) -> &str {
         &self.connection.node

@@ -2,14 +2,17 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
+use std::pin::pin;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-use zctor_cluster::link::Nats;
+use futures_util::FutureExt;
+use futures_util::future::{join_all, maybe_done};
+use zctor_cluster::link::LinkErrorKind::Closed;
+use zctor_cluster::link::{Link, Nats};
 use zctor_cluster::{Cluster, ClusterError, Config, JoinError};
 
 use super::nats_server::Server;
-use super::support::{PATIENCE, within};
+use super::support::{PATIENCE, assert_fails, receive, within};
 use crate::joining::{refused, start, system};
 
 /// Returns settings whose timeouts outlast the test, so that no result comes from one.
@@ -66,6 +69,29 @@ fn at_most_one_of_the_nodes_that_join_together_gets_the_name() {
                 }
             }
         }
+    });
+}
+
+#[test]
+#[ignore = "needs nats-server"]
+fn lane_that_is_accepted_while_its_endpoint_is_dropped_is_closed() {
+    within(async {
+        let server = Server::start("");
+        let link = Nats::new(server.url());
+        let a = link.listen("a").await.unwrap();
+        let b = link.listen("b").await.unwrap();
+        let mut observer = Silent::subscribe(&server, "zctor.a.open");
+        // A node delays a lane to its own name, which leaves time for the drop.
+        let mut opening = pin!(maybe_done(a.open("a")));
+        opening.as_mut().now_or_never();
+        observer.wait_for("zctor lane 1?");
+        // Requests are served in order, so after this one `a` has begun to accept its own.
+        let mut queued = b.open("a").await.unwrap();
+        drop(a);
+        opening.as_mut().await;
+        let mut late = opening.take_output().unwrap().unwrap();
+        assert_fails(receive(&mut queued).await, Closed, &["node `a`"]);
+        assert_fails(receive(&mut late).await, Closed, &["node `a`"]);
     });
 }
 
