@@ -5,7 +5,8 @@
 
 use std::convert::Infallible;
 use std::fmt;
-use std::pin::Pin;
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -128,6 +129,17 @@ impl Shared {
         Ok(Pending::Called(answer))
     }
 
+    /// Returns `None` if the thread exits without an answer. A call that is sent just as the thread
+    /// exits stays in the channel, so its `reply` is not dropped.
+    async fn wait_for<T>(&self, mut answer: oneshot::Receiver<T>) -> Option<T> {
+        let mut exited = pin!(self.calls.closed());
+        poll_fn(|cx| match Pin::new(&mut answer).poll(cx) {
+            Poll::Ready(answer) => Poll::Ready(answer.ok()),
+            Poll::Pending => exited.as_mut().poll(cx).map(|()| None),
+        })
+        .await
+    }
+
     fn why_unanswered(&self) -> Refusal {
         if self.verdict.staleness() == Some(Stale::Ended) {
             Refusal::Ended
@@ -154,9 +166,10 @@ impl<B: Body> tower_service::Service<Request<B>> for InspectorService {
         Box::pin(async move {
             let response = match shared.begin(&head, has_body) {
                 Ok(Pending::Ready(response)) => sending(response, None),
-                Ok(Pending::Called(answer)) => answer
+                Ok(Pending::Called(answer)) => shared
+                    .wait_for(answer)
                     .await
-                    .unwrap_or_else(|_| sending(shared.why_unanswered().response(), None)),
+                    .unwrap_or_else(|| sending(shared.why_unanswered().response(), None)),
                 Err(refusal) => sending(refusal.response(), None),
             };
             Ok(response.map(|body| Box::pin(body) as _))
