@@ -7,7 +7,6 @@
 
 use std::cell::LazyCell;
 use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{self, Child, Command};
 use std::sync::mpsc::{self, Receiver};
@@ -47,10 +46,9 @@ struct Addresses([(String, String); PORTS.len()]);
 
 impl Addresses {
     fn new() -> Self {
-        let listeners = PORTS.map(|port| (port, TcpListener::bind("127.0.0.1:0").unwrap()));
-        Addresses(listeners.map(|(port, listener)| {
-            let free = listener.local_addr().unwrap();
-            (format!("127.0.0.1:{port}"), free.to_string())
+        Addresses(PORTS.map(|port| {
+            let free = zctor_rig::free_port();
+            (format!("127.0.0.1:{port}"), format!("127.0.0.1:{free}"))
         }))
     }
 

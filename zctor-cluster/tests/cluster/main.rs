@@ -2,6 +2,8 @@
 
 #[path = "../../../tests/support/executors.rs"]
 mod executors;
+#[path = "../../../tests/rig/src/port.rs"]
+mod port;
 #[path = "../../../tests/support/mod.rs"]
 mod support;
 

@@ -4,6 +4,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use super::support::{Folder, PATIENCE};
+use crate::port::free_port;
 
 pub struct Server {
     pub process: Child,
@@ -12,9 +13,10 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts a server on a free port. `config` has lines of its configuration file.
+    /// Starts a server on a port that no other test gets, even while the server is down.
+    /// `config` has lines of its configuration file.
     pub fn start(config: &str) -> Self {
-        Self::start_at("-1", config)
+        Self::start_at(&free_port().to_string(), config)
     }
 
     pub fn start_at(port: &str, config: &str) -> Self {

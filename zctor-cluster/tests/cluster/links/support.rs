@@ -25,6 +25,11 @@ pub fn within(test: impl Future<Output = ()> + Send + 'static) {
     thread.join().unwrap();
 }
 
+/// Returns an address that no other test gets, even after its endpoint is gone.
+pub fn reserved_address() -> String {
+    format!("127.0.0.1:{}", crate::port::free_port())
+}
+
 pub async fn accept(endpoint: &dyn Endpoint) -> Result<Box<dyn Lane>, LinkError> {
     poll_fn(|cx| endpoint.poll_accept(cx)).await
 }

@@ -16,10 +16,12 @@ use zctor_cluster::link::{Direct, Endpoint, Lane, Link, LinkError, Tls};
 
 use super::certificates::{Authority, Identity};
 use super::conformance::{Case, suite};
-use super::support::{accept, assert_fails, assert_reaches, connect, receive, send, within};
+use super::support::{
+    accept, assert_fails, assert_reaches, connect, receive, reserved_address, send, within,
+};
 
 async fn listen(authority: &Authority, node: &str) -> Box<dyn Endpoint> {
-    Direct::new("127.0.0.1:0")
+    Direct::new(reserved_address())
         .tls(authority.tls(node))
         .listen(node)
         .await

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::node::{MARK, run_if_child};
 use crate::links::certificates::Authority;
-use crate::links::support::PATIENCE;
+use crate::links::support::{PATIENCE, reserved_address};
 
 /// The settings that the nodes of a test share.
 pub struct Site {
@@ -31,7 +31,7 @@ impl Site {
 
     /// Starts a node on loopback, and waits until it has joined.
     pub fn start(&self, name: &str, seeds: &str) -> Process {
-        self.spawn(&[], name, "127.0.0.1:0", seeds).joined()
+        self.spawn(&[], name, &reserved_address(), seeds).joined()
     }
 
     /// Starts a node, behind the words of `wrapper`.
