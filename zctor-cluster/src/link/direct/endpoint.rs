@@ -2,11 +2,13 @@
 
 use std::collections::VecDeque;
 use std::io;
+use std::net::Shutdown;
 use std::pin::Pin;
 use std::sync::Mutex;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use socket2::SockRef;
 use tokio::io::BufReader;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
@@ -83,6 +85,14 @@ impl DirectEndpoint {
             settings,
             thread,
         }))
+    }
+}
+
+impl Drop for DirectEndpoint {
+    fn drop(&mut self) {
+        // A child process that another thread is starting has a copy of the socket until its `exec`,
+        // and that copy would keep listening. Kernels other than Linux may refuse this call.
+        let _ = SockRef::from(&self.listener).shutdown(Shutdown::Both);
     }
 }
 

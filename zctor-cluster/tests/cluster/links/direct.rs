@@ -8,10 +8,10 @@ use zctor_cluster::link::{Direct, Endpoint, Link, MAX_FRAME};
 
 use super::certificates::Authority;
 use super::conformance::{Case, frame, receive_all, suite};
-use super::support::{accept, assert_fails, assert_reaches, receive, within};
+use super::support::{accept, assert_fails, assert_reaches, receive, reserved_address, within};
 
 pub async fn listen(node: &str) -> Box<dyn Endpoint> {
-    Direct::new("127.0.0.1:0").listen(node).await.unwrap()
+    Direct::new(reserved_address()).listen(node).await.unwrap()
 }
 
 fn run(case: Case) {
@@ -19,6 +19,24 @@ fn run(case: Case) {
 }
 
 suite!(run);
+
+/// A child process has a copy of each socket from its start until its `exec`.
+#[test]
+#[cfg(target_os = "linux")]
+fn address_of_a_dropped_endpoint_is_free_while_a_child_process_starts() {
+    within(async {
+        let link = Direct::new(reserved_address());
+        let children = std::thread::spawn(|| {
+            for _ in 0..100 {
+                std::process::Command::new("true").status().unwrap();
+            }
+        });
+        while !children.is_finished() {
+            drop(link.listen("a").await.unwrap());
+        }
+        children.join().unwrap();
+    });
+}
 
 #[test]
 fn listening_off_loopback_without_tls_is_refused() {
