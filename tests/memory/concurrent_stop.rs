@@ -7,7 +7,8 @@ use std::pin::pin;
 use zctor::prelude::*;
 
 use crate::heap;
-use crate::support::{HANG, alone};
+use crate::large_supervisors::in_fixed_order;
+use crate::support::alone;
 
 #[actor]
 enum Member {
@@ -57,10 +58,9 @@ impl MemberActor for MemberState {
 fn more_concurrent_children_bring_no_more_work_between_turns() {
     alone(60, || {
         let [few, many] = [1_000, 100_000].map(|size| {
-            // No spare thread joins a worker that a busy machine delays.
-            let builder = System::builder().workers(1).blocked_after(HANG);
-            let system = builder.quiet().build().unwrap();
-            let neighbour = Member::spawn(&system, MemberState);
+            let sim = in_fixed_order();
+            let system = sim.system();
+            let neighbour = Member::spawn(system, MemberState);
             let most = neighbour.watch(size).wait().unwrap();
             assert_eq!(system.actor_count(), 1);
             system.shutdown().wait().unwrap();

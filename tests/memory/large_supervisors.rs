@@ -1,7 +1,7 @@
 //! The work between two turns of a neighbour does not grow with the children of a supervisor.
 //!
 //! Work is counted in calls of the allocator, which the lists, maps, starts and ends of children
-//! all make. The neighbour is the handler that gives the orders, on the only worker.
+//! all make. The neighbour is the handler that gives the orders.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -11,9 +11,10 @@ use std::task::Poll;
 
 use zctor::PoolOf;
 use zctor::prelude::*;
+use zctor::sim::{Schedule, Sim};
 
 use crate::heap;
-use crate::support::{HANG, alone};
+use crate::support::alone;
 
 const FEW: usize = 300;
 const MANY: usize = 4_000;
@@ -246,17 +247,19 @@ impl NeighbourActor for Crowd {
     }
 }
 
+/// Returns a simulation whose tasks take turns. A real worker has no fixed order: if a busy machine
+/// delays it, the monitor thread moves its next task to another queue.
+pub(crate) fn in_fixed_order() -> Sim {
+    let builder = Sim::builder(0).schedule(Schedule::RoundRobin);
+    builder.trace(false).quiet().build()
+}
+
 fn assert_no_growth(many: usize, phases: fn(NeighbourHandle) -> Gaps) {
     let [few, many] = [FEW, many].map(|size| {
-        // No spare thread joins a worker that a busy machine delays.
-        let system = System::builder()
-            .workers(1)
-            .blocked_after(HANG)
-            .quiet()
-            .build()
-            .unwrap();
+        let sim = in_fixed_order();
+        let system = sim.system();
         let starts = Arc::default();
-        let gaps = phases(Neighbour::spawn(&system, Crowd { size, starts }));
+        let gaps = phases(Neighbour::spawn(system, Crowd { size, starts }));
         system.shutdown().wait().unwrap();
         gaps.0
     });
