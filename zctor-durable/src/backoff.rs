@@ -2,6 +2,12 @@
 
 use std::time::Duration;
 
+/// Keeps the default attempts within their documented 7 minutes.
+const MAX_JITTER: Duration = Duration::from_secs(10);
+
+/// Shorter pauses are exact, because short deadlines and the health report count on the quick attempts.
+const MIN_JITTERED: Duration = Duration::from_secs(5);
+
 /// A pause that doubles with each failure in a row, from `min` up to `max`.
 #[derive(Clone, Copy)]
 pub(crate) struct Backoff {
@@ -23,6 +29,30 @@ impl Backoff {
     pub(crate) fn nth(self, earlier: u32) -> Duration {
         let factor = 2u32.saturating_pow(earlier);
         self.min.saturating_mul(factor).min(self.max)
+    }
+
+    /// Like [`nth`](Backoff::nth), with jitter, so that things that have failed together come back apart.
+    /// Each pause takes back the shift of the one before, so the shifts do not add up.
+    pub(crate) fn jittered(self, earlier: u32, seed: u64) -> Duration {
+        let last = earlier
+            .checked_sub(1)
+            .map_or(0.0, |last| self.shift(last, seed));
+        let seconds = self.nth(earlier).as_secs_f64() + self.shift(earlier, seed) - last;
+        Duration::from_secs_f64(seconds).min(self.max)
+    }
+
+    /// Returns the seconds by which the end of a pause moves: up to a quarter of the pause, either way.
+    fn shift(self, earlier: u32, seed: u64) -> f64 {
+        let pause = self.nth(earlier);
+        if pause < MIN_JITTERED {
+            return 0.0;
+        }
+        // SplitMix64, because the seeds are consecutive IDs.
+        let mut bits = seed.wrapping_add(u64::from(earlier).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        let share = f64::from((bits >> 32) as u32) / f64::from(u32::MAX);
+        MAX_JITTER.min(pause / 4).as_secs_f64() * (2.0 * share - 1.0)
     }
 }
 

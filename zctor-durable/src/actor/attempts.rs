@@ -183,7 +183,7 @@ impl StoredAttempt<'_> {
 
     /// Returns the pause that follows if this attempt fails.
     fn delay(&self) -> Millis {
-        millis(BACKOFF.nth(self.message.attempts))
+        millis(BACKOFF.jittered(self.message.attempts, self.message.id.0.cast_unsigned()))
     }
 
     /// Counts a failed attempt. The message is gone if no further attempt may follow.
@@ -212,6 +212,20 @@ impl StoredAttempt<'_> {
         }
         self.consume(staged);
         self.give_up(staged, 0, error)
+    }
+
+    /// Like [`expire`](Self::expire), for a request that this version cannot decode.
+    pub(super) fn expire_unreadable(&self, staged: &mut Staged, error: &str) -> FailedAttempt {
+        let error = format!(
+            "its deadline has passed while it waited for a version that can read it: {error}"
+        );
+        self.consume(staged);
+        self.give_up(staged, 0, error)
+    }
+
+    /// Returns false only if no handler can have run for this message, here or in another process.
+    fn may_have_begun(&self) -> bool {
+        self.earlier.is_some() || self.tenure.is_doubtful(self.message.id)
     }
 
     fn wait(&self, staged: &mut Staged, delay: Millis, attempts: u32, error: &str) {
@@ -257,6 +271,7 @@ impl StoredAttempt<'_> {
         let mut message = self.message.clone();
         message.attempts = message.attempts.saturating_add(attempts);
         let after = match message.attempts {
+            0 if self.may_have_begun() => "after an attempt may have been interrupted".to_owned(),
             0 => "before its first attempt".to_owned(),
             1 => "after 1 failed attempt".to_owned(),
             attempts => format!("after {attempts} failed attempts"),
@@ -281,10 +296,10 @@ impl StoredAttempt<'_> {
         };
         FailedAttempt {
             disposition: Disposition::Gone,
-            verb: if attempts == 0 {
-                "has not begun"
-            } else {
-                "failed in"
+            verb: match attempts {
+                0 if self.may_have_begun() => "has not finished",
+                0 => "has not begun",
+                _ => "failed in",
             },
             consequence,
             error,

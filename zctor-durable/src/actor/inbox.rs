@@ -8,34 +8,26 @@ use zctor::extend::guard::catch;
 
 use super::input::Input;
 use super::mailbox::{Mailbox, Mailboxes};
-use super::queued::QueuedIds;
+use super::shared::KindState;
+use super::undecoded::Undecoded;
 use crate::call::route::{Attempt, CallId, Inbox, Miss};
-use crate::delivery::turn::{Disposition, Ticket, TicketSink};
+use crate::delivery::turn::{Ticket, TicketSink};
 use crate::engine::tenure::MOVING;
 use crate::format::body::Body;
 use crate::format::messages;
-use crate::parts::Parts;
 use crate::watch::owner::run::{QueryRunner, Run};
 use crate::watch::protocol::{Content, Query};
 
 pub(super) struct KeyedInbox {
     pub(super) protocol: &'static str,
     pub(super) mailboxes: Box<dyn Mailboxes>,
-    pub(super) parts: Arc<Parts>,
-    pub(super) queued: Arc<QueuedIds>,
+    pub(super) kind: Arc<KindState>,
 }
 
 impl KeyedInbox {
     fn find(&self, key: &str) -> Result<Box<dyn Mailbox>, String> {
         let found = catch(|| self.mailboxes.find(key)).flatten();
         found.map_err(|error| format!("its key cannot be decoded: {error}"))
-    }
-
-    fn set_aside(&self, ticket: &Ticket, error: &str) {
-        ticket.end(Disposition::Unreadable);
-        self.parts
-            .delivery
-            .report_unreadable(&ticket.message.lane, error);
     }
 
     /// Calls `queue` when the mailbox has a free slot.
@@ -50,7 +42,7 @@ impl KeyedInbox {
             return queue(&self, &mut *mailbox);
         }
         // It waits in line with the callers, or they could keep the mailbox full for ever.
-        let system = self.parts.engine.system.clone();
+        let system = self.kind.engine.system.clone();
         system.spawn(async move {
             capacity.await;
             queue(&self, &mut *mailbox);
@@ -59,11 +51,12 @@ impl KeyedInbox {
 
     /// Delivers within the trace of the message. A panic counts as a refusal.
     fn receive(&self, message: &[u8], is_timer: bool, deliver: impl FnOnce() -> bool) -> bool {
-        let traces = &self.parts.engine.traces;
+        let traces = &self.kind.engine.traces;
         catch(|| traces.receive(self.protocol, message, is_timer, deliver)) == Ok(true)
     }
 
     fn queue(&self, mailbox: &mut dyn Mailbox, tickets: Vec<Ticket>) {
+        let mut undecoded = Undecoded::new(&self.kind);
         for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
             let bytes = Arc::clone(&ticket.message.body);
             let is_timer = ticket.message.lane.is_timer;
@@ -75,12 +68,13 @@ impl KeyedInbox {
                     let deliver = || mailbox.deliver(input);
                     // A message that is refused is dropped here, which is the user's code.
                     if !self.receive(body.message, is_timer, deliver) {
-                        return;
+                        break;
                     }
                 }
-                Err(error) => self.set_aside(&ticket, &error),
+                Err(error) => undecoded.set_aside(ticket, error),
             }
         }
+        undecoded.remove_obsolete();
     }
 }
 
@@ -92,9 +86,11 @@ impl TicketSink for KeyedInbox {
         let mailbox = match self.find(&first.message.lane.to.key) {
             Ok(mailbox) => mailbox,
             Err(error) => {
-                return tickets
-                    .iter()
-                    .for_each(|ticket| self.set_aside(ticket, &error));
+                let mut undecoded = Undecoded::new(&self.kind);
+                for ticket in tickets.into_iter().filter(Ticket::is_untouched) {
+                    undecoded.set_aside(ticket, error.clone());
+                }
+                return undecoded.remove_obsolete();
             }
         };
         self.with_capacity(mailbox, |inbox, mailbox| inbox.queue(mailbox, tickets));
@@ -122,7 +118,7 @@ impl Inbox for KeyedInbox {
             }
             Ok((mut mailbox, take_reply)) => {
                 let queued = match &attempt.id {
-                    Some(CallId::Given(id)) => Some(self.queued.add(key, id)),
+                    Some(CallId::Given(id)) => Some(self.kind.queued.add(key, id)),
                     _ => None,
                 };
                 let body = Arc::clone(&attempt.body);
@@ -143,7 +139,7 @@ impl Inbox for KeyedInbox {
 impl QueryRunner for KeyedInbox {
     fn run(self: Arc<Self>, run: Run) {
         let Query { to, body } = &*run.due.query;
-        let is_local = !self.parts.engine.is_shared();
+        let is_local = !self.kind.engine.is_shared();
         let decoded = self.find(&to.key).and_then(|mut mailbox| {
             match mailbox.decode(body, Some(mailbox.actor()), is_local)? {
                 Some(reply) if mailbox.has_query() => Ok((mailbox, reply)),

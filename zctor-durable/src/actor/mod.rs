@@ -27,4 +27,5 @@ pub(crate) mod start;
 mod stored;
 pub(crate) mod traits;
 pub(crate) mod typed;
+pub(crate) mod undecoded;
 mod watched;

@@ -63,7 +63,7 @@ pub(crate) struct Actors {
 /// The scratch store of a check only keeps the decoders.
 pub(crate) async fn host(
     store: &Store,
-    kind: &KindState,
+    kind: &Arc<KindState>,
     actors: Actors,
     checker: Checker,
     message: CheckMessage,
@@ -96,12 +96,11 @@ pub(crate) async fn host(
     Ok(())
 }
 
-async fn connect(store: &Store, kind: &KindState, actors: Actors) -> Result<(), StoreError> {
+async fn connect(store: &Store, kind: &Arc<KindState>, actors: Actors) -> Result<(), StoreError> {
     let inbox = Arc::new(KeyedInbox {
         protocol: actors.protocol,
         mailboxes: actors.mailboxes,
-        parts: Arc::clone(&store.parts),
-        queued: Arc::clone(&kind.queued),
+        kind: Arc::clone(kind),
     });
     kind.dispatch(store.system.clone(), inbox.clone(), actors.limits)?;
     let publisher = &store.watches.publisher;

@@ -211,6 +211,7 @@ impl Dispatcher {
             match event {
                 Event::Stored(stored) => self.finder.stored(stored, &mut self.keys),
                 Event::Sweep => self.finder.expect(ScanIndex::Tells, WallTime::MIN),
+                Event::SweepAt(time) => self.finder.expect(ScanIndex::Tells, time),
                 Event::Gained => self.finder.start_again(),
                 Event::Recorded(tickets) => Arc::clone(&self.inbox).deliver(tickets),
                 Event::Ended(ended) => self.end_turn(ended),

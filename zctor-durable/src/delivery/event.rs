@@ -10,6 +10,8 @@ pub(crate) enum Event {
     Stored(NewMessages),
     /// Tells may have been stored without an announcement.
     Sweep,
+    /// A tell that was set aside needs another look at this time.
+    SweepAt(WallTime),
     /// This node has new shards of the kind.
     Gained,
     /// The attempts of these messages are recorded, so their handlers may run.

@@ -134,6 +134,7 @@ pub(crate) struct Ticket {
     /// Its row among the failures, if it has one.
     pub(crate) failure: Option<Box<Failure>>,
     pub(crate) uncounted: Option<UncountedFailure>,
+    pub(crate) is_first_of_lane: bool,
     pub(super) edition: u32,
     pub(super) turn: Arc<Turn>,
     pub(super) position: usize,
@@ -200,6 +201,7 @@ impl Ticket {
             }
             Err(_) => Disposition::Lost,
         };
+        self.tenure().doubt_up_to(self.message.id);
         let progress = &mut *self.progress();
         (progress.dispositions[self.position], progress.is_over) = (disposition, true);
     }

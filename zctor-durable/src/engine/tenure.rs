@@ -72,6 +72,8 @@ pub(crate) struct Tenure {
     pub(crate) since: Uptime,
     /// None if the owner before has released the shard.
     pub(crate) inheritance: Option<Inheritance>,
+    /// The highest ID of a message that may have had an attempt of which nothing is stored.
+    last_doubtful: AtomicI64,
     /// The number of handlers that are running, and `CLOSED`.
     handlers: AtomicUsize,
 }
@@ -88,8 +90,19 @@ impl Tenure {
             epoch,
             since,
             inheritance,
+            last_doubtful: AtomicI64::new(MessageId::MIN.0),
             handlers: AtomicUsize::new(0),
         })
+    }
+
+    /// Notes that an attempt of any message up to this ID may have left no record. Even an orderly shutdown
+    /// cancels slow handlers, so that holds for all messages that an earlier owner has had.
+    pub(crate) fn doubt_up_to(&self, id: MessageId) {
+        self.last_doubtful.fetch_max(id.0, AcqRel);
+    }
+
+    pub(crate) fn is_doubtful(&self, id: MessageId) -> bool {
+        id.0 <= self.last_doubtful.load(Acquire)
     }
 
     pub(crate) fn claim(&self) -> Claim {

@@ -9,7 +9,7 @@ use super::node::Node;
 use crate::backend::roster::Change;
 use crate::delivery::event::Event;
 use crate::engine::tenure::{Inheritance, Tenure, TenureByShard, Term};
-use crate::ids::{IdClock, NodeId};
+use crate::ids::{Epoch, IdClock, NodeId};
 
 /// Only the shard manager changes it, and each change is passed on to the engine.
 pub(super) struct Handovers {
@@ -44,7 +44,13 @@ impl Handovers {
                 if holder.node == term.node {
                     let is_released = known.holder(kind, shard).node == NodeId::NONE;
                     let inheritance = (!is_released).then_some(Inheritance { last_id, at });
-                    let begin = || Tenure::new(term, holder.epoch, since, inheritance);
+                    let begin = || {
+                        let tenure = Tenure::new(term, holder.epoch, since, inheritance);
+                        if known.holder(kind, shard).epoch != Epoch::default() {
+                            tenure.doubt_up_to(last_id);
+                        }
+                        tenure
+                    };
                     tenures.entry(shard).or_insert_with(begin);
                 }
             }
@@ -57,13 +63,23 @@ impl Handovers {
         }
     }
 
-    /// Closes all shards. Returns the releases of those without a running handler, which show their
-    /// next owners that this node has ended cleanly.
+    /// Closes all shards. Returns their releases, which show their next owners that this node has ended cleanly.
+    ///
+    /// Commit them together with `Change::Leave`, after which a handler that still runs can store nothing.
     pub(super) fn close_all(&self) -> Vec<Change> {
         self.kinds
             .keys()
             .for_each(|kind| self.close(kind, usize::MAX));
-        self.releases().collect()
+        let release = |(kind, shard, _)| Change::Release {
+            kind: Arc::clone(kind),
+            shard,
+        };
+        // A command that ends now could join the commit of its shard's release, and then void no mark.
+        let tables = &self.node.parts.tables;
+        self.closed()
+            .filter(|(kind, _, tenure)| !tenure.is_busy() || !tables.omits_keys_of(kind))
+            .map(release)
+            .collect()
     }
 
     /// Lets no more handlers begin in `count` shards of a kind, including those that are closed

@@ -133,6 +133,13 @@ impl OpenTables {
         views.iter().any(|view| !view.omitted.shards().is_empty())
     }
 
+    pub(crate) fn omits_keys_of(&self, kind: &str) -> bool {
+        let views = &lock(&self.state).views;
+        views
+            .iter()
+            .any(|view| view.table.kind == kind && !view.omitted.shards().is_empty())
+    }
+
     /// Returns the reason why an enum begins no command now.
     pub(crate) fn refusal(&self, kind: &str) -> Option<StoreError> {
         let now = || self.engine.system.now();

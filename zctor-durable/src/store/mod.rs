@@ -144,6 +144,7 @@ impl Store {
             at: wall_time(system),
         });
         let tenure = Tenure::new(&term, Epoch::default(), Uptime::START, inheritance);
+        tenure.doubt_up_to(session.clock.highest_id());
         let owned = OwnedShards::all(&tenure);
         let parts = Parts::new(Engine::new(system, backend, session, owned, Clock::Wall));
         parts.start(system, &term, health::register(system, &parts));

@@ -102,6 +102,7 @@ impl Dispatcher {
             for (waiting, uncounted) in deliveries {
                 weight.bytes += waiting.message.body.len();
                 tickets.push(Ticket {
+                    is_first_of_lane: part.ids.first() == Some(&waiting.message.id),
                     message: waiting.message,
                     failure: waiting.failure.map(Box::new),
                     uncounted,

@@ -4,6 +4,7 @@ mod asks;
 mod direct;
 mod faults;
 mod format;
+mod interruptions;
 mod jobs;
 mod nodes;
 pub mod planner;
@@ -11,5 +12,6 @@ mod repairs;
 mod times;
 #[cfg(feature = "tracing")]
 mod traces;
+mod unreadable;
 mod updates;
 pub mod workshop;
