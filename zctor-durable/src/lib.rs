@@ -98,6 +98,7 @@ mod parts;
 mod poison;
 #[cfg(feature = "postgres")]
 pub mod postgres;
+mod queue;
 mod rows;
 mod sample;
 #[cfg(feature = "test")]

@@ -15,6 +15,7 @@ use crate::engine::shared::Engine;
 use crate::engine::tenure::Term;
 use crate::engine::{reader, writer};
 use crate::format::packed::forget_defaults;
+use crate::queue::shared::Queues;
 use crate::rows::open::OpenTables;
 use crate::sample::findings::Samples;
 use crate::survey::backlog::Backlogs;
@@ -24,6 +25,7 @@ use crate::watch::owner::changes::ChangedKeys;
 pub(crate) struct Parts {
     pub(crate) engine: Arc<Engine>,
     pub(crate) delivery: Arc<Delivery>,
+    pub(crate) queues: Arc<Queues>,
     pub(crate) surveyor: Arc<Surveyor>,
     pub(crate) backlogs: Arc<Backlogs>,
     pub(crate) tables: Arc<OpenTables>,
@@ -42,6 +44,7 @@ impl Parts {
         let surveyor = Surveyor::new(&engine);
         Arc::new(Parts {
             delivery: Delivery::new(&engine),
+            queues: Arc::default(),
             backlogs: Backlogs::new(&engine, &surveyor),
             tables: OpenTables::new(&engine),
             changes: ChangedKeys::new(&engine),
@@ -56,7 +59,8 @@ impl Parts {
 
     /// Starts the tasks. The store's `health` is reported until its last commit.
     pub(crate) fn start(&self, system: &System, term: &Arc<Term>, health: Registration) {
-        let hooks: [Arc<dyn CommitHook>; 6] = [
+        let hooks: [Arc<dyn CommitHook>; _] = [
+            self.queues.clone(),
             self.tables.clone(),
             self.surveyor.clone(),
             self.delivery.clone(),

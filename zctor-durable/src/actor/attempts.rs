@@ -7,6 +7,7 @@ use std::time::Duration;
 use zctor::extend::guard::plain;
 
 use super::staged::{Origin, Staged};
+use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Dead, Failure, Message, RunningOn, Write};
 use crate::backoff::Backoff;
 use crate::backports::prefix;
@@ -28,7 +29,7 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from
 const BACKLOG_DELAY: Millis = 1_000;
 
 /// A waiting message keeps so many bytes of its error, which may quote a whole response.
-const MAX_ERROR: usize = 2_000;
+pub(crate) const MAX_ERROR: usize = 2_000;
 
 /// The reply `()`, as a `ReplyCodec` writes it.
 const UNIT_REPLY: &[u8] = &[0, 0xc0];
@@ -44,6 +45,13 @@ pub(crate) struct StoredAttempt<'a> {
     pub(super) begun: WallTime,
 }
 
+/// What takes the place of a message that has given up. It is never both, or an operator could repeat a step that
+/// its workflow has undone.
+pub(crate) enum Remains {
+    Answer(Arc<[u8]>),
+    Letter(Dead),
+}
+
 /// An attempt without a reply. It is displayed as the end of a sentence for the log.
 pub(crate) struct FailedAttempt {
     pub(crate) disposition: Disposition,
@@ -51,6 +59,20 @@ pub(crate) struct FailedAttempt {
     pub(crate) verb: &'static str,
     consequence: &'static str,
     pub(super) error: String,
+    /// The pause before the next attempt.
+    delay: Option<Millis>,
+}
+
+impl FailedAttempt {
+    pub(crate) fn waits(delay: Millis, error: String) -> FailedAttempt {
+        FailedAttempt {
+            disposition: Disposition::Waits,
+            verb: "failed in",
+            consequence: "will be tried again",
+            error,
+            delay: Some(delay),
+        }
+    }
 }
 
 impl fmt::Display for FailedAttempt {
@@ -68,6 +90,22 @@ impl StoredAttempt<'_> {
             message: &ticket.message,
             body: Body::parse(&ticket.message.body),
             earlier: ticket.failure.as_deref(),
+            begun: parts.engine.now(),
+        }
+    }
+
+    pub(crate) fn of_job<'a>(
+        job: &'a Listed,
+        tenure: &'a Arc<Tenure>,
+        parts: &'a Parts,
+    ) -> StoredAttempt<'a> {
+        StoredAttempt {
+            engine: &parts.engine,
+            retries: &parts.delivery.retries,
+            tenure,
+            message: &job.message,
+            body: Body::parse(&job.message.body),
+            earlier: job.failure.as_ref().filter(|it| it.has_begun()),
             begun: parts.engine.now(),
         }
     }
@@ -107,10 +145,7 @@ impl StoredAttempt<'_> {
 
     /// Records the attempt's result for the health report.
     pub(crate) fn record(&self, variant: &'static str, failed: Option<&FailedAttempt>) {
-        let Some(FailedAttempt {
-            error, disposition, ..
-        }) = failed
-        else {
+        let Some(FailedAttempt { error, delay, .. }) = failed else {
             return self.retries.succeeded(self.message, variant);
         };
         let now = self.engine.now();
@@ -118,7 +153,7 @@ impl StoredAttempt<'_> {
             tenure: self.tenure,
             error,
             age: now - self.earlier.map_or(self.begun, |row| row.first_attempt),
-            next: (*disposition == Disposition::Waits).then(|| self.delay() + (now - self.begun)),
+            next: delay.map(|delay| delay + (now - self.begun)),
         };
         self.retries
             .failed(self.message, variant, &setback, self.engine.uptime());
@@ -126,12 +161,24 @@ impl StoredAttempt<'_> {
 
     /// Stores the answer. No `max_backlog` refuses it, because its asker has limited the open asks.
     pub(crate) fn send(&self, staged: &mut Staged, answer: Option<Arc<[u8]>>) {
-        if let Some((asker, answer)) = self.body.header.asker.as_ref().zip(answer) {
-            let to = Address::new(&*asker.kind, &*asker.key);
-            let tell = staged.new_tell(to, self.engine.tell_id(), answer);
+        if let Some(tell) = answer.and_then(|body| self.to_asker(body)) {
             // Like a receipt, it passes the limit of the transaction, which nothing checks any more.
-            staged.changes.writes.push(tell);
+            staged
+                .changes
+                .writes
+                .push(Write::Message(tell.slot(), Some(tell)));
         }
+    }
+
+    pub(crate) fn to_asker(&self, answer: Arc<[u8]>) -> Option<Message> {
+        let asker = self.body.header.asker.as_ref()?;
+        let to = Address::new(&*asker.kind, &*asker.key);
+        Some(Message::tell(
+            &self.message.lane.to,
+            to,
+            self.engine.tell_id(),
+            answer,
+        ))
     }
 
     fn put(&self, staged: &mut Staged, new: Option<Message>) {
@@ -182,7 +229,7 @@ impl StoredAttempt<'_> {
     }
 
     /// Returns the pause that follows if this attempt fails.
-    fn delay(&self) -> Millis {
+    pub(crate) fn delay(&self) -> Millis {
         millis(BACKOFF.jittered(self.message.attempts, self.message.id.0.cast_unsigned()))
     }
 
@@ -196,31 +243,31 @@ impl StoredAttempt<'_> {
             return self.give_up(staged, 1, error.to_owned());
         }
         self.wait(staged, delay, before + 1, error);
-        FailedAttempt {
-            disposition: Disposition::Waits,
-            verb: "failed in",
-            consequence: "will be tried again",
-            error: error.to_owned(),
-        }
+        FailedAttempt::waits(delay, error.to_owned())
     }
 
     /// Gives up a request that is overdue, without an attempt.
     pub(crate) fn expire(&self, staged: &mut Staged) -> FailedAttempt {
+        self.consume(staged);
+        self.give_up(staged, 0, self.expiry())
+    }
+
+    pub(crate) fn expiry(&self) -> String {
         let mut error = "its deadline has passed".to_owned();
         if let Some(last) = self.earlier.filter(|row| !row.error.is_empty()) {
             error += &format!(", and its last error was: {}", last.error);
         }
-        self.consume(staged);
-        self.give_up(staged, 0, error)
+        error
     }
 
     /// Like [`expire`](Self::expire), for a request that this version cannot decode.
     pub(super) fn expire_unreadable(&self, staged: &mut Staged, error: &str) -> FailedAttempt {
-        let error = format!(
-            "its deadline has passed while it waited for a version that can read it: {error}"
-        );
         self.consume(staged);
-        self.give_up(staged, 0, error)
+        self.give_up(staged, 0, Self::unreadable_expiry(error))
+    }
+
+    pub(crate) fn unreadable_expiry(error: &str) -> String {
+        format!("its deadline has passed while it waited for a version that can read it: {error}")
     }
 
     /// Returns false only if no handler can have run for this message, here or in another process.
@@ -265,9 +312,17 @@ impl StoredAttempt<'_> {
         self.give_up(staged, attempts, error)
     }
 
-    /// Stores the answer `GaveUp` or else a dead letter, after so many further `attempts`. A request is
-    /// never both, or an operator could repeat a step that its workflow has undone.
     fn give_up(&self, staged: &mut Staged, attempts: u32, error: String) -> FailedAttempt {
+        let (remains, failure) = self.conclude(attempts, error);
+        match remains {
+            Remains::Answer(answer) => self.send(staged, Some(answer)),
+            Remains::Letter(letter) => staged.write(Write::Dead(self.message.id, Some(letter))),
+        }
+        failure
+    }
+
+    /// Gives up after so many further `attempts`.
+    pub(crate) fn conclude(&self, attempts: u32, error: String) -> (Remains, FailedAttempt) {
         let mut message = self.message.clone();
         message.attempts = message.attempts.saturating_add(attempts);
         let after = match message.attempts {
@@ -282,19 +337,20 @@ impl StoredAttempt<'_> {
             message.lane.to,
             prefix(&error, MAX_ERROR),
         );
-        let consequence = if let Some(filled) = self.body.fill(Err(&text)) {
-            self.send(staged, Some(self.wrap(filled)));
-            "gives up"
+        let (remains, consequence) = if let Some(filled) = self.body.fill(Err(&text)) {
+            (Remains::Answer(self.wrap(filled)), "gives up")
         } else {
             if self.body.header.deadline.is_some() {
                 // A retry would miss it again.
                 message.body = self.body.message.into();
             }
-            let (error, at) = (error.clone(), staged.kind.engine.now());
-            staged.write(Write::Dead(message.id, Some(Dead { message, error, at })));
-            "is a dead letter now"
+            let (error, at) = (error.clone(), self.engine.now());
+            (
+                Remains::Letter(Dead { message, error, at }),
+                "is a dead letter now",
+            )
         };
-        FailedAttempt {
+        let failure = FailedAttempt {
             disposition: Disposition::Gone,
             verb: match attempts {
                 0 if self.may_have_begun() => "has not finished",
@@ -303,6 +359,8 @@ impl StoredAttempt<'_> {
             },
             consequence,
             error,
-        }
+            delay: None,
+        };
+        (remains, failure)
     }
 }

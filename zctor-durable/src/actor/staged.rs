@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use zctor::extend::{self, Effects, Timer};
 
@@ -35,6 +35,8 @@ pub(crate) struct Changes {
     pub(crate) writes: Vec<Write>,
     pub(super) callbacks: Vec<Callback>,
     pub(super) is_deleted: bool,
+    /// The delay that the handler of a job has named.
+    pub(crate) retry_after: Option<Duration>,
     pub(crate) refusal: Option<Refusal>,
     /// The receivers of its tells that had reached their `max_backlog` at the last count.
     pub(super) crowded: BTreeSet<Address>,
@@ -218,6 +220,7 @@ impl Staged {
         let mut body = Body {
             header: Header {
                 deadline: outgoing.within.map(|limit| engine.now() + millis(limit)),
+                is_tracked: outgoing.purpose == Purpose::Job,
                 ..Header::default()
             },
             continuation: &[],

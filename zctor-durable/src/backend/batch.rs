@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::jobs::change::JobChange;
 use super::records::{
     Address, Dead, Failure, KEYS_OF_A_ROW, Message, Receipt, Slot, StateRow, Write,
 };
@@ -29,6 +30,8 @@ pub(crate) struct Batch {
     pub(crate) dead: BTreeMap<MessageId, Option<Dead>>,
     /// By their IDs. They are applied before the messages and the dead letters.
     pub(crate) revived: BTreeMap<MessageId, Message>,
+    /// In the order of their phases.
+    pub(crate) jobs: Vec<Arc<JobChange>>,
     /// Applied after all rows. No two concern the same row.
     pub(crate) changes: Vec<Change>,
     /// In the order of their names, so that two nodes lock them in the same order.
@@ -59,12 +62,14 @@ impl Batch {
                 Write::Failure(id, failure) => _ = batch.failures.insert(id, failure),
                 Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
                 Write::Revive(message) => _ = batch.revived.insert(message.id, message),
+                Write::Job(change) => batch.jobs.push(change),
                 Write::Change(change) => batch.changes.push(change),
                 Write::Table(table, write) => batch.table(table).add(write),
                 Write::Fill(address, view, rows) => batch.fills.push((address, view, rows)),
                 Write::Marks(view, change) => batch.marks.push((view, change)),
             }
         }
+        batch.jobs.sort_by_key(|change| change.phase());
         batch
     }
 
@@ -83,7 +88,7 @@ impl Batch {
         let messages = self.messages.len() + self.dead.len() + self.revived.len();
         let tables = self.tables.iter().map(TableBatch::rows).sum::<usize>();
         let receipts = self.receipts.len() + self.deleted_receipts.len();
-        self.states.len() + tables + messages + self.failures.len() + receipts
+        self.states.len() + tables + messages + self.failures.len() + receipts + self.jobs.len()
     }
 
     /// Returns roughly the size of its statement.
@@ -96,7 +101,8 @@ impl Batch {
         let dead = dead.map(|dead| dead.message.body.len() + dead.error.len());
         let values = states.chain(messages).chain(replies).chain(errors);
         let tables = self.tables.iter().map(TableBatch::bytes);
-        values.chain(dead).chain(tables).sum::<usize>() + self.rows() * KEYS_OF_A_ROW
+        let jobs = self.jobs.iter().map(|change| change.bytes());
+        values.chain(dead).chain(tables).chain(jobs).sum::<usize>() + self.rows() * KEYS_OF_A_ROW
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -106,7 +112,14 @@ impl Batch {
     /// Returns the tells and timers that it adds or changes.
     pub(crate) fn new_messages(&self) -> impl Iterator<Item = &Message> {
         let messages = self.messages.values().flatten();
-        messages.chain(self.revived.values())
+        messages
+            .chain(self.revived.values())
+            .chain(self.answers_of_jobs())
+    }
+
+    fn answers_of_jobs(&self) -> impl Iterator<Item = &Message> {
+        let changes = self.jobs.iter().filter(|change| change.may_apply());
+        changes.filter_map(|change| change.answer())
     }
 
     /// Returns the keys whose states or timers it changes, which is all that a query can see.

@@ -59,6 +59,12 @@ pub(crate) struct Listed {
 }
 
 impl Listed {
+    /// A whole message that has had no attempt.
+    pub(crate) fn new(message: Message) -> Listed {
+        let (bytes, failure) = (message.body.len() as u64, None);
+        Listed::waiting(Waiting { message, failure }, bytes)
+    }
+
     pub(super) fn waiting(Waiting { message, failure }: Waiting, bytes: u64) -> Listed {
         Listed {
             message,

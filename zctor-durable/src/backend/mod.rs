@@ -11,6 +11,7 @@ mod debris;
 pub(crate) mod delivery;
 pub(crate) mod diagnosis;
 mod erased;
+pub(crate) mod jobs;
 pub(crate) mod location;
 pub(crate) mod lookup;
 pub(crate) mod memory;
@@ -38,6 +39,7 @@ use self::batch::Batch;
 use self::chores::Chores;
 use self::delivery::{LanePage, LaneRead, Scan, ScanPage};
 use self::diagnosis::Diagnosis;
+use self::jobs::Jobs;
 use self::lookup::Lookup;
 use self::records::{Address, Dead, Receipt, StateRow};
 use self::roster::Shards;
@@ -57,7 +59,7 @@ pub(crate) type Answer<T, E = StoreError> = Pin<Box<dyn Future<Output = Result<T
 
 /// A database. A read sees every commit of this node that was answered before the read is called, or
 /// else fails: see `seen.rs`.
-pub(crate) trait Backend: Lookup + Chores {
+pub(crate) trait Backend: Lookup + Chores + Jobs {
     /// Applies the batch and moves the fence in one transaction, if the fence is where `step` begins.
     /// Refuses the batch if one of its `handled` tells has no row.
     /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
@@ -184,7 +186,7 @@ pub(crate) struct Head {
 
 impl Head {
     /// Returns the head of a lane that was searched from its start.
-    fn of_whole_lane(id: MessageId) -> Head {
+    pub(crate) fn of_whole_lane(id: MessageId) -> Head {
         let after = MessageId::MIN;
         Head { id, after }
     }

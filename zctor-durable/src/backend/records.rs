@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
+use super::jobs::change::JobChange;
 use super::roster::Change;
 use super::table::layout::Table;
 use super::table::writes::{self, MarkChange, TableWrite, ViewRows};
@@ -225,6 +226,7 @@ pub(crate) enum Write {
     /// Deletes the dead letter with this message's ID, and stores the message if there was one. So a
     /// letter that two nodes retry at once is handled once.
     Revive(Message),
+    Job(Arc<JobChange>),
     Change(Change),
     Table(Arc<Table>, TableWrite),
     /// A view's rows for a state that was read beside its actor: see `rows/filling.rs`.
@@ -244,6 +246,7 @@ impl Write {
             Write::Receipt(_, _, receipt) => receipt.reply.len(),
             Write::Dead(_, Some(dead)) => dead.message.body.len() + dead.error.len(),
             Write::Failure(_, Some(failure)) => failure.error.len(),
+            Write::Job(change) => change.bytes(),
             Write::Table(_, write) => write.bytes(),
             Write::Fill(.., view) => view.rows.iter().map(writes::bytes).sum(),
             _ => 0,

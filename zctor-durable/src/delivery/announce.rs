@@ -1,16 +1,17 @@
 //! Tells the dispatchers what a commit has stored.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::event::{NewMessages, NewTells};
 use super::offers::Offer;
 use crate::backend::Head;
 use crate::backend::batch::Batch;
+use crate::backend::jobs::change::{Action, JobChange, Verdict};
 use crate::backend::records::{Message, RunningOn};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::KindShards;
-use crate::format::body::NEVER;
+use crate::format::body::{NEVER, is_job_key};
 use crate::format::json::shard_of;
 use crate::ids::Claim;
 use crate::time::WallTime;
@@ -22,7 +23,19 @@ pub(super) fn announce(
     heads: &[Head],
     notify: impl Fn(&str, NewMessages),
 ) -> Vec<NewTells> {
-    let mut heads = heads.iter().peekable();
+    let applied = || {
+        batch
+            .jobs
+            .iter()
+            .filter(|it| it.verdict.get() == Some(&Verdict::Applied))
+    };
+    let claims = applied().filter(|it| matches!(it.action, Action::Begin(..)));
+    let claimed = BTreeSet::from_iter(claims.map(|it| it.slot.1));
+    let mut heads = heads
+        .iter()
+        .copied()
+        .chain(applied().filter_map(|it| head_of_answer(it)))
+        .peekable();
     let mut kinds = BTreeMap::<&Arc<str>, (KindShards, NewMessages)>::new();
     let now = engine.now();
     let mut elsewhere = Vec::new();
@@ -38,8 +51,9 @@ pub(super) fn announce(
             (true, due) if due <= now => stored.due_timers.push((lane.clone(), due)),
             (true, due) => lower(&mut stored.next_timer, due),
             (false, WallTime::IMMEDIATELY) => {
-                let head = heads.next_if(|head| head.id == *id).copied();
+                let head = heads.next_if(|head| head.id == *id);
                 match owned.tenure(shard_of(&lane.to.key)) {
+                    _ if claimed.contains(id) => {}
                     // A claim is a commit of this node too, so it has preceded this one.
                     Some(tenure) => add_tell(&mut stored.tells, message, head, tenure.claim()),
                     None => add_tell(&mut elsewhere, message, head, Claim::default()),
@@ -60,6 +74,23 @@ pub(super) fn announce(
         notify(kind, stored);
     }
     elsewhere
+}
+
+/// A job has its own key, so its answer is alone in its lane.
+fn head_of_answer(
+    JobChange {
+        slot: (lane, id),
+        action,
+        ..
+    }: &JobChange,
+) -> Option<Head> {
+    match action {
+        Action::Finish {
+            answer: Some(answer),
+            ..
+        } if is_job_key(&lane.to.key, *id) => Some(Head::of_whole_lane(answer.id)),
+        _ => None,
+    }
 }
 
 /// The tells of a lane are next to one another in a batch.

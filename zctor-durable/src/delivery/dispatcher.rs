@@ -19,7 +19,6 @@ use super::keys::{Class, First, Keys, ListedLane};
 use super::lag::Lag;
 use super::load::Load;
 use super::offers::ReadMarks;
-use super::saturation::Saturation;
 use super::shared::Delivery;
 use super::turn::TicketSink;
 use crate::backend::Answer;
@@ -42,8 +41,6 @@ const KEYS_OF_A_READ: usize = 256;
 pub(crate) struct Limits {
     timer_rate: u32,
     max_turns: usize,
-    /// Each key is one job then: many can wait, and a turn can take hours.
-    is_worker: bool,
 }
 
 impl Limits {
@@ -52,15 +49,6 @@ impl Limits {
         Limits {
             timer_rate: timer_rate.max(1),
             max_turns: (max_active - max_active / 4).max(1),
-            is_worker: false,
-        }
-    }
-
-    pub(crate) fn of_worker(concurrency: usize) -> Limits {
-        Limits {
-            timer_rate: u32::MAX,
-            max_turns: concurrency,
-            is_worker: true,
         }
     }
 }
@@ -95,8 +83,6 @@ struct Dispatcher {
     /// The errors of refused commits, by the IDs of their messages, until the attempt is counted.
     refusals: HashMap<MessageId, Arc<str>>,
     parked: Parked,
-    is_worker: bool,
-    saturation: Saturation,
 }
 
 /// Starts the delivery of a kind's messages, which lasts until the system of its `actors` shuts down.
@@ -115,12 +101,7 @@ pub(crate) fn spawn(
         inbox,
         events: delivery.add(kind),
         started: engine.uptime(),
-        finder: Finder::new(
-            Arc::clone(delivery),
-            Arc::clone(kind),
-            limits.timer_rate,
-            limits.is_worker.then_some(limits.max_turns),
-        ),
+        finder: Finder::new(Arc::clone(delivery), Arc::clone(kind), limits.timer_rate),
         keys: Keys::default(),
         floors: Floors::default(),
         marks: ReadMarks::default(),
@@ -130,9 +111,7 @@ pub(crate) fn spawn(
         running: HashMap::new(),
         reviews: BTreeSet::new(),
         refusals: HashMap::new(),
-        parked: Parked::new(kind, limits.is_worker),
-        is_worker: limits.is_worker,
-        saturation: Saturation::default(),
+        parked: Parked::new(kind),
     };
     engine.system.spawn(dispatcher.run());
 }
@@ -148,18 +127,11 @@ impl Dispatcher {
             self.review_turns(now);
             self.release_suspects(now);
             while self.reading.is_none() && self.begin_turns() {}
-            let has_waiting_jobs = self.is_worker && self.keys.has_ready();
             let next_review = self.reviews.first().map(|(at, _)| *at);
             let times = [
                 next_review,
                 self.parked.next_release(),
                 self.keys.first_rest_end(),
-                self.saturation.observe(
-                    &self.engine,
-                    &self.delivery.saturated,
-                    &self.kind,
-                    has_waiting_jobs,
-                ),
             ]
             .into_iter();
             let waits = times.flatten().map(|time| time - now);

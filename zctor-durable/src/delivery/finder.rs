@@ -37,11 +37,6 @@ const FAN_OUT: usize = 64;
 /// The milliseconds until a sweep finds the lanes for which there was no capacity.
 const OVERFLOW_DELAY: Millis = 1_000;
 
-/// A worker's scans continue while it has fewer jobs listed, so the others cost no memory. New jobs are
-/// listed only below half of that. So they do not overtake a backlog, which a sweep reads oldest first.
-/// The jobs that run come on top, because a sweep lists them again.
-const LISTED_JOBS: usize = 2_048;
-
 struct Running {
     scan: Scan,
     answer: Answer<ScanPage>,
@@ -55,8 +50,6 @@ pub(super) struct Finder {
     engine: Arc<Engine>,
     delivery: Arc<Delivery>,
     kind: Arc<str>,
-    /// Set for a worker.
-    concurrency: Option<usize>,
     sweep: Sweep,
     timers: Schedule,
     retries: Schedule,
@@ -72,17 +65,11 @@ pub(super) struct Finder {
 }
 
 impl Finder {
-    pub(super) fn new(
-        delivery: Arc<Delivery>,
-        kind: Arc<str>,
-        timer_rate: u32,
-        concurrency: Option<usize>,
-    ) -> Finder {
+    pub(super) fn new(delivery: Arc<Delivery>, kind: Arc<str>, timer_rate: u32) -> Finder {
         Finder {
             engine: Arc::clone(&delivery.engine),
             delivery,
             kind,
-            concurrency,
             sweep: Sweep::default(),
             timers: Schedule::default(),
             retries: Schedule::default(),
@@ -106,18 +93,9 @@ impl Finder {
     pub(super) fn start_again(&mut self) {
         // The messages of a node that has died must not wait for the pause after an earlier sweep.
         self.paused_until[ScanIndex::Tells as usize] = Uptime::START;
-        if self.concurrency.is_some() {
-            // A worker's sweep lasts as long as its backlog, and has passed the jobs of the new shards.
-            (self.sweep, self.running[ScanIndex::Tells as usize]) = (Sweep::default(), None);
-        }
         for index in INDEXES {
             self.expect(index, WallTime::MIN);
         }
-    }
-
-    /// Returns the least number of listed jobs that do not run, if this is a worker's finder.
-    fn listed_jobs(&self, keys: &Keys) -> Option<usize> {
-        Some(keys.senders().saturating_sub(self.concurrency?))
     }
 
     pub(super) fn stored(&mut self, stored: NewMessages, keys: &mut Keys) {
@@ -128,12 +106,7 @@ impl Finder {
             }
         }
         for NewTells { lane, first, offer } in stored.tells {
-            // A dead letter that is retried has an old key, and must not wait for the end of the backlog.
-            if self.listed_jobs(keys) >= Some(LISTED_JOBS / 2)
-                && !self.sweep.has_passed(&lane.to.key)
-            {
-                self.sweep.plan(self.engine.now());
-            } else if receivers
+            if receivers
                 .get(&lane.name)
                 .is_none_or(|keys| *keys <= FAN_OUT)
             {
@@ -200,10 +173,7 @@ impl Finder {
     pub(super) fn begin_scans(&mut self, keys: &Keys) -> Option<Millis> {
         let (now, uptime) = (self.engine.now(), self.engine.uptime());
         let mut waits = [None; 3];
-        let wants_tells = match self.listed_jobs(keys) {
-            Some(jobs) => jobs < LISTED_JOBS,
-            None => keys.wants_tells(),
-        };
+        let wants_tells = keys.wants_tells();
         for index in INDEXES {
             let (wake_at, is_wanted) = match index {
                 ScanIndex::Tells => (self.sweep.wake_at(), wants_tells),

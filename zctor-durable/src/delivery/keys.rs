@@ -179,11 +179,6 @@ impl Keys {
         key
     }
 
-    /// Returns the number of listed lanes of tells.
-    pub(super) fn senders(&self) -> usize {
-        self.senders
-    }
-
     pub(super) fn has_many_senders(&self) -> bool {
         self.senders >= MANY_LANES
     }
@@ -202,17 +197,6 @@ impl Keys {
     pub(super) fn ready(&self, backlog: usize) -> usize {
         let [tells, timers, waiting] = self.ready.each_ref().map(VecDeque::len);
         tells + timers + waiting.min(backlog)
-    }
-
-    /// Returns true if a key waits for a turn.
-    pub(super) fn has_ready(&mut self) -> bool {
-        let is_stale = |name: &Arc<str>| !self.keys.get(name).is_some_and(|key| key.is_ready);
-        self.ready.iter_mut().any(|queue| {
-            while queue.front().is_some_and(is_stale) {
-                queue.pop_front();
-            }
-            !queue.is_empty()
-        })
     }
 
     /// Takes the key whose turn must begin now. Also returns whether it has waited in the backlog.

@@ -12,7 +12,7 @@
 //! - Timers and retries come from two indexes by time, each read from where it was left (`schedule.rs`).
 //! - A *sweep* over all tells finds what a start, a move or a lost announcement has hidden (`sweep.rs`).
 //!
-//! A worker has a dispatcher too. Each job has its own key, so the number of turns is the concurrency.
+//! A worker has no dispatcher, and its announcements go to `queue/`.
 //!
 //! `shared.rs` has the queues of all dispatchers. Begin with `dispatcher.rs`.
 
@@ -27,7 +27,6 @@ mod load;
 pub(crate) mod offers;
 mod plan;
 pub(crate) mod retries;
-pub(crate) mod saturation;
 mod schedule;
 pub(crate) mod shared;
 mod sweep;

@@ -8,7 +8,6 @@ use zctor::extend::guard::lock;
 use super::announce::announce;
 use super::event::{Event, Posted};
 use super::retries::Retries;
-use super::saturation::Saturated;
 use super::unreadable::{Record, Unreadable};
 use crate::backend::Head;
 use crate::backend::batch::Batch;
@@ -19,13 +18,12 @@ use crate::engine::shared::Engine;
 use crate::poison::isolation::Isolation;
 
 pub(crate) struct Delivery {
-    pub(super) engine: Arc<Engine>,
+    pub(crate) engine: Arc<Engine>,
     /// By kind.
     dispatchers: Mutex<BTreeMap<Arc<str>, Arc<Queue<Event>>>>,
     posted: Queue<Posted>,
     pub(crate) isolation: Isolation,
     pub(crate) retries: Retries,
-    pub(crate) saturated: Saturated,
     pub(crate) unreadable: Unreadable,
 }
 
@@ -37,12 +35,11 @@ impl Delivery {
             posted: Queue::default(),
             isolation: Isolation::default(),
             retries: Retries::default(),
-            saturated: Saturated::default(),
             unreadable: Unreadable::default(),
         })
     }
 
-    pub(super) fn add(&self, kind: &Arc<str>) -> Arc<Queue<Event>> {
+    pub(crate) fn add(&self, kind: &Arc<str>) -> Arc<Queue<Event>> {
         Arc::clone(lock(&self.dispatchers).entry(Arc::clone(kind)).or_default())
     }
 

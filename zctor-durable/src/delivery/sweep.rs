@@ -41,11 +41,6 @@ impl Sweep {
         self.due = Some(self.due.unwrap_or(at).min(at));
     }
 
-    /// Returns true if the sweep that is under way will not find a new tell to this key.
-    pub(super) fn has_passed(&self, key: &str) -> bool {
-        self.passed.as_deref().is_some_and(|passed| key < passed)
-    }
-
     pub(super) fn wake_at(&self) -> Option<WallTime> {
         self.next.as_ref().map(|_| WallTime::MIN).or(self.due)
     }

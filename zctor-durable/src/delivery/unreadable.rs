@@ -49,6 +49,10 @@ impl Unreadable {
         }
     }
 
+    pub(crate) fn has(&self, of: &Address, record: Record) -> bool {
+        lock(&self.0).contains_key(&(of.clone(), record))
+    }
+
     /// Notes that such a row could be read, or is gone.
     pub(crate) fn clear(&self, of: &Address, record: Record) {
         let mut rows = lock(&self.0);

@@ -125,6 +125,16 @@ impl Tenure {
         }
     }
 
+    /// Like [`enter`](Tenure::enter), for a job. With `even_if_closed`, it joins others that still keep the shard.
+    pub(crate) fn pin(self: &Arc<Self>, even_if_closed: bool) -> Option<Pin> {
+        let admit = |handlers| {
+            let is_kept = handlers & CLOSED == 0 || even_if_closed && handlers != CLOSED;
+            is_kept.then_some(handlers + 1)
+        };
+        self.handlers.fetch_update(AcqRel, Acquire, admit).ok()?;
+        Some(Pin(Arc::clone(self)))
+    }
+
     pub(crate) fn close(&self) {
         self.handlers.fetch_or(CLOSED, AcqRel);
     }
@@ -152,6 +162,15 @@ impl Drop for Permit<'_> {
     }
 }
 
+/// Keeps a shard from being released.
+pub(crate) struct Pin(Arc<Tenure>);
+
+impl Drop for Pin {
+    fn drop(&mut self) {
+        drop(Permit(&self.0));
+    }
+}
+
 pub(crate) type TenureByShard = BTreeMap<u8, Arc<Tenure>>;
 
 /// The shards of one kind that this process has.
@@ -168,6 +187,22 @@ impl KindShards {
             KindShards::All(tenure) => Some(tenure),
             KindShards::Some(tenures) => tenures.get(&shard),
         }
+    }
+
+    pub(crate) fn any_open(&self) -> Option<&Arc<Tenure>> {
+        match self {
+            KindShards::All(tenure) => Some(tenure).filter(|it| !it.is_over()),
+            KindShards::Some(tenures) => tenures.values().find(|it| !it.is_over()),
+        }
+    }
+
+    /// Leaves out the shards that are about to be released.
+    pub(crate) fn usable_shards(&self) -> Shards {
+        let is_usable = |shard: &u8| {
+            self.tenure(*shard)
+                .is_some_and(|it| !it.is_closed() || it.is_busy())
+        };
+        (0..=u8::MAX).filter(is_usable).collect()
     }
 
     pub(crate) fn shards(&self) -> Shards {

@@ -37,6 +37,12 @@ pub(crate) struct Header {
     pub(crate) deadline: Option<WallTime>,
     /// Set in an answer, to the ID of its request.
     pub(crate) answers: Option<MessageId>,
+    /// The name by which the sender of a job can cancel it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) name: Option<String>,
+    /// True in a job whose sender's release records each attempt before it begins. 0.1.3 does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_tracked: bool,
 }
 
 #[derive(Serialize, Deserialize)]

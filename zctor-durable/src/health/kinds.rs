@@ -6,9 +6,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use zctor::extend::guard::plain;
 use zctor_health::{Panel, Report, Series, Severity};
 
-use super::rows;
 use super::text::{age, duration, rate};
 use super::work::{BACKLOG, CALLS, KindFacts, ROWS, TIMERS};
+use super::{rows, workers};
 use crate::engine::meters::Activity;
 use crate::parts::Parts;
 use crate::time::Millis;
@@ -115,6 +115,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
             .for_each(|(check, problem)| report.problem(check, problem));
         sample(&work, report);
         report.row(OVERVIEW, severity, cells(&work, is_blind));
+        workers::describe(parts, kind, severity, report);
         if let Some(stored) = work.stored {
             report.row(
                 KINDS,

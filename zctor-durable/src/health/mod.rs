@@ -10,6 +10,7 @@ mod kinds;
 mod rows;
 pub(crate) mod text;
 mod work;
+mod workers;
 
 use std::sync::Arc;
 

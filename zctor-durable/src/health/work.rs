@@ -11,8 +11,9 @@ use crate::backend::records::Address;
 use crate::backend::{KindSurvey, Survey};
 use crate::call::traffic::{Oldest, Reading, Traffic};
 use crate::delivery::retries::excerpt;
-use crate::delivery::saturation::LONG_QUEUE;
 use crate::parts::Parts;
+use crate::queue::slots::Limit;
+use crate::queue::task::LONG_QUEUE;
 use crate::time::{Millis, to_duration};
 
 pub(super) const BACKLOG: Check = Check::new(
@@ -206,7 +207,8 @@ impl KindFacts<'_> {
 
     fn full_worker(&self) -> Option<Problem> {
         let (_, reading) = self.reading(true)?;
-        let queued = self.parts.engine.uptime() - self.parts.delivery.saturated.since(self.kind)?;
+        let status = self.parts.queues.status(self.kind)?;
+        let queued = self.parts.engine.uptime() - status.waiting_since?;
         // The count is the whole store's, so it includes the jobs that run on other nodes.
         let slots = reading
             .oldest
@@ -218,6 +220,9 @@ impl KindFacts<'_> {
             |job: &&Oldest| has_backlog && job.age.min(reading.standstill) >= overdue(job);
         let advice = match reading.oldest.first().filter(is_stuck) {
             Some(job) => format!("none is ending, and {}", running(job)),
+            None if queued >= LONG_QUEUE && status.limit.is_some() => {
+                "raise that limit, or store fewer jobs".to_owned()
+            }
             None if queued >= LONG_QUEUE => {
                 "raise its `concurrency`, or start it on more nodes".to_owned()
             }
@@ -228,7 +233,8 @@ impl KindFacts<'_> {
             plain(self.kind)
         ));
         Some(problem.detail(format!(
-            "jobs have been waiting for a free slot for {}; {advice}",
+            "jobs have been waiting for {} for {}; {advice}",
+            obstacle(status.limit),
             age(queued)
         )))
     }
@@ -258,6 +264,15 @@ impl KindFacts<'_> {
             Problem::warning(format!("stored messages to {} wait long", plain(self.kind)))
                 .detail(detail),
         )
+    }
+}
+
+/// Names what keeps the waiting jobs of a worker from starting.
+pub(super) fn obstacle(limit: Option<Limit>) -> &'static str {
+    match limit {
+        None => "a free slot",
+        Some(Limit::Concurrency) => "its `total_concurrency`",
+        Some(Limit::Rate) => "its `rate_limit`",
     }
 }
 

@@ -16,6 +16,7 @@ mod decisions;
 mod directory;
 mod gateway;
 mod health;
+mod jobs;
 mod links;
 mod liveness;
 mod load;

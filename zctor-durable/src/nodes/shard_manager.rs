@@ -14,6 +14,7 @@ use zctor::extend::guard::{lock, plain};
 
 use super::decisions::Decisions;
 use super::directory::Directory;
+use super::jobs::publish_hosts;
 use super::links::Links;
 use super::liveness::TICK;
 use super::node::Node;
@@ -292,6 +293,7 @@ impl ShardManager {
         });
         // Before the new shards are swept, so that a later notice by the old owners causes a sweep.
         *lock(&node.directory) = Arc::clone(&directory);
+        publish_hosts(&node, &directory);
         let hosted = directory
             .members
             .iter()

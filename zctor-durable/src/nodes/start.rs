@@ -13,6 +13,7 @@ use zctor_cluster::Cluster;
 
 use super::directory::Directory;
 use super::gateway::GatewayState;
+use super::jobs;
 use super::links::Links;
 use super::liveness::TICK;
 use super::lookout::Lookout;
@@ -51,7 +52,7 @@ pub(crate) async fn join(
 ) -> Result<StartedNode, StoreError> {
     let system = cluster.system();
     let contact = Contact {
-        process: ProcessId(new_id(system)),
+        process: ProcessId::obeying_claims(new_id(system)),
         name: cluster.name().to_owned(),
         address: cluster.address(),
         host,
@@ -112,6 +113,7 @@ pub(crate) async fn join(
     lock(&node.status).has_opened = true;
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
+    engine.system.spawn(jobs::call_for_help(Arc::clone(&node)));
     engine.system.spawn(notices::send(Arc::clone(&node)));
     Ok(StartedNode {
         parts,

@@ -29,13 +29,13 @@ use crate::engine::tenure::Tenure;
 use crate::time::{Millis, WallTime};
 
 /// The crashes that make a dead letter. The first exit of a process is not recorded.
-pub(super) const MAX_CRASHES: u32 = 4;
+pub(crate) const MAX_CRASHES: u32 = 4;
 
 /// The milliseconds after which a probe's record gets the node's present uptime.
 pub(crate) const REFRESH: Millis = 250;
 
 /// The uptime that a suspect is given if its node has died during its cooldown.
-const UPTIME_AFTER_UNRELATED_EXIT: Millis = 3_750;
+pub(crate) const UPTIME_AFTER_UNRELATED_EXIT: Millis = 3_750;
 
 /// The uptime from which a last probe counts, however long it has run.
 const CONCLUSIVE_UPTIME: Millis = 15_000;
@@ -47,7 +47,7 @@ const MIN_PAUSE: Millis = 60 * 1_000;
 const MAX_PAUSE: Millis = 24 * 60 * 60 * 1_000;
 
 /// The `error` of a suspect.
-const CRASHED: &str = "its process has ended during the attempt";
+pub(crate) const CRASHED: &str = "its process has ended during the attempt";
 
 /// The verdict on a stored message, from the exits of earlier processes.
 #[derive(Clone, Copy)]
@@ -88,7 +88,7 @@ fn is_inherited(waiting: &Waiting, tenure: &Tenure) -> bool {
 }
 
 /// Returns the milliseconds for which a node must have owned a suspect's key before its probe.
-pub(super) fn cooldown(crashes: u32, last_uptime: Millis) -> Millis {
+pub(crate) fn cooldown(crashes: u32, last_uptime: Millis) -> Millis {
     let least = match crashes {
         ..=1 => return 0,
         2 => 1_000,
@@ -122,7 +122,7 @@ pub(super) fn record(waiting: &Waiting, crashes: u32, tenure: &Tenure, now: Wall
 }
 
 /// Returns the row of an attempt that begins, from its row in waiting.
-pub(super) fn begun(row: &Failure, uptime: Millis) -> Failure {
+pub(crate) fn begun(row: &Failure, uptime: Millis) -> Failure {
     Failure {
         running_on: match row.running_on {
             RunningOn::Parked(node) => RunningOn::Begun(node),

@@ -23,7 +23,7 @@ const MIN_FIRST_PROBES: usize = 8;
 
 /// A job's probe delays the probes of tells and timers for at most this time, because a job may run
 /// for hours.
-const JOB_ALONE: Millis = 10_000;
+pub(crate) const JOB_ALONE: Millis = 10_000;
 
 /// An attempt of a suspect, until it is dropped.
 pub(crate) struct Probe {
@@ -86,6 +86,10 @@ impl Isolation {
         })
     }
 
+    pub(crate) fn set_parked(&self, kind: &Arc<str>, counts: [usize; MAX_CRASHES as usize]) {
+        lock(&self.0).parked.insert(Arc::clone(kind), counts);
+    }
+
     /// Returns the number of an enum's waiting suspects with several crashes, if it has any.
     pub(crate) fn parked(&self, kind: &str) -> Option<usize> {
         let count = lock(&self.0).parked.get(kind)?[2..].iter().sum();
@@ -133,17 +137,15 @@ pub(crate) struct Suspect {
 #[derive(Default)]
 pub(crate) struct Parked {
     kind: Arc<str>,
-    are_jobs: bool,
     /// By their crashes, and then by the end of the cooldown and by ID.
     queues: [BTreeMap<(Uptime, MessageId), Suspect>; MAX_CRASHES as usize],
     paused_until: Uptime,
 }
 
 impl Parked {
-    pub(crate) fn new(kind: &Arc<str>, are_jobs: bool) -> Parked {
+    pub(crate) fn new(kind: &Arc<str>) -> Parked {
         Parked {
             kind: Arc::clone(kind),
-            are_jobs,
             ..Parked::default()
         }
     }
@@ -155,8 +157,7 @@ impl Parked {
 
     fn publish(&self, isolation: &Isolation) {
         let counts = self.queues.each_ref().map(BTreeMap::len);
-        let kind = Arc::clone(&self.kind);
-        lock(&isolation.0).parked.insert(kind, counts);
+        isolation.set_parked(&self.kind, counts);
     }
 
     /// Ends the pause, because a probe has ended.
@@ -174,8 +175,7 @@ impl Parked {
         for (crashes, queue) in self.queues.iter_mut().enumerate().rev() {
             let mut capacity = None;
             while let Some(first) = queue.first_entry().filter(|first| first.get().from <= now) {
-                match capacity
-                    .get_or_insert_with(|| isolation.capacity(crashes as u32, self.are_jobs, now))
+                match capacity.get_or_insert_with(|| isolation.capacity(crashes as u32, false, now))
                 {
                     0 => break,
                     capacity => *capacity -= 1,

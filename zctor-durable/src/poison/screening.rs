@@ -20,7 +20,6 @@ pub(crate) struct Screening<'a> {
     pub(crate) tenure: &'a Tenure,
     /// The time from which this node could handle the key's messages.
     since: Uptime,
-    is_job: bool,
     /// The rows to commit before any handler runs.
     pub(crate) records: Vec<Write>,
     /// The probe of the turn's first message, and that message's ID and its row in waiting.
@@ -34,14 +33,12 @@ impl<'a> Screening<'a> {
         isolation: &'a Isolation,
         tenure: &'a Tenure,
         since: Uptime,
-        is_job: bool,
     ) -> Screening<'a> {
         Screening {
             engine,
             isolation,
             tenure,
             since,
-            is_job,
             records: Vec::new(),
             probe: None,
             parked: Vec::new(),
@@ -86,7 +83,7 @@ impl<'a> Screening<'a> {
         if from <= now
             && let Some(probe) = self
                 .isolation
-                .begin(crashes, (cooldown, waited), self.is_job, now)
+                .begin(crashes, (cooldown, waited), false, now)
         {
             self.record_attempt(waiting, &row, probe.uptime(now));
             self.probe = Some((probe, id, row));

@@ -1,5 +1,6 @@
 //! `ctx.ask` and `ctx.job`: requests that are stored, and whose outcomes come back as messages.
 
+use std::borrow::BorrowMut;
 use std::fmt;
 use std::marker::PhantomData;
 use std::pin::Pin;
@@ -7,11 +8,11 @@ use std::sync::Arc;
 use std::task::{self, Poll};
 use std::time::Duration;
 
-use zctor::{Context, Protocol};
+use zctor::{Context, Protocol, extend};
 use zctor_keyed::{AsKey, KeyedActor};
 
 use super::outcome::{NoError, Outcome};
-use crate::actor::context::send;
+use crate::actor::context::{send, staged};
 use crate::actor::outgoing::{Encoded, Outgoing, Purpose};
 use crate::actor::traits::{DurableActor, Stored};
 use crate::watch::stream::WatchedKey;
@@ -31,6 +32,25 @@ pub trait WorkflowContext<P: Protocol> {
     fn ask<Q: Askable>(&mut self, key: impl AsKey<Q::Key>) -> Q::Methods<'_, P>
     where
         P: DurableActor;
+
+    /// In the handler of a job, names the delay before the next attempt, for a response with `Retry-After`. It takes
+    /// effect if the handler then returns an undeclared error.
+    ///
+    /// Such an attempt does not count for [`max_attempts`](crate::WorkerBuilder::max_attempts) during the job's first
+    /// day. The job gives up if the delay ends after its [`within`](Job::within) or its worker's
+    /// [`retry_for`](crate::WorkerBuilder::retry_for). The delay is kept between 50 ms and 31 days, and gets up to a
+    /// tenth of jitter on top.
+    #[doc(alias = "snooze")]
+    fn retry_after(&mut self, delay: Duration)
+    where
+        P: DurableWorker,
+        Self: BorrowMut<Context<P>>,
+    {
+        let ctx: &mut Context<P> = self.borrow_mut();
+        if extend::direct_call(ctx).is_none() {
+            staged(ctx).changes.retry_after = Some(delay);
+        }
+    }
 
     /// Begins a job for a worker. Call the method of a message on the result, and then
     /// [`then`](Job::then) or [`detach`](Job::detach):

@@ -60,6 +60,14 @@ const PLANS: &[(&str, &[&str])] = &[
     ("length(body) FROM", &["dead_letters (rowid=?)"]),
     ("SELECT s.version, s.state, s.key", &["s (kind=? AND key>?)"]),
     ("(timer, key, lane, position) > (", &["messages (kind=? AND (timer,key,lane,position)>(?,?,?,?))"]),
+    // Jobs, whose walks end early too.
+    ("SELECT due, scheduled", &["failures (rowid=?)"]),
+    ("n.id = f.running_on", &["f (kind=? AND due=?)", "n (rowid=?)"]),
+    ("due >= ? ORDER BY due, id", &["failures (kind=? AND due>?)"]),
+    ("key >= ? AND id = position", &["m (kind=? AND timer=? AND key>?)", "f (rowid=?)"]),
+    ("lane = ? AND id = position", &["m (kind=? AND lane=?)", "f (rowid=?)"]),
+    ("ORDER BY lane DESC", &["messages (kind=? AND lane<?)"]),
+    ("m.id = m.position", &["m (kind=? AND timer=? AND key=? AND lane=? AND position=?)", "f (rowid=?)"]),
     // Chores, whose pages end early too.
     ("UPDATE zctor_states", &["states (kind=? AND key=?)"]),
     ("SELECT kind, key FROM zctor_states", &["states (kind=?)"]),

@@ -10,6 +10,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -61,6 +62,7 @@ struct State {
 
 struct Entry {
     work: String,
+    needs: Duration,
     waker: Option<Waker>,
 }
 
@@ -76,7 +78,14 @@ impl Phases {
         let mut state = lock(&self.state);
         state.made += 1;
         let key = (phase, state.made);
-        state.hooks.insert(key, Entry { work, waker: None });
+        state.hooks.insert(
+            key,
+            Entry {
+                work,
+                needs: Duration::ZERO,
+                waker: None,
+            },
+        );
         ShutdownHook {
             phases: Arc::clone(self),
             key,
@@ -88,6 +97,12 @@ impl Phases {
         let state = lock(&self.state);
         let last = state.hooks.last_key_value();
         last.is_some_and(|(key, _)| key.0 > phase)
+    }
+
+    /// Returns the longest time that a hook of a phase has asked for.
+    pub(crate) fn needed_by(&self, phase: ShutdownPhase) -> Duration {
+        let longest = lock(&self.state).hooks_of(phase).map(|it| it.needs).max();
+        longest.unwrap_or_default()
     }
 
     /// Makes the hooks of a phase due, unless another caller of the shutdown has done so.
@@ -151,6 +166,14 @@ impl ShutdownHook {
     /// Waits until the phase of this hook has begun.
     pub async fn due(&mut self) {
         poll_fn(|cx| self.poll_due(cx)).await;
+    }
+
+    /// Lets the phase last for this time, within the limit of the shutdown. A phase otherwise gets half
+    /// of the time that is left, if later phases have hooks.
+    pub fn needs(&self, time: Duration) {
+        if let Some(entry) = lock(&self.phases.state).hooks.get_mut(&self.key) {
+            entry.needs = time;
+        }
     }
 
     /// Returns true if the phase has timed out, so the shutdown no longer waits for this hook.

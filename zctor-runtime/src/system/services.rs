@@ -48,6 +48,11 @@ impl System {
         self.inner.phases.hook(phase, work)
     }
 
+    /// Returns the system's [`shutdown_limit`](crate::SystemBuilder::shutdown_limit).
+    pub fn shutdown_limit(&self) -> std::time::Duration {
+        self.inner.shutdown_limit
+    }
+
     /// Writes a report to stderr, unless the system is quiet, and to `tracing` if that feature is
     /// on. The text is cut at 64 KiB, and its control characters are escaped.
     pub fn report(&self, entry: LogEntry<'_>, text: fmt::Arguments<'_>) {

@@ -227,7 +227,8 @@ async fn finish_phase(
     if system.phases.has_hooks_after(phase) {
         // A service that cannot finish, say without a majority, leaves time to the later ones.
         let now = clock.now();
-        end = end.map(|end| now + end.saturating_duration_since(now) / 2);
+        let left = end.map(|end| end.saturating_duration_since(now));
+        end = left.map(|left| now + system.phases.needed_by(phase).clamp(left / 2, left));
     }
     let mut ticket = None;
     let done = |cx: &Context<'_>| system.phases.poll_done(phase, &mut ticket, cx);

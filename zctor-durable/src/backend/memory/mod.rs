@@ -3,6 +3,7 @@
 mod audit;
 mod chores;
 mod delivery;
+mod jobs;
 mod lookup;
 mod nodes;
 mod records;
@@ -229,11 +230,12 @@ impl Backend for Memory {
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed> {
         let audit = self.audit.clone();
         let seen = Arc::clone(&self.seen);
+        let answered = Arc::clone(&batch);
         let answer = self.call(move |tables, fault| match fault {
             Fault::None => {
                 audit.inspect(|audit| audit.commit(&tables.rows, step, &batch));
-                let commit = tables.rows.commit(step, &batch)?;
-                Ok((commit, tables.rows.heads(&batch)))
+                let (commit, verdicts) = tables.rows.commit(step, &batch)?;
+                Ok((commit, tables.rows.heads(&batch), verdicts))
             }
             Fault::Fails => Err(Failed::Unavailable(on_purpose())),
             Fault::Refuses => Err(Failed::Refused(on_purpose())),
@@ -247,9 +249,10 @@ impl Backend for Memory {
             }
         });
         Box::pin(async move {
-            answer
-                .await
-                .inspect(|(commit, _)| seen.answered(step, *commit))
+            let (commit, heads, verdicts) = answer.await?;
+            seen.answered(step, commit);
+            verdicts.publish(&answered);
+            Ok((commit, heads))
         })
     }
 

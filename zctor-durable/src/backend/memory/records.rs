@@ -7,6 +7,8 @@ use std::sync::Arc;
 use super::nodes::Nodes;
 use super::tables::UserTables;
 use crate::backend::batch::Batch;
+use crate::backend::jobs::CLAIMED;
+use crate::backend::jobs::apply::{Verdicts, change_jobs};
 use crate::backend::records::{Address, Dead, Failure, Lane, Message, Receipt, Slot, StateRow};
 use crate::backend::{
     Commit, Failed, Found, Head, Heads, KindSurvey, LATE, MAX_LATE, Read, Step, Survey,
@@ -18,11 +20,16 @@ use crate::time::WallTime;
 /// The kind, the time, the key and the name of a timer.
 type DueEntry = (Arc<str>, WallTime, Arc<str>, Arc<str>);
 
+/// The sender, the key and the ID of a job.
+type SenderEntry = (Arc<str>, Arc<str>, MessageId);
+
 #[derive(Clone, Default)]
 pub(crate) struct Records {
     pub(super) nodes: Nodes,
     pub(crate) states: BTreeMap<Address, StateRow>,
     pub(crate) tells: BTreeMap<Slot, Message>,
+    /// The index of senders, for each kind.
+    pub(super) senders: BTreeMap<Arc<str>, BTreeSet<SenderEntry>>,
     pub(crate) timers: BTreeMap<Lane, Message>,
     /// The timers by kind and time.
     pub(super) due: BTreeSet<DueEntry>,
@@ -42,7 +49,11 @@ impl Records {
         self.nodes.timeline += 1;
     }
 
-    pub(super) fn commit(&mut self, step: Step, batch: &Batch) -> Result<Commit, Failed> {
+    pub(super) fn commit(
+        &mut self,
+        step: Step,
+        batch: &Batch,
+    ) -> Result<(Commit, Verdicts), Failed> {
         let fence = self.nodes.fence(step.node);
         let is_missing = |slot| !self.tells.contains_key(slot);
         if step.begins_at(fence) && batch.handled.iter().any(is_missing) {
@@ -63,34 +74,30 @@ impl Records {
             }
         }
         if !self.nodes.raise(step) {
-            return Ok(Commit::Fenced(fence));
+            return Ok((Commit::Fenced(fence), Verdicts::default()));
         }
         for (id, message) in &batch.revived {
             if self.dead.remove(id).is_some() {
-                self.tells.insert(message.slot(), message.clone());
+                self.put_tell(&message.slot(), Some(message));
             }
         }
         for (address, state) in &batch.states {
-            put(&mut self.states, address, state);
+            put(&mut self.states, address, state.as_ref());
         }
         for (slot, message) in &batch.messages {
             if !slot.0.is_timer {
-                put(&mut self.tells, slot, message);
+                self.put_tell(slot, message.as_ref());
                 continue;
             }
             let Lane { to, name, .. } = &slot.0;
             let entry = |due| (to.kind.clone(), due, to.key.clone(), name.clone());
-            if let Some(old) = put(&mut self.timers, &slot.0, message) {
+            if let Some(old) = put(&mut self.timers, &slot.0, message.as_ref()) {
                 self.due.remove(&entry(old.due));
             }
             self.due.extend(message.as_ref().map(|new| entry(new.due)));
         }
         for (id, failure) in &batch.failures {
-            let entry = |failure: &Failure| (failure.lane.to.kind.clone(), failure.due, *id);
-            if let Some(old) = put(&mut self.failures, id, failure) {
-                self.retries.remove(&entry(&old));
-            }
-            self.retries.extend(failure.as_ref().map(entry));
+            self.put_failure(*id, failure.as_ref());
         }
         for _ in 0..batch.receipts_to_purge() {
             if self
@@ -103,11 +110,7 @@ impl Records {
             }
         }
         for (key, receipt) in &batch.receipts {
-            let entry = |expires| (expires, key.0.clone(), key.1.clone());
-            if let Some(old) = self.receipts.insert(key.clone(), receipt.clone()) {
-                self.expiries.remove(&entry(old.expires));
-            }
-            self.expiries.insert(entry(receipt.expires));
+            self.put_receipt(key, receipt);
         }
         for key in &batch.deleted_receipts {
             if let Some(old) = self.receipts.remove(key) {
@@ -116,8 +119,9 @@ impl Records {
             }
         }
         for (id, dead) in &batch.dead {
-            put(&mut self.dead, id, dead);
+            put(&mut self.dead, id, dead.as_ref());
         }
+        let Ok(verdicts) = change_jobs(self, step.node, batch);
         for change in &batch.changes {
             self.nodes.change(step, change);
         }
@@ -127,7 +131,37 @@ impl Records {
             self.tables
                 .change_marks(&self.nodes, step.node, view, change);
         }
-        Ok(Commit::Applied)
+        Ok((Commit::Applied, verdicts))
+    }
+
+    pub(super) fn put_tell(&mut self, slot: &Slot, tell: Option<&Message>) {
+        put(&mut self.tells, slot, tell);
+        let (Lane { to, name, .. }, id) = slot;
+        // The form of a job's key, as the other databases test it.
+        if to.key.chars().nth(13) == Some('-') && to.key.chars().count() == 30 {
+            let index = self.senders.entry(to.kind.clone()).or_default();
+            let entry = (name.clone(), to.key.clone(), *id);
+            match tell {
+                Some(_) => index.insert(entry),
+                None => index.remove(&entry),
+            };
+        }
+    }
+
+    pub(super) fn put_failure(&mut self, id: MessageId, failure: Option<&Failure>) {
+        let entry = |failure: &Failure| (failure.lane.to.kind.clone(), failure.due, id);
+        if let Some(old) = put(&mut self.failures, &id, failure) {
+            self.retries.remove(&entry(&old));
+        }
+        self.retries.extend(failure.map(entry));
+    }
+
+    pub(super) fn put_receipt(&mut self, key: &(Address, Arc<str>), receipt: &Receipt) {
+        let entry = |expires| (expires, key.0.clone(), key.1.clone());
+        if let Some(old) = self.receipts.insert(key.clone(), receipt.clone()) {
+            self.expiries.remove(&entry(old.expires));
+        }
+        self.expiries.insert(entry(receipt.expires));
     }
 
     pub(crate) fn is_complete(&self, view: &str) -> bool {
@@ -219,7 +253,7 @@ impl Records {
                 Some(
                     self.failures
                         .get(id)
-                        .filter(|row| row.due > now - LATE)?
+                        .filter(|row| row.due > now - LATE && row.due != CLAIMED)?
                         .error
                         .clone(),
                 )
@@ -239,7 +273,7 @@ impl Records {
 fn put<K: Ord + Clone, V: Clone>(
     table: &mut BTreeMap<K, V>,
     key: &K,
-    row: &Option<V>,
+    row: Option<&V>,
 ) -> Option<V> {
     match row {
         Some(row) => table.insert(key.clone(), row.clone()),

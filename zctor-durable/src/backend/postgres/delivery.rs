@@ -13,7 +13,7 @@ use crate::backend::delivery::{
     ScanPage, Waiting,
 };
 use crate::backend::records::{Address, Failure, Lane, Message, RunningOn};
-use crate::backend::roster::SHARDS;
+use crate::backend::roster::{SHARDS, Shards};
 use crate::time::WallTime;
 
 pub(super) async fn lanes(
@@ -59,20 +59,32 @@ pub(super) fn waiting(lane: &Lane, row: &Row) -> Result<Waiting, Error> {
         attempts: attempts(row, 4)?,
         body: bytes(row, 5)?,
     };
-    let failure = match row.try_get(6)? {
-        None => None,
-        Some(due) => Some(Failure {
-            lane: lane.clone(),
-            due,
-            scheduled: row.try_get(7)?,
-            first_attempt: row.try_get(8)?,
-            crashes: attempts(row, 9)?,
-            running_on: RunningOn::decode(row.try_get(10)?),
-            uptime: row.try_get(11)?,
-            error: unescape(row.try_get(12)?),
-        }),
-    };
+    let due: Option<WallTime> = row.try_get(6)?;
+    let failure = due.map(|_| failure(lane.clone(), row, 6)).transpose()?;
     Ok(Waiting { message, failure })
+}
+
+/// Reads a record from the column `first` on.
+pub(super) fn failure(lane: Lane, row: &Row, first: usize) -> Result<Failure, Error> {
+    Ok(Failure {
+        lane,
+        due: row.try_get(first)?,
+        scheduled: row.try_get(first + 1)?,
+        first_attempt: row.try_get(first + 2)?,
+        crashes: attempts(row, first + 3)?,
+        running_on: RunningOn::decode(row.try_get(first + 4)?),
+        uptime: row.try_get(first + 5)?,
+        error: unescape(row.try_get(first + 6)?),
+    })
+}
+
+/// Returns the shards as `get_bit` reads them.
+pub(super) fn bits(shards: &Shards) -> [u8; SHARDS / 8] {
+    let mut bits = [0; SHARDS / 8];
+    for shard in shards.iter() {
+        bits[usize::from(shard / 8)] |= 1 << (shard % 8);
+    }
+    bits
 }
 
 /// Returns true for a scan that may pass over many rows, deleted ones included.
@@ -85,10 +97,7 @@ pub(super) async fn scan(
     scope: Scope<'_>,
     scan: &Scan,
 ) -> Result<ScanPage, Fault> {
-    let mut shards = [0u8; SHARDS / 8];
-    for shard in scan.shards.iter() {
-        shards[usize::from(shard / 8)] |= 1 << (shard % 8);
-    }
+    let shards = bits(&scan.shards);
     let Position { due, key, name, id } = &scan.from;
     let is_by_time = scan.index != ScanIndex::Tells;
     let function = if is_by_time {

@@ -15,6 +15,28 @@ use super::tables::partitions::{has_index, is_partitioned, tree};
 
 const LONGEST_BUILD: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// Begins to build the indexes that the store lacks. Only then does it open another connection.
+pub(super) async fn complete(
+    connection: &Connection,
+    target: &Target,
+    indexes: Vec<Index>,
+) -> Result<(), Fault> {
+    let mut missing = Vec::new();
+    for index in indexes {
+        let table = qualified(target.schema(), &index.table);
+        let mut select = Statement::new(format!(
+            "SELECT {}",
+            has_index("to_regclass($1)", &index.keys)
+        ));
+        let found = connection.query_one(select.bind(&*table)).await?;
+        if !found.try_get::<_, bool>(0)? {
+            missing.push(index);
+        }
+    }
+    tokio::spawn(build(target.clone(), missing));
+    Ok(())
+}
+
 /// Builds the indexes that are missing or invalid, and logs a failure.
 pub(super) async fn build(target: Target, indexes: Vec<Index>) {
     for index in &indexes {

@@ -18,6 +18,7 @@ mod hosts;
 mod indexes;
 mod integers;
 mod io_thread;
+mod jobs;
 mod lineage;
 mod lookup;
 pub(super) mod migrations;
@@ -39,6 +40,7 @@ mod writes;
 
 use std::future::ready;
 use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use futures_util::future::{BoxFuture, Either, join, select};
@@ -89,6 +91,8 @@ struct Shared {
     seen: Seen,
     lineage: Lineage,
     cursors: Mutex<Cursors>,
+    /// `prepare_jobs` has succeeded.
+    has_jobs: AtomicBool,
 }
 
 /// The connection that a call takes.
@@ -98,6 +102,8 @@ enum Via {
     Spare,
     /// The connection of surveys, ahead of the calls that wait for it.
     Urgent,
+    /// Like `Urgent`, but the connection of loads during a survey.
+    Prompt,
     Tables,
 }
 
@@ -131,6 +137,7 @@ impl Postgres {
             seen: Seen::default(),
             lineage: Lineage::default(),
             cursors: Mutex::default(),
+            has_jobs: AtomicBool::new(false),
         });
         let thread = IoThread::start().await?;
         let target = shared.pool.target.clone();
@@ -188,6 +195,7 @@ impl Postgres {
                     Via::Own(purpose) => shared.pool.turn(purpose).boxed(),
                     Via::Spare => shared.pool.spare_turn().boxed(),
                     Via::Urgent => shared.pool.urgent_turn().boxed(),
+                    Via::Prompt => shared.pool.prompt_turn().boxed(),
                     Via::Tables => shared.table_pool.spare_turn().boxed(),
                 };
                 match select(wanted.closed().boxed(), turn).await {
@@ -279,7 +287,15 @@ impl Backend for Postgres {
         Box::pin(async move {
             let result = done.await.map_err(Failed::Unknown)?;
             let result = result.map(Erased::restore::<(Commit, Heads)>);
-            result.map_err(|fault| fault.into_failed(&shared.pool.target))
+            let target = &shared.pool.target;
+            result.map_err(|fault| {
+                // A node without workers may withdraw a job. That must not fail the rest of the batch.
+                if jobs::changes::lacks_functions(&fault) {
+                    let fault = opening::without_jobs(target, "its functions are missing");
+                    return Failed::Refused(fault.explain("write to", target));
+                }
+                fault.into_failed(target)
+            })
         })
     }
 

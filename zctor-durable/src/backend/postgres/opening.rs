@@ -8,13 +8,14 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::{Fault, ISOLATION_REMEDY};
-use super::migrations::{MIGRATIONS, is_optional, required, risk_without};
+use super::migrations::{MIGRATIONS, SENDERS, is_optional, required, risk_without};
 use super::schema::{
     self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, TURN, fill_in, identifier, in_turn,
 };
 use super::statement::Statement;
-use super::{Target, callers, flaws, indexes, store_row};
+use super::{Target, callers, flaws, indexes, published, store_row};
 use crate::backend::migration::Migration;
+use crate::error::ErrorKind;
 
 /// The first version with `gen_random_uuid`, as in `server_version_num`.
 const OLDEST_SERVER: i32 = 130_000;
@@ -96,9 +97,40 @@ pub(super) async fn prepare(
     }
     callers::restrict(connection, target, wait).await?;
     flaws::check(connection, target).await?;
-    let wanted = migrations.iter().filter_map(Index::of).collect();
-    tokio::spawn(indexes::build(target.clone(), wanted));
+    let wanted = migrations.iter().filter(|it| it.name != SENDERS.name);
+    indexes::complete(connection, target, wanted.filter_map(Index::of).collect()).await?;
     Ok(risks)
+}
+
+/// Applies the migration for jobs if the start has skipped it, and begins to build the index of senders.
+pub(super) async fn prepare_jobs(connection: &Connection, target: &Target) -> Result<(), Fault> {
+    let schema = target.schema();
+    let select = Statement::new(fill_in("SELECT {has_jobs}, {may_migrate}", schema));
+    let found = connection.query_one(&select).await?;
+    match (found.try_get(0)?, found.try_get(1)?) {
+        (true, _) => {}
+        (false, false) => return Err(without_jobs(target, "this role may not change the schema")),
+        (false, true) => {
+            let sql = in_turn(&schema::sql(schema), TURN);
+            let change = Box::pin(run_migration(connection, &sql));
+            match published::watch(connection, target, change).await {
+                Err(fault) if fault.kind() != ErrorKind::Unavailable => {
+                    let cause = fault.explain("migrate", target).to_string();
+                    return Err(without_jobs(target, &cause));
+                }
+                result => result?,
+            }
+        }
+    }
+    indexes::complete(connection, target, Vec::from_iter(Index::of(&SENDERS))).await
+}
+
+pub(super) fn without_jobs(target: &Target, cause: &str) -> Fault {
+    Fault::Unfit(format!(
+        "jobs need the migration `0005_jobs` ({cause}); have an administrator run the SQL that \
+         `zctor-durable schema {}` prints, which disturbs no running node, and try again",
+        plain(target.schema())
+    ))
 }
 
 /// Applies the first missing migration, or logs why this node starts without them and returns false.
@@ -120,7 +152,9 @@ async fn add_optional(
         "its role may not change the schema".to_owned()
     };
     let names = Vec::from_iter(missing.iter().map(|it| it.name)).join("` and `");
-    let risks = Vec::from_iter(missing.iter().map(risk_without)).join(", and ");
+    let mut risks = Vec::from_iter(missing.iter().map(risk_without));
+    risks.dedup();
+    let risks = risks.join(", and ");
     let plural = if missing.len() > 1 { "s" } else { "" };
     target.report(
         LogEntry::warn("durable"),
@@ -155,18 +189,22 @@ async fn migrate(
     sql: &str,
     missing: &str,
 ) -> Result<(), Fault> {
+    match run_migration(connection, sql).await {
+        Err(fault) if fault.is_missing_right() => Err(Fault::Unfit(format!(
+            "its schema is from an earlier release, or was renamed or copied, and this role may \
+             not apply the migration `{missing}`; have an administrator run the SQL that \
+             `zctor-durable schema {}` prints, which includes the grants, and disturbs no running node",
+            plain(schema)
+        ))),
+        result => result,
+    }
+}
+
+async fn run_migration(connection: &Connection, sql: &str) -> Result<(), Fault> {
     let mut attempt = 1;
     loop {
         match connection.run_script(sql, CREATION).await {
             Err(fault) if fault.is_lock_timeout() && attempt < ATTEMPTS => sleep(PAUSE).await,
-            Err(fault) if fault.is_missing_right() => {
-                return Err(Fault::Unfit(format!(
-                    "its schema is from an earlier release, or was renamed or copied, and this role may \
-                     not apply the migration `{missing}`; have an administrator run the SQL that \
-                     `zctor-durable schema {}` prints, which includes the grants, and disturbs no running node",
-                    plain(schema)
-                )));
-            }
             result => return result,
         }
         attempt += 1;

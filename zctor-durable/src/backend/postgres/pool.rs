@@ -120,6 +120,18 @@ impl Pool {
         }
     }
 
+    /// Returns the turn of surveys, or the turn of loads if that is free sooner.
+    pub(super) async fn prompt_turn(&self) -> Lease<'_> {
+        match select(
+            pin!(self.urgent_turn()),
+            pin!(self.turn(ConnectionUse::Load)),
+        )
+        .await
+        {
+            Either::Left((turn, _)) | Either::Right((turn, _)) => turn,
+        }
+    }
+
     pub(super) fn login_error(&self) -> Option<StoreError> {
         lock(&self.shared.slots).failure().cloned()
     }

@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use super::migrations::{MIGRATIONS, required};
+use crate::backend::jobs::CLAIMED;
 use crate::backend::migration::{Migration, values};
 
 /// A statement that has met a lock is tried again this many times, with this pause, in which the running nodes continue.
@@ -44,8 +45,9 @@ pub(super) const IS_TABLE_OF_ROWS: &str = r#"EXISTS (
 )"#;
 
 /// The query for the latest migration. One that was applied under another name of the schema must be
-/// repeated, because its functions use the tables of that name.
-pub(super) const RECORDED: &str = "SELECT coalesce(max(number), 0) FROM {schema}.zctor_migrations WHERE applied_in = {schema_text}";
+/// repeated, because its functions use the tables of that name. So must the fifth, if its corrections were reverted.
+pub(super) const RECORDED: &str = "SELECT coalesce(max(number), 0) FROM {schema}.zctor_migrations
+    WHERE applied_in = {schema_text} AND (number < 5 OR {has_jobs})";
 
 const OBJECTS: &str = "ARRAY(
     SELECT o.oid FROM (SELECT oid, relnamespace FROM pg_class UNION ALL SELECT oid, pronamespace FROM pg_proc) o
@@ -177,6 +179,7 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     let functions = catalogue.find("IF NOT {has_functions}").unwrap_or_default();
     let catalogue_functions =
         catalogue[functions..].replace("{has_functions}", &has(schema, "zctor_select_1"));
+    let has_jobs = has_using(schema, "zctor_check_tells_1", "zctor_lock_tells_");
     sql.replace("{catalogue_functions}", &catalogue_functions)
         .replace("{callers}", &restricting_block("false"))
         .replace("{users}", concat!("\n", include_str!("sql/users.sql")))
@@ -187,6 +190,9 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
             &holds(schema, "zctor_migrations", is_readable),
         )
         .replace("{may_migrate}", &holds(schema, "zctor_nodes", is_own))
+        .replace("{has_jobs}", &has_jobs)
+        .replace("{claimed}", &CLAIMED.0.to_string())
+        .replace("{messages}", &name("messages"))
         .replace("{objects}", OBJECTS)
         .replace("{is_table_of_rows}", IS_TABLE_OF_ROWS)
         .replace("{tables}", &format!("ARRAY[{}]", tables.join(", ")))
@@ -231,11 +237,16 @@ fn holds(schema: &str, name: &str, test: &str) -> String {
 
 /// Returns the condition that the schema has this function, and that it uses the schema's own tables.
 pub(super) fn has(schema: &str, function: &str) -> String {
+    has_using(schema, function, "zctor_")
+}
+
+/// `used` is the start of the name of an object in the same schema.
+fn has_using(schema: &str, function: &str, used: &str) -> String {
     let (name, prefix) = (literal(schema), literal(&identifier(schema)));
     format!(
         "EXISTS (
     SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
-    WHERE n.nspname = {name} AND p.proname = '{function}' AND strpos(p.prosrc, {prefix} || '.zctor_') > 0
+    WHERE n.nspname = {name} AND p.proname = '{function}' AND strpos(p.prosrc, {prefix} || '.{used}') > 0
 )"
     )
 }

@@ -177,6 +177,16 @@ impl<'a> Statement<'a> {
         self.bind_array((!rows.is_empty()).then(|| rows.iter().map(value).collect()))
     }
 
+    /// Binds a column that only some rows have, or null if none has it.
+    pub(super) fn sparse<R, T: Parameter + 'a>(
+        &mut self,
+        rows: &[&'a R],
+        value: impl FnMut(&'a R) -> Option<T>,
+    ) -> &mut Self {
+        let values = Vec::from_iter(rows.iter().copied().map(value));
+        self.bind_array(values.iter().any(Option::is_some).then_some(values))
+    }
+
     pub(super) fn sql(&self) -> String {
         if self.checks.is_empty() {
             return format!("{ON_PRIMARY} {}", self.text);

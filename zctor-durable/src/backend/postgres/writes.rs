@@ -13,6 +13,7 @@ use zctor::extend::guard::lock;
 use super::connection::Connection;
 use super::cursors::{Cursors, Purge};
 use super::errors::{Fault, LOCK_REMEDY};
+use super::jobs::changes::JobCalls;
 use super::statement::{Scope, Statement, bigint, escape};
 use super::tables::statements::{add_to_commit, check_deletions, run_commit};
 use crate::backend::batch::Batch;
@@ -33,6 +34,7 @@ pub(super) async fn commit(
     check_deletions(connection, schema, batch).await?;
     let scope = Scope { schema, seen: None };
     let mut purge = lock(cursors).purge.next(batch);
+    let jobs = JobCalls::new(step, batch);
     if step.slack == 0 && is_plain(batch) {
         let firsts = batch.first_tells();
         let floors = {
@@ -40,10 +42,11 @@ pub(super) async fn commit(
             let floor = |lane| known.get(lane).copied().unwrap_or(MessageId::MIN);
             Vec::from_iter(firsts.iter().map(|tell| (&tell.lane, floor(&tell.lane))))
         };
-        let call = plain_call(scope, step, batch, purge, &floors);
+        let call = plain_call(scope, step, batch, &jobs, purge, &floors);
         let row = send(connection, schema, step, batch, call).await?;
         // If the fence has moved, the other function answers with it.
         if let Some([from, found @ ..]) = row.try_get::<_, Option<Vec<i64>>>(0)?.as_deref() {
+            jobs.set_verdicts(&row)?;
             let cursors = &mut *lock(cursors);
             let mut heads = Heads::new();
             purge.from = WallTime(*from);
@@ -57,7 +60,7 @@ pub(super) async fn commit(
             return Ok((Commit::Applied, heads));
         }
     }
-    let call = full_call(scope, step, batch, purge);
+    let call = full_call(scope, step, batch, &jobs, purge);
     let row = send(connection, schema, step, batch, call).await?;
     let commit = match (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?) {
         (true, ..) => Commit::Applied,
@@ -66,6 +69,9 @@ pub(super) async fn commit(
     };
     purge.from = row.try_get::<_, Option<WallTime>>(3)?.unwrap_or(purge.from);
     lock(cursors).purge = purge;
+    if commit == Commit::Applied {
+        jobs.set_verdicts(&row)?;
+    }
     Ok((commit, Heads::new()))
 }
 
@@ -89,10 +95,12 @@ fn plain_call<'a>(
     scope: Scope<'_>,
     step: Step,
     batch: &'a Batch,
+    jobs: &JobCalls<'a>,
     purge: Purge,
     floors: &[(&'a Lane, MessageId)],
 ) -> Statement<'a> {
     let mut call = Statement::call(scope, "zctor_commit_2").scalar();
+    jobs.precede(&mut call, scope);
     fence(&mut call, step);
     states(&mut call, batch);
     messages(&mut call, batch);
@@ -102,16 +110,24 @@ fn plain_call<'a>(
         .column(floors, |(lane, _)| escape(&lane.name))
         .column(floors, |(_, floor)| *floor);
     add_to_commit(&mut call, scope, "c IS NOT NULL", step.node, batch);
+    jobs.follow(&mut call, scope, "c IS NOT NULL");
     call
 }
 
-fn full_call<'a>(scope: Scope<'_>, step: Step, batch: &'a Batch, purge: Purge) -> Statement<'a> {
+fn full_call<'a>(
+    scope: Scope<'_>,
+    step: Step,
+    batch: &'a Batch,
+    jobs: &JobCalls<'a>,
+    purge: Purge,
+) -> Statement<'a> {
     let mut call = Statement::call(scope, "zctor_commit_1");
     if step.slack > 0 || !batch.failures.is_empty() {
         call.bind(step.node).bind(step.from).bind(step.slack);
         failures(&mut call, batch);
         call.check_with(scope, "zctor_prepare_commit_1");
     }
+    jobs.precede(&mut call, scope);
     if !batch.handled.is_empty() {
         let tells = Vec::from_iter(&batch.handled);
         call.bind(step.node)
@@ -141,6 +157,7 @@ fn full_call<'a>(scope: Scope<'_>, step: Step, batch: &'a Batch, purge: Purge) -
         });
     }
     add_to_commit(&mut call, scope, "c.is_applied", step.node, batch);
+    jobs.follow(&mut call, scope, "c.is_applied");
     call
 }
 

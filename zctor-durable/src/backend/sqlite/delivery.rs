@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rusqlite::{Connection, Result, Row, ToSql};
 
-use super::reads::{blob, count, lossy};
+use super::reads::{blob, lossy, small_count};
 use crate::backend::delivery::{
     Condition, Entry, LanePage, LaneRead, Position, Scan, ScanIndex, ScanPage, Waiting,
 };
@@ -33,13 +33,12 @@ pub(super) fn lanes(connection: &Connection, read: &LaneRead) -> Result<Vec<Lane
 }
 
 pub(super) fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
-    let small = |column| count(row, column).map(|count| count.try_into().unwrap_or(u32::MAX));
     let mut message = Message {
         lane: lane.clone(),
         id: row.get(0)?,
         due: row.get(1)?,
         period: row.get(2)?,
-        attempts: small(3)?,
+        attempts: small_count(row, 3)?,
         body: blob(row, 4)?,
     };
     // After an edit by hand, the message's slot may differ from its row's primary key. No commit
@@ -47,20 +46,25 @@ pub(super) fn waiting(lane: &Lane, row: &Row<'_>) -> Result<Waiting> {
     if row.get::<_, MessageId>(5)? != message.position() {
         message.body = Arc::default();
     }
-    let failure = match row.get(6)? {
+    let failure = match row.get::<_, Option<i64>>(6)? {
         None => None,
-        Some(due) => Some(Failure {
-            lane: lane.clone(),
-            due,
-            scheduled: row.get(7)?,
-            first_attempt: row.get(8)?,
-            crashes: small(9)?,
-            running_on: RunningOn::decode(row.get(10)?),
-            uptime: row.get(11)?,
-            error: lossy(row, 12)?,
-        }),
+        Some(_) => Some(failure(lane.clone(), row, 6)?),
     };
     Ok(Waiting { message, failure })
+}
+
+/// Reads the columns from `due` to `error`, which begin at `first`.
+pub(super) fn failure(lane: Lane, row: &Row<'_>, first: usize) -> Result<Failure> {
+    Ok(Failure {
+        lane,
+        due: row.get(first)?,
+        scheduled: row.get(first + 1)?,
+        first_attempt: row.get(first + 2)?,
+        crashes: small_count(row, first + 3)?,
+        running_on: RunningOn::decode(row.get(first + 4)?),
+        uptime: row.get(first + 5)?,
+        error: lossy(row, first + 6)?,
+    })
 }
 
 pub(super) fn scan(connection: &Connection, scan: &Scan) -> Result<ScanPage> {

@@ -17,6 +17,8 @@ mod file;
 mod file_lock;
 mod integers;
 mod interrupt;
+mod job_changes;
+mod jobs;
 pub(crate) mod location;
 mod lookup;
 pub(super) mod migrations;
@@ -42,9 +44,10 @@ use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::erased::Erased;
+use super::jobs::apply::{Verdicts, change_jobs};
 use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
 use super::records::{Address, Dead, Slot};
-use super::roster::Shards;
+use super::roster::{Change, Shards};
 use super::table::layout::{Cells, KeyColumn, Table};
 use super::table::rename::Rename;
 use super::table::selection::Selection;
@@ -210,7 +213,7 @@ fn commit(
     path: &Path,
     step: Step,
     batch: &Batch,
-) -> Result<(Commit, Heads), Failed> {
+) -> Result<(Commit, Heads, Verdicts), Failed> {
     let write = |error| explain(path, "write to", error);
     // A transaction that begins as a read could not wait for the write lock later.
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate);
@@ -225,7 +228,14 @@ fn commit(
         }
     };
     let commit = writes::apply(&transaction, step, batch).map_err(failed)?;
-    if commit.0 == Commit::Applied {
+    let mut verdicts = Verdicts::default();
+    let mut heads = Heads::new();
+    if commit == Commit::Applied {
+        verdicts = change_jobs(&mut &*transaction, step.node, batch).map_err(failed)?;
+        heads = writes::heads(&transaction, batch).map_err(failed)?;
+        if batch.changes.contains(&Change::Leave) {
+            writes::leave(&transaction, step.node).map_err(failed)?;
+        }
         for rows in &batch.tables {
             tables::rows::write(&transaction, rows).map_err(|error| {
                 match blame(&rows.table, &error) {
@@ -239,7 +249,7 @@ fn commit(
         }
     }
     match transaction.commit() {
-        Ok(()) => Ok(commit),
+        Ok(()) => Ok((commit, heads, verdicts)),
         // The frame that commits was not written. After a failed sync it may have been.
         Err(error) if is_unwritten(&error) => Err(Failed::Unavailable(write(error))),
         Err(error) => Err(Failed::Unknown(write(error))),
@@ -262,6 +272,7 @@ fn is_unwritten(error: &rusqlite::Error) -> bool {
 impl Backend for Sqlite {
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed> {
         let (writer, files) = (Arc::clone(&self.writer), Arc::clone(&self.files));
+        let answered = Arc::clone(&batch);
         let done = self.blocking(move |path| {
             if let Err(error) = files.check() {
                 return Ok(Err(Failed::Unavailable(error)));
@@ -271,7 +282,11 @@ impl Backend for Sqlite {
                 None => Err(Failed::Unavailable(closed(path))),
             })
         });
-        Box::pin(async move { done.await.map_err(Failed::Unknown)? })
+        Box::pin(async move {
+            let (commit, heads, verdicts) = done.await.map_err(Failed::Unknown)??;
+            verdicts.publish(&answered);
+            Ok((commit, heads))
+        })
     }
 
     fn fence(&self, node: NodeId) -> Answer<Fence> {

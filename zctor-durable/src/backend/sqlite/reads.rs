@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use rusqlite::{Connection, OptionalExtension, Result, Row};
 
+use crate::backend::jobs::CLAIMED;
 use crate::backend::records::{Address, Dead, Lane, Message, Receipt, StateRow};
 use crate::backend::{Found, KindSurvey, LATE, MAX_LATE, Read, Survey};
 use crate::ids::MessageId;
@@ -70,6 +71,10 @@ pub(super) fn count(row: &Row<'_>, column: usize) -> Result<u64> {
     row.get(column).map(|count: i64| count.max(0) as u64)
 }
 
+pub(super) fn small_count(row: &Row<'_>, column: usize) -> Result<u32> {
+    count(row, column).map(|count| count.try_into().unwrap_or(u32::MAX))
+}
+
 pub(super) fn backlog(connection: &Connection, to: &Address) -> Result<u64> {
     let mut select = connection.prepare_cached(
         "SELECT count(*) FROM zctor_messages WHERE kind = ? AND timer = 0 AND key = ?",
@@ -83,8 +88,8 @@ pub(super) fn survey(connection: &Connection, now: WallTime, crowded: u64) -> Re
     let mut tells = connection.prepare_cached(
         "SELECT count(*), min(position) FROM zctor_messages WHERE kind = ? AND timer = 0",
     )?;
-    let mut error =
-        connection.prepare_cached("SELECT error FROM zctor_failures WHERE id = ? AND due > ?")?;
+    let mut error = connection
+        .prepare_cached("SELECT error FROM zctor_failures WHERE id = ? AND due > ? AND due <> ?")?;
     let mut late = connection.prepare_cached(
         "SELECT count(*) FROM (SELECT 1 FROM zctor_messages INDEXED BY zctor_timers
          WHERE kind = ? AND timer = 1 AND due <= ? LIMIT ? + 0)",
@@ -111,7 +116,9 @@ pub(super) fn survey(connection: &Connection, now: WallTime, crowded: u64) -> Re
             late_timers,
             oldest,
             oldest_error: error
-                .query_row((oldest.map(|id| id.0), overdue.0), |row| lossy(row, 0))
+                .query_row((oldest.map(|id| id.0), overdue.0, CLAIMED.0), |row| {
+                    lossy(row, 0)
+                })
                 .optional()?,
         });
     }

@@ -1,24 +1,21 @@
 //! The statements of a commit.
 
-use std::collections::BTreeMap;
-
 use rusqlite::{Connection, OptionalExtension, Result, params};
 
 use crate::backend::batch::Batch;
-use crate::backend::records::{Address, Dead, Failure, Lane, Message, Slot};
-use crate::backend::roster::Change;
+use crate::backend::records::{Address, Dead, Failure, Lane, Message, Receipt, Slot};
 use crate::backend::{Commit, Fence, Head, Heads, Step};
 use crate::format::json::shard_of;
 use crate::ids::{MessageId, NodeId};
 
-/// Writes a batch in the open transaction, unless the fence is not where `step` begins.
-pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Result<(Commit, Heads)> {
+/// Writes the records of a batch in the open transaction, unless the fence is not where `step` begins.
+pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Result<Commit> {
     let mut raise = connection.prepare_cached(
         "UPDATE zctor_nodes SET commit_number = ?, clock = ?
          WHERE id = ? AND commit_number = ? AND revoked = 0",
     )?;
     if raise.execute([step.to.0, step.clock.0, step.node.0, step.from.0])? == 0 {
-        return Ok((Commit::Fenced(fence(connection, step.node)?), Heads::new()));
+        return Ok(Commit::Fenced(fence(connection, step.node)?));
     }
     for slot in &batch.handled {
         require_tell(connection, slot)?;
@@ -26,17 +23,17 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
     states(connection, batch)?;
     for (id, message) in &batch.revived {
         if connection.execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id.0])? > 0 {
-            messages(
-                connection,
-                &[(message.slot(), Some(message.clone()))].into(),
-            )?;
+            messages(connection, [(&message.slot(), Some(message))])?;
         }
     }
     if !batch.messages.is_empty() {
-        messages(connection, &batch.messages)?;
+        let rows = batch.messages.iter();
+        messages(connection, rows.map(|(slot, row)| (slot, row.as_ref())))?;
     }
     if !batch.receipts.is_empty() {
-        receipts(connection, batch)?;
+        purge_receipts(connection, batch)?;
+        let rows = batch.receipts.iter();
+        receipts(connection, rows.map(|((of, id), row)| (of, &**id, row)))?;
     }
     for (Address { kind, key }, id) in &batch.deleted_receipts {
         let mut delete = connection
@@ -49,16 +46,15 @@ pub(super) fn apply(connection: &Connection, step: Step, batch: &Batch) -> Resul
     for (id, row) in &batch.failures {
         failure(connection, *id, row.as_ref())?;
     }
-    if batch.changes.contains(&Change::Leave) {
-        connection.execute(
-            "UPDATE zctor_nodes SET revoked = 1 WHERE id = ?",
-            [step.node.0],
-        )?;
-    }
-    Ok((Commit::Applied, heads(connection, batch)?))
+    Ok(Commit::Applied)
 }
 
-fn heads(connection: &Connection, batch: &Batch) -> Result<Heads> {
+pub(super) fn leave(connection: &Connection, node: NodeId) -> Result<()> {
+    connection.execute("UPDATE zctor_nodes SET revoked = 1 WHERE id = ?", [node.0])?;
+    Ok(())
+}
+
+pub(super) fn heads(connection: &Connection, batch: &Batch) -> Result<Heads> {
     let mut heads = Heads::new();
     for Message { lane, id, .. } in batch.first_tells() {
         let mut earlier = connection.prepare_cached(
@@ -114,7 +110,10 @@ fn states(connection: &Connection, batch: &Batch) -> Result<()> {
     Ok(())
 }
 
-fn messages(connection: &Connection, messages: &BTreeMap<Slot, Option<Message>>) -> Result<()> {
+pub(super) fn messages<'a>(
+    connection: &Connection,
+    messages: impl IntoIterator<Item = (&'a Slot, Option<&'a Message>)>,
+) -> Result<()> {
     let mut put = connection.prepare_cached(
         "INSERT OR REPLACE INTO zctor_messages
          (kind, timer, key, lane, position, shard, id, due, period, attempts, body)
@@ -146,7 +145,7 @@ fn messages(connection: &Connection, messages: &BTreeMap<Slot, Option<Message>>)
     Ok(())
 }
 
-fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
+fn purge_receipts(connection: &Connection, batch: &Batch) -> Result<()> {
     // One row at a time, because for `IN` some versions of SQLite read all receipts.
     let mut purge = connection.prepare_cached(
         "DELETE FROM zctor_receipts WHERE (kind, key, id) =
@@ -157,11 +156,18 @@ fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
             break;
         }
     }
+    Ok(())
+}
+
+pub(super) fn receipts<'a>(
+    connection: &Connection,
+    receipts: impl IntoIterator<Item = (&'a Address, &'a str, &'a Receipt)>,
+) -> Result<()> {
     let mut put = connection.prepare_cached(
         "INSERT OR REPLACE INTO zctor_receipts (kind, key, id, digest, expires, reply)
          VALUES (?, ?, ?, ?, ?, ?)",
     )?;
-    for ((Address { kind, key }, id), receipt) in &batch.receipts {
+    for (Address { kind, key }, id, receipt) in receipts {
         put.execute((
             kind,
             key,
@@ -174,7 +180,11 @@ fn receipts(connection: &Connection, batch: &Batch) -> Result<()> {
     Ok(())
 }
 
-fn failure(connection: &Connection, id: MessageId, failure: Option<&Failure>) -> Result<()> {
+pub(super) fn failure(
+    connection: &Connection,
+    id: MessageId,
+    failure: Option<&Failure>,
+) -> Result<()> {
     let Some(failure) = failure else {
         let mut delete = connection.prepare_cached("DELETE FROM zctor_failures WHERE id = ?")?;
         return delete.execute([id.0]).map(drop);
@@ -203,7 +213,11 @@ fn failure(connection: &Connection, id: MessageId, failure: Option<&Failure>) ->
     Ok(())
 }
 
-fn dead_letter(connection: &Connection, id: MessageId, dead: Option<&Dead>) -> Result<()> {
+pub(super) fn dead_letter(
+    connection: &Connection,
+    id: MessageId,
+    dead: Option<&Dead>,
+) -> Result<()> {
     let Some(Dead { message, error, at }) = dead else {
         return connection
             .execute("DELETE FROM zctor_dead_letters WHERE id = ?", [id.0])

@@ -21,6 +21,7 @@ macro_rules! suite {
 }
 
 mod delivery;
+mod jobs;
 mod lookups;
 mod marks;
 #[cfg(unix)]

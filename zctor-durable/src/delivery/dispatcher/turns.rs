@@ -69,7 +69,7 @@ impl Dispatcher {
         let since = self.started.max(tenure.since);
         let mut plan = Plan {
             lanes: Vec::new(),
-            screening: Screening::new(engine, &delivery.isolation, &tenure, since, self.is_worker),
+            screening: Screening::new(engine, &delivery.isolation, &tenure, since),
         };
         for (lane, page) in lanes.into_iter().zip(pages) {
             if let Rest::Later { due, is_indexed } = page.rest {
@@ -196,9 +196,7 @@ impl Dispatcher {
             }
             let (gone, has_more) = part.outcome(own);
             let floor = gone.unwrap_or(part.after);
-            // The lane of a job is not used again.
-            let keeps_floors = self.engine.is_shared() && !self.is_worker;
-            if !part.listed.is_timer() && floor > MessageId::MIN && keeps_floors {
+            if !part.listed.is_timer() && floor > MessageId::MIN && self.engine.is_shared() {
                 let lane = self.lane(&key, &part.listed);
                 self.floors.set(lane, &running.tenure, floor);
                 part.listed.first = First::Tell(MessageId::MAX);
@@ -267,13 +265,7 @@ impl Dispatcher {
         }
         let is_stale = running.refresh_at <= now;
         if is_stale {
-            // Many jobs may run for hours, so their records get rarer.
-            let age = if self.is_worker {
-                now - running.begun
-            } else {
-                0
-            };
-            running.refresh_at = now + REFRESH.max(age / 4);
+            running.refresh_at = now + REFRESH;
         }
         // A store that is away would else keep the dispatcher busy with reviews.
         let is_young = running.is_brisk && (seems_slow || now - running.begun < SLOW_ACTOR);

@@ -8,13 +8,16 @@ use std::time::Duration;
 use zctor::Protocol;
 
 use super::RunBy;
+use super::attempt::Policy;
 use super::runner::Runner;
 use crate::actor::shared::{KindState, Settings};
+use crate::backend::jobs::change::{Rate, SharedLimits};
 use crate::call::route::Access;
 use crate::check::program::{Role, check_message};
-use crate::delivery::dispatcher::Limits;
 use crate::error::{Pending, StoreError};
+use crate::queue;
 use crate::store::Store;
+use crate::time::millis;
 
 /// The functions of an enum with `#[actor(durable, worker)]` that start it.
 pub trait SpawnWorker: Protocol {
@@ -26,7 +29,8 @@ pub trait SpawnWorker: Protocol {
     ///
     /// # Errors
     ///
-    /// Fails if the store already has an enum with this stored name, or is closed.
+    /// Fails if the store already has an enum with this stored name, or is closed. On PostgreSQL it also fails if the
+    /// store lacks the functions for jobs, and this role may not create them.
     fn worker<S>(store: &Store, state: S) -> Pending<()>
     where
         Self: RunBy<S>,
@@ -35,10 +39,14 @@ pub trait SpawnWorker: Protocol {
         Self::worker_builder().build(store, state)
     }
 
-    /// Returns a builder, for the concurrency and the attempts.
+    /// Returns a builder, for the limits and the attempts.
     fn worker_builder() -> WorkerBuilder<Self> {
         WorkerBuilder {
             concurrency: 16,
+            total_concurrency: None,
+            rate: None,
+            max_attempts: None,
+            retry_for: None,
             settings: Settings {
                 handler_timeout: Duration::from_secs(60 * 60),
                 // The limit is for each key, and a job is alone under its key.
@@ -56,6 +64,10 @@ impl<W: Protocol> SpawnWorker for W {}
 #[must_use = "it does nothing until it is built"]
 pub struct WorkerBuilder<W> {
     concurrency: usize,
+    total_concurrency: Option<usize>,
+    rate: Option<(u32, Duration)>,
+    max_attempts: Option<u32>,
+    retry_for: Option<Duration>,
     settings: Settings,
     worker: PhantomData<fn() -> W>,
 }
@@ -65,6 +77,29 @@ impl<W> WorkerBuilder<W> {
     /// store. With 0, [`build`](WorkerBuilder::build) fails.
     pub fn concurrency(mut self, jobs: usize) -> Self {
         self.concurrency = jobs;
+        self
+    }
+
+    /// Limits how many jobs run at the same time on all nodes together, for a provider that allows only so many
+    /// connections. Each process still keeps to its [`concurrency`](WorkerBuilder::concurrency).
+    ///
+    /// Give all nodes the same limit. A node that was taken over no longer counts, even if it is only frozen.
+    /// With 0, [`build`](WorkerBuilder::build) fails.
+    #[doc(alias = "global_concurrency")]
+    pub fn total_concurrency(mut self, jobs: usize) -> Self {
+        self.total_concurrency = Some(jobs);
+        self
+    }
+
+    /// Lets at most `jobs` attempts start in any period of the length `per`, on all nodes together. The limit
+    /// holds across restarts.
+    ///
+    /// The starts are spread evenly, so with 60 in a minute, one job starts in each second. They stay 4% below the
+    /// limit, because the way to a provider takes different times. Give all nodes the same limit. If either
+    /// argument is zero, [`build`](WorkerBuilder::build) fails.
+    #[doc(alias = "throttle")]
+    pub fn rate_limit(mut self, jobs: u32, per: Duration) -> Self {
+        self.rate = Some((jobs, per));
         self
     }
 
@@ -78,25 +113,51 @@ impl<W> WorkerBuilder<W> {
     /// Sets how often a job may fail before it gives up. The delay between attempts doubles from 200 ms
     /// to 5 minutes, so the default of 12 attempts waits about 7 minutes in all. 0 is considered 1.
     pub fn max_attempts(mut self, attempts: u32) -> Self {
-        self.settings.max_attempts = attempts;
+        self.max_attempts = Some(attempts);
         self
     }
 
+    /// Tries a failing job again for this long after its first attempt began, instead of 12 times. If you also set
+    /// [`max_attempts`](WorkerBuilder::max_attempts), the job gives up at whichever comes first.
+    pub fn retry_for(mut self, time: Duration) -> Self {
+        self.retry_for = Some(time);
+        self.settings.max_attempts = u32::MAX;
+        self
+    }
+
+    /// Fails with the name of a setting that allows no job.
+    fn shared_limits(&self) -> Result<SharedLimits, &'static str> {
+        if self.concurrency == 0 {
+            return Err("concurrency");
+        } else if self.total_concurrency == Some(0) {
+            return Err("total_concurrency");
+        }
+        let rate = self
+            .rate
+            .map(|(jobs, per)| Rate::new(jobs, per).ok_or("rate_limit"));
+        Ok(SharedLimits {
+            concurrency: self.total_concurrency.map(|jobs| jobs.min(1 << 30) as u32),
+            rate: rate.transpose()?,
+        })
+    }
+
     /// Like [`SpawnWorker::worker`], with these settings.
-    pub fn build<S>(self, store: &Store, state: S) -> Pending<()>
+    pub fn build<S>(mut self, store: &Store, state: S) -> Pending<()>
     where
         W: RunBy<S>,
         S: Send + Sync + 'static, // Jobs share the state, so put what changes behind a `Mutex`.
     {
         let (owned, call) = (store.clone(), format!("starting `{}`", W::NAME));
         Pending::named(&store.system, call, async move {
-            if self.concurrency == 0 {
-                return Err(StoreError::configuration(format_args!(
-                    "the worker `{}` has a `concurrency` of 0, so it would take jobs and run none; \
+            let limits = self.shared_limits().map_err(|setting| {
+                StoreError::configuration(format_args!(
+                    "the worker `{}` has a `{setting}` of 0, so it would take jobs and run none; \
                      give it 1 or more, or do not start it in this process",
                     W::NAME
-                )));
-            }
+                ))
+            })?;
+            self.settings.max_attempts = self.max_attempts.unwrap_or(self.settings.max_attempts);
+            owned.engine.backend.prepare_jobs().await?;
             let kind = KindState::claim(
                 &owned,
                 W::KIND,
@@ -109,14 +170,27 @@ impl<W> WorkerBuilder<W> {
                 program.add(W::KIND, W::NAME, Role::Worker(check_message::<W>));
                 return Ok(());
             }
-            let runner = Arc::new(Runner::<W, S>::new(&kind, owned.system.clone(), state));
+            if kind.engine.is_closed() {
+                return Err(kind.engine.end());
+            }
+            let policy = Policy {
+                kind: Arc::clone(&kind),
+                retry_for: self.retry_for.map(millis),
+            };
+            let runner = Arc::new(Runner::<W, S>::new(policy, owned.system.clone(), state));
             #[cfg(feature = "test")]
             crate::actor::shapes::register(&kind, crate::actor::shapes::of_messages::<W>);
-            kind.dispatch(
-                owned.system,
-                runner.clone(),
-                Limits::of_worker(self.concurrency),
-            )?;
+            let (parts, starter) = (&kind.parts, Arc::clone(&runner));
+            let start = Box::new(move |claim| starter.start(claim));
+            queue::task::spawn(
+                &parts.queues,
+                &parts.delivery,
+                &kind.name,
+                self.concurrency,
+                limits,
+                start,
+            );
+            parts.surveyor.request();
             if let Access::Shared(router) = owned.access {
                 router.host(Arc::clone(&kind.name), kind.settings.version, runner);
             }

@@ -1,8 +1,9 @@
 //! Workers: enums without keys and states, whose messages are jobs.
 //!
-//! A job is a stored tell to a key that no other job has. So the dispatcher of any enum also finds jobs,
-//! spreads them over the nodes, and counts their attempts. Begin with `runner.rs`.
+//! A job is a stored tell to a key that no other job has. `queue/` chooses and claims the jobs, and this
+//! folder runs them. Begin with `runner.rs`.
 
+mod attempt;
 pub(crate) mod builder;
 mod runner;
 

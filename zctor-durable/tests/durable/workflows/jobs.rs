@@ -76,7 +76,7 @@ fn worker_that_keeps_failing_is_reported_with_its_error_until_a_job_succeeds() {
         );
         let problem = format!("{:?}", rig.report().await.problems[0].1);
         assert!(
-            problem.contains("the tool is broken (attempt 1 for Planner["),
+            problem.contains("the tool is broken (attempt ") && problem.contains(" for Planner["),
             "{problem}"
         );
         office.site.is_broken.store(false, SeqCst);

@@ -7,11 +7,19 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0002_delivery": "members", "checks", "delivery", "calls", "support"),
     migration!("0003_versions"),
     migration!("0004_operations": "rights", "statements"),
+    migration!("0005_jobs": "locks", "changes", "bulk", "search", "survey"),
+    SENDERS,
 ];
+
+/// Only workers use this index, so an existing store gets it when the first one starts.
+pub(super) const SENDERS: Migration = migration!("0006_senders");
 
 /// A node starts without this migration if it cannot apply it.
 pub(super) fn is_optional(migration: &Migration) -> bool {
-    matches!(migration.name, "0003_versions" | "0004_operations")
+    matches!(
+        migration.name,
+        "0003_versions" | "0004_operations" | "0005_jobs" | "0006_senders"
+    )
 }
 
 /// Returns what a store risks without this optional migration.
@@ -20,7 +28,8 @@ pub(super) fn risk_without(migration: &Migration) -> &'static str {
         "0003_versions" => {
             "an older node may get keys that it cannot read once you raise the version of a state"
         }
-        _ => "calls could be applied twice if you partition `zctor_receipts`",
+        "0004_operations" => "calls could be applied twice if you partition `zctor_receipts`",
+        _ => "workers may be unable to start",
     }
 }
 

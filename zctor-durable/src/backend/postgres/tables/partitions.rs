@@ -22,6 +22,11 @@ pub(in crate::backend::postgres) fn is_partitioned(table: &str) -> String {
 /// Returns the array of the table's valid, plain indexes, each written like `Index::keys`. The indexes of a
 /// partitioned table are recognized by this, because `CREATE TABLE … LIKE` gives them new names.
 pub(super) fn index_keys(table: &str) -> String {
+    keys_of(table, false)
+}
+
+fn keys_of(table: &str, is_partial: bool) -> String {
+    let predicate = if is_partial { "NOT NULL" } else { "NULL" };
     format!(
         r#"ARRAY(
     SELECT '(' || string_agg(
@@ -31,12 +36,15 @@ pub(super) fn index_keys(table: &str) -> String {
     JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[place] AND a.attcollation = i.indcollation[place]
     JOIN pg_opclass o ON o.oid = i.indclass[place] AND o.opcdefault
     JOIN pg_am m ON m.oid = o.opcmethod AND m.amname = 'btree'
-    WHERE i.indrelid = {table} AND i.indisvalid AND NOT i.indisunique AND i.indpred IS NULL AND i.indoption[place] IN (0, 2)
+    WHERE i.indrelid = {table} AND i.indisvalid AND NOT i.indisunique AND i.indpred IS {predicate} AND i.indoption[place] IN (0, 2)
     GROUP BY i.indexrelid, i.indnatts HAVING count(*) = i.indnatts
 )"#
     )
 }
 
+/// It does not compare the conditions of partial indexes, because `pg_get_expr` waits for locks.
 pub(in crate::backend::postgres) fn has_index(table: &str, keys: &str) -> String {
-    format!("({} = ANY ({}))", literal(keys), index_keys(table))
+    let columns = keys.split_once(" WHERE ").map(|(columns, _)| columns);
+    let present = keys_of(table, columns.is_some());
+    format!("({} = ANY ({present}))", literal(columns.unwrap_or(keys)))
 }

@@ -4,8 +4,11 @@ use rusqlite::{Connection, Result, Transaction};
 
 use crate::backend::migration::{Migration, migration, values};
 
-pub(in crate::backend) const MIGRATIONS: &[Migration] =
-    &[migration!("0001_store"), migration!("0002_failures")];
+pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
+    migration!("0001_store"),
+    migration!("0002_failures"),
+    migration!("0003_senders"),
+];
 
 /// Applies and records the migrations that the file lacks.
 pub(in crate::backend) fn apply(file: &Transaction<'_>, migrations: &[Migration]) -> Result<()> {
@@ -35,6 +38,11 @@ pub(super) fn has(file: &Connection, name: &str) -> Result<bool> {
 
 pub(super) fn has_store(file: &Connection) -> Result<bool> {
     has(file, "zctor_store")
+}
+
+/// Returns false if someone has dropped the index of senders.
+pub(super) fn has_senders(file: &Connection) -> Result<bool> {
+    has(file, "zctor_senders")
 }
 
 /// Gives the store its one row, unless it has it.

@@ -10,6 +10,7 @@ use super::opening::log;
 use super::rig::{
     Frozen, SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
 };
+use crate::backend::jobs::Jobs;
 use crate::backend::migration::Migration;
 use crate::backend::postgres::migrations::MIGRATIONS;
 use crate::backend::postgres::tables::ddl::{self, Indexed};
@@ -82,8 +83,12 @@ fn kill_waiting(schema: &str) {
 }
 
 fn validity(schema: &str) -> String {
+    validity_of(schema, "zctor_versions")
+}
+
+fn validity_of(schema: &str, index: &str) -> String {
     SERVER.sql(&format!(
-        "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('{schema}.zctor_versions')"
+        "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('{schema}.{index}')"
     ))
 }
 
@@ -121,6 +126,9 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
             // The nodes skip optional migrations while another test has the advisory lock.
             SERVER.sql(&schema::sql(name));
         }
+        let worker = join(url, 5);
+        worker.wait(worker.backend.prepare_jobs());
+        eventually(|| validity_of(name, "zctor_senders") == "t");
         assert_eq!(catalogue(name), expected, "{release}");
     }
 }
@@ -212,7 +220,7 @@ fn start_skips_optional_work_that_is_locked_or_refused() {
     sql("DROP VIEW zctor.zctor_migrations");
 
     let copy = Frozen::at(&url, &create);
-    assert!(log_of_start().contains("migration `0004_operations`"));
+    assert!(log_of_start().contains("migrations `0004_operations`"));
     assert!(error_of(&schema::in_turn("", Duration::ZERO)).contains("advisory lock"));
     assert!(copy.runs("ROLLBACK"));
 

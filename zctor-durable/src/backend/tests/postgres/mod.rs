@@ -6,6 +6,8 @@ mod connections;
 mod faults;
 mod format;
 mod holders;
+mod job_races;
+mod job_starts;
 mod locks;
 mod migrations;
 mod opening;

@@ -1,7 +1,10 @@
 //! The work of the server, counted in rows so that the machine's speed does not matter.
 
+use super::job_races::{LIMITED, UNLIMITED, begin, finish, job, withdraw};
+use super::job_starts::search;
 use super::rig::{SERVER, eventually, join, new_store};
 use crate::backend::delivery::{Position, Scan, ScanIndex};
+use crate::backend::jobs::Jobs;
 use crate::backend::lookup::{LetterSearch, Lookup, start_of};
 use crate::backend::postgres::Postgres;
 use crate::backend::records::Write;
@@ -79,6 +82,12 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
             Write::Message(letters[0].slot(), None),
         ]);
     }
+    node.write(&[501, 502, 503, 504].map(job).map(put));
+    node.write(&[begin(node, 501, LIMITED)]);
+    node.write(&[501, 502, 505].map(|id| begin(node, id, UNLIMITED)));
+    search(node);
+    node.wait(node.backend.claims("K".into()));
+    node.write(&[finish(501), finish(502), withdraw(503), withdraw(504)]);
 }
 
 #[test]

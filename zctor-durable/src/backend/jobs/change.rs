@@ -1,0 +1,209 @@
+//! [`JobChange`]: a write that is skipped, without failing its batch, if another node has changed the job first.
+//!
+//! A batch applies its changes of jobs after its messages and dead letters, each under a lock on the job's row.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use crate::backend::records::{Dead, Failure, Message, RunningOn, Slot};
+use crate::time::WallTime;
+
+#[derive(Debug)]
+pub(crate) struct JobChange {
+    /// Never that of a timer. If it has no message, the verdict is `Stale`. Then any action but `Withdraw` deletes
+    /// the job's record, unless that is a claim that another node holds.
+    pub(crate) slot: Slot,
+    pub(crate) condition: Condition,
+    pub(crate) action: Action,
+    /// The database sets it when it answers `Commit::Applied`. So it stays empty if that answer is lost.
+    pub(crate) verdict: OnceLock<Verdict>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Condition {
+    Always,
+    /// The committing node has the claim, as `Begun` or as `Parked`.
+    Own,
+    Unchanged(Version),
+    /// Lets a node repeat a claim whose verdict was lost.
+    UnchangedOrOwn(Version),
+}
+
+/// The columns of a job that a read has seen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Version {
+    pub(crate) attempts: u32,
+    /// The `due` and the `running_on` of its record.
+    pub(crate) record: Option<(WallTime, RunningOn)>,
+}
+
+impl Version {
+    /// No job has it. It lets a node delete a record without a message, unless the job was stored again.
+    pub(crate) const GONE: Version = Version {
+        attempts: u32::MAX,
+        record: None,
+    };
+
+    pub(crate) fn of(message: &Message, record: Option<&Failure>) -> Version {
+        Version {
+            attempts: message.attempts,
+            record: record.map(|row| (row.due, row.running_on)),
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum Action {
+    /// Deletes the job and its record for its sender or an operator. Only this action waits for the lock.
+    Withdraw {
+        if_claimed: IfClaimed,
+        answers: Option<Box<Answers>>,
+    },
+    /// Deletes the job and its record.
+    Finish {
+        answer: Option<Message>,
+        dead: Option<Box<Dead>>,
+    },
+    /// Stores the record, and gives the message these attempts and the record's `due`.
+    Postpone { attempts: u32, record: Failure },
+    /// Stores or deletes the record.
+    Record(Option<Failure>),
+    /// Stores a claim with `Begun`, if the limits allow it. They do if the node has that claim as `Begun` already.
+    Begin(Failure, SharedLimits),
+}
+
+/// The effect of a withdrawal on a job whose claim is held.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum IfClaimed {
+    /// Changes nothing, with the verdict `Claimed`.
+    Spare,
+    /// Leaves the claim without its job, which makes its node cancel the attempt. It counts for the limits until then.
+    Stop,
+    /// Deletes the claim too, so the attempt continues.
+    Abandon,
+}
+
+/// Two answers that differ only in their bodies. A withdrawal stores one of them.
+#[derive(Clone, Debug)]
+pub(crate) struct Answers {
+    /// For a job with attempts, or with a record that [`has_begun`](Failure::has_begun).
+    pub(crate) begun: Message,
+    pub(crate) untouched: Arc<[u8]>,
+}
+
+/// The limits of one worker on all nodes. They are checked under a lock for that worker.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct SharedLimits {
+    /// The most claims that are held as `Begun`.
+    pub(crate) concurrency: Option<u32>,
+    pub(crate) rate: Option<Rate>,
+}
+
+/// The generic cell rate algorithm, in microseconds.
+///
+/// Its state is the time at which the next start is expected. That is stored as the `digest` of the worker's receipt
+/// with an empty key and the ID [`Rate::RECEIPT`], so it needs no table, and is purged when it no longer matters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Rate {
+    pub(crate) interval: i64,
+    /// A start may be so much earlier than expected.
+    pub(crate) tolerance: i64,
+}
+
+impl Rate {
+    pub(crate) const RECEIPT: &str = "#rate";
+
+    /// Returns a rate that allows at most so many starts in any period that is 2% longer than `per`, or None for
+    /// zero. Its tolerance lets a commit make up for the time that the one before has taken.
+    pub(crate) fn new(jobs: u32, per: Duration) -> Option<Rate> {
+        let micros = per.as_micros().min(1 << 55) as i64;
+        let tolerance = micros / 50;
+        let interval = (micros + 2 * tolerance).checked_div(jobs.into())? + 1;
+        (!per.is_zero()).then_some(Rate {
+            interval,
+            tolerance,
+        })
+    }
+
+    /// Returns the state after a start at the batch's time, or the time from which a start is allowed.
+    pub(crate) fn admit(self, expected: Option<i64>, now: WallTime) -> Result<i64, WallTime> {
+        let now = now.0 * 1_000;
+        // A later time is from a lower rate, or from a clock that was far ahead.
+        let latest = now + self.interval + self.tolerance + 60_000_000;
+        let expected = expected.filter(|it| *it <= latest).unwrap_or(now).max(now);
+        match expected - self.tolerance {
+            from if from <= now => Ok(expected + self.interval),
+            from => Err(WallTime((from + 999) / 1_000)),
+        }
+    }
+
+    /// Returns the expiry of the receipt. It is indexed, so it changes only once in a minute.
+    pub(crate) fn expiry(expected: i64) -> WallTime {
+        WallTime((expected / 60_000_000 + 2) * 60_000)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    Applied,
+    /// The job is gone, or the condition does not hold.
+    Stale,
+    /// Another transaction has locked the job, or the worker's limits.
+    Locked,
+    /// See [`IfClaimed::Spare`].
+    Claimed,
+    /// The limit of concurrency is reached.
+    Full,
+    /// The rate allows no start before this time.
+    Early(WallTime),
+}
+
+impl JobChange {
+    pub(crate) fn new(slot: Slot, condition: Condition, action: Action) -> Arc<JobChange> {
+        Arc::new(JobChange {
+            slot,
+            condition,
+            action,
+            verdict: OnceLock::new(),
+        })
+    }
+
+    /// A batch is sorted by this. So it waits for locks before it takes others, and ends jobs before it counts them.
+    pub(crate) fn phase(&self) -> u8 {
+        match self.action {
+            Action::Withdraw { .. } => 0,
+            Action::Finish { .. } => 1,
+            Action::Postpone { .. } | Action::Record(_) => 2,
+            Action::Begin(..) => 3,
+        }
+    }
+
+    /// Returns false if it is known to have been skipped.
+    pub(crate) fn may_apply(&self) -> bool {
+        self.verdict.get().is_none_or(|it| *it == Verdict::Applied)
+    }
+
+    /// Returns the answer that it stores if it applies. A withdrawal may store another body.
+    pub(crate) fn answer(&self) -> Option<&Message> {
+        match &self.action {
+            Action::Withdraw { answers, .. } => answers.as_ref().map(|it| &it.begun),
+            Action::Finish { answer, .. } => answer.as_ref(),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        let answer = self.answer().map_or(0, |it| it.body.len());
+        match &self.action {
+            Action::Withdraw { .. } => 2 * answer,
+            Action::Finish { dead, .. } => {
+                let letter = dead.as_ref();
+                answer + letter.map_or(0, |it| it.message.body.len() + it.error.len())
+            }
+            Action::Postpone { record, .. }
+            | Action::Record(Some(record))
+            | Action::Begin(record, _) => record.error.len(),
+            Action::Record(None) => 0,
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! The start of a worker on a store that lacks the functions for jobs, or the index of senders.
+
+use super::job_races::{UNLIMITED, apply, begin, finish, job, withdraw};
+use super::migrations::restore;
+use super::rig::{
+    SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
+};
+use crate::backend::Failed;
+use crate::backend::jobs::change::Verdict::Applied;
+use crate::backend::jobs::search::{Candidates, JobSearch, RetrySearch, SenderSearch};
+use crate::backend::jobs::{Jobs, NodeSet};
+use crate::backend::postgres::migrations::MIGRATIONS;
+use crate::backend::postgres::{Postgres, schema};
+use crate::backend::roster::Shards;
+use crate::backend::tests::rig::{Node, block_on, put};
+use crate::time::WallTime;
+
+pub(super) fn search(node: &Node<'_, Postgres>) -> Candidates {
+    node.wait(node.backend.candidates(JobSearch {
+        kind: "K".into(),
+        now: WallTime(9),
+        limit: 1,
+        retries: RetrySearch {
+            shards: Shards::ALL,
+            own: NodeSet(3),
+            others: Vec::new(),
+            defers_from: WallTime(0),
+        },
+        shards: Shards::ALL,
+        from: "".into(),
+        senders: Some(SenderSearch {
+            below: None,
+            senders: 2,
+            each: 2,
+        }),
+    }))
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn role_without_rights_gets_jobs_from_the_printed_sql_without_a_restart() {
+    let name = new_schema();
+    let url = url_of_new_role(&name);
+    restore("db44560", &name);
+    grant(&name);
+    let node = join(&url, 2);
+    let remedy = ["`0005_jobs`", &format!("`zctor-durable schema {name}`")];
+    assert_says(&block_on(node.backend.prepare_jobs()).unwrap_err(), &remedy);
+    match block_on(node.send(0, 0, &[withdraw(7)])) {
+        Err(Failed::Refused(error)) => assert_says(&error, &remedy),
+        other => panic!("{other:?}"),
+    }
+
+    let sql = schema::sql(&name);
+    SERVER.sql(&sql);
+    node.wait(node.backend.prepare_jobs());
+    let writes = [put(job(7)), put(job(8)), begin(&node, 7, UNLIMITED)];
+    assert_eq!(apply(&node, &writes), [Applied]);
+    assert!(search(&node).by_sender.is_empty());
+    let build = sql
+        .lines()
+        .find(|line| line.starts_with("-- CREATE INDEX CONCURRENTLY"));
+    SERVER.sql(&build.unwrap()[3..]);
+    assert_eq!(search(&node).by_sender.len(), 1);
+    SERVER.sql(&format!(
+        "UPDATE pg_index SET indisvalid = false WHERE indexrelid = '{name}.zctor_senders'::regclass"
+    ));
+    assert!(search(&node).by_sender.is_empty());
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn worker_repeats_the_migration_if_its_corrections_were_reverted() {
+    let (name, url) = new_store();
+    let node = join(&url, 1);
+    let source =
+        format!("SELECT prosrc FROM pg_proc WHERE oid = '{name}.zctor_check_tells_1'::regproc");
+    let expected = SERVER.sql(&source);
+    let old = format!("DO $old$ BEGIN {} END $old$", MIGRATIONS[1].sql);
+    SERVER.sql(&schema::fill_in(&old, &name));
+    node.wait(node.backend.prepare_jobs());
+    assert_eq!(SERVER.sql(&source), expected);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn partitioned_messages_get_the_index_and_lose_only_finished_jobs() {
+    let (name, url) = new_store();
+    SERVER.sql(&format!(
+        "{} SET search_path = {name}; DROP INDEX zctor_senders; ALTER TABLE zctor_messages RENAME TO former;
+         CREATE TABLE zctor_messages (LIKE former INCLUDING ALL) PARTITION BY LIST (position); DROP TABLE former;
+         CREATE TABLE low PARTITION OF zctor_messages FOR VALUES IN (1, 2);
+         CREATE TABLE high PARTITION OF zctor_messages DEFAULT",
+        schema::sql(&name)
+    ));
+    let node = join(&url, 1);
+    node.wait(node.backend.prepare_jobs());
+    node.write(&[1, 2, 3, 4].map(job).map(put));
+    node.write(&[1, 4].map(|id| begin(&node, id, UNLIMITED)));
+    assert_eq!(apply(&node, &[1, 4].map(finish)), [Applied; 2]);
+    assert_eq!(node.tells(), [2, 3]);
+    eventually(|| search(&node).by_sender.len() == 2);
+}

@@ -1,0 +1,44 @@
+//! Connects the queues of the workers with the other nodes.
+
+use std::sync::Arc;
+
+use super::directory::Directory;
+use super::node::Node;
+use crate::backend::roster::Member;
+use crate::queue::hosts::Hosts;
+
+/// Tells each queue which other nodes run its worker.
+pub(super) fn publish_hosts(node: &Node, directory: &Directory) {
+    let ignores_claims = |member: &&Member| !member.contact.process.obeys_claims();
+    let outdated = Vec::from_iter(directory.members.iter().filter(ignores_claims));
+    let outdated_at = (!outdated.is_empty()).then(|| node.engine.now());
+    node.parts.queues.set_hosts(outdated_at, |kind| {
+        let others = directory.hosts(kind).filter(|it| !node.is(it));
+        let others = Vec::from_iter(others.map(|it| it.node));
+        let runs_it = |it: &&&Member| {
+            others.contains(&it.node) || directory.owners(kind).contains(&Some(it.node))
+        };
+        let outdated = outdated
+            .iter()
+            .find(runs_it)
+            .map(|it| it.contact.name.clone());
+        Hosts { others, outdated }
+    });
+}
+
+/// The task that makes other nodes look for jobs. They also do that every few seconds, so no call is repeated.
+pub(super) async fn call_for_help(node: Arc<Node>) {
+    loop {
+        let kinds = node.parts.queues.calls_for_help.take_all().await;
+        if kinds.is_empty() {
+            return;
+        }
+        let directory = node.directory();
+        for kind in kinds {
+            let others = directory.hosts(&kind).filter(|it| !node.is(it));
+            for gateway in others.filter_map(|member| node.gateway(member)) {
+                let _ = gateway.look(kind.to_string(), None);
+            }
+        }
+    }
+}
