@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::Path;
 
+use rusqlite::config::DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG as STABLE_PLANS;
 use rusqlite::{Connection, StatementStatus};
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
@@ -154,7 +155,9 @@ fn on_new_and_old_file(test: impl Fn(&Connection)) {
             }
             rig.open().await;
             rig.stop().await;
-            test(&rig.sql());
+            let connection = rig.sql();
+            connection.set_db_config(STABLE_PLANS, true).unwrap();
+            test(&connection);
         });
     }
 }

@@ -4,6 +4,7 @@ use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rusqlite::config::DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG as STABLE_PLANS;
 use rusqlite::config::DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE as NO_CHECKPOINT;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Transaction, TransactionBehavior};
 
@@ -93,6 +94,8 @@ pub(super) fn connect(path: &Path, may_create: bool) -> rusqlite::Result<Connect
     let connection = Connection::open_with_flags(path, flags)?;
     connection.busy_timeout(BUSY)?;
     connection.set_prepared_statement_cache_capacity(128);
+    // Otherwise SQLite compiles a cached statement again if a parameter could select a partial index.
+    connection.set_db_config(STABLE_PLANS, true)?;
     Ok(connection)
 }
 
@@ -345,6 +348,21 @@ mod tests {
         let error = check_version(path, 3_036_009).unwrap_err().to_string();
         let expected = "needs SQLite 3.37 or later, and this program is linked to 3.36; upgrade";
         assert!(error.contains(expected), "{error}");
+    }
+
+    #[test]
+    fn statement_is_compiled_once_beside_a_partial_index() {
+        let connection = connect(Path::new(":memory:"), true).unwrap();
+        let schema = "CREATE TABLE t (a, b); CREATE INDEX i ON t (a) WHERE b = 1";
+        connection.execute_batch(schema).unwrap();
+        // In lowercase, because it is no statement of the store, whose plans are listed.
+        let mut delete = connection
+            .prepare("delete from t where a = 0 and b = ?")
+            .unwrap();
+        for value in 0..3_i64 {
+            delete.execute([value]).unwrap();
+        }
+        assert_eq!(delete.get_status(rusqlite::StatementStatus::RePrepare), 0);
     }
 
     #[test]
