@@ -15,6 +15,7 @@ use crate::engine::shared::Engine;
 use crate::engine::tenure::Term;
 use crate::engine::{reader, writer};
 use crate::format::packed::forget_defaults;
+use crate::poison::errands::AllErrands;
 use crate::queue::shared::Queues;
 use crate::rows::open::OpenTables;
 use crate::sample::findings::Samples;
@@ -31,6 +32,7 @@ pub(crate) struct Parts {
     pub(crate) tables: Arc<OpenTables>,
     pub(crate) changes: Arc<ChangedKeys>,
     pub(crate) samples: Arc<Samples>,
+    pub(crate) errands: AllErrands,
     #[cfg(feature = "test")]
     pub(crate) shapes: Arc<crate::shapes::observed::Observed>,
     pub(crate) traffic: Arc<AllTraffic>,
@@ -49,6 +51,7 @@ impl Parts {
             tables: OpenTables::new(&engine),
             changes: ChangedKeys::new(&engine),
             samples: Arc::default(),
+            errands: AllErrands::default(),
             #[cfg(feature = "test")]
             shapes: Arc::default(),
             traffic: Arc::default(),

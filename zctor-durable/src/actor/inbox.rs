@@ -8,6 +8,7 @@ use zctor::extend::guard::catch;
 
 use super::input::Input;
 use super::mailbox::{Mailbox, Mailboxes};
+use super::poisoned;
 use super::shared::KindState;
 use super::undecoded::Undecoded;
 use crate::call::route::{Attempt, CallId, Inbox, Miss};
@@ -16,6 +17,7 @@ use crate::engine::tenure::MOVING;
 use crate::format::body::Body;
 use crate::format::messages;
 use crate::watch::owner::run::{QueryRunner, Run};
+use crate::watch::owner::screening::screen;
 use crate::watch::protocol::{Content, Query};
 
 pub(super) struct KeyedInbox {
@@ -79,7 +81,8 @@ impl KeyedInbox {
 }
 
 impl TicketSink for KeyedInbox {
-    fn deliver(self: Arc<Self>, tickets: Vec<Ticket>) {
+    fn deliver(self: Arc<Self>, mut tickets: Vec<Ticket>) {
+        poisoned::divert(&self.kind, &mut tickets);
         let Some(first) = tickets.first() else {
             return;
         };
@@ -138,6 +141,13 @@ impl Inbox for KeyedInbox {
 
 impl QueryRunner for KeyedInbox {
     fn run(self: Arc<Self>, run: Run) {
+        let inbox = Arc::clone(&self);
+        screen(&self.kind.errands, run, |run| inbox.queue_query(run));
+    }
+}
+
+impl KeyedInbox {
+    fn queue_query(self: Arc<Self>, run: Run) {
         let Query { to, body } = &*run.due.query;
         let is_local = !self.kind.engine.is_shared();
         let decoded = self.find(&to.key).and_then(|mut mailbox| {

@@ -15,6 +15,7 @@ pub(crate) mod input;
 mod mailbox;
 mod message;
 pub(crate) mod outgoing;
+mod poisoned;
 mod queued;
 mod receipts;
 pub(crate) mod request_id;

@@ -24,6 +24,7 @@ use crate::format::bounds::{DurableKey, DurableState};
 use crate::format::json::{self, Source};
 use crate::format::limits::{MAX_BYTES, check_size};
 use crate::parts::Parts;
+use crate::poison::errands::Errands;
 use crate::rows::tables::Tables;
 use crate::store::Store;
 
@@ -63,6 +64,7 @@ pub(crate) struct KindState {
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) settings: Settings,
     pub(crate) tables: Arc<Tables>,
+    pub(super) errands: Arc<Errands>,
     /// The number of activations that have ended while a transaction of theirs was open.
     pub(super) orphans: AtomicUsize,
     pub(super) queued: Arc<QueuedIds>,
@@ -95,6 +97,9 @@ impl KindState {
             traffic: parts
                 .traffic
                 .add(&name, protocol, is_worker, &engine.system),
+            errands: parts
+                .errands
+                .add(&engine, &parts.delivery, &name, settings.version, &tables),
             engine,
             parts,
             name,

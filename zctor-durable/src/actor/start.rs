@@ -86,9 +86,8 @@ pub(crate) async fn host(
     connect(store, kind, actors).await?;
     task::spawn(
         &store.system,
-        &kind.engine,
+        &kind.errands,
         &kind.parts.samples,
-        &kind.name,
         protocol,
         &kind.tables,
         checker,
@@ -115,7 +114,7 @@ async fn connect(store: &Store, kind: &Arc<KindState>, actors: Actors) -> Result
 /// Begins to fill the enum's views in the background.
 pub(crate) fn fill_views(store: &Store, kind: &KindState, computer: &dyn Fn(usize) -> Compute) {
     if store.checked.is_none() {
-        fill::spawn(&store.system, &kind.engine, &kind.tables, computer);
+        fill::spawn(&store.system, &kind.errands, &kind.tables, computer);
     }
 }
 

@@ -31,16 +31,11 @@ impl Entity {
             return;
         };
         let mut attempt = StoredAttempt::of(&ticket, &parts);
-        // It may be the state's `Deserialize` or its upgrade that ends the process.
-        let mut needs_no_state = matches!(ticket.uncounted, Some(UncountedFailure::Poison(_)));
-        let mut prepared = Ok(());
-        if !needs_no_state {
-            prepared = self.prepare(variant, &tenure, None, typed).await;
-            // A request must give up even if the state cannot be read. That is the last resort, because
-            // it takes a read and a commit for each request, so later ones would expire behind them.
-            needs_no_state =
-                matches!(prepared, Err(Miss::Final(..))) && attempt.is_overdue(engine.now());
-        }
+        let mut prepared = self.prepare(variant, &tenure, None, typed).await;
+        // A request must give up even if the state cannot be read. That is the last resort, because
+        // it takes a read and a commit for each request, so later ones would expire behind them.
+        let needs_no_state =
+            matches!(prepared, Err(Miss::Final(..))) && attempt.is_overdue(engine.now());
         if needs_no_state {
             prepared = Box::pin(self.prepare_without_state(&tenure, typed)).await;
         }
@@ -62,9 +57,7 @@ impl Entity {
                 attempt.consume(typed.staged());
                 None
             }
-            Some(UncountedFailure::Poison(crashes)) => {
-                Some(attempt.give_up_poison(typed.staged(), *crashes))
-            }
+            Some(UncountedFailure::Poison(_)) => unreachable!("`poisoned.rs` has taken it"),
             Some(UncountedFailure::Refused(error)) => Some(attempt.fail(typed.staged(), error)),
             None if needs_no_state || attempt.is_overdue(attempt.begun) => {
                 Some(attempt.expire(typed.staged()))

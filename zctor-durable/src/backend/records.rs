@@ -219,7 +219,7 @@ pub(crate) enum Write {
     /// once, whatever a scan has found.
     Handled(Slot),
     Receipt(Address, Arc<str>, Receipt),
-    /// Only a purge deletes a receipt, and its key writes none meanwhile.
+    /// Applied after the new receipts of its batch, whatever their order.
     DeleteReceipt(Address, Arc<str>),
     Failure(MessageId, Option<Failure>),
     Dead(MessageId, Option<Dead>),

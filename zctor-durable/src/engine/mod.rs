@@ -8,7 +8,6 @@
 
 pub(crate) mod clock;
 mod commit;
-pub(crate) mod exits;
 pub(crate) mod holds;
 pub(crate) mod hook;
 pub(crate) mod ids;

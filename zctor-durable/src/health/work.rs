@@ -75,6 +75,8 @@ impl KindFacts<'_> {
         if problems.is_empty() && !is_held_up {
             problems.extend(self.late_timers().map(|problem| (TIMERS, problem)));
         }
+        let paused = self.parts.errands.problem(self.kind);
+        problems.extend(paused.map(|problem| (ROWS, problem)));
         problems.extend(backlog.map(|problem| (BACKLOG, problem)));
         problems.extend(
             self.waiting_callers()

@@ -22,6 +22,11 @@
 //! - If a node dies during a cooldown, the message was not the cause. Its cooldowns then last 8 s.
 //! - A poison message mostly ends its process immediately. If the last probe has run for a while, its
 //!   crash counts only once the cooldowns have grown to 15 s.
+//!
+//! An errand is never given up, so it needs less proof. After its first crash it gets a probe, and after each
+//! further crash a longer pause: see [`ErrandRecord`].
+
+use serde::{Deserialize, Serialize};
 
 use crate::backend::delivery::Waiting;
 use crate::backend::records::{Failure, RunningOn};
@@ -42,7 +47,7 @@ const CONCLUSIVE_UPTIME: Millis = 15_000;
 
 const MAX_COOLDOWN: Millis = 5 * 60 * 1_000;
 
-/// The limits of a periodic timer's pause after a tick that has kept ending the process.
+/// The limits of the pause of a periodic timer or an errand that has kept ending the process.
 const MIN_PAUSE: Millis = 60 * 1_000;
 const MAX_PAUSE: Millis = 24 * 60 * 60 * 1_000;
 
@@ -175,4 +180,86 @@ pub(crate) fn summary(row: Option<&Failure>, crashes: u32) -> (u32, String) {
         "the process has ended during {during}, for example by a stack overflow or for lack of memory"
     );
     (attempts, error)
+}
+
+/// Each probe of an errand is isolated like the probe of a message with so many crashes.
+pub(super) const ERRAND_ISOLATION: u32 = 2;
+
+/// A record keeps several releases, or two of them would try its errand in turns during a rollout.
+const KEPT_RELEASES: usize = 8;
+
+/// After the failed probes of so many errands with the same code, each further one halts that code for `HALT`.
+const MANY_ERRANDS: usize = 3;
+const HALT: Millis = 10 * 60 * 1_000;
+
+/// The crashes of an errand. Its JSON is a stored format.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct ErrandRecord {
+    crashes: u32,
+    /// The start of the last probe, and the hash of its state.
+    pub(super) begun: WallTime,
+    state: u64,
+    /// The probes that have crashed although the state had changed.
+    changes: u32,
+    /// The latest releases in which a probe has crashed.
+    releases: Vec<u64>,
+}
+
+impl ErrandRecord {
+    pub(super) fn first() -> ErrandRecord {
+        ErrandRecord {
+            crashes: 1,
+            ..ErrandRecord::default()
+        }
+    }
+
+    pub(super) fn has_failed_probe(&self) -> bool {
+        self.crashes > 1
+    }
+
+    /// Returns the time of its next probe. A change of the state may be a repair, but a busy key changes all the
+    /// time, so those pauses grow too.
+    pub(super) fn paused_until(&self, release: u64, state: u64) -> WallTime {
+        let pause = |step: u32| (MIN_PAUSE << (3 * step.min(4))).min(MAX_PAUSE);
+        if !self.releases.contains(&release) {
+            WallTime::MIN
+        } else if state == self.state {
+            self.begun
+                .saturating_add(pause(self.crashes.saturating_sub(2)))
+        } else {
+            self.begun.saturating_add(pause(self.changes) / 2)
+        }
+    }
+
+    /// Returns the record that stays if a probe crashes.
+    pub(super) fn after_probe(&self, release: u64, state: u64, begun: WallTime) -> ErrandRecord {
+        let others = self.releases.iter().copied().filter(|it| *it != release);
+        let has_changed = self.has_failed_probe() && state != self.state;
+        ErrandRecord {
+            crashes: self.crashes.saturating_add(1),
+            begun,
+            state,
+            changes: self.changes.saturating_add(has_changed.into()),
+            releases: [release]
+                .into_iter()
+                .chain(others)
+                .take(KEPT_RELEASES)
+                .collect(),
+        }
+    }
+}
+
+/// Returns true if the code of these errands may be fatal for every key, so that finding each would take too
+/// many exits.
+pub(super) fn is_halted<'a>(
+    records: impl Iterator<Item = &'a ErrandRecord>,
+    release: impl Fn() -> u64,
+    now: WallTime,
+) -> bool {
+    let failed = Vec::from_iter(records.filter(|it| it.releases.contains(&release())));
+    failed.len() >= MANY_ERRANDS
+        && failed
+            .iter()
+            .any(|it| now.saturating_since(it.begun) < HALT)
 }

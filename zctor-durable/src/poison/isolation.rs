@@ -11,7 +11,7 @@ use crate::ids::MessageId;
 use crate::time::{Millis, Uptime, WallTime};
 
 /// The milliseconds between two looks at suspects that wait for the probes of others.
-const PAUSE: Millis = 20;
+pub(super) const PAUSE: Millis = 20;
 
 /// The uptime of a first probe includes at most this much of its wait for others. The next cooldown
 /// would else grow with the number of harmless suspects. Later probes include all of it, so that kills

@@ -14,7 +14,6 @@ use zctor::extend::guard::lock;
 use super::filling::Filling;
 use super::progress::{Progress, trusts_marks};
 use super::tables::Tables;
-use super::upgrades::{PAUSED, UpgradePause};
 use crate::backend::records::{StateRow, Write};
 use crate::backend::roster::Shards;
 use crate::backend::table::layout::Cells;
@@ -26,6 +25,7 @@ use crate::engine::tenure::TenureByShard;
 use crate::engine::transaction::{Chain, Lost};
 use crate::error::StoreError;
 use crate::format::json::shard_of;
+use crate::poison::errands::Errands;
 
 const MIN_PAUSE: Duration = Duration::from_millis(10);
 
@@ -43,17 +43,17 @@ pub(crate) type Compute =
 /// Starts a task for each view. They call the user's code, so they run with the actors.
 pub(crate) fn spawn(
     system: &System,
-    engine: &Arc<Engine>,
+    errands: &Arc<Errands>,
     tables: &Tables,
     computer: &dyn Fn(usize) -> Compute,
 ) {
     for (at, view) in tables.views.iter().enumerate() {
         let filler = Filler {
-            engine: Arc::clone(engine),
+            engine: Arc::clone(&errands.engine),
             kind: view.filling.table.kind.as_str().into(),
             view: Arc::clone(&view.filling),
             compute: computer(at),
-            upgrades: UpgradePause::new(&view.filling.table),
+            errands: Arc::clone(errands),
             chunk: 4,
             backoff: MIN_PAUSE,
             shards: TenureByShard::new(),
@@ -82,7 +82,7 @@ struct Filler {
     kind: Arc<str>,
     view: Arc<Filling>,
     compute: Compute,
-    upgrades: UpgradePause,
+    errands: Arc<Errands>,
     chunk: usize,
     backoff: Duration,
     /// The shards that are in a pass, or have had one and wait for their bad keys.
@@ -141,29 +141,20 @@ impl Filler {
 
     /// Fills the shards that need it. Returns true if another round should follow soon.
     async fn round(&mut self, owned: &TenureByShard) -> Result<bool, StoreError> {
-        let Progress {
-            filled,
-            stamped,
-            begun,
-        } = Progress::read(&*self.engine.backend, &self.view.table).await?;
+        let Progress { filled, stamped } =
+            Progress::read(&*self.engine.backend, &self.view.table).await?;
         let mut new = owned.clone();
         new.retain(|shard, _| !filled.contains(*shard) || !stamped.contains(*shard));
         lock(&self.view.status).shards = new.len();
         self.has_shards();
         self.fill(self.bad_keys.keys().cloned().collect(), false)
             .await;
-        let was_interrupted = new
-            .keys()
-            .any(|shard| begun.contains(*shard) && !self.shards.contains_key(shard));
         if self.bad_keys.is_empty() {
             self.shards
                 .retain(|shard, _| !self.overflowed.remove(shard));
         }
         new.retain(|shard, _| !self.shards.contains_key(shard));
         if !new.is_empty() {
-            self.upgrades
-                .before_pass(&self.engine, &self.kind, was_interrupted)
-                .await?;
             // A shard that only lacks its stamp keeps its mark, so a view stays complete after an upgrade of zctor.
             self.mark(&new, filled, MarkChange::Begin).await?;
             self.shards.extend(new.clone());
@@ -206,9 +197,6 @@ impl Filler {
         self.backoff = MIN_PAUSE;
         let count = self.bad_keys.len();
         self.set_error(self.bad_keys.values().next().map(|first| {
-            if first.ends_with(PAUSED) {
-                return first.clone();
-            }
             format!("{first}; mend the view, the type or the stored state ({count} so far, and other keys continue)")
         }));
     }

@@ -4,7 +4,7 @@
 //! them. `view.rs` computes the rows of each changed state, and `fill.rs` those of states that were stored
 //! before the view. `open.rs` takes part in each commit. `read.rs` is the typed read, on top of `paging.rs`.
 //! `renamed.rs` reports a column that seems renamed, and `progress.rs` reads which shards are filled.
-//! `omitted.rs` has the keys that are too large for a view's table, and `upgrades.rs` prevents a crash loop.
+//! `omitted.rs` has the keys that are too large for a view's table.
 //!
 //! Each database has its statements in `backend/`, and `api/append.rs` gives the context its method.
 
@@ -19,5 +19,4 @@ pub(crate) mod progress;
 pub(crate) mod read;
 mod renamed;
 pub(crate) mod tables;
-mod upgrades;
 pub(crate) mod view;

@@ -13,8 +13,6 @@ pub(crate) struct Progress {
     pub(crate) filled: Shards,
     /// The shards with a current stamp. Earlier releases keep none, so their version is unknown.
     pub(super) stamped: Shards,
-    /// The shards whose pass for this version has begun, and may not have ended.
-    pub(super) begun: Shards,
 }
 
 impl Progress {
@@ -37,16 +35,12 @@ impl Progress {
             .filter(|stamp| Some(&stamp.signature) != expected.as_ref());
         let others = Shards::from_iter(others.map(|stamp| stamp.shard));
         let current = stamps.iter().filter(|stamp| stamp.is_current);
-        let begun = stamps
-            .iter()
-            .filter(|stamp| !stamp.is_current && !others.contains(stamp.shard));
         Ok(Progress {
             filled: marked
                 .iter()
                 .filter(|shard| !others.contains(*shard))
                 .collect(),
             stamped: current.map(|stamp| stamp.shard).collect(),
-            begun: begun.map(|stamp| stamp.shard).collect(),
         })
     }
 }

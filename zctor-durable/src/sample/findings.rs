@@ -38,7 +38,7 @@ pub(super) struct Sample {
 #[derive(Default)]
 pub(super) struct Results {
     pub(super) checked: usize,
-    /// The status of a sample that was skipped or has failed.
+    /// The status of a sample that has failed.
     pub(super) unchecked: Option<&'static str>,
     /// The keys of each cause, with their errors.
     pub(super) mismatches: BTreeMap<Cause, BTreeMap<Address, String>>,
@@ -68,7 +68,7 @@ impl Samples {
         lock(&self.0).retain(|other| !Arc::ptr_eq(other, sample));
     }
 
-    /// Adds rows instead of problems, so that a killed process raises no alarm.
+    /// Adds rows instead of problems, so that a past outage raises no alarm.
     pub(crate) fn describe_unchecked(&self, report: &mut Report) {
         let samples = lock(&self.0).clone();
         for sample in samples {

@@ -1,12 +1,9 @@
 //! The task that takes the sample of one enum, and later notices repairs.
 //!
-//! The user's code may end the process for some state, and that must not repeat at each start. So the one
-//! process of a store takes no sample after an unclean exit. A node of a shared store checks only keys of
-//! its own shards, and only if no node of the enum was lost recently. A node that dies of a key keeps that
-//! key's shard until its fence is revoked, so the next owner always learns of the loss.
+//! The user's code may end the process for some state, so the first check of each key is an errand: see
+//! `poison/`. Only a key's owner may record an errand, so a node checks only the keys of its own shards.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -17,12 +14,12 @@ use super::findings::{Sample, Samples};
 use super::keys;
 use super::record::{Cause, Checker, MAX_BYTES, Mismatch, PAUSE};
 use crate::backend::records::Address;
-use crate::engine::exits::follows_unclean_exit;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::format::json::shard_of;
-use crate::ids::IdClock;
+use crate::poison::errands::{Denial, Errands};
+use crate::poison::work::Work;
 use crate::rows::tables::Tables;
 
 const PAUSE_PER_KEY: Duration = Duration::from_millis(1);
@@ -31,9 +28,6 @@ const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(10);
 /// How long a sample waits for further shards, or for a failing database.
 const MAX_DURATION: Duration = Duration::from_secs(5 * 60);
 
-const PAUSE_AFTER_LOSS: Duration = Duration::from_secs(10);
-
-const SKIPPED: &str = "not checked, because a process has vanished without a shutdown; `Store::check` or a later start checks them";
 const FAILED: &str =
     "not checked, because the database kept failing; `Store::check` or the next start checks them";
 
@@ -48,20 +42,22 @@ const MAX_REPAIR_PAUSE: Duration = Duration::from_secs(5 * 60);
 /// Starts the task. It calls the user's code, so it runs with the actors.
 pub(crate) fn spawn(
     system: &System,
-    engine: &Arc<Engine>,
+    errands: &Arc<Errands>,
     samples: &Arc<Samples>,
-    kind: &Arc<str>,
     name: &'static str,
     tables: &Arc<Tables>,
     checker: Checker,
 ) {
+    let Errands { engine, kind, .. } = &**errands;
     let samples = Arc::clone(samples);
     let mut sampler = Sampler {
         engine: Arc::clone(engine),
         kind: Arc::clone(kind),
         sample: samples.add(name, tables),
         checker,
+        errands: Arc::clone(errands),
         waiting: Vec::new(),
+        has_paused_keys: false,
         logged: BTreeSet::new(),
         started: engine.system.now(),
     };
@@ -82,8 +78,11 @@ struct Sampler {
     kind: Arc<str>,
     sample: Arc<Sample>,
     checker: Checker,
+    errands: Arc<Errands>,
     /// The chosen keys that have no verdict yet.
     waiting: Vec<Arc<str>>,
+    /// True if the last round was not allowed to check some key.
+    has_paused_keys: bool,
     logged: BTreeSet<Cause>,
     started: Instant,
 }
@@ -91,14 +90,7 @@ struct Sampler {
 impl Sampler {
     async fn take_sample(&mut self) -> Result<(), StoreError> {
         self.waiting = self.choose_keys().await?;
-        while self.check_keys().await?.is_break() {
-            self.report_unchecked(SKIPPED);
-            if !self.lost_node_returns().await {
-                break;
-            }
-            lock(&self.sample.results).unchecked = None;
-        }
-        Ok(())
+        self.check_keys().await
     }
 
     async fn choose_keys(&mut self) -> Result<Vec<Arc<str>>, StoreError> {
@@ -112,46 +104,28 @@ impl Sampler {
         Ok(Vec::new())
     }
 
-    /// Waits for a node that was only frozen. It gives up long before a new loss is forgotten, because a
-    /// sample that has ended a process would otherwise end its successor too.
-    async fn lost_node_returns(&mut self) -> bool {
-        let engine = Arc::clone(&self.engine);
-        while engine.is_shared()
-            && !engine.is_stopping()
-            && engine.since(self.started) < MAX_DURATION
-        {
-            let _ = self.forget_repaired(0).await;
-            engine.system.sleep(PAUSE_AFTER_LOSS).await;
-            if let Ok(false) = follows_unclean_exit(&engine, &self.kind).await {
-                return true;
-            }
-        }
-        false
-    }
-
     /// Repeats `round`, and returns its last result.
-    async fn check_keys(&mut self) -> Result<ControlFlow<()>, StoreError> {
+    async fn check_keys(&mut self) -> Result<(), StoreError> {
         let engine = Arc::clone(&self.engine);
         let begun = engine.system.now();
         let has_time = || !engine.is_stopping() && engine.since(begun) < MAX_DURATION;
-        if engine.is_shared() && !self.waiting.is_empty() {
-            // The next heartbeat stores the clock, which dates a loss even if the enum starts long after its store.
-            engine.ids.pass(IdClock::at(engine.now()));
-        }
-        let mut result = Ok(ControlFlow::Continue(()));
+        let mut result = Ok(());
         while has_time() && !self.waiting.is_empty() && self.has_budget(0) {
             // The keys of other nodes keep this loop running for minutes, and a repair must show sooner.
             let _ = self.forget_repaired(0).await;
             engine.system.sleep(PAUSE).await;
             result = self.round().await;
-            lock(&self.sample.unwritten).clear();
-            self.log();
-            match result {
-                Ok(ControlFlow::Continue(())) => {}
-                Ok(ControlFlow::Break(())) => break,
-                Err(_) => engine.system.sleep(PAUSE_AFTER_ERROR).await,
+            if result.is_err() {
+                engine.system.sleep(PAUSE_AFTER_ERROR).await;
             }
         }
+        result
+    }
+
+    async fn round(&mut self) -> Result<(), StoreError> {
+        let result = self.check_owned_keys().await;
+        lock(&self.sample.unwritten).clear();
+        self.log();
         result
     }
 
@@ -164,28 +138,37 @@ impl Sampler {
         self.checker.bytes < MAX_BYTES && self.mismatches() + suspects < MAX_MISMATCHES
     }
 
-    /// Checks the waiting keys that this node owns now. Breaks after an unclean exit.
-    async fn round(&mut self) -> Result<ControlFlow<()>, StoreError> {
+    /// Checks the waiting keys that this node owns now.
+    async fn check_owned_keys(&mut self) -> Result<(), StoreError> {
         let engine = Arc::clone(&self.engine);
         let shards = engine.owned.of(&self.kind);
         let owned = Vec::from_iter(self.waiting.iter().filter_map(|key| {
             let address = Address::new(Arc::clone(&self.kind), Arc::clone(key));
             Some((address, shards.tenure(shard_of(key))?))
         }));
-        if owned.is_empty() || engine.is_stopping() {
-            return Ok(ControlFlow::Continue(()));
-        }
-        if follows_unclean_exit(&engine, &self.kind).await? {
-            return Ok(ControlFlow::Break(()));
-        }
+        let errands = Arc::clone(&self.errands);
+        let mut has_paused_keys = false;
         self.checker.forget_marks();
         let mut suspects = Vec::new();
         for (key, tenure) in owned {
             if engine.is_stopping() || tenure.is_over() || !self.has_budget(suspects.len()) {
                 continue;
             }
+            let attempt = match errands
+                .begin(Work::Sample, &[(Arc::clone(&key.key), tenure)])
+                .await
+            {
+                Ok(attempt) => attempt,
+                Err(Denial::Paused(_) | Denial::Halted(_)) => {
+                    has_paused_keys = true;
+                    continue;
+                }
+                Err(Denial::Failed(_)) if tenure.is_over() => continue,
+                Err(Denial::Failed(error)) => return Err(error),
+            };
             lock(&self.sample.unwritten).insert(key.clone());
             let mismatches = self.checker.check(&*engine.backend, &key).await?;
+            attempt.returned();
             if mismatches.is_empty() {
                 self.settle(&key, mismatches);
             } else {
@@ -193,13 +176,14 @@ impl Sampler {
             }
             engine.system.sleep(PAUSE_PER_KEY).await;
         }
+        self.has_paused_keys = has_paused_keys;
         if !suspects.is_empty() {
             engine.system.sleep(PAUSE).await;
         }
         for (key, tenure, mismatches) in suspects {
             self.confirm(&key, tenure, &mismatches).await?;
         }
-        Ok(ControlFlow::Continue(()))
+        Ok(())
     }
 
     /// Keeps the mismatches that a second look finds too, unless someone may have written the key meanwhile.
@@ -258,13 +242,16 @@ impl Sampler {
     async fn follow_repairs(&mut self) {
         let engine = Arc::clone(&self.engine);
         let mut turn = 0;
-        while self.mismatches() > 0 && !engine.is_stopping() {
+        while (self.mismatches() > 0 || self.has_paused_keys) && !engine.is_stopping() {
             if self.sample.requests.take_all().await.is_empty() {
                 return;
             }
             let begun = engine.system.now();
             // After an error, the findings stay until the next report.
             let _ = self.forget_repaired(turn).await;
+            if self.has_paused_keys {
+                let _ = self.round().await;
+            }
             turn += 1;
             let pause = engine.since(begun) * REPAIR_PAUSE_FACTOR;
             engine

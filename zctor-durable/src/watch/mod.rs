@@ -4,7 +4,7 @@
 //! `client/` is the side of the watchers, and `owner/` the side of the key. Each is one task, which starts
 //! with the first watch. They exchange the messages of `protocol.rs`, even within one process. Begin there.
 //!
-//! Nothing is stored. The owner may forget a subscription at any time, because its client then subscribes
+//! No watch is stored. The owner may forget a subscription at any time, because its client then subscribes
 //! again, and each subscription begins with a linearizable read. That read also keeps the values in order
 //! from one owner to the next.
 

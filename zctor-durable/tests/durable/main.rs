@@ -11,6 +11,7 @@ mod bad_files;
 mod chores;
 mod crashes;
 mod dead_letters;
+mod errands;
 mod error_kinds;
 mod fairness;
 mod faults;

@@ -1,5 +1,6 @@
 //! An actor whose messages are lists of steps, so that one enum serves most tests.
 
+use std::cell::RefCell;
 use std::io;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
@@ -75,10 +76,22 @@ pub enum Step {
         keys: u32,
         bytes: usize,
     },
-    Ballast(String),
+    Ballast(#[serde(deserialize_with = "decode_ballast")] String),
     /// Ends the process, as a stack overflow would.
     Crash,
     CrashIfBroken,
+}
+
+thread_local! {
+    /// The process that ends when it decodes a `Step::Ballast`.
+    pub static ENDED_BY_BALLAST: RefCell<Option<zctor::sim::SimNode>> = const { RefCell::new(None) };
+}
+
+fn decode_ballast<'de, D: serde::Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    if let Some(node) = ENDED_BY_BALLAST.with_borrow(Clone::clone) {
+        node.kill();
+    }
+    String::deserialize(from)
 }
 
 pub fn tell(key: &str, steps: &[Step]) -> Step {
@@ -138,6 +151,8 @@ pub enum Sight {
     /// So many bytes for each line.
     Bytes(usize),
     Timer(String),
+    /// Ends the process if the number of lines is odd.
+    CrashIfOdd,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -239,7 +254,12 @@ impl NotebookActor for NotebookState {
         Ok(match at {
             Sight::Line(index) => self.lines.get(index).ok_or(count)?.to_string(),
             Sight::EvenCount if count % 2 == 1 => panic!("as ordered"),
-            Sight::EvenCount => count.to_string(),
+            Sight::CrashIfOdd if count % 2 == 1 => {
+                let world = ctx.resource::<Arc<World>>();
+                world.kill.get().expect("the test has set it")(&ctx.system());
+                String::new()
+            }
+            Sight::EvenCount | Sight::CrashIfOdd => count.to_string(),
             Sight::Random => ctx.random().to_string(),
             Sight::Bytes(bytes) => self
                 .lines

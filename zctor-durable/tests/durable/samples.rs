@@ -11,6 +11,7 @@ use zctor_durable::Row;
 use zctor_durable::prelude::*;
 use zctor_durable::serde_json::json;
 
+use crate::errands::exits_in;
 use crate::nodes::fleet::{Fleet, on_fleet_once, on_fleets};
 use crate::rig::{Rig, in_memory_once, on_both, on_file};
 use crate::rows::shelf::{self, Bare, CURSED, Edit, Next, Shelf, ShelfState, edit};
@@ -288,22 +289,15 @@ fn repair_shows_while_the_sample_waits_for_other_shards() {
     });
 }
 
-fn is_skipped(system: &System) -> bool {
-    format!("{:?}", zctor_health::collect(system)).contains("not checked, because a process")
-}
-
 #[test]
-fn sample_after_a_kill_is_shown_as_skipped_without_an_alarm() {
+fn sample_is_taken_after_a_kill() {
     in_memory_once(async |rig| {
         shelf::start_upgraded(&stocked(&rig).await, &[1, 2]).await;
         rig.sleep(10 * SECOND).await;
         rig.node.kill();
         rig.node.restart();
         let _shelves = upgrade(&rig.open().await, || vec![3]).await;
-        assert_eq!(problems(&rig).await, [""; 0]);
-        assert!(is_skipped(&rig.node.system()));
-        rig.sleep(31 * MINUTE).await;
-        assert!(is_skipped(&rig.node.system()));
+        assert_eq!(problems(&rig).await, [STALE]);
     });
 }
 
@@ -319,7 +313,7 @@ fn sample_that_an_outage_has_prevented_is_shown() {
 }
 
 #[test]
-fn sample_continues_when_a_frozen_node_returns() {
+fn sample_is_taken_beside_a_frozen_node() {
     on_fleet_once(async |fleet| {
         stock(&fleet.join("a").await).await;
         refill(&fleet, "a").await;
@@ -327,55 +321,39 @@ fn sample_continues_when_a_frozen_node_returns() {
         fleet.sim.node("a").freeze();
         let _shelves = upgrade(&store, || vec![3]).await;
         fleet.sleep(20 * SECOND).await;
-        assert!(is_skipped(&fleet.system("b")));
-        fleet.sim.node("a").thaw();
-        fleet.sleep(30 * SECOND).await;
         assert_eq!(problems_of(&fleet, "b"), [STALE]);
-        assert!(!is_skipped(&fleet.system("b")));
     });
 }
 
-async fn start_fatal(store: &Store, node: SimNode) {
+async fn start_fatal(store: &Store, node: SimNode) -> Durable<Shelf> {
     let fatal = move || {
         node.kill();
         Vec::new()
     };
-    upgrade(store, fatal).await;
+    upgrade(store, fatal).await
 }
 
 #[test]
-fn fatal_upgrade_ends_one_start() {
+fn key_whose_sample_is_fatal_is_named_until_it_is_purged() {
     on_both(async |rig| {
-        start_fatal(&refilled(&rig).await, rig.node.clone()).await;
-        rig.sleep(10 * SECOND).await;
-        assert!(!rig.node.is_alive());
-        rig.node.restart();
-        start_fatal(&rig.open().await, rig.node.clone()).await;
-        rig.sleep(10 * SECOND).await;
-        assert!(rig.node.is_alive());
+        let shelves = shelf::start::<Shelf>(&rig.open().await).await;
+        edit(&shelves, 1, &[Edit::Dust]).await;
+        rig.stop().await;
+        shelf::start_upgraded(&rig.open().await, &[]).await;
+        rig.sleep(5 * SECOND).await;
+        rig.stop().await;
+        let start = async || start_fatal(&rig.open().await, rig.node.clone()).await;
+        let (exits, shelves) = exits_in(&rig, 30 * SECOND, start).await;
+        assert_eq!(exits, 3);
+        let problem = "the process has ended repeatedly during the sample of Shelf[1]";
+        assert_eq!(rig.problems().await, [problem]);
+        shelves.purge(1).await.unwrap();
+        assert_eq!(problems(&rig).await, [""; 0]);
     });
 }
 
 #[test]
-fn fatal_upgrade_in_a_filling_ends_one_start_and_is_tried_again_later() {
-    on_both(async |rig| {
-        start_fatal(&stocked(&rig).await, rig.node.clone()).await;
-        rig.sleep(10 * SECOND).await;
-        assert!(!rig.node.is_alive());
-        rig.node.restart();
-        start_fatal(&rig.open().await, rig.node.clone()).await;
-        rig.sleep(10 * SECOND).await;
-        assert_eq!(rig.problems().await, ["the view `items` cannot be filled"]);
-        rig.node.kill();
-        rig.node.restart();
-        let shelves = upgrade(&rig.open().await, || vec![3]).await;
-        rig.sleep(620 * SECOND).await;
-        assert!(shelf::is_complete(&shelves).await);
-    });
-}
-
-#[test]
-fn fatal_upgrade_of_one_key_ends_one_of_three_nodes_once() {
+fn fatal_upgrade_of_one_key_causes_few_exits_among_three_nodes() {
     for (delay, is_filled) in [(SECOND, false), (SECOND, true), (12 * SECOND, true)] {
         on_fleets(5, async |fleet| {
             edit(
@@ -395,7 +373,7 @@ fn fatal_upgrade_of_one_key_ends_one_of_three_nodes_once() {
                 start(name).await;
             }
             let mut exits = 0;
-            let end = fleet.sim.elapsed() + 24 * SECOND;
+            let end = fleet.sim.elapsed() + 48 * SECOND;
             while fleet.sim.elapsed() < end {
                 fleet.sleep(delay).await;
                 for name in names
@@ -406,7 +384,8 @@ fn fatal_upgrade_of_one_key_ends_one_of_three_nodes_once() {
                     start(name).await;
                 }
             }
-            assert_eq!(exits, 1);
+            // The filling and the sample each have their own count.
+            assert!((3..=5).contains(&exits), "{exits}");
         });
     }
 }

@@ -48,6 +48,7 @@ pub(super) async fn purge(
     }
     // No receipt may go before the state, or a repeated request could be applied twice.
     purged.had_state = stage_deletion(&mut edit).await?;
+    edit.writes.extend(edit.parts.errands.erase(key).await?);
     remove_receipts(&mut edit).await?;
     edit.parts.delivery.unreadable.clear(key, Record::State);
     Ok(())

@@ -18,7 +18,8 @@ use crate::engine::tenure::TenureByShard;
 use crate::engine::transaction::Lost;
 use crate::error::StoreError;
 use crate::format::json::shard_of;
-use crate::rows::upgrades::PAUSED;
+use crate::poison::errands::{Attempt, Denial, Errands};
+use crate::poison::work::Work;
 
 /// The keys that one read lists.
 const SCAN: usize = 1_024;
@@ -103,8 +104,25 @@ impl Filler {
         while !keys.is_empty() && self.has_shards() {
             let mut chunk = keys.split_off(keys.len().saturating_sub(self.chunk));
             chunk.retain(|key| self.shards.contains_key(&shard_of(key)));
+            let (errands, shards) = (Arc::clone(&self.errands), self.shards.clone());
+            // The search for orphans runs none of the user's code.
+            let attempt = if only_orphans {
+                Ok(Attempt::default())
+            } else {
+                begin(&errands, &self.view.table, &shards, &mut chunk, &mut keys).await
+            };
             let (system, begun) = (self.engine.system.clone(), self.engine.system.now());
-            let result = self.fill_chunk(&chunk, only_orphans).await;
+            let result = match attempt {
+                Ok(attempt) => self.fill_chunk(&chunk, only_orphans, attempt).await,
+                Err(Denial::Paused(error)) => {
+                    for key in &chunk {
+                        self.note_bad_key(Arc::clone(key), error.clone());
+                    }
+                    Ok(chunk.len())
+                }
+                Err(Denial::Halted(error)) => Err(StoreError::unavailable(error)),
+                Err(Denial::Failed(error)) => Err(error),
+            };
             let outdated = self.view.take_outdated();
             match result {
                 Ok(done) => {
@@ -130,6 +148,7 @@ impl Filler {
         &mut self,
         keys: &[Arc<str>],
         only_orphans: bool,
+        attempt: Attempt<'_>,
     ) -> Result<usize, StoreError> {
         let table = Arc::clone(&self.view.table);
         let values = Vec::from_iter(keys.iter().map(|key| table.key_value(key)));
@@ -156,9 +175,6 @@ impl Filler {
             let rows = match found {
                 Found::Actor(None, _) => Ok(Vec::new()),
                 _ if only_orphans => continue,
-                Found::Actor(Some(state), _) if self.upgrades.delays(&self.engine, &state) => {
-                    Err(PAUSED.to_owned())
-                }
                 Found::Actor(Some(state), _) => (self.compute)(&state, &key),
                 Found::Unreadable(error) => Err(unreadable(&error)),
                 Found::Receipt(_) | Found::ReceiptIds(_) => {
@@ -184,6 +200,7 @@ impl Filler {
                 (Err(error), _) => bad_keys.push((address.key, error)),
             }
         }
+        attempt.returned();
         let count = writes
             .iter()
             .filter(|it| matches!(it, Write::Fill(..)))
@@ -201,17 +218,44 @@ impl Filler {
         self.chunk = (done * CHUNK_BYTES / bytes.max(1)).clamp(1, MAX_CHUNK.min(4 * self.chunk));
         self.bad_keys.retain(|key, _| !keys[..done].contains(key));
         for (key, error) in bad_keys {
-            if self.bad_keys.len() < MAX_BAD_KEYS {
-                let error = format!("{}: {error}", self.address(&key));
-                self.bad_keys.insert(key, error);
-            } else {
-                self.overflowed.insert(shard_of(&key));
-            }
+            let error = format!("{}: {error}", self.address(&key));
+            self.note_bad_key(key, error);
         }
         Ok(done)
+    }
+
+    fn note_bad_key(&mut self, key: Arc<str>, error: String) {
+        if self.bad_keys.len() < MAX_BAD_KEYS || self.bad_keys.contains_key(&key) {
+            self.bad_keys.insert(key, error);
+        } else {
+            self.overflowed.insert(shard_of(&key));
+        }
     }
 
     fn address(&self, key: &Arc<str>) -> Address {
         Address::new(Arc::clone(&self.kind), Arc::clone(key))
     }
+}
+
+/// Begins the attempt of a chunk, whose keys are all in `shards`. If it has a suspect, the others move to `later`.
+async fn begin<'a>(
+    errands: &'a Errands,
+    view: &Table,
+    shards: &'a TenureByShard,
+    chunk: &mut Vec<Arc<str>>,
+    later: &mut Vec<Arc<str>>,
+) -> Result<Attempt<'a>, Denial> {
+    let work = Work::Fill(view);
+    let owned = Vec::from_iter(
+        chunk
+            .iter()
+            .map(|key| (Arc::clone(key), &shards[&shard_of(key)])),
+    );
+    let Some(at) = errands.find_suspect(work, &owned).await? else {
+        return errands.begin(work, &owned).await;
+    };
+    let suspect = chunk.remove(at);
+    later.append(chunk);
+    chunk.push(suspect);
+    errands.begin(work, &owned[at..=at]).await
 }

@@ -11,6 +11,7 @@ use super::registry::Feeds;
 use crate::call::traffic::AllTraffic;
 use crate::engine::shared::Engine;
 use crate::format::body::Body;
+use crate::poison::paused::headline_of;
 
 /// A refusal is reported for this time.
 const RECENT: Duration = Duration::from_secs(10);
@@ -56,7 +57,9 @@ pub(super) fn register(
             .find_map(|feed| Some((&feed.query, feed.error()?)))
         {
             let (to, name) = (&query.to, plain(Body::parse(&query.body).variant()));
-            let problem = Problem::warning(format!("watches of {}::{name} fail", plain(&to.kind)));
+            let mut problem =
+                Problem::warning(format!("watches of {}::{name} fail", plain(&to.kind)));
+            problem.cause = headline_of(&error).map(str::to_owned);
             let detail = format!("{to}: {error} ({} in all)", failing.len());
             report.problem(CHECK, problem.detail(detail));
         }

@@ -3,6 +3,7 @@
 pub(crate) mod changes;
 pub(crate) mod publisher;
 pub(crate) mod run;
+pub(crate) mod screening;
 mod sessions;
 mod table;
 mod turns;

@@ -27,6 +27,8 @@ pub(super) enum OwnerEvent {
 pub(crate) struct Run {
     pub(crate) due: Due,
     events: Arc<Queue<OwnerEvent>>,
+    /// Gets a value when the user's code has returned.
+    pub(super) returned: Option<oneshot::Sender<()>>,
     took: Option<Duration>,
     result: Option<Content>,
 }
@@ -36,6 +38,7 @@ impl Run {
         Run {
             due,
             events,
+            returned: None,
             took: None,
             result: None,
         }
@@ -43,6 +46,9 @@ impl Run {
 
     /// Lets the key's next query run, while this one waits for a commit.
     pub(crate) fn ran(&mut self, took: Duration) {
+        if let Some(returned) = self.returned.take() {
+            let _ = returned.send(());
+        }
         if self.took.is_none() {
             self.took = Some(took);
             self.events
@@ -57,6 +63,9 @@ impl Run {
 
 impl Drop for Run {
     fn drop(&mut self) {
+        if matches!(self.result, None | Some(Content::Lost(_))) {
+            self.returned = None;
+        }
         self.ran(Duration::ZERO);
         let result = self.result.take().unwrap_or_else(|| Miss::dropped().into());
         let result = (result, self.took.unwrap_or_default());

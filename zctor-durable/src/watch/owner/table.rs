@@ -65,6 +65,8 @@ pub(crate) struct Due {
     pub(crate) is_read: bool,
     /// True if no other run is expected soon, so the key need not stay in memory.
     pub(crate) is_last: bool,
+    /// True if it has had no result on this node.
+    pub(super) is_first: bool,
     pub(super) number: u64,
 }
 
@@ -266,6 +268,7 @@ impl WatchedQueries {
             tenure,
             number,
             is_read,
+            is_first: entry.last.is_none(),
             is_last: is_last && !is_popular,
         }
     }
