@@ -295,6 +295,7 @@ interface StoredMessage extends KeyName {
   timer: string | null;
   bytes: number;
   json: string | null;
+  is_running?: boolean;
   due: number | null;
   period: number | null;
   attempts: number;

@@ -29,12 +29,13 @@ export function when(time, { answer, at }) {
 export function storedMessage(message, lookup, knownError) {
   const { id, kind, variant, role, timer, due, period, attempts, error, failed_at } = message;
   const next = due === null ? "as soon as possible" : when(due, lookup);
+  const progress = message.is_running ? "running" : [attempts ? "next due " : "due ", next];
   const facts = [
     ...ends(message, lookup),
     timer !== null && `named “${visible(timer)}”`,
     period !== null && `every ${span(period)}`,
     attempts > 0 && plural(attempts, "attempt"),
-    failed_at === null ? [attempts ? "next due " : "due ", next] : ["gave up ", when(failed_at, lookup)],
+    failed_at === null ? progress : ["gave up ", when(failed_at, lookup)],
     message.json === null && bytes(message.bytes),
   ].filter(Boolean);
   const tone = failed_at !== null ? "wrong" : error !== null ? "warning" : "info";
@@ -107,7 +108,7 @@ function buttons(message, { place, isLoading }) {
   return h(
     "div.tools",
     {},
-    (failed_at !== null || attempts > 0) && button("Retry now", retry),
+    (failed_at !== null || attempts > 0) && !message.is_running && button("Retry now", retry),
     (failed_at !== null || role !== "outcome") && button("Discard", discard),
   );
 }

@@ -164,7 +164,7 @@ impl Entity {
         let address = typed.address(name).map_err(Miss::of)?;
         // A repair may be waiting for the old pass.
         self.pass = None;
-        self.pass = Some(engine.holds.pass(&address, None, &engine.system).await);
+        self.pass = Some(engine.holds.pass(&address, &engine.system).await);
         // A read would miss a write of this key that is still on its way.
         if self.chain.has_open() || orphans.load(SeqCst) > 0 {
             engine.barrier().await;

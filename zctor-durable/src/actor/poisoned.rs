@@ -36,7 +36,7 @@ pub(super) fn divert(kind: &Arc<KindState>, tickets: &mut Vec<Ticket>) {
 async fn give_up(kind: Arc<KindState>, ticket: Ticket, crashes: u32) {
     let engine = &kind.engine;
     let (to, tenure) = (ticket.message.lane.to.clone(), Arc::clone(ticket.tenure()));
-    let hold = engine.holds.hold(&to, false, &engine.system).await;
+    let hold = engine.holds.hold(&to, &engine.system).await;
     engine.barrier().await;
     let found = engine.read(vec![Read::Actor(to.clone())]).await.pop();
     let (Some(Ok(Found::Actor(_, timers))), Ok(_permit)) = (found, tenure.enter()) else {

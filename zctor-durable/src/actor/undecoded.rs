@@ -101,7 +101,7 @@ impl Undecoded {
     /// The hold keeps a repair from answering too, and the key's tells in the order of their IDs.
     async fn expire_requests(&mut self, key: &Address) {
         let engine = &self.kind.engine;
-        let _hold = engine.holds.hold(key, false, &engine.system).await;
+        let _hold = engine.holds.hold(key, &engine.system).await;
         let mut staged = Staged::new(Arc::clone(&self.kind), key.clone(), Vec::new());
         for (ticket, error) in std::mem::take(&mut self.requests) {
             if !ticket.is_outdated(&engine.holds)

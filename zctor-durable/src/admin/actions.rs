@@ -1,4 +1,4 @@
-//! [`Admin`]: retries, discards and purges, each with a line in the log.
+//! [`Admin`]: retries and discards, each with a line in the log.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
@@ -12,21 +12,21 @@ use super::letters::{self, Letters};
 use super::repair::OnOwner;
 use super::repair::order::{Repair, Repaired};
 use super::report::{KeyReport, Locator, MessageRole, Purged};
-use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY, start_of_kind};
+use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY};
 use crate::backend::records::{Address, Message, Write};
 use crate::engine::shared::Engine;
 use crate::error::StoreError;
 use crate::format::body::{Body, MARKER};
 use crate::ids::MessageId;
 use crate::parts::Parts;
-use crate::time::Millis;
+use crate::time::{Millis, Uptime};
 
 /// A repair is repeated for so many milliseconds after its first failure, which outlasts a takeover.
 const PATIENCE: Millis = 15_000;
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// The messages of one read.
-const PAGE: usize = 128;
+pub(super) const PAGE: usize = 128;
 
 /// Fails if a text is no key of an enum.
 type CheckKey = fn(&str) -> Result<(), String>;
@@ -205,122 +205,22 @@ impl Admin {
         Ok(count)
     }
 
-    pub(crate) async fn purge(&self, key: &Address) -> Result<Purged, StoreError> {
-        let mut purged = Purged::default();
-        if let Err(error) = self.try_purge(key, &mut purged).await {
-            let tells = purged.discarded_tells;
-            let error = error.context(format_args!(
-                "the purge of {key} is incomplete, so repeat it (tells discarded so far: {tells})"
-            ));
-            self.engine.warn(format_args!("{error}"));
-            return Err(error);
-        }
-        self.engine.warn(format_args!("{key} was purged"));
-        Ok(purged)
-    }
-
-    async fn try_purge(&self, key: &Address, purged: &mut Purged) -> Result<(), StoreError> {
-        let mut running = Vec::new();
-        // The state must go after the requests (see `admin/repair/purge.rs`), but until then it can send more.
-        for keeps_state in [true, false] {
-            let last_id = self
-                .repeat(key, Repair::Purge { keeps_state }, purged)
-                .await?
-                .last_id;
-            running.clear();
-            for kind in self.lookup().summary(key.clone()).await?.kinds {
-                running.extend(self.withdraw_requests(key, kind, last_id).await?);
-            }
-            self.delete_dead_jobs(key, last_id).await?;
-        }
-        // These go last, because one may be the caller, which must be tried again after any earlier error.
-        for job in running {
-            if !self
-                .on_owner(&job.message.lane.to, Repair::Abandon(Locator::of(&job)))
-                .await?
-                .is_done
-            {
-                self.letters
-                    .take(&self.engine, job.message.id, letters::delete)
-                    .await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns the jobs that stay, because they are running.
-    async fn withdraw_requests(
+    pub(super) async fn on_owner(
         &self,
-        sender: &Address,
-        kind: Arc<str>,
-        last_id: MessageId,
-    ) -> Result<Vec<Listed>, StoreError> {
-        let (mut next, mut running) = (Some(start_of_kind(kind)), Vec::new());
-        while let Some(from) = next {
-            let mut page = self.lookup().sent(sender.as_sender(), from, PAGE).await?;
-            page.found.retain(|(_, id)| *id <= last_id);
-            for row in self.lookup().at(page.found, SHOWN_BODY).await? {
-                // With a slash in a tag, two enums can share the name of a lane.
-                let is_request = match Body::parse(&row.message.body).header.asker {
-                    Some(asker) => *asker.kind == *sender.kind,
-                    None => MessageRole::of(&row.message) == MessageRole::Job,
-                };
-                let withdraw = Repair::Withdraw(Locator::of(&row));
-                if is_request
-                    && self
-                        .on_owner(&row.message.lane.to, withdraw)
-                        .await?
-                        .is_running
-                {
-                    running.push(row);
-                }
-            }
-            next = page.next;
-        }
-        Ok(running)
-    }
-
-    /// A job may have become a dead letter before it was withdrawn.
-    async fn delete_dead_jobs(
-        &self,
-        sender: &Address,
-        last_id: MessageId,
-    ) -> Result<(), StoreError> {
-        let mut next = Some(MessageId::MIN);
-        while let Some(from) = next {
-            let page = self
-                .lookup()
-                .letters(LetterSearch {
-                    of: Some(sender.clone()),
-                    from,
-                    limit: PAGE,
-                    max_body: 0,
-                })
-                .await?;
-            let messages = page.found.iter().map(|letter| &letter.message);
-            let jobs = messages.filter(|message| {
-                message.id <= last_id && MessageRole::of(message) == MessageRole::Job
-            });
-            self.engine
-                .commit(None, jobs.map(|job| Write::Dead(job.id, None)).collect())
-                .await?;
-            next = page.next;
-        }
-        Ok(())
-    }
-
-    async fn on_owner(&self, key: &Address, repair: Repair) -> Result<Repaired, StoreError> {
+        key: &Address,
+        repair: Repair,
+    ) -> Result<Repaired, StoreError> {
         self.repeat(key, repair, &mut Purged::default()).await
     }
 
     /// Makes attempts on the key's owner, and adds up what they have purged.
-    async fn repeat(
+    pub(super) async fn repeat(
         &self,
         key: &Address,
         repair: Repair,
         purged: &mut Purged,
     ) -> Result<Repaired, StoreError> {
-        let (engine, mut first_failure) = (&self.engine, None);
+        let mut first_failure = None;
         loop {
             let result = (self.attempt)(key.clone(), repair.clone()).await;
             let result = result.and_then(|mut repaired| {
@@ -331,16 +231,23 @@ impl Admin {
                     .map(StoreError::unavailable)
                     .map_or(Ok(repaired), Err)
             });
-            let now = engine.uptime();
-            if result.is_ok()
-                || now - *first_failure.get_or_insert(now) >= PATIENCE
-                || engine.system.is_shutting_down()
-                || engine.is_closed()
-            {
+            if result.is_ok() || !self.pause(&mut first_failure).await {
                 return result;
             }
-            engine.system.sleep(PAUSE).await;
         }
+    }
+
+    /// Waits after a failure. Returns false if no further attempt should follow.
+    pub(super) async fn pause(&self, first_failure: &mut Option<Uptime>) -> bool {
+        let (engine, now) = (&self.engine, self.engine.uptime());
+        if now - *first_failure.get_or_insert(now) >= PATIENCE
+            || engine.system.is_shutting_down()
+            || engine.is_closed()
+        {
+            return false;
+        }
+        engine.system.sleep(PAUSE).await;
+        true
     }
 }
 

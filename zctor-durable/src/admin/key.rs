@@ -6,10 +6,10 @@ use std::sync::Arc;
 use zctor::extend::guard::plain;
 
 use super::report::{KeyReport, LISTED, MessageRole, StoredMessage, StoredState};
-use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY, start_of, start_of_kind};
+use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_BODY, SentJobs, start_of};
 use crate::backend::records::{Address, Lane, Message, Slot};
 use crate::error::StoreError;
-use crate::format::body::{MARKER, is_job_key};
+use crate::format::body::MARKER;
 use crate::format::json;
 use crate::ids::MessageId;
 use crate::time::WallTime;
@@ -61,13 +61,13 @@ pub(crate) async fn read(
     let mut is_truncated = slots.len() > LISTED || letters.next.is_some();
     // Detached jobs have no markers, and neither have the requests of a key that was deleted.
     for kind in summary.kinds {
-        let sent = store
-            .sent(key.as_sender(), start_of_kind(kind), LISTED + 1)
-            .await?;
-        is_truncated |= sent
-            .next
-            .is_some_and(|(lane, id)| is_job_key(&lane.to.key, id));
-        slots.extend(sent.found);
+        let Some(from) = store.start_of_asks(Arc::clone(&kind), now).await? else {
+            continue;
+        };
+        slots.extend(store.sent(key.as_sender(), from, LISTED + 1).await?.found);
+        let jobs = store.jobs(SentJobs::new(key, kind, LISTED + 1, 0)).await?;
+        is_truncated |= jobs.next.is_some();
+        slots.extend(jobs.found.iter().map(|job| job.message.slot()));
     }
     let requests = store.at(slots, SHOWN_BODY).await?;
     let tells = store

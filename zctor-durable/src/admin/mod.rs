@@ -1,7 +1,7 @@
 //! Looks at a store and repairs it, for the Rust API, the inspector and the program `zctor-durable`.
 //!
 //! `key.rs` and `causes.rs` only read, so they need no running node. `actions.rs` takes each change of a waiting
-//! message to the key's owner, where `repair/` makes it. Any node may change a dead letter.
+//! message to the key's owner, where `repair/` makes it. Any node may change a dead letter, or withdraw a job.
 
 pub(crate) mod actions;
 pub(crate) mod causes;
@@ -10,5 +10,7 @@ pub(crate) mod key;
 pub(crate) mod letters;
 #[cfg(feature = "postgres")]
 pub(crate) mod offline;
+mod purge;
 pub(crate) mod repair;
 pub(crate) mod report;
+pub(crate) mod withdrawal;

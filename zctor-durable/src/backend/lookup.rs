@@ -1,13 +1,15 @@
 //! [`Lookup`]: the reads behind the report of one key, its repairs and its purge.
 //!
-//! No index leads from a sender to its jobs, or from a key to its dead letters, because each commit would pay
-//! for it. So these two searches pass over a limited number of rows, and return where to continue.
+//! The index of senders leads from a key to its jobs. None leads to its asks or its dead letters, because each
+//! commit would pay for it. So these two searches pass over a limited number of rows, and return where to continue.
 
 use std::sync::Arc;
 
 use super::Answer;
 use super::delivery::Waiting;
-use super::records::{Address, Dead, Failure, Lane, Message, Slot};
+use super::jobs::CLAIMED;
+use super::records::{Address, Dead, Failure, Lane, Message, RunningOn, Slot};
+use crate::format::body::{is_job_key, job_key};
 use crate::ids::MessageId;
 use crate::time::WallTime;
 
@@ -34,6 +36,9 @@ pub(crate) trait Lookup: Send + Sync + 'static {
     fn messages(&self, from: Vec<Slot>, limit: usize, max_body: usize) -> Answer<Vec<Listed>>;
     /// Searches the tells to the kind of `from` for those in the lane `sender`.
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>>;
+    /// Returns jobs in the order of their keys, and other tells whose keys have that form. `next` is the `after` of
+    /// the next page.
+    fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>>;
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>>;
 }
 
@@ -83,6 +88,12 @@ impl Listed {
         }
     }
 
+    /// Returns the claim on a job, which may be abandoned.
+    pub(crate) fn claim(&self) -> Option<RunningOn> {
+        let record = self.failure.as_ref()?;
+        (record.due == CLAIMED && !record.lane.is_timer).then_some(record.running_on)
+    }
+
     pub(crate) fn is_whole(&self) -> bool {
         self.bytes <= self.message.body.len() as u64
     }
@@ -97,10 +108,52 @@ pub(crate) struct LetterSearch {
     pub(crate) max_body: usize,
 }
 
+/// A search for the jobs that one key has sent to one worker.
+#[derive(Clone, Debug)]
+pub(crate) struct SentJobs {
+    pub(crate) kind: Arc<str>,
+    pub(crate) sender: Arc<str>,
+    /// All results have higher keys.
+    pub(crate) after: Arc<str>,
+    pub(crate) limit: usize,
+    pub(crate) max_body: usize,
+    /// The database may leave out the jobs that lack this text in their first `max_body` bytes.
+    pub(crate) containing: Arc<str>,
+    /// True if a handler waits for it, so it must not queue behind a survey.
+    pub(crate) is_urgent: bool,
+}
+
+impl SentJobs {
+    pub(crate) fn new(sender: &Address, kind: Arc<str>, limit: usize, max_body: usize) -> SentJobs {
+        SentJobs {
+            kind,
+            sender: sender.as_sender(),
+            after: Arc::default(),
+            limit,
+            max_body,
+            containing: Arc::default(),
+            is_urgent: false,
+        }
+    }
+
+    pub(super) fn slot(&self, key: impl Into<Arc<str>>, id: MessageId) -> Slot {
+        let to = Address::new(Arc::clone(&self.kind), key);
+        (Lane::of_tells(to, Arc::clone(&self.sender)), id)
+    }
+
+    /// Returns the page with these sorted slots. `found` has the first message from each of them on.
+    pub(super) fn page(&self, slots: &[Slot], mut found: Vec<Listed>) -> Matches<Listed, Arc<str>> {
+        found.retain(|row| slots.binary_search(&row.message.slot()).is_ok());
+        let last = slots.last().filter(|_| slots.len() >= self.limit);
+        let next = last.map(|(lane, _)| Arc::clone(&lane.to.key));
+        Matches { found, next }
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Matches<T, P> {
     pub(crate) found: Vec<T>,
-    /// The first row that was not searched.
+    /// The position at which the search continues.
     pub(crate) next: Option<P>,
 }
 
@@ -137,6 +190,20 @@ pub(crate) fn start_of_kind(kind: Arc<str>) -> Slot {
 }
 
 impl dyn Lookup {
+    /// Returns the slot at which a search for asks to a kind begins, or None if no tell waits. In a worker it is
+    /// behind the jobs, where there are asks only if the enum once had keys.
+    pub(crate) fn start_of_asks(&self, kind: Arc<str>, now: WallTime) -> Answer<Option<Slot>> {
+        let first = self.sent(Arc::default(), start_of_kind(kind), 0);
+        Box::pin(async move {
+            Ok(first.await?.next.map(|(mut lane, id)| {
+                if is_job_key(&lane.to.key, id) {
+                    lane.to.key = job_key(now + 1, MessageId(0));
+                }
+                (lane, id)
+            }))
+        })
+    }
+
     /// Returns the messages in these slots that are still stored.
     pub(crate) fn at(&self, mut slots: Vec<Slot>, max_body: usize) -> Answer<Vec<Listed>> {
         slots.sort();

@@ -10,7 +10,7 @@ use zctor::extend::guard::plain;
 use super::erasures::Erasures;
 use super::losses;
 use super::pace::{Pace, sole_fence};
-use crate::admin::repair::edit::gave_up;
+use crate::admin::withdrawal::gave_up;
 use crate::backend::chores::{Erasure, Part, runners};
 use crate::backend::lookup::start_of_kind;
 use crate::backend::page::Page;

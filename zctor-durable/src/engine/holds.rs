@@ -1,6 +1,6 @@
 //! [`Holds`]: lets a repair change the rows of a key behind the back of its actor.
 //!
-//! A state in memory and a running job each have a [`Pass`]. A [`Hold`] revokes the pass of its key, waits for
+//! A state in memory has a [`Pass`]. A [`Hold`] revokes the pass of its key, waits for
 //! the handler that is using it, and gives out no new one until the repair is committed. Messages that the
 //! dispatcher has read earlier are then recognized by their *edition*, and read again.
 
@@ -24,7 +24,7 @@ const IN_USE: u8 = 1;
 const REVOKED: u8 = 2;
 
 /// None for a key that is held. The map is never iterated, so its random order has no effect.
-type Keys = HashMap<Address, Option<Arc<Flags>>>;
+type Keys = HashMap<Address, Option<Arc<AtomicU8>>>;
 
 pub(crate) struct Holds {
     keys: Mutex<Keys>,
@@ -32,11 +32,6 @@ pub(crate) struct Holds {
     editions: [AtomicU32; 1024],
     /// The highest ID of a tell that a repair has removed. An offer of it may still be on its way.
     last_removed: AtomicI64,
-}
-
-struct Flags {
-    bits: AtomicU8,
-    cancel: Mutex<Option<oneshot::Sender<()>>>,
 }
 
 impl Default for Holds {
@@ -81,17 +76,9 @@ impl Holds {
         }
     }
 
-    /// Returns a pass that is in use. A job has `cancel`, which gets a value if the job is discarded.
-    pub(crate) async fn pass(
-        self: &Arc<Self>,
-        of: &Address,
-        cancel: Option<oneshot::Sender<()>>,
-        system: &System,
-    ) -> Pass {
-        let flags = Arc::new(Flags {
-            bits: AtomicU8::new(IN_USE),
-            cancel: Mutex::new(cancel),
-        });
+    /// Returns a pass that is in use.
+    pub(crate) async fn pass(self: &Arc<Self>, of: &Address, system: &System) -> Pass {
+        let flags = Arc::new(AtomicU8::new(IN_USE));
         self.when_free(of, system)
             .await
             .insert(of.clone(), Some(Arc::clone(&flags)));
@@ -102,35 +89,17 @@ impl Holds {
         }
     }
 
-    /// Waits until no handler of the key can queue another transaction. With `spares_job`, returns None instead of
-    /// revoking the pass of a running job.
-    pub(crate) async fn hold<'a>(
-        &'a self,
-        of: &'a Address,
-        spares_job: bool,
-        system: &System,
-    ) -> Option<Hold<'a>> {
-        let revoked = {
-            let mut keys = self.when_free(of, system).await;
-            if spares_job
-                && matches!(keys.get(of), Some(Some(flags)) if lock(&flags.cancel).is_some())
-            {
-                return None;
-            }
-            keys.insert(of.clone(), None).flatten()
-        };
-        let hold = Hold {
-            holds: self,
-            of,
-            revoked,
-        };
-        while let Some(flags) = &hold.revoked
-            && flags.bits.fetch_or(REVOKED, SeqCst) & IN_USE != 0
+    /// Waits until no handler of the key can queue another transaction.
+    pub(crate) async fn hold<'a>(&'a self, of: &'a Address, system: &System) -> Hold<'a> {
+        let revoked = self.when_free(of, system).await.insert(of.clone(), None);
+        let hold = Hold { holds: self, of };
+        while let Some(Some(flags)) = &revoked
+            && flags.fetch_or(REVOKED, SeqCst) & IN_USE != 0
             && !system.has_ended()
         {
             system.sleep(PAUSE).await;
         }
-        Some(hold)
+        hold
     }
 }
 
@@ -138,22 +107,22 @@ impl Holds {
 pub(crate) struct Pass {
     holds: Arc<Holds>,
     of: Address,
-    flags: Arc<Flags>,
+    flags: Arc<AtomicU8>,
 }
 
 impl Pass {
     /// Keeps repairs out until [`leave`](Pass::leave). Returns false if the pass is revoked.
     pub(crate) fn enter(&self) -> bool {
         let enter = |bits| (bits & REVOKED == 0).then_some(IN_USE);
-        self.flags.bits.fetch_update(SeqCst, SeqCst, enter).is_ok()
+        self.flags.fetch_update(SeqCst, SeqCst, enter).is_ok()
     }
 
     pub(crate) fn leave(&self) {
-        self.flags.bits.fetch_and(!IN_USE, SeqCst);
+        self.flags.fetch_and(!IN_USE, SeqCst);
     }
 
     pub(crate) fn is_revoked(&self) -> bool {
-        self.flags.bits.load(SeqCst) & REVOKED != 0
+        self.flags.load(SeqCst) & REVOKED != 0
     }
 }
 
@@ -170,20 +139,6 @@ impl Drop for Pass {
 pub(crate) struct Hold<'a> {
     holds: &'a Holds,
     of: &'a Address,
-    revoked: Option<Arc<Flags>>,
-}
-
-impl Hold<'_> {
-    /// Cancels the job that is running under this key, if there is one.
-    pub(crate) fn cancel_job(&self) {
-        if let Some(cancel) = self
-            .revoked
-            .as_ref()
-            .and_then(|flags| lock(&flags.cancel).take())
-        {
-            let _ = cancel.send(());
-        }
-    }
 }
 
 impl Drop for Hold<'_> {

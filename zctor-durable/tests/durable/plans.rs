@@ -65,8 +65,10 @@ const PLANS: &[(&str, &[&str])] = &[
     ("SELECT due, scheduled", &["failures (rowid=?)"]),
     ("n.id = f.running_on", &["f (kind=? AND due=?)", "n (rowid=?)"]),
     ("due >= ? ORDER BY due, id", &["failures (kind=? AND due>?)"]),
-    ("key >= ? AND id = position", &["m (kind=? AND timer=? AND key>?)", "f (rowid=?)"]),
-    ("lane = ? AND id = position", &["m (kind=? AND lane=?)", "f (rowid=?)"]),
+    ("timer = 0 AND key >= ? AND id = position", &["m (kind=? AND timer=? AND key>?)", "f (rowid=?)"]),
+    ("lane = ? AND key >= ? AND id = position", &["m (kind=? AND lane=? AND key>?)", "f (rowid=?)"]),
+    ("AND lane = ?2 AND key > ?3", &["messages (kind=? AND lane=? AND key>?)"]),
+    ("AND +lane = ?2 AND key > ?3", &["messages (kind=? AND timer=? AND key>?)"]),
     ("ORDER BY lane DESC", &["messages (kind=? AND lane<?)"]),
     ("m.id = m.position", &["m (kind=? AND timer=? AND key=? AND lane=? AND position=?)", "f (rowid=?)"]),
     // Chores, whose pages end early too.

@@ -1,18 +1,14 @@
 //! [`Edit`]: the commits of one repair.
 
-use zctor::extend::guard::plain;
-
-use crate::admin::report::Locator;
+use crate::admin::withdrawal::{answerable, forget, gave_up};
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Message, Write};
 use crate::delivery::event::{Event, NewTells};
-use crate::delivery::unreadable::Record;
 use crate::engine::holds::Hold;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::Chain;
 use crate::error::StoreError;
-use crate::format::body::Body;
 use crate::parts::Parts;
 
 pub(super) struct Edit<'a> {
@@ -20,7 +16,7 @@ pub(super) struct Edit<'a> {
     pub(super) engine: &'a Engine,
     tenure: &'a Tenure,
     pub(super) key: &'a Address,
-    pub(super) hold: Hold<'a>,
+    _hold: Hold<'a>,
     /// For the next commit.
     pub(super) writes: Vec<Write>,
 }
@@ -39,7 +35,7 @@ impl<'a> Edit<'a> {
             engine: &parts.engine,
             tenure,
             key,
-            hold,
+            _hold: hold,
             writes: Vec::new(),
         }
     }
@@ -54,23 +50,12 @@ impl<'a> Edit<'a> {
         if row.failure.is_some() {
             self.writes.push(Write::Failure(message.id, None));
         }
-        self.parts.delivery.retries.forget(message);
-        self.parts
-            .delivery
-            .unreadable
-            .clear(self.key, Record::Message);
+        forget(self.parts, message);
     }
 
     /// Answers a request with `GaveUp`. Does nothing for a message that wants no answer.
     pub(super) async fn give_up(&mut self, row: &Listed, reason: &str) -> Result<(), StoreError> {
-        if Body::parse(&row.message.body).header.asker.is_none() {
-            return Ok(());
-        }
-        let whole = match row.is_whole() {
-            true => None,
-            false => Locator::of(row).find(&*self.engine.backend).await?,
-        };
-        let request = &whole.as_ref().unwrap_or(row).message;
+        let request = &answerable(self.engine, row).await?;
         self.writes.extend(gave_up(self.engine, request, reason));
         Ok(())
     }
@@ -98,25 +83,4 @@ impl<'a> Edit<'a> {
             self.parts.delivery.notify(&lane.to.kind, event);
         }
     }
-}
-
-/// Returns the write that answers a request with `GaveUp`, or None for a message that wants no answer.
-pub(crate) fn gave_up(engine: &Engine, request: &Message, reason: &str) -> Option<Write> {
-    let body = Body::parse(&request.body);
-    let asker = body.header.asker.as_ref()?;
-    let receiver = &request.lane.to;
-    let error = format!(
-        "`{}` of {receiver} has given up: {reason}",
-        plain(body.variant())
-    );
-    let mut filled = body.fill(Err(&error))?;
-    engine.traces.pass_on(body.message, &mut filled);
-    let to = Address::new(&*asker.kind, &*asker.key);
-    let answer = Message::tell(
-        receiver,
-        to,
-        engine.tell_id(),
-        Body::answer(request.id, &filled),
-    );
-    Some(Write::Message(answer.slot(), Some(answer)))
 }

@@ -2,7 +2,8 @@
 //!
 //! Each can be repeated, so its caller simply tries again after any failure.
 
-pub(crate) mod edit;
+mod edit;
+mod job;
 pub(crate) mod order;
 mod purge;
 
@@ -10,7 +11,8 @@ use std::sync::Arc;
 
 use self::edit::Edit;
 use self::order::{Repair, Repaired};
-use super::report::Purged;
+use super::report::{MessageRole, Purged};
+use super::withdrawal::has_claims;
 use crate::backend::Answer;
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Failure, Write};
@@ -18,6 +20,8 @@ use crate::engine::tenure::Tenure;
 use crate::error::StoreError;
 use crate::parts::Parts;
 use crate::time::WallTime;
+
+const DISCARDED: &str = "an operator has discarded it";
 
 /// Makes one attempt of a repair on the owner of its key.
 pub(crate) type OnOwner = Arc<dyn Fn(Address, Repair) -> Answer<Repaired> + Send + Sync>;
@@ -47,14 +51,7 @@ async fn run(
 ) -> Result<Repaired, StoreError> {
     let engine = &parts.engine;
     tenure.enter().map_err(StoreError::unavailable)?;
-    let spares_job = matches!(repair, Repair::Retry(_) | Repair::Withdraw(_));
-    let Some(hold) = engine.holds.hold(key, spares_job, &engine.system).await else {
-        return Ok(Repaired {
-            is_done: true,
-            is_running: true,
-            ..Repaired::default()
-        });
-    };
+    let hold = engine.holds.hold(key, &engine.system).await;
     let mut edit = Edit::begin(parts, tenure, key, hold).await;
     let (Repair::Retry(locator)
     | Repair::Discard(locator)
@@ -78,12 +75,16 @@ async fn run(
     let Some(row) = found.filter(|row| row.message.lane.to == *key) else {
         return Ok(Repaired::default());
     };
+    // A worker also claims the tells from a time when its enum had keys.
+    let is_job = MessageRole::of(&row.message) == MessageRole::Job || row.claim().is_some();
+    if is_job && has_claims(engine).await? {
+        return job::repair(edit, &row, &repair).await;
+    }
     match repair {
         Repair::Retry(_) => edit.writes.extend(due_now(&row, engine.now())),
         Repair::Discard(_) => {
-            edit.give_up(&row, "an operator has discarded it").await?;
+            edit.give_up(&row, DISCARDED).await?;
             edit.remove(&row);
-            edit.hold.cancel_job();
         }
         Repair::Withdraw(_) | Repair::Abandon(_) | Repair::Purge { .. } => edit.remove(&row),
     }
@@ -95,13 +96,18 @@ async fn run(
     })
 }
 
-fn due_now(row: &Listed, now: WallTime) -> [Write; 2] {
+fn due_now(row: &Listed, now: WallTime) -> Vec<Write> {
     let mut message = row.message.clone();
     let due = message.due.min(now);
     message.due = due;
     let failure = row.failure.clone().map(|old| Failure { due, ..old });
-    [
+    let mut writes = vec![
         Write::Message(message.slot(), Some(message)),
         Write::Failure(row.message.id, failure),
-    ]
+    ];
+    if !row.message.lane.is_timer {
+        // If its enum has become a worker, another node may have finished it.
+        writes.push(Write::Handled(row.message.slot()));
+    }
+    writes
 }

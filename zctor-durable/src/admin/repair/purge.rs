@@ -1,4 +1,4 @@
-//! Removes all that is stored under one key. `admin/actions.rs` withdraws the requests that it has sent.
+//! Removes all that is stored under one key. `admin/purge.rs` withdraws the requests that it has sent.
 
 use std::ops::Bound::{Included, Unbounded};
 use std::sync::Arc;

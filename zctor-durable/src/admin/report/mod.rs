@@ -5,7 +5,7 @@ mod fields;
 use serde::{Deserialize, Serialize};
 
 use crate::backend::lookup::{Listed, Lookup, WHOLE_BODY};
-use crate::backend::records::{Address, Lane, Message};
+use crate::backend::records::{Address, Lane, Message, RunningOn};
 use crate::backend::table::text::{hex, unhex};
 use crate::error::StoreError;
 use crate::format::body::{Body, is_job_key};
@@ -43,7 +43,7 @@ pub struct KeyReport {
     /// The dead letters to the key and from it.
     pub dead_letters: Vec<StoredMessage>,
     /// True if a list may be incomplete. Each has at most 100 messages, and only the store's first 100,000 dead
-    /// letters and each worker's first 100,000 jobs are searched.
+    /// letters are searched.
     pub is_truncated: bool,
 }
 
@@ -83,6 +83,9 @@ pub struct StoredMessage {
     /// Its fields as a JSON object, or None if it exceeds 64 KiB or is damaged. Bytes, and types that are
     /// stored as bytes, such as `Uuid` and `u128`, are hexadecimal strings.
     pub json: Option<String>,
+    /// True for a job whose attempt has begun on a node, and has no result yet. Nodes of 0.1.3 do not record that.
+    #[serde(default)]
+    pub is_running: bool,
     /// The time of a timer, or of the next attempt after a failure.
     pub due: Option<i64>,
     /// The milliseconds between the ticks of a periodic timer.
@@ -204,6 +207,7 @@ impl StoredMessage {
         let sender = Address::of_sender(&lane.name).filter(|_| timer.is_none());
         let (failed_at, error) = row.death.clone().unzip();
         let error = error.or_else(|| Some(row.failure.as_ref()?.error.to_string()));
+        let is_running = matches!(row.claim(), Some(RunningOn::Begun(_)));
         StoredMessage {
             id: hex(
                 &serde_json::to_vec(&Locator::of(row)).expect("it has only strings and numbers")
@@ -221,7 +225,8 @@ impl StoredMessage {
             json: (with_data && row.is_whole())
                 .then(|| fields::as_json(body.message))
                 .flatten(),
-            due: (message.due != WallTime::IMMEDIATELY).then_some(message.due.0),
+            is_running,
+            due: (message.due != WallTime::IMMEDIATELY && !is_running).then_some(message.due.0),
             period: message.period,
             attempts: message.attempts,
             error: error.filter(|error| !error.is_empty()),

@@ -4,7 +4,9 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use super::records::Records;
-use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
+use crate::backend::lookup::{
+    LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
+};
 use crate::backend::records::{Address, Message, Slot};
 use crate::ids::MessageId;
 use crate::time::WallTime;
@@ -58,6 +60,27 @@ impl Records {
             slots.map(|slot| Ok((slot.clone(), (slot.0.name == *sender).then(|| slot.clone()))));
         let Ok(matches) = Matches::of::<Infallible>(rows, limit);
         matches
+    }
+
+    pub(super) fn sent_jobs(&self, search: &SentJobs) -> Matches<Listed, Arc<str>> {
+        let after = (
+            search.sender.clone(),
+            search.after.clone(),
+            MessageId(i64::MAX),
+        );
+        let entries = self
+            .senders
+            .get(&search.kind)
+            .into_iter()
+            .flat_map(|index| index.range(&after..));
+        let own = entries
+            .take_while(|(sender, ..)| *sender == search.sender)
+            .take(search.limit);
+        let slots = Vec::from_iter(own.map(|(_, key, id)| search.slot(Arc::clone(key), *id)));
+        let found = slots
+            .iter()
+            .flat_map(|slot| self.messages(slot, 1, search.max_body));
+        search.page(&slots, found.collect())
     }
 
     pub(super) fn letters(&self, search: &LetterSearch) -> Matches<Listed, MessageId> {

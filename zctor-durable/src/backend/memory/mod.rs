@@ -24,7 +24,7 @@ use self::records::Records;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanPage};
 use super::erased::Erased;
-use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
+use super::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
 use super::records::{Address, Dead, Slot};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached, VersionRecord};
 use super::seen::Seen;
@@ -400,6 +400,10 @@ impl Lookup for Memory {
 
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
         self.query_on(false, move |rows| rows.sent(&sender, &from, limit))
+    }
+
+    fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>> {
+        self.query_on(false, move |rows| rows.sent_jobs(&search))
     }
 
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {

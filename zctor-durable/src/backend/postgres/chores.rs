@@ -69,7 +69,7 @@ impl Chores for Postgres {
 }
 
 /// Returns the arguments of `zctor_check_1`.
-fn seen(scope: Scope<'_>) -> String {
+pub(super) fn seen(scope: Scope<'_>) -> String {
     match scope.seen {
         Some(mark) => format!("{}, {}", mark.node.0, mark.number.0),
         None => "NULL, NULL".to_owned(),

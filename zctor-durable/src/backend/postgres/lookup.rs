@@ -1,18 +1,21 @@
-//! The queries of one key. Each calls a function of `support.sql`.
+//! The queries of one key. Most call a function of `support.sql`.
 
 use std::sync::Arc;
 
 use tokio_postgres::{Error, Row};
 
+use super::chores::seen;
 use super::connection::Connection;
 use super::delivery::waiting;
 use super::errors::Fault;
 use super::reads::{count, dead_letter, text};
-use super::statement::{Scope, Statement, bigint, escape, unescape};
+use super::schema::literal;
+use super::statement::{Scope, Statement, TIMEOUT, bigint, escape, unescape};
 use crate::backend::lookup::{
-    LetterSearch, Listed, Matches, SEARCHED, SHOWN_ERROR, SHOWN_STATE, Summary,
+    LetterSearch, Listed, Matches, SEARCHED, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
 };
 use crate::backend::records::{Address, Lane, Slot};
+use crate::backend::table::text::hex;
 use crate::format::json::shard_of;
 use crate::ids::MessageId;
 
@@ -90,6 +93,45 @@ pub(super) async fn sent(
         Ok((lane, row.try_get(2)?))
     };
     Ok(matches(rows, slot, slot)?)
+}
+
+/// This is plain SQL, because the store may lack the functions of this release. The lane is a range, so that only
+/// the index of senders has the order. With `=`, stale statistics could make the server pass over all jobs.
+pub(super) async fn jobs(
+    connection: &Connection,
+    scope: Scope<'_>,
+    search: SentJobs,
+) -> Result<Matches<Listed, Arc<str>>, Fault> {
+    let script = format!(
+        "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL enable_sort = off;
+        SET LOCAL jit = off; SELECT {schema}.zctor_check_1({seen});
+        SELECT coalesce(json_agg(json_build_array(key, position)), '[]') FROM (
+            SELECT key, position FROM {schema}.zctor_messages
+            WHERE kind = {kind} AND lane BETWEEN {sender} AND {sender} AND key > {after}
+                AND NOT timer AND key LIKE '_____________-________________'
+                AND position(decode('{text}', 'hex') IN substr(body, 1, {max_body})) > 0
+            ORDER BY lane, key LIMIT {limit}
+        ) page",
+        schema = scope.schema,
+        seen = seen(scope),
+        kind = literal(&search.kind),
+        sender = literal(&escape(&search.sender)),
+        after = literal(&search.after),
+        text = hex(search.containing.as_bytes()),
+        max_body = search.max_body,
+        limit = search.limit,
+    );
+    let row = connection.query_script(&script, TIMEOUT).await?;
+    let jobs: Vec<(String, MessageId)> = row
+        .and_then(|row| serde_json::from_str(row.get(0)?).ok())
+        .ok_or_else(|| Fault::Unfit("its table `zctor_messages` was changed".into()))?;
+    let mut slots = Vec::from_iter(jobs.into_iter().map(|(key, id)| search.slot(key, id)));
+    slots.sort();
+    let mut found = Vec::new();
+    if !slots.is_empty() {
+        found = messages(connection, scope, slots.clone(), 1, search.max_body).await?;
+    }
+    Ok(search.page(&slots, found))
 }
 
 pub(super) async fn letters(

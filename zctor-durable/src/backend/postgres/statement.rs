@@ -10,7 +10,7 @@ use tokio_postgres::types::{ToSql, Type};
 use crate::backend::seen::Mark;
 
 /// The time for which a server may be silent before its connection is dropped.
-const TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Makes Pgpool-II send a statement to the primary, even if it only reads.
 const ON_PRIMARY: &str = "/*NO LOAD BALANCE*/";

@@ -9,7 +9,7 @@ use super::pool::ConnectionUse;
 use super::{Postgres, Target, Via, diagnosis, lookup, opening};
 use crate::backend::Answer;
 use crate::backend::diagnosis::{Cause, Diagnosis};
-use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
+use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
 use crate::backend::records::{Address, Slot};
 use crate::error::StoreError;
 use crate::ids::MessageId;
@@ -45,6 +45,17 @@ impl Lookup for Postgres {
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
         self.query(ConnectionUse::Survey, move |connection, shared| {
             lookup::sent(connection, shared.scope(), sender, from, limit).boxed()
+        })
+    }
+
+    fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>> {
+        let via = if search.is_urgent {
+            Via::Prompt
+        } else {
+            ConnectionUse::Survey.into()
+        };
+        self.query(via, move |connection, shared| {
+            lookup::jobs(connection, shared.scope(), search).boxed()
         })
     }
 

@@ -1,10 +1,15 @@
 //! The queries of one key.
 
+use std::sync::Arc;
+
 use rusqlite::{Connection, OptionalExtension, Result};
 
 use super::delivery::waiting;
+use super::migrations::has_senders;
 use super::reads::{count, dead_letter, kinds, lossy};
-use crate::backend::lookup::{LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, Summary};
+use crate::backend::lookup::{
+    LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
+};
 use crate::backend::records::{Address, Lane, Slot};
 use crate::ids::MessageId;
 
@@ -80,6 +85,34 @@ pub(super) fn sent(
         },
     )?;
     Matches::of(rows, limit)
+}
+
+pub(super) fn jobs(
+    connection: &Connection,
+    search: &SentJobs,
+) -> Result<Matches<Listed, Arc<str>>> {
+    let mut select = connection.prepare_cached(if has_senders(connection)? {
+        "SELECT key, position FROM zctor_messages INDEXED BY zctor_senders
+         WHERE kind = ?1 AND lane = ?2 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
+         AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key"
+    } else {
+        "SELECT key, position FROM zctor_messages
+         WHERE kind = ?1 AND +lane = ?2 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
+         AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key"
+    })?;
+    let parameters = (
+        &search.kind,
+        &search.sender,
+        &search.after,
+        search.containing.as_bytes(),
+        search.max_body as i64,
+    );
+    let slots = select.query_map(parameters, |row| {
+        Ok(search.slot(lossy(row, 0)?, row.get(1)?))
+    })?;
+    let mut slots: Vec<_> = slots.take(search.limit).collect::<Result<_>>()?;
+    slots.sort();
+    Ok(search.page(&slots, messages(connection, &slots, 1, search.max_body)?))
 }
 
 pub(super) fn letters(

@@ -45,7 +45,7 @@ use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::erased::Erased;
 use super::jobs::apply::{Verdicts, change_jobs};
-use super::lookup::{LetterSearch, Listed, Lookup, Matches, Summary};
+use super::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
 use super::records::{Address, Dead, Slot};
 use super::roster::{Change, Shards};
 use super::table::layout::{Cells, KeyColumn, Table};
@@ -420,6 +420,17 @@ impl Lookup for Sqlite {
 
     fn sent(&self, sender: Arc<str>, from: Slot, limit: usize) -> Answer<Matches<Slot, Slot>> {
         self.look_up(move |connection| lookup::sent(connection, &sender, &from, limit))
+    }
+
+    fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>> {
+        let connection = if search.is_urgent {
+            &self.reader
+        } else {
+            &self.surveyor
+        };
+        self.query(connection, move |connection, _| {
+            lookup::jobs(connection, &search)
+        })
     }
 
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {

@@ -1,15 +1,20 @@
 //! The reads of one key, and the deletion of receipts.
 
 use super::rig::{Join, at, dead, failed, failure, put, receipt, state, tell, timer};
-use crate::backend::lookup::{LetterSearch, Listed, Lookup, SHOWN_STATE, start_of, start_of_kind};
+use crate::backend::lookup::{
+    LetterSearch, Listed, Lookup, SHOWN_STATE, SentJobs, start_of, start_of_kind,
+};
 use crate::backend::records::{Message, Write};
+use crate::format::body::job_key;
 use crate::ids::MessageId;
+use crate::time::WallTime;
 
 suite! {
     on_memory_and_sqlite, on_postgres:
     summary_has_a_state_unless_it_is_large,
     messages_stay_within_their_key_and_are_cut,
     searches_continue_where_they_have_stopped,
+    other_jobs_hide_neither_the_jobs_nor_the_asks_of_a_sender,
     deleted_receipt_leaves_the_others,
 }
 
@@ -113,6 +118,36 @@ fn searches_continue_where_they_have_stopped(join: Join) {
         next = page.next;
     }
     assert_eq!(pages, [&[1, 2][..], &[3], &[], &[13], &[21]]);
+}
+
+fn other_jobs_hide_neither_the_jobs_nor_the_asks_of_a_sender(join: Join) {
+    let (node, sender) = (join(), at("K", "it's \\ {é}\x01"));
+    let own = sender.as_sender();
+    let job = |kind, lane, id| {
+        put(Message {
+            body: b"\0\xffit's"[..].into(),
+            ..tell(kind, &job_key(WallTime(id), MessageId(id)), lane, id)
+        })
+    };
+    node.write(&Vec::from_iter(
+        (1..40).map(|id| job("W", if id % 10 == 0 { &*own } else { "K/b" }, id)),
+    ));
+    node.write(&[job("X", &own, 50), put(tell("W", "a", &own, 51))]);
+    for text in ["", "it's"] {
+        let mut search = SentJobs::new(&sender, "W".into(), 2, 2 * text.len());
+        search.containing = text.into();
+        let first = node.wait(node.backend.jobs(search.clone()));
+        search.after = first.next.unwrap();
+        let last = node.wait(node.backend.jobs(search));
+        assert_eq!(
+            (ids(&first.found), ids(&last.found), last.next),
+            (vec![10, 20], vec![30], None)
+        );
+    }
+    let store: &dyn Lookup = &*node.backend;
+    let from = node.wait(store.start_of_asks("W".into(), WallTime(39)));
+    let asks = node.wait(store.sent(own.clone(), from.unwrap(), 9));
+    assert_eq!(asks.found, [tell("W", "a", &own, 51).slot()]);
 }
 
 fn deleted_receipt_leaves_the_others(join: Join) {

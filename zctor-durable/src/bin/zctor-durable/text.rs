@@ -87,6 +87,7 @@ fn headline(message: &StoredMessage) -> String {
 
 fn describe(message: &StoredMessage, now: i64) -> impl Iterator<Item = String> {
     let facts = [
+        message.is_running.then(|| "running".to_owned()),
         message.due.map(|due| format!("due {}", relative(due, now))),
         message
             .period

@@ -8,8 +8,8 @@ use zctor_durable::{KeyReport, MessageRole, serde_json};
 use zctor_health::stores::{self, Refusal, Request};
 
 use super::planner::{Plan, ask, job, planners};
-use super::workshop::End;
-use crate::nodes::fleet::on_fleet;
+use super::workshop::{End, Site, Workshop, WorkshopState};
+use crate::nodes::fleet::{on_fleet, on_fleet_once};
 use crate::notebook::Step::*;
 use crate::notebook::{lines, run, tell, timer};
 use crate::rig::{fails_with, in_memory, in_memory_once, on_both, on_file};
@@ -189,6 +189,12 @@ fn running_job_is_cancelled_by_discard_and_finishes_without_result_after_purge()
             .await;
         rig.sleep(SECOND).await;
         let jobs = office.planners.inspect("p").await.unwrap().jobs;
+        for job in &jobs {
+            assert_eq!(
+                (job.is_running, job.due, job.attempts, &job.error),
+                (true, None, 0, &None)
+            );
+        }
         assert!(office.store.retry(&jobs[1].id).await.unwrap());
         assert!(office.store.discard(&jobs[0].id).await.unwrap());
         rig.sleep(SECOND).await;
@@ -372,5 +378,63 @@ fn node_without_actors_purges_through_a_takeover_and_without_the_worker() {
         fleet.sim.node(&report.owner.unwrap()).kill();
         clients.purge("p").await.unwrap();
         assert_eq!(fleet.database.waiting_tells(), 0);
+    });
+}
+
+#[test]
+fn purge_withdraws_waiting_jobs_before_it_reaches_the_owner() {
+    on_fleet_once(async |fleet| {
+        let planners = planners(&fleet.join("a").await, &Arc::default(), false)
+            .await
+            .unwrap();
+        let (store, site) = (fleet.join("b").await, Arc::<Site>::default());
+        let state = WorkshopState {
+            site: Arc::clone(&site),
+            node: fleet.sim.node("b"),
+        };
+        Workshop::worker_builder()
+            .concurrency(2)
+            .build(&store, state)
+            .await
+            .unwrap();
+        let clients = super::planner::Planner::durable_client(&store)
+            .await
+            .unwrap();
+        let jobs = (0..600).map(|tag| Plan::Detach(tag, SECOND, End::Reply, None));
+        planners.get("p").r#do(jobs.collect()).await.unwrap();
+        fleet
+            .until("jobs run", MINUTE, || site.running() == 2)
+            .await;
+        fleet.sim.node("a").kill();
+        fails_with(clients.purge("p").await, &["repeat it"]);
+        assert_eq!((site.tags().len(), fleet.database.waiting_tells()), (2, 0));
+    });
+}
+
+#[test]
+fn retired_worker_leaves_no_claim_and_no_rate() {
+    on_file(async |rig| {
+        let office = rig
+            .office_with(&Arc::default(), |it| it.rate_limit(1, HOUR))
+            .await;
+        office
+            .plan(&[Plan::Detach(1, HOUR, End::Reply, None)])
+            .await;
+        rig.sleep(SECOND).await;
+        rig.node.kill();
+        drop(office);
+        rig.sleep(SECOND).await;
+        rig.node.restart();
+        let rows = || {
+            ["messages", "failures", "receipts"].map(|table| {
+                let count = format!("SELECT count(*) FROM zctor_{table} WHERE kind = 'Workshop'");
+                rig.sql()
+                    .query_row(&count, [], |row| row.get::<_, u32>(0))
+                    .unwrap()
+            })
+        };
+        assert_eq!(rows(), [1; 3]);
+        rig.open().await.retire("Workshop").await.unwrap();
+        assert_eq!(rows(), [0; 3]);
     });
 }
