@@ -187,6 +187,7 @@ impl Entity {
         let reply = self.transact(typed, || hold_reply(take_reply, caller));
         let mut reply = reply.await.map_err(|refusal| match refusal {
             Refusal::Invalid(error) => Miss::rejected(&error),
+            Refusal::Unavailable(reason) => Miss::Retryable(reason),
             Refusal::Backlog(reason) => Miss::of(RouteError::Unavailable(reason)),
         })?;
         #[cfg(feature = "test")]

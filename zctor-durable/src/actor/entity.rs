@@ -251,6 +251,17 @@ impl Entity {
                 .await
                 .err();
         }
+        if handled.is_ok() && changes.refusal.is_none() && !changes.cancellations.is_empty() {
+            if variant.is_query() {
+                let error = "a query cannot cancel a job; remove `#[query]` from its variant";
+                changes.refusal = Some(Refusal::Invalid(StoreError::of_kind(
+                    ErrorKind::Other,
+                    error,
+                )));
+            } else {
+                Box::pin(typed.staged().withdraw_cancelled(&self.chain)).await;
+            }
+        }
         let result = handled.map_err(Refusal::Invalid).and_then(|()| {
             let changes = &mut typed.staged().changes;
             changes.refusal.take().map_or(Ok(()), Err)?;

@@ -6,6 +6,7 @@
 
 pub(crate) mod attempts;
 mod calls;
+pub(crate) mod cancel;
 pub(crate) mod context;
 mod entity;
 pub(crate) mod guarded;

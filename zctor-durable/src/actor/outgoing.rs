@@ -9,6 +9,7 @@ use zctor_codec::Remote;
 
 use super::traits::DurableActor;
 use crate::format::continuation::continuing;
+use crate::format::limits::check_name;
 use crate::format::{json, messages};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,6 +28,8 @@ pub(crate) struct Outgoing {
     /// The number in the empty outcome, and the encoded message that has it.
     pub(super) continuation: Option<(u64, Vec<u8>)>,
     pub(crate) within: Option<Duration>,
+    /// The name by which a job can be cancelled.
+    pub(super) name: Option<String>,
 }
 
 /// The value, or the reason why the handler's transaction fails.
@@ -72,10 +75,19 @@ impl Outgoing {
             message: Vec::new(),
             continuation: None,
             within: None,
+            name: None,
         };
         outgoing.message =
             encoded.map_err(|error| format!("{outgoing} cannot be stored: {error}"))?;
         Ok(outgoing)
+    }
+
+    pub(crate) fn set_name(job: &mut Encoded<Outgoing>, name: &str) {
+        let Ok(outgoing) = job else { return };
+        match check_name("its name", name) {
+            Ok(()) => outgoing.name = Some(name.to_owned()),
+            Err(error) => *job = Err(format!("{outgoing} cannot be stored: {error}")),
+        }
     }
 
     /// Adds the message that continues the work. It has the empty outcome with this `mark`.

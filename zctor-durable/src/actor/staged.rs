@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use zctor::extend::{self, Effects, Timer};
 
+use super::cancel::Cancellations;
 use super::outgoing::{Encoded, Outgoing, Purpose};
 use super::shared::KindState;
 use super::traits::Stored;
@@ -27,6 +28,8 @@ pub(crate) enum Refusal {
     Invalid(StoreError),
     /// A receiver has too many tells. The message may succeed later.
     Backlog(String),
+    /// The store could not be read. The message may succeed later.
+    Unavailable(String),
 }
 
 /// The effects of one handler.
@@ -40,6 +43,7 @@ pub(crate) struct Changes {
     pub(crate) refusal: Option<Refusal>,
     /// The receivers of its tells that had reached their `max_backlog` at the last count.
     pub(super) crowded: BTreeSet<Address>,
+    pub(super) cancellations: Cancellations,
     bytes: usize,
     /// Each timer that was changed as it was before, in the order of the changes.
     undo: Vec<(Arc<str>, Option<SetTimer>)>,
@@ -220,6 +224,7 @@ impl Staged {
         let mut body = Body {
             header: Header {
                 deadline: outgoing.within.map(|limit| engine.now() + millis(limit)),
+                name: outgoing.name.take(),
                 is_tracked: outgoing.purpose == Purpose::Job,
                 ..Header::default()
             },
@@ -234,8 +239,8 @@ impl Staged {
             (body.header.asker, body.continuation) =
                 (Some(Asker { kind, key, mark }), continuation);
         }
-        let body = match (&outgoing.continuation, outgoing.within) {
-            (None, None) => body.message.into(),
+        let body = match (&outgoing.continuation, outgoing.within, &body.header.name) {
+            (None, None, None) => body.message.into(),
             _ => body.encode(),
         };
         self.write(self.new_tell(to, id, body));

@@ -80,7 +80,7 @@ impl Entity {
                     Err(Refusal::Invalid(error)) => {
                         Some(attempt.fail(typed.staged(), &error.to_string()))
                     }
-                    Err(Refusal::Backlog(reason)) => {
+                    Err(Refusal::Backlog(reason) | Refusal::Unavailable(reason)) => {
                         attempt.postpone(typed.staged(), &reason);
                         return self.end_stored(ticket, Disposition::Waits, typed);
                     }

@@ -44,7 +44,7 @@ impl Entity {
         let result = match self.transact(typed, take_reply).await {
             Ok(reply) => Content::Reply(reply.into_boxed_slice().into()),
             Err(Refusal::Invalid(error)) => Content::Rejected(error.to_string()),
-            Err(Refusal::Backlog(error)) => Content::Rejected(error),
+            Err(Refusal::Backlog(error) | Refusal::Unavailable(error)) => Content::Rejected(error),
         };
         run.ran(self.kind.engine.system.now() - begun + wait.unwrap_or_default());
         // Only the fence shows that no other node has a newer state. A later value need not be the newest,

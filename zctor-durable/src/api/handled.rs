@@ -4,6 +4,7 @@ use zctor::extend::DirectCall;
 use zctor::extend::guard::lock;
 use zctor_codec::Remote;
 
+use crate::actor::cancel::Cancelled;
 use crate::actor::outgoing::{Deleted, Outgoing, Purpose};
 use crate::actor::traits::DurableActor;
 use crate::format::{json, messages};
@@ -28,10 +29,15 @@ pub trait DurableHandled: AsRef<DirectCall> {
         with_keys(take(self.as_ref(), Purpose::Ask, Q::KIND))
     }
 
-    /// Takes the jobs for the worker `W`, in order.
+    /// Takes the jobs for the worker `W`, in order, except those that the handler has cancelled again.
     fn take_jobs<W: DurableWorker>(&mut self) -> Vec<W> {
         let jobs = take(self.as_ref(), Purpose::Job, W::KIND);
         jobs.iter().map(message).collect()
+    }
+
+    /// Takes the names that the handler has passed to `ctx.cancel_job::<W>`, in order.
+    fn take_cancelled_jobs<W: DurableWorker>(&mut self) -> Vec<String> {
+        take_cancelled(self.as_ref(), W::KIND)
     }
 
     /// Takes the rows of this type that the handler has appended, in order.
@@ -57,6 +63,15 @@ fn take(call: &DirectCall, purpose: Purpose, kind: &str) -> Vec<Outgoing> {
     let mut records = lock(&call.records);
     let taken = records.extract_if(.., |it| it.downcast_ref().is_some_and(is_wanted));
     taken.filter_map(|it| Some(*it.downcast().ok()?)).collect()
+}
+
+fn take_cancelled(call: &DirectCall, kind: &str) -> Vec<String> {
+    let is_wanted = |cancelled: &Cancelled| cancelled.kind == kind;
+    let mut records = lock(&call.records);
+    let taken = records.extract_if(.., |it| it.downcast_ref().is_some_and(is_wanted));
+    taken
+        .filter_map(|it| Some(it.downcast::<Cancelled>().ok()?.name))
+        .collect()
 }
 
 fn with_keys<Q: DurableActor>(sent: Vec<Outgoing>) -> Vec<(Q::Key, Q)> {

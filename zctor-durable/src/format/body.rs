@@ -140,3 +140,37 @@ pub(crate) fn is_job_key(key: &str, id: MessageId) -> bool {
     key.split_once('-')
         .is_some_and(|(_, own)| own.len() == 16 && i64::from_str_radix(own, 16) == Ok(id.0))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The header of 0.1.3.
+    #[derive(Default, Serialize, Deserialize)]
+    struct Released {
+        asker: Option<Asker>,
+        deadline: Option<i64>,
+        answers: Option<i64>,
+    }
+
+    fn bytes(header: &impl Serialize) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        encode_value(header, &mut bytes).unwrap();
+        bytes
+    }
+
+    #[test]
+    fn earlier_release_reads_the_header_of_a_named_job() {
+        assert_eq!(bytes(&Header::default()), bytes(&Released::default()));
+        let named = Header {
+            deadline: Some(WallTime(7)),
+            name: Some("a".to_owned()),
+            is_tracked: true,
+            ..Header::default()
+        };
+        assert_eq!(
+            decode_value::<Released>(&bytes(&named)).unwrap().deadline,
+            Some(7)
+        );
+    }
+}

@@ -12,6 +12,7 @@ use zctor::{Context, Protocol, extend};
 use zctor_keyed::{AsKey, KeyedActor};
 
 use super::outcome::{NoError, Outcome};
+use crate::actor::cancel;
 use crate::actor::context::{send, staged};
 use crate::actor::outgoing::{Encoded, Outgoing, Purpose};
 use crate::actor::traits::{DurableActor, Stored};
@@ -63,6 +64,27 @@ pub trait WorkflowContext<P: Protocol> {
     fn job<W: DurableWorker>(&mut self) -> W::Methods<'_, P>
     where
         P: DurableActor;
+
+    /// Cancels the jobs for the worker `W` that this key has [named](Job::named) so before this call. That is
+    /// committed with this handler's changes, and does nothing if there is no such job.
+    ///
+    /// A waiting job never runs. A running one is dropped at an `.await` when its node notices, so it may have
+    /// acted. The outcome is [`GaveUp`](crate::OutcomeError::GaveUp), whose text says if an attempt may have begun.
+    /// A detached job leaves no dead letter. A job whose result is already stored keeps that result.
+    ///
+    /// After the handler, the key waits for its earlier commits, and for a search among its own jobs.
+    #[doc(alias = "abort")]
+    fn cancel_job<W: DurableWorker>(&mut self, name: impl AsRef<str>)
+    where
+        P: DurableActor,
+        Self: BorrowMut<Context<P>>,
+    {
+        let (ctx, name): (&mut Context<P>, _) = (self.borrow_mut(), name.as_ref());
+        match extend::direct_call(ctx) {
+            Some(call) => cancel::record(call, W::KIND, name),
+            None => staged(ctx).cancel_job(W::KIND, name),
+        }
+    }
 }
 
 impl<P: Protocol> WorkflowContext<P> for Context<P> {
@@ -247,6 +269,15 @@ impl<P: Protocol, T, E> Job<'_, P, T, E> {
     #[doc(alias = "timeout")]
     pub fn within(self, limit: Duration) -> Self {
         Job(self.0.within(limit), PhantomData)
+    }
+
+    /// Gives the job a name for [`ctx.cancel_job`](WorkflowContext::cancel_job). Several jobs can share a name:
+    /// unlike a timer, a job replaces no other.
+    ///
+    /// If the name has more than 255 bytes or a NUL, this handler's transaction fails when the handler returns.
+    pub fn named(mut self, name: impl AsRef<str>) -> Self {
+        Outgoing::set_name(&mut self.0.1, name.as_ref());
+        self
     }
 
     /// Stores the job with this handler's changes, and sends its outcome to this actor, like

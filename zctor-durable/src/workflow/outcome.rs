@@ -23,8 +23,8 @@ pub struct Outcome<T, E = NoError>(OutcomeValue<T, E>);
 pub enum OutcomeError<E = NoError> {
     /// The handler has replied with its declared error. Its changes are committed.
     Failed(E),
-    /// The request has used up its attempts, has missed its deadline, or keeps ending its process. The
-    /// string has the last error.
+    /// The request has used up its attempts, has missed its deadline, keeps ending its process, or was
+    /// cancelled. The string has the last error.
     ///
     /// The receiver has committed nothing for it, and never will. But a handler may have acted outside
     /// of the store before it failed, and on a frozen node it may still do so.

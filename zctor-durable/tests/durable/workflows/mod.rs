@@ -1,6 +1,7 @@
 //! Stored asks, workers, and timers at a time.
 
 mod asks;
+mod cancelling;
 mod direct;
 mod faults;
 mod format;

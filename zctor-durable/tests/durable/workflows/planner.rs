@@ -36,6 +36,11 @@ pub enum Plan {
     At(SystemTime),
     Delete,
     Fail,
+    Named(String, u32, Duration, End),
+    NamedDetached(String, u32, Duration),
+    /// Starts a job whose continuation has so many bytes.
+    NamedLarge(String, usize),
+    Cancel(String),
 }
 
 pub fn ask(tag: u32, key: &str, steps: &[Step]) -> Plan {
@@ -100,7 +105,11 @@ fn book(tag: u32, what: u32, ctx: &mut Context<Planner>) {
 impl PlannerState {
     fn carry_out(&mut self, plan: Plan, ctx: &mut Context<Planner>) -> zctor::Result<()> {
         let forever = |within: Option<Duration>| within.unwrap_or(Duration::MAX);
-        if let Plan::Ask(tag, ..) | Plan::Decline(tag, _) | Plan::Job(tag, ..) = plan {
+        if let Plan::Ask(tag, ..)
+        | Plan::Decline(tag, _)
+        | Plan::Job(tag, ..)
+        | Plan::Named(_, tag, ..) = plan
+        {
             book(tag, ASKED, ctx);
         }
         match plan {
@@ -129,6 +138,19 @@ impl PlannerState {
                     None => job.detach(),
                 }
             }
+            Plan::Named(name, tag, time, end) => {
+                let job = ctx.job::<Workshop>().work(tag, time, end).named(name);
+                job.then(|outcome| Planner::Worked(tag, outcome));
+            }
+            Plan::NamedDetached(name, tag, time) => {
+                let job = ctx.job::<Workshop>().work(tag, time, End::Reply);
+                job.named(name).detach();
+            }
+            Plan::NamedLarge(name, bytes) => {
+                let job = ctx.job::<Workshop>().repeat(String::new(), 0).named(name);
+                job.then(|outcome| Planner::Repeated(vec![("x".repeat(bytes), Some(outcome))]));
+            }
+            Plan::Cancel(name) => ctx.cancel_job::<Workshop>(name),
             Plan::Repeat(text, times) => {
                 let job = ctx.job::<Workshop>().repeat(text.clone(), times);
                 job.then(|outcome| Planner::Repeated(vec![(text, Some(outcome))]));
