@@ -46,7 +46,11 @@ pub(crate) struct Status {
 
 impl Queues {
     pub(super) fn add(&self, queue: &Arc<JobQueue>) {
-        lock(&self.workers).insert(Arc::clone(&queue.kind), Arc::clone(queue));
+        let mut workers = lock(&self.workers);
+        // After `closed`, nothing would break the cycle.
+        if !queue.engine.is_closed() {
+            workers.insert(Arc::clone(&queue.kind), Arc::clone(queue));
+        }
     }
 
     fn all(&self) -> Vec<Arc<JobQueue>> {

@@ -102,7 +102,13 @@ pub(crate) fn spawn(
     let (begins, ends) = (hook(ShutdownPhase::Actors), hook(ShutdownPhase::Leases));
     let grace = millis(system.shutdown_limit().saturating_sub(RESERVE));
     ends.needs(to_duration(grace + LAST_COMMITS));
-    system.spawn(task.run(begins, ends, grace));
+    system.spawn(async move {
+        // The queue has the user's state, whose `Drop` may panic or need tokio. So it is dropped with the system's
+        // tasks, and not by the writer.
+        let _queue = Arc::clone(&task.queue);
+        task.run(begins, ends, grace).await;
+        std::future::pending::<()>().await;
+    });
 }
 
 impl Task {
