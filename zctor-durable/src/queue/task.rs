@@ -101,7 +101,7 @@ pub(crate) fn spawn(
     let hook = |phase| system.shutdown_hook(phase, format!("a job of {}", plain(kind)));
     let (begins, ends) = (hook(ShutdownPhase::Actors), hook(ShutdownPhase::Leases));
     let grace = millis(system.shutdown_limit().saturating_sub(RESERVE));
-    ends.needs(to_duration(grace + LAST_COMMITS));
+    ends.needs(to_duration(grace.max(MIN_GRACE) + LAST_COMMITS));
     system.spawn(async move {
         // The queue has the user's state, whose `Drop` may panic or need tokio. So it is dropped with the system's
         // tasks, and not by the writer.
@@ -124,7 +124,9 @@ impl Task {
             let now = engine.uptime();
             self.pins.clear();
             if cut_at.is_none() && poll_fn(|cx| Poll::Ready(ends.poll_due(cx).is_ready())).await {
-                cut_at = Some((begun + grace).max(now + MIN_GRACE));
+                // Slow actors or a short limit leave less time, and a claim that is not released looks like a crash.
+                let left = millis(engine.system.shutdown_limit()) - (now - begun);
+                cut_at = Some((begun + grace).max(now + (left / 2).clamp(0, MIN_GRACE)));
             }
             match cut_at.map(|at| now - at) {
                 Some(late) if late >= LAST_COMMITS / 2 => break,

@@ -168,7 +168,7 @@ impl ShutdownHook {
         poll_fn(|cx| self.poll_due(cx)).await;
     }
 
-    /// Lets the phase last for this time, within the limit of the shutdown. A phase otherwise gets half
+    /// Lets the phase last for this time, if that leaves later phases a moment. A phase otherwise gets half
     /// of the time that is left, if later phases have hooks.
     pub fn needs(&self, time: Duration) {
         if let Some(entry) = lock(&self.phases.state).hooks.get_mut(&self.key) {

@@ -228,7 +228,10 @@ async fn finish_phase(
         // A service that cannot finish, say without a majority, leaves time to the later ones.
         let now = clock.now();
         let left = end.map(|end| end.saturating_duration_since(now));
-        end = left.map(|left| now + system.phases.needed_by(phase).clamp(left / 2, left));
+        end = left.map(|left| {
+            let most = left.saturating_sub(system.grace.min(left / 4));
+            now + system.phases.needed_by(phase).clamp(left / 2, most)
+        });
     }
     let mut ticket = None;
     let done = |cx: &Context<'_>| system.phases.poll_done(phase, &mut ticket, cx);
