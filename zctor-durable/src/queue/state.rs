@@ -184,12 +184,16 @@ impl State {
     /// Chooses a job for each free slot.
     pub(super) fn choose(&mut self, at: &Moment, isolation: &Isolation) -> Vec<Choice> {
         let mut chosen = self.choose_probes(at.now, isolation);
-        while self.slots.may_claim(at.now) {
-            let is_taken = |job: &Listed| {
+        loop {
+            // Even without a free slot, or a running job would be reported as waiting.
+            self.window.skip(|job| {
                 self.taken.contains_key(&job.message.id) || self.ended.contains(&job.message.id)
-            };
+            });
+            if !self.slots.may_claim(at.now) {
+                break;
+            }
             let next = match self.refused.pop_front() {
-                None if !self.is_stale(at.now) => self.window.next(is_taken),
+                None if !self.is_stale(at.now) => self.window.next(),
                 refused => refused,
             };
             let Some(job) = next else { break };

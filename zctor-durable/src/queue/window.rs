@@ -55,13 +55,16 @@ impl Window {
         }
     }
 
-    /// A job can be in two lists, so this skips those that are `taken`.
-    pub(super) fn next(&mut self, is_taken: impl Fn(&Listed) -> bool) -> Option<Listed> {
+    /// Skips jobs until each list begins with one that waits, because a job can be in two lists.
+    pub(super) fn skip(&mut self, is_taken: impl Fn(&Listed) -> bool) {
         for list in [&mut self.retries, &mut self.oldest, &mut self.by_sender] {
             while list.front().is_some_and(&is_taken) {
                 list.pop_front();
             }
         }
+    }
+
+    pub(super) fn next(&mut self) -> Option<Listed> {
         let has_fresh = self.len() > self.retries.len();
         if !(self.was_retry && has_fresh)
             && let Some(retry) = self.retries.pop_front()
