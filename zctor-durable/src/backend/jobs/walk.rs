@@ -29,8 +29,8 @@ pub(in crate::backend) trait JobIndexes<E> {
     fn records(&self, from: WallTime, visit: VisitRecord<'_>) -> Result<(), E>;
     /// Walks the tells from this key on.
     fn jobs(&self, from: &str, visit: VisitJob<'_>) -> Result<(), E>;
-    /// Walks a sender's entries in the index of senders, by their keys.
-    fn jobs_of(&self, sender: &str, visit: VisitJob<'_>) -> Result<(), E>;
+    /// Walks a sender's entries in the index of senders, from this key on.
+    fn jobs_of(&self, sender: &str, from: &str, visit: VisitJob<'_>) -> Result<(), E>;
     /// Returns the highest lane in the index of senders, or the highest below a lane.
     fn sender(&self, below: Option<&str>) -> Result<Option<Arc<str>>, E>;
     /// Reads a job with its record, and with its body if that is small.
@@ -135,7 +135,9 @@ impl<E> Walk<'_, E> {
             if search.each > 0 {
                 let limit = chosen.slots.len().saturating_add(search.each);
                 self.indexes
-                    .jobs_of(&sender, &mut |job| chosen.add(self.if_fresh(job), limit))?;
+                    .jobs_of(&sender, &self.search.from, &mut |job| {
+                        chosen.add(self.if_fresh(job), limit)
+                    })?;
             }
             first.get_or_insert_with(|| Arc::clone(&sender));
             found.last_sender = Some(sender);

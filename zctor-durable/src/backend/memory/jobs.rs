@@ -144,11 +144,11 @@ impl JobIndexes<Infallible> for Worker<'_> {
         Ok(())
     }
 
-    fn jobs_of(&self, sender: &str, visit: VisitJob<'_>) -> Result<()> {
+    fn jobs_of(&self, sender: &str, from: &str, visit: VisitJob<'_>) -> Result<()> {
         let Some(index) = self.rows.senders.get(self.kind) else {
             return Ok(());
         };
-        for (name, key, id) in index.range((sender.into(), "".into(), MessageId::MIN)..) {
+        for (name, key, id) in index.range((sender.into(), from.into(), MessageId::MIN)..) {
             let to = Address::new(Arc::clone(self.kind), Arc::clone(key));
             let slot = (Lane::of_tells(to, Arc::clone(name)), *id);
             if **name != *sender || !visit(self.entry(&self.rows.tells[&slot])) {

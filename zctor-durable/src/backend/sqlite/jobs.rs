@@ -97,14 +97,14 @@ impl JobIndexes<rusqlite::Error> for Worker<'_> {
         walk(select.query((self.kind, from))?, visit)
     }
 
-    fn jobs_of(&self, sender: &str, visit: VisitJob<'_>) -> Result<()> {
+    fn jobs_of(&self, sender: &str, from: &str, visit: VisitJob<'_>) -> Result<()> {
         let mut select = self.file.prepare_cached(
             "SELECT key, lane, id, due, EXISTS (SELECT 1 FROM zctor_failures f WHERE f.id = m.id)
              FROM zctor_messages m INDEXED BY zctor_senders
              WHERE timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
-             AND kind = ? AND lane = ? AND id = position ORDER BY key",
+             AND kind = ? AND lane = ? AND key >= ? AND id = position ORDER BY key",
         )?;
-        walk(select.query((self.kind, sender))?, visit)
+        walk(select.query((self.kind, sender, from))?, visit)
     }
 
     fn sender(&self, below: Option<&str>) -> Result<Option<Arc<str>>> {

@@ -208,7 +208,9 @@ fn search_passes_a_limited_number_of_rows(join: Join) {
     assert!(found.oldest.is_empty() && found.retries.is_empty() && found.by_sender.is_empty());
     assert_eq!(found.last_sender, Some(job(1).lane.name));
     search.from = found.stopped_at.unwrap();
-    assert_eq!(ids(&node.find_jobs(search).oldest), [last + 1]);
+    let found = node.find_jobs(search);
+    assert_eq!(ids(&found.oldest), [last + 1]);
+    assert_eq!(ids(&found.by_sender), [last + 1]);
 }
 
 fn claims_are_listed_by_their_ids(join: Join) {
