@@ -76,7 +76,9 @@ BEGIN
             IF (
                 if_own[i] IS NULL AND seen_attempts[i] IS NULL
                 OR if_own[i] AND is_claim AND abs(stored.running_on) = self
-                OR job.attempts = seen_attempts[i] AND stored.due IS NOT DISTINCT FROM seen_dues[i]
+                -- A node reads the attempts as a u32, whatever an edit by hand has stored.
+                OR least(greatest(job.attempts, 0), 4294967295) = seen_attempts[i]
+                    AND stored.due IS NOT DISTINCT FROM seen_dues[i]
                     AND stored.running_on IS NOT DISTINCT FROM seen_runners[i]
             ) IS NOT TRUE THEN
                 verdicts[i] := -1;

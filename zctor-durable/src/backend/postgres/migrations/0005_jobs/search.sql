@@ -23,8 +23,8 @@ BEGIN
     FOR id, key, lane, failure_due, scheduled, first_attempt, crashes, running_on, uptime, error, is_match IN
         SELECT f.id, f.key, f.lane, f.due, f.scheduled, f.first_attempt, f.crashes, f.running_on, f.uptime, f.error,
             NOT f.timer AND get_bit(retry_shards, f.shard) = 1 AND NOT (
-                f.due >= defers_from AND greatest(-f.scheduled, 0) & own = own
-                AND EXISTS (SELECT FROM unnest(others) o WHERE greatest(-f.scheduled, 0) & o <> o)
+                f.due >= defers_from AND greatest(-nullif(f.scheduled, 1::bigint << 63), 0) & own = own
+                AND EXISTS (SELECT FROM unnest(others) o WHERE greatest(-nullif(f.scheduled, 1::bigint << 63), 0) & o <> o)
             )
         FROM {schema}.zctor_failures f
         WHERE f.kind = of_kind AND f.shard >= 0 AND f.due < {claimed} ORDER BY f.due, f.id
