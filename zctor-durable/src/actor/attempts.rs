@@ -45,7 +45,7 @@ pub(crate) struct StoredAttempt<'a> {
     pub(super) begun: WallTime,
 }
 
-/// What takes the place of a message that has given up. It is never both, or an operator could repeat a step that
+/// The replacement for a message that has given up. It is never both, or an operator could repeat a step that
 /// its workflow has undone.
 pub(crate) enum Remains {
     Answer(Arc<[u8]>),
