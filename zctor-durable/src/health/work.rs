@@ -152,13 +152,7 @@ impl KindFacts<'_> {
             .filter(|_| self.parts.surveyor.stays_late(self.kind))?
             .late_timers;
         let problem = Problem::warning(format!("timers of {} are late", plain(self.kind)));
-        let cause = match self.parts.queues.status(self.kind) {
-            Some(_) => {
-                "; a worker runs no timers, so discard those from the time when this enum had keys"
-            }
-            None => "",
-        };
-        Some(problem.detail(format!("{late} by more than 5 s{cause}")))
+        Some(problem.detail(format!("{late} by more than 5 s")))
     }
 
     /// In a store with one process, callers wait at the actor's mailbox, where the inspector sees them.

@@ -20,5 +20,6 @@ pub(crate) mod slots;
 mod state;
 mod suspects;
 pub(crate) mod task;
+mod timers;
 mod window;
 mod worker;

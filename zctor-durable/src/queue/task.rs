@@ -14,6 +14,7 @@ use super::review::review;
 use super::search::{MIN_WINDOW, Searcher};
 use super::shared::Queues;
 use super::state::{Moment, State, Taken};
+use super::timers;
 use super::worker::{JobQueue, PAUSE};
 use crate::backend::jobs::change::SharedLimits;
 use crate::backend::lookup::Listed;
@@ -102,6 +103,7 @@ pub(crate) fn spawn(
     let (begins, ends) = (hook(ShutdownPhase::Actors), hook(ShutdownPhase::Leases));
     let grace = millis(system.shutdown_limit().saturating_sub(RESERVE));
     ends.needs(to_duration(grace.max(MIN_GRACE) + LAST_COMMITS));
+    system.spawn(timers::convert(Arc::clone(engine), Arc::clone(kind)));
     system.spawn(async move {
         // The queue has the user's state, whose `Drop` may panic or need tokio. So it is dropped with the system's
         // tasks, and not by the writer.

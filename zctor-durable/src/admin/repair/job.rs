@@ -6,6 +6,7 @@ use super::DISCARDED;
 use super::edit::Edit;
 use super::order::{Repair, Repaired};
 use crate::admin::withdrawal::{answer, forget, withdraw};
+use crate::backend::jobs::NodeSet;
 use crate::backend::jobs::change::{
     Action, Answers, Condition, IfClaimed, JobChange, Verdict, Version,
 };
@@ -62,12 +63,13 @@ fn due_now(
     now: WallTime,
 ) -> Arc<JobChange> {
     let seen = Condition::Unchanged(Version::of(message, failure.as_ref()));
-    let record = Failure {
+    let mut record = Failure {
         due: message.due.min(now),
         ..failure
             .clone()
             .unwrap_or_else(|| Failure::first(message, now))
     };
+    record.set_failed_on(NodeSet::default());
     let attempts = message.attempts;
     JobChange::new(message.slot(), seen, Action::Postpone { attempts, record })
 }

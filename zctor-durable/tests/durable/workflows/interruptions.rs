@@ -11,7 +11,7 @@ use super::workshop::{End, Site, Workshop, WorkshopState};
 use crate::nodes::fleet::on_fleets;
 use crate::notebook::Step::{Crash, NoteId, SlowTimer};
 use crate::notebook::{run, slow};
-use crate::rig::in_memory_once;
+use crate::rig::{in_memory_once, on_file};
 use crate::{HOUR, MINUTE, MS, SECOND};
 
 #[test]
@@ -105,5 +105,25 @@ fn jobs_that_fail_together_come_back_apart_and_give_up_after_about_seven_minutes
         let seconds =
             BTreeSet::from_iter(last.map(|it| it.at.duration_since(UNIX_EPOCH).unwrap().as_secs()));
         assert!(seconds.len() >= 10, "{seconds:?}");
+    });
+}
+
+#[test]
+fn timer_from_the_time_when_a_worker_had_keys_runs_as_a_job() {
+    on_file(async |rig| {
+        let office = rig.office().await;
+        office
+            .plan(&[Plan::Detach(1, MINUTE, End::Reply, None)])
+            .await;
+        rig.stop().await;
+        rig.sql()
+            .execute_batch("DELETE FROM zctor_failures")
+            .unwrap();
+        rig.sql().execute_batch("UPDATE zctor_messages SET timer = 1, position = 0, due = substr(key, 1, 13) + 60000, key = 'k'").unwrap();
+        let office = rig.office().await;
+        rig.sleep(30 * SECOND).await;
+        assert_eq!(office.site.tags(), [0; 0]);
+        rig.sleep(HOUR).await;
+        assert_eq!(office.site.tags(), [1]);
     });
 }
