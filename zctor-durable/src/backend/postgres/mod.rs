@@ -313,7 +313,8 @@ impl Backend for Postgres {
     }
 
     fn last_lost_host(&self, kind: Arc<str>) -> Answer<Option<IdClock>> {
-        self.query(ConnectionUse::Survey, move |connection, shared| {
+        // Watches wait for this after each gain of shards, which also starts the longest scans.
+        self.query(Via::Prompt, move |connection, shared| {
             nodes::last_lost_host(connection, &shared.schema, kind).boxed()
         })
     }
