@@ -25,7 +25,8 @@ pub(crate) struct Batch {
     /// The tells that must be stored before this batch.
     pub(crate) handled: BTreeSet<Slot>,
     pub(crate) receipts: BTreeMap<(Address, Arc<str>), Receipt>,
-    pub(crate) deleted_receipts: Vec<(Address, Arc<str>)>,
+    /// Applied after the `receipts`.
+    pub(crate) deleted_receipts: BTreeSet<(Address, Arc<str>)>,
     pub(crate) failures: BTreeMap<MessageId, Option<Failure>>,
     pub(crate) dead: BTreeMap<MessageId, Option<Dead>>,
     /// By their IDs. They are applied before the messages and the dead letters.
@@ -56,9 +57,13 @@ impl Batch {
                 Write::Message(slot, message) => _ = batch.messages.insert(slot, message),
                 Write::Handled(slot) => _ = batch.handled.insert(slot),
                 Write::Receipt(address, id, receipt) => {
-                    _ = batch.receipts.insert((address, id), receipt)
+                    let row = (address, id);
+                    batch.deleted_receipts.remove(&row);
+                    batch.receipts.insert(row, receipt);
                 }
-                Write::DeleteReceipt(address, id) => batch.deleted_receipts.push((address, id)),
+                Write::DeleteReceipt(address, id) => {
+                    batch.deleted_receipts.insert((address, id));
+                }
                 Write::Failure(id, failure) => _ = batch.failures.insert(id, failure),
                 Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
                 Write::Revive(message) => _ = batch.revived.insert(message.id, message),

@@ -219,7 +219,6 @@ pub(crate) enum Write {
     /// once, whatever a scan has found.
     Handled(Slot),
     Receipt(Address, Arc<str>, Receipt),
-    /// Applied after the new receipts of its batch, whatever their order.
     DeleteReceipt(Address, Arc<str>),
     Failure(MessageId, Option<Failure>),
     Dead(MessageId, Option<Dead>),

@@ -153,7 +153,8 @@ fn other_jobs_hide_neither_the_jobs_nor_the_asks_of_a_sender(join: Join) {
 fn deleted_receipt_leaves_the_others(join: Join) {
     let (node, all) = (join(), [("a", "r\0"), ("a", "s"), ("b", "r\0")]);
     node.write(&all.map(|(key, id)| receipt(key, id, 9)));
-    node.write(&[Write::DeleteReceipt(at("K", "a"), "r\0".into())]);
+    let delete = |id: &str| Write::DeleteReceipt(at("K", "a"), id.into());
+    node.write(&[delete("r\0"), delete("s"), receipt("a", "s", 9)]);
     assert_eq!(
         all.map(|(key, id)| node.has_receipt(key, id)),
         [false, true, true]
