@@ -28,6 +28,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::work::Work;
 use crate::backend::delivery::Waiting;
 use crate::backend::records::{Failure, RunningOn};
 use crate::engine::tenure::Tenure;
@@ -220,10 +221,13 @@ impl ErrandRecord {
 
     /// Returns the time of its next probe. A change of the state may be a repair, but a busy key changes all the
     /// time, so those pauses grow too.
-    pub(super) fn paused_until(&self, release: u64, state: u64) -> WallTime {
+    pub(super) fn paused_until(&self, work: Work<'_>, release: u64, state: u64) -> WallTime {
         let pause = |step: u32| (MIN_PAUSE << (3 * step.min(4))).min(MAX_PAUSE);
         if !self.releases.contains(&release) {
             WallTime::MIN
+        } else if state == self.state && matches!(work, Work::Sample) {
+            // Nothing waits for the sample, so an early probe is not worth an exit.
+            self.begun.saturating_add(MAX_PAUSE)
         } else if state == self.state {
             self.begun
                 .saturating_add(pause(self.crashes.saturating_sub(2)))

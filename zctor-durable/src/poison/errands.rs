@@ -245,7 +245,7 @@ impl Errands {
             _ => 0,
         };
         let release = release(&self.versions);
-        let until = earlier.paused_until(release, state);
+        let until = earlier.paused_until(work, release, state);
         if engine.now() < until {
             let error = self.paused.add(engine, (&of, work), tenure, until);
             return Err(Denial::Paused(error));

@@ -343,7 +343,7 @@ fn key_whose_sample_is_fatal_is_named_until_it_is_purged() {
         rig.sleep(5 * SECOND).await;
         rig.stop().await;
         let start = async || start_fatal(&rig.open().await, rig.node.clone()).await;
-        let (exits, shelves) = exits_in(&rig, 30 * SECOND, start).await;
+        let (exits, shelves) = exits_in(&rig, 2 * MINUTE, start).await;
         assert_eq!(exits, 3);
         let problem = "the process has ended repeatedly during the sample of Shelf[1]";
         assert_eq!(rig.problems().await, [problem]);
