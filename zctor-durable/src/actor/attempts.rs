@@ -342,7 +342,7 @@ impl StoredAttempt<'_> {
         } else {
             if self.body.header.deadline.is_some() {
                 // A retry would miss it again.
-                message.body = self.body.message.into();
+                message.body = self.body.without_deadline();
             }
             let (error, at) = (error.clone(), self.engine.now());
             (

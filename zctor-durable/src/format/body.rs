@@ -93,6 +93,19 @@ impl<'a> Body<'a> {
         bytes.into()
     }
 
+    /// Returns the bytes of its dead letter. A job keeps its name, so it can be cancelled after a retry.
+    pub(crate) fn without_deadline(&self) -> Arc<[u8]> {
+        if self.header.name.is_none() {
+            return self.message.into();
+        }
+        let mut body = Body {
+            message: self.message,
+            ..Body::default()
+        };
+        body.header.name.clone_from(&self.header.name);
+        body.encode()
+    }
+
     /// Returns the continuation of a request with its outcome, or None if it has none or is damaged.
     pub(crate) fn fill(&self, result: Result<&[u8], &str>) -> Option<Vec<u8>> {
         continuation::fill(self.continuation, self.header.asker.as_ref()?.mark, result)
@@ -157,6 +170,18 @@ mod tests {
         let mut bytes = Vec::new();
         encode_value(header, &mut bytes).unwrap();
         bytes
+    }
+
+    #[test]
+    fn job_without_its_deadline_keeps_its_name() {
+        let mut job = Body::parse(b"job");
+        job.header.deadline = Some(WallTime(7));
+        job.header.name = Some("a".to_owned());
+        let bytes = job.without_deadline();
+        let letter = Body::parse(&bytes);
+        assert!(letter.header.deadline.is_none());
+        assert_eq!(letter.header.name, job.header.name);
+        assert_eq!(letter.message, b"job");
     }
 
     #[test]
