@@ -17,6 +17,10 @@
 //! example `bank` shows the settings for copies on several machines. Before a rollout, run the new release
 //! with `--check`.
 //!
+//! With `--rate-limit 5`, all copies together call the payment provider at most five times in a second. After
+//! `echo busy > provider.txt`, the provider answers with status 429, and each charge waits for its `Retry-After`.
+//! Delete the file, and the orders continue.
+//!
 //! Begin with `order.rs`, which has the checkout. It asks `event.rs` for seats, and gives jobs to
 //! `workers.rs`. `calendar.rs` has a nightly job, and `provider.rs` stands for a payment provider.
 //! `http.rs` watches orders and events, on whichever node they run, and `lists.rs` searches the orders.
@@ -31,6 +35,7 @@ mod provider;
 mod workers;
 
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -70,6 +75,9 @@ struct Options {
     /// How long the payment provider takes for a charge.
     #[arg(long, value_name = "SECONDS", default_value_t = 2)]
     provider_delay: u64,
+    /// The most calls of the payment provider in a second, by all copies together. There is no limit by default.
+    #[arg(long, value_name = "CALLS")]
+    rate_limit: Option<NonZeroU32>,
     /// Check that this release can read the store, and exit. It writes nothing, so the shop can keep running.
     #[arg(long)]
     check: bool,
@@ -99,7 +107,10 @@ async fn main() -> zctor::Result<ExitCode> {
 async fn start(store: &Store, options: &Options, address: SocketAddr) -> zctor::Result<Actors> {
     let provider =
         Provider::start(store, address, Duration::from_secs(options.provider_delay)).await?;
-    let payments = Payments::worker_builder().concurrency(32);
+    let mut payments = Payments::worker_builder().concurrency(32);
+    if let Some(calls) = options.rate_limit {
+        payments = payments.rate_limit(calls.get(), Duration::from_secs(1));
+    }
     payments.build(store, PaymentsState { provider }).await?;
     Mail::worker(store, MailState).await?;
     let events = Event::durable(store, |_| EventState::default()).await?;

@@ -1,9 +1,11 @@
 //! Stands for a payment provider that is slow and unreliable. Replace this file with your provider's client.
 //!
 //! The provider's books are durable actors only so that all copies of the example see the same provider.
-//! To see an outage in the inspector, write `down` or `slow` into the file `provider.txt`.
+//! To see an outage in the inspector, write `down` or `slow` into the file `provider.txt`. With `busy`,
+//! the provider answers each call with status 429.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -12,6 +14,22 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
+
+/// A response with status 429. The call has had no effect.
+#[derive(Debug)]
+pub struct TooManyRequests {
+    /// The header `Retry-After`.
+    pub retry_after: Duration,
+}
+
+impl fmt::Display for TooManyRequests {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let seconds = self.retry_after.as_secs();
+        write!(f, "429 Too Many Requests, Retry-After: {seconds}")
+    }
+}
+
+impl std::error::Error for TooManyRequests {}
 
 pub struct Provider {
     payments: Durable<Payment>,
@@ -37,8 +55,7 @@ impl Provider {
         cents: u64,
         idempotency_key: String,
     ) -> zctor::Result<bool> {
-        let is =
-            |word| std::fs::read_to_string("provider.txt").is_ok_and(|text| text.trim() == word);
+        admit()?;
         if is("down") {
             return Err("the provider is down".into());
         }
@@ -55,8 +72,21 @@ impl Provider {
 
     /// Returns the money that an order has paid so far.
     pub async fn refund(&self, order: u64) -> zctor::Result<()> {
+        admit()?;
         Ok(self.payments.get(order).refund().await?)
     }
+}
+
+fn is(condition: &str) -> bool {
+    std::fs::read_to_string("provider.txt").is_ok_and(|text| text.trim() == condition)
+}
+
+fn admit() -> Result<(), TooManyRequests> {
+    if is("busy") {
+        let retry_after = Duration::from_secs(2);
+        return Err(TooManyRequests { retry_after });
+    }
+    Ok(())
 }
 
 #[actor(durable, key = u64)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
 
-use crate::provider::Provider;
+use crate::provider::{Provider, TooManyRequests};
 
 #[actor(durable, worker)]
 pub enum Payments {
@@ -35,12 +35,22 @@ impl PaymentsActor for PaymentsState {
     ) -> zctor::Result<Result<(), Declined>> {
         // Each attempt has the same ID, so the provider charges the card once.
         let idempotency_key = ctx.message_id().ok_or("each job has an ID")?;
-        let is_accepted = self.provider.charge(order, cents, idempotency_key).await?;
+        let response = self.provider.charge(order, cents, idempotency_key).await;
+        let is_accepted = response.inspect_err(|error| obey_retry_after(error, ctx))?;
         Ok(if is_accepted { Ok(()) } else { Err(Declined) })
     }
 
-    async fn refund(&self, order: u64) -> zctor::Result<()> {
-        self.provider.refund(order).await
+    async fn refund(&self, order: u64, ctx: &mut Context<Payments>) -> zctor::Result<()> {
+        let response = self.provider.refund(order).await;
+        response.inspect_err(|error| obey_retry_after(error, ctx))
+    }
+}
+
+/// After status 429, the job waits as long as the provider asks, and has used none of its attempts. A rate limit
+/// does not replace this, because a provider can also refuse calls below the agreed rate.
+fn obey_retry_after(error: &Failure, ctx: &mut Context<Payments>) {
+    if let Some(refusal) = error.downcast_ref::<TooManyRequests>() {
+        ctx.retry_after(refusal.retry_after);
     }
 }
 
