@@ -20,16 +20,20 @@ pub struct Example {
 impl Example {
     /// Returns the program that `variable` names, or else builds it from this tree.
     pub fn current(&self, variable: &str) -> PathBuf {
-        named_by(variable).unwrap_or_else(|| self.build(&repository(), self.name))
+        named_by(variable).unwrap_or_else(|| {
+            run(&mut self.cargo(&repository(), &[self.name.to_owned()]));
+            built(self.name)
+        })
     }
 
     /// Returns the program that `variable` names, or else that of `commit`. It is built once, and
-    /// kept in the target directory.
-    pub fn released(&self, commit: &str, variable: &str) -> PathBuf {
+    /// kept in the target directory. One run of cargo builds it with the examples in `others`,
+    /// because each run compiles the libraries of the commit again.
+    pub fn released(&self, commit: &str, others: &[&str], variable: &str) -> PathBuf {
         if let Some(program) = named_by(variable) {
             return program;
         }
-        let folder = target().join(format!("{}-{commit}", self.name));
+        let folder = target().join(format!("examples-{commit}"));
         fs::create_dir_all(&folder).unwrap();
         // Each test may be a process.
         let lock = File::create(folder.join("lock")).unwrap();
@@ -37,14 +41,20 @@ impl Example {
         let (program, tree) = (folder.join(self.name), folder.join("tree"));
         if !program.exists() {
             unpack(commit, &tree);
+            let names = [&[self.name], others].concat();
             // With equal names, one program would replace the other.
-            let name = format!("{}-{commit}", self.name);
+            let copies = Vec::from_iter(names.iter().map(|name| format!("{name}-{commit}")));
             let examples = tree.join(self.package).join("examples");
-            // A copy, because the manifest may name the example.
-            run(Command::new("cp")
-                .current_dir(examples)
-                .args(["-R", self.name, &name]));
-            fs::rename(self.build(&tree, &name), &program).unwrap();
+            for (name, copy) in names.iter().zip(&copies) {
+                // A copy, because the manifest may name the example.
+                run(Command::new("cp")
+                    .current_dir(&examples)
+                    .args(["-R", name, copy]));
+            }
+            run(&mut self.cargo(&tree, &copies));
+            for (name, copy) in names.iter().zip(&copies) {
+                fs::rename(built(copy), folder.join(name)).unwrap();
+            }
             fs::remove_dir_all(tree).unwrap();
         }
         program
@@ -52,20 +62,14 @@ impl Example {
 
     /// Builds the example from this tree, and returns cargo's lines of JSON, which name its libraries.
     pub fn artifacts(&self) -> String {
-        let mut cargo = self.cargo(&repository(), self.name);
+        let mut cargo = self.cargo(&repository(), &[self.name.to_owned()]);
         run(cargo.arg("--message-format=json-render-diagnostics"))
     }
 
-    fn build(&self, workspace: &Path, name: &str) -> PathBuf {
-        run(&mut self.cargo(workspace, name));
-        profile_folder().join("examples").join(name)
-    }
-
-    fn cargo(&self, workspace: &Path, name: &str) -> Command {
+    fn cargo(&self, workspace: &Path, names: &[String]) -> Command {
         let mut cargo = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
-        cargo
-            .current_dir(workspace)
-            .args(["build", "--example", name]);
+        cargo.current_dir(workspace).arg("build");
+        cargo.args(names.iter().flat_map(|name| ["--example", name]));
         cargo.args(self.options()).arg("--target-dir").arg(target());
         if workspace != repository() {
             // Optimizing the runtime of a release takes longer than its few tests.
@@ -128,6 +132,10 @@ fn repository() -> PathBuf {
 fn profile_folder() -> PathBuf {
     let test = env::current_exe().unwrap();
     test.ancestors().nth(2).unwrap().to_owned()
+}
+
+fn built(example: &str) -> PathBuf {
+    profile_folder().join("examples").join(example)
 }
 
 fn target() -> PathBuf {

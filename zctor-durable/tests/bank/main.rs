@@ -5,8 +5,8 @@
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
-//! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_TICKETS`, `ZCTOR_RELEASED_BANK` (version 0.1.2) and
-//! `ZCTOR_LAST_BANK` (the last release) name them.
+//! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_TICKETS`, `ZCTOR_RELEASED_BANK` (version 0.1.2),
+//! `ZCTOR_LAST_BANK` and `ZCTOR_LAST_TICKETS` (the last release) name them.
 //! `faults/mod.rs`, and `tests/rig` in the root of the repository, list more variables.
 
 #![cfg(target_os = "linux")]

@@ -11,7 +11,7 @@ use zctor_rig::http::Request;
 
 /// The first release with durable actors. It has no asks, jobs, watches or rows.
 const FIRST_RELEASE: &str = "66d0c4b";
-const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
+pub const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 
 const BANK: Example = Example {
     package: "zctor-durable",
@@ -25,13 +25,13 @@ pub fn current() -> &'static Path {
 
 pub fn first_release() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(FIRST_RELEASE, "ZCTOR_RELEASED_BANK"));
+        LazyLock::new(|| BANK.released(FIRST_RELEASE, &[], "ZCTOR_RELEASED_BANK"));
     &PROGRAM
 }
 
 pub fn last_release() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(LAST_RELEASE, "ZCTOR_LAST_BANK"));
+        LazyLock::new(|| BANK.released(LAST_RELEASE, &["tickets"], "ZCTOR_LAST_BANK"));
     &PROGRAM
 }
 

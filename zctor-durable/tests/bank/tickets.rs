@@ -2,7 +2,9 @@
 //! each order ends.
 
 mod inspector_page;
+mod last_release;
 mod next_release;
+mod provider_limits;
 mod rollout;
 
 use std::ops::Range;
@@ -20,6 +22,9 @@ use crate::setup::{deposit, first_release, start_all};
 const SEATS: u32 = 150;
 /// The shard of the key `1`, which the format of the store fixes.
 const EVENT_SHARD: u8 = 70;
+
+/// An order is cancelled if its ask or its job has given up.
+const CANCELLED: &str = "SELECT count(*) FROM zctor.orders WHERE status = 'Cancelled'";
 
 const TICKETS: Example = Example {
     package: "zctor-durable",
@@ -40,15 +45,15 @@ struct Shop {
 
 impl Shop {
     fn open(server: Server, arguments: &[&str]) -> Shop {
-        Shop::with_seats(SEATS, server, arguments)
+        Shop::start(program(), SEATS, server, arguments)
     }
 
-    fn with_seats(seats: u32, server: Server, arguments: &[&str]) -> Shop {
+    fn start(program: &Path, seats: u32, server: Server, arguments: &[&str]) -> Shop {
         let mut nodes = ["a", "b", "c"].map(Node::new);
         for node in &mut nodes {
             arguments.iter().for_each(|it| node.argument(*it));
         }
-        start_all(&mut nodes, program(), &server.url());
+        start_all(&mut nodes, program, &server.url());
         nodes[0].answer(&Request::post(format!("/events/1/open/{seats}")));
         let orders = 0;
         let shop = Shop {
@@ -67,6 +72,16 @@ impl Shop {
              WHERE s.kind = 'Payments' AND NOT n.revoked",
             "3",
         );
+    }
+
+    fn set_provider(&self, condition: &str) {
+        for node in &self.nodes {
+            node.folder().write("provider.txt", condition);
+        }
+    }
+
+    fn logs(&self) -> String {
+        self.nodes.iter().map(Node::log).collect()
     }
 
     fn wait_for_sql(&self, query: &str, expected: &str) {
@@ -205,9 +220,7 @@ fn orders_whose_hold_is_shorter_than_a_charge_end_with_exact_payments() {
 fn orders_that_expire_during_their_charge_are_refunded() {
     // A short hold could expire before any charge has begun, so the test itself makes the timers due.
     let mut shop = Shop::open(Server::start(), &["--wait=0", "--provider-delay=0"]);
-    for node in &shop.nodes {
-        node.folder().write("provider.txt", "slow");
-    }
+    shop.set_provider("slow");
     shop.order(20, 0..3);
     let expiries = "kind = 'Order' AND lane LIKE '%expiry'";
     let unexpired = format!("SELECT count(*) FROM zctor.zctor_messages WHERE {expiries}");

@@ -12,7 +12,7 @@ use zctor_rig::bank::Balancer;
 use zctor_rig::http::{Request, Response};
 use zctor_rig::{Folder, Server, fastrand, wait_for};
 
-use super::{Shop, next_release, program};
+use super::{CANCELLED, Shop, next_release, program};
 
 const CUSTOMERS: usize = 2;
 const PAUSE: Duration = Duration::from_millis(500);
@@ -28,7 +28,7 @@ fn rollout_and_rollback_of_new_fields_refuse_no_order() {
     let folder = Folder::new();
     let next = next_release::build(&folder);
     let arguments = ["--wait=0", "--provider-delay=0", "--hold=3600"];
-    let mut shop = Shop::with_seats(1_000_000, Server::start(), &arguments);
+    let mut shop = Shop::start(program(), 1_000_000, Server::start(), &arguments);
     let balancer = Balancer::of(&shop.nodes);
 
     place_orders(&mut shop, &balancer);
@@ -37,9 +37,7 @@ fn rollout_and_rollback_of_new_fields_refuse_no_order() {
     replace_nodes(&mut shop, &balancer, &next);
 
     // These charges stay open, so that the old release has to finish what the new one has stored.
-    for node in &shop.nodes {
-        node.folder().write("provider.txt", "slow");
-    }
+    shop.set_provider("slow");
     place_orders(&mut shop, &balancer);
     shop.wait_for_sql(NEW_JOBS, "t");
     assert_eq!(shop.server.sql(NEW_STATES), "t");
@@ -48,9 +46,7 @@ fn rollout_and_rollback_of_new_fields_refuse_no_order() {
 
     let paid = shop.audit();
     assert!(paid > 10, "{paid} of {} orders are paid", shop.orders);
-    // An order is cancelled if its ask or its job has given up.
-    let cancelled = "SELECT count(*) FROM zctor.orders WHERE status = 'Cancelled'";
-    assert_eq!(shop.server.sql(cancelled), "0");
+    assert_eq!(shop.server.sql(CANCELLED), "0");
     println!("{paid} of {} orders are paid", shop.orders);
 }
 
