@@ -171,6 +171,35 @@ impl Database {
         lock(&self.0).lane_reads
     }
 
+    /// Returns the number of calls that have looked for jobs or their claims.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn job_reads(&self) -> u64 {
+        lock(&self.0).job_reads
+    }
+
+    /// Returns the number of records of attempts, which include the claims of jobs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn attempt_records(&self) -> usize {
+        lock(&self.0).attempt_records()
+    }
+
+    /// Returns the IDs of the fences under this node's name that are not revoked.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn live_fences(&self, node: &str) -> Vec<i64> {
+        lock(&self.0).live_fences(node)
+    }
+
+    /// Makes the next processes of the node with this name look like 0.1.3 to others, or ends that.
+    #[doc(hidden)]
+    pub fn set_outdated(&self, node: &str, is_outdated: bool) {
+        let outdated = &mut lock(&self.0).outdated;
+        outdated.remove(node);
+        outdated.extend(is_outdated.then(|| node.to_owned()));
+    }
+
     /// Begins a new timeline, as the promotion of a standby does.
     #[doc(hidden)]
     pub fn promote(&self) {

@@ -52,7 +52,7 @@ pub(crate) async fn join(
 ) -> Result<StartedNode, StoreError> {
     let system = cluster.system();
     let contact = Contact {
-        process: ProcessId::obeying_claims(new_id(system)),
+        process: registry.mark(ProcessId::obeying_claims(new_id(system))),
         name: cluster.name().to_owned(),
         address: cluster.address(),
         host,

@@ -3,6 +3,8 @@
 use std::convert::Infallible;
 use std::sync::Arc;
 
+use zctor::extend::guard::lock;
+
 use super::Memory;
 use super::records::Records;
 use crate::backend::Answer;
@@ -20,6 +22,7 @@ type Result<T> = std::result::Result<T, Infallible>;
 
 impl Jobs for Memory {
     fn candidates(&self, search: JobSearch) -> Answer<Candidates> {
+        lock(&self.tables).job_reads += 1;
         self.query_on(false, move |rows| {
             let kind = &search.kind;
             let Ok(found) = find_candidates(&Worker { rows, kind }, &search);
@@ -28,6 +31,7 @@ impl Jobs for Memory {
     }
 
     fn claims(&self, kind: Arc<str>) -> Answer<Vec<ClaimRow>> {
+        lock(&self.tables).job_reads += 1;
         self.query_on(false, move |rows| {
             let claims = rows.records_between(&kind, CLAIMED, CLAIMED);
             Vec::from_iter(claims.map(|(id, record)| {

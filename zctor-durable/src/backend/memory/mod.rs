@@ -50,6 +50,9 @@ pub(crate) struct MemoryDatabase {
     pub(crate) fault_rate: f64,
     pub(crate) is_down: bool,
     pub(crate) lane_reads: u64,
+    pub(crate) job_reads: u64,
+    /// The names of the nodes that join as if they ignored the claims of jobs.
+    pub(crate) outdated: HashSet<String>,
     /// The names of the nodes whose calls all fail.
     pub(crate) cut_off: HashSet<String>,
     /// The names of the nodes whose calls reach another database.
@@ -60,6 +63,16 @@ impl MemoryDatabase {
     /// Joins as the one process of the store.
     pub(crate) fn join(&mut self, now: WallTime) -> Session {
         self.rows.nodes.take_over(now)
+    }
+
+    pub(crate) fn attempt_records(&self) -> usize {
+        self.rows.failures.len()
+    }
+
+    pub(crate) fn live_fences(&self, name: &str) -> Vec<i64> {
+        let members = self.rows.nodes.roster(false).members.into_iter();
+        let named = members.filter(|it| it.contact.name == name);
+        named.map(|it| it.node.0).collect()
     }
 }
 
@@ -356,6 +369,10 @@ impl Backend for Memory {
 }
 
 impl Registry for Memory {
+    fn mark(&self, process: ProcessId) -> ProcessId {
+        ProcessId(process.0 ^ i64::from(lock(&self.tables).outdated.contains(&self.name)))
+    }
+
     fn join(&self, applicant: Applicant) -> Answer<Option<Joined>> {
         let seen = Arc::clone(&self.seen);
         self.call(move |tables, fault| {
