@@ -9,6 +9,7 @@ mod interruptions;
 mod jobs;
 mod nodes;
 pub mod planner;
+mod queue;
 mod repairs;
 mod times;
 #[cfg(feature = "tracing")]

@@ -2,13 +2,14 @@
 
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor::sim::SimNode;
 use zctor_durable::prelude::*;
+use zctor_durable::sim::Database;
 
 #[actor(durable, worker)]
 pub enum Workshop {
@@ -35,6 +36,10 @@ pub enum End {
     FailInShutdown,
     /// Ends the process, as a stack overflow would.
     Crash,
+    /// Fails in so many attempts, and may name their delay.
+    FailAtFirst(usize, Option<Duration>),
+    /// Fails immediately on the node with this name.
+    FailOn(char),
 }
 
 #[derive(Clone, Debug)]
@@ -44,6 +49,13 @@ pub struct Attempt {
     pub at: SystemTime,
     pub node: String,
     pub has_finished: bool,
+    /// Unlike `at`, these are exact, so the times of different nodes can be compared.
+    pub began: SystemTime,
+    pub ended: Option<SystemTime>,
+    pub obeys_claims: bool,
+    /// The positions of the attempts that were running at its start. Nodes that were taken over are left out.
+    pub beside: Vec<usize>,
+    fences: Vec<i64>,
 }
 
 /// The attempts of the jobs of all nodes.
@@ -53,11 +65,31 @@ pub struct Site {
     attempts: Mutex<Vec<Attempt>>,
     running: AtomicUsize,
     pub most_running: AtomicUsize,
+    /// Needed for [`Attempt::beside`].
+    pub database: OnceLock<Database>,
 }
 
 impl Site {
     pub fn attempts(&self) -> Vec<Attempt> {
         self.attempts.lock().unwrap().clone()
+    }
+
+    pub fn attempts_of(&self, tag: u32) -> Vec<Attempt> {
+        let attempts = self.attempts.lock().unwrap();
+        attempts
+            .iter()
+            .filter(|it| it.tag == tag)
+            .cloned()
+            .collect()
+    }
+
+    /// Returns the most attempts that have begun within any period of this length.
+    pub fn most_starts(&self, period: Duration) -> usize {
+        let attempts = self.attempts();
+        let from = |first: usize| {
+            attempts[first..].partition_point(|it| it.began <= attempts[first].began + period)
+        };
+        (0..attempts.len()).map(from).max().unwrap_or(0)
     }
 
     pub fn tags(&self) -> Vec<u32> {
@@ -69,11 +101,45 @@ impl Site {
     }
 }
 
-struct Running<'a>(&'a Site);
+/// An attempt, by its position.
+pub struct Running<'a>(&'a WorkshopState, usize);
 
 impl Drop for Running<'_> {
     fn drop(&mut self) {
-        self.0.running.fetch_sub(1, SeqCst);
+        let WorkshopState { site, node } = self.0;
+        site.running.fetch_sub(1, SeqCst);
+        site.attempts.lock().unwrap()[self.1].ended = Some(node.time());
+    }
+}
+
+impl Running<'_> {
+    pub async fn work(
+        self,
+        tag: u32,
+        time: Duration,
+        end: End,
+    ) -> zctor::Result<Result<u32, String>> {
+        let WorkshopState { site, node } = self.0;
+        if matches!(end, End::FailOn(name) if node.name().starts_with(name)) {
+            return Err("the node is broken".into());
+        }
+        node.system().sleep(time).await;
+        site.attempts.lock().unwrap()[self.1].has_finished = true;
+        match end {
+            End::Reply | End::FailOn(_) => Ok(Ok(tag)),
+            End::FailIfBroken if !site.is_broken.load(SeqCst) => Ok(Ok(tag)),
+            End::FailInShutdown if !node.system().is_shutting_down() => Ok(Ok(tag)),
+            End::FailAtFirst(times, _) if site.attempts_of(tag).len() > times => Ok(Ok(tag)),
+            End::Decline => Ok(Err("declined".to_owned())),
+            End::Fail | End::FailIfBroken | End::FailInShutdown | End::FailAtFirst(..) => {
+                Err("the tool is broken".into())
+            }
+            End::Panic => panic!("as ordered"),
+            End::Crash => {
+                node.kill();
+                std::future::pending().await
+            }
+        }
     }
 }
 
@@ -81,6 +147,42 @@ impl Drop for Running<'_> {
 pub struct WorkshopState {
     pub site: Arc<Site>,
     pub node: SimNode,
+}
+
+impl WorkshopState {
+    pub fn begin(&self, tag: u32, id: String, at: SystemTime, obeys_claims: bool) -> Running<'_> {
+        let (site, node) = (&*self.site, self.node.name());
+        let fences = |node: &str| {
+            site.database
+                .get()
+                .map_or(Vec::new(), |it| it.live_fences(node))
+        };
+        let is_live = |it: &Attempt| {
+            it.ended.is_none() && !it.fences.is_empty() && it.fences == fences(&it.node)
+        };
+        let mut attempt = Attempt {
+            tag,
+            id,
+            at,
+            node: node.to_owned(),
+            has_finished: false,
+            began: self.node.time(),
+            ended: None,
+            obeys_claims,
+            beside: Vec::new(),
+            fences: fences(node),
+        };
+        let mut attempts = site.attempts.lock().unwrap();
+        if is_live(&attempt) {
+            attempt.beside = (0..attempts.len())
+                .filter(|it| is_live(&attempts[*it]))
+                .collect();
+        }
+        attempts.push(attempt);
+        let running = site.running.fetch_add(1, SeqCst) + 1;
+        site.most_running.fetch_max(running, SeqCst);
+        Running(self, attempts.len() - 1)
+    }
 }
 
 #[handlers]
@@ -92,36 +194,11 @@ impl WorkshopActor for WorkshopState {
         end: End,
         ctx: &mut Context<Workshop>,
     ) -> zctor::Result<Result<u32, String>> {
-        let site = &*self.site;
-        let attempt = Attempt {
-            tag,
-            id: ctx.message_id().unwrap(),
-            at: ctx.time(),
-            node: self.node.name().to_owned(),
-            has_finished: false,
-        };
-        let place = {
-            let mut attempts = site.attempts.lock().unwrap();
-            attempts.push(attempt);
-            attempts.len() - 1
-        };
-        let running = site.running.fetch_add(1, SeqCst) + 1;
-        let _running = Running(site);
-        site.most_running.fetch_max(running, SeqCst);
-        ctx.system().sleep(time).await;
-        site.attempts.lock().unwrap()[place].has_finished = true;
-        match end {
-            End::Reply => Ok(Ok(tag)),
-            End::FailIfBroken if !site.is_broken.load(SeqCst) => Ok(Ok(tag)),
-            End::FailInShutdown if !ctx.system().is_shutting_down() => Ok(Ok(tag)),
-            End::Decline => Ok(Err("declined".to_owned())),
-            End::Fail | End::FailIfBroken | End::FailInShutdown => Err("the tool is broken".into()),
-            End::Panic => panic!("as ordered"),
-            End::Crash => {
-                self.node.kill();
-                std::future::pending().await
-            }
+        if let End::FailAtFirst(_, Some(delay)) = end {
+            ctx.retry_after(delay);
         }
+        let running = self.begin(tag, ctx.message_id().unwrap(), ctx.time(), true);
+        running.work(tag, time, end).await
     }
 
     fn repeat(&self, text: String, times: usize) -> String {

@@ -1,0 +1,158 @@
+//! The limits of all nodes together are kept, and nearly used up.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+use zctor_durable::prelude::*;
+
+use super::crew::{Crew, NAMES, Release, detached, jobs};
+use crate::nodes::fleet::on_fleet;
+use crate::rig::{fails_with, in_memory_once, on_both};
+use crate::workflows::planner::{Plan, Settings};
+use crate::workflows::workshop::{End, Workshop, WorkshopState};
+use crate::{HOUR, MINUTE, MS, SECOND};
+
+/// Runs jobs for which the limits need 10 s, while each node is replaced.
+async fn run_during_deployment(crew: &mut Crew, count: usize, time: Duration) {
+    let begun = crew.fleet.sim.elapsed();
+    crew.plan(detached(count, time)).await;
+    for name in NAMES {
+        crew.fleet.sleep(2 * SECOND).await;
+        crew.deploy(name, Release::Current).await;
+    }
+    crew.finish(MINUTE).await;
+    let took = crew.fleet.sim.elapsed() - begun;
+    assert!(took < 11_500 * MS, "{took:?}");
+    assert_eq!(crew.site.attempts().len(), count);
+}
+
+#[test]
+fn total_concurrency_is_kept_and_used_during_a_deployment() {
+    on_fleet(async |fleet| {
+        let mut crew = Crew::of_three(&fleet, |it| it.concurrency(3).total_concurrency(5)).await;
+        run_during_deployment(&mut crew, 250, 200 * MS).await;
+        assert_eq!(crew.site.most_running.load(SeqCst), 5);
+    });
+}
+
+#[test]
+fn rate_limit_is_kept_and_used_during_a_deployment() {
+    on_fleet(async |fleet| {
+        let mut crew = Crew::of_three(&fleet, |it| it.rate_limit(20, SECOND)).await;
+        run_during_deployment(&mut crew, 200, 30 * MS).await;
+        assert_eq!(crew.site.most_starts(SECOND), 20);
+    });
+}
+
+#[test]
+fn rate_limit_above_the_rate_of_commits_is_kept_and_used() {
+    on_fleet(async |fleet| {
+        let crew = Crew::of_three(&fleet, |it| it.rate_limit(1_000, SECOND)).await;
+        crew.plan(detached(1_200, MS)).await;
+        crew.finish(MINUTE).await;
+        let most = crew.site.most_starts(SECOND);
+        assert!((850..=1_000).contains(&most), "{most}");
+    });
+}
+
+#[test]
+fn dead_node_leaves_its_share_of_the_total_concurrency() {
+    on_fleet(async |fleet| {
+        let Crew { site, planners, .. } =
+            Crew::of_three(&fleet, |it| it.total_concurrency(2)).await;
+        planners["a"]
+            .get("p")
+            .r#do(detached(9, HOUR))
+            .await
+            .unwrap();
+        fleet.until("two run", SECOND, || site.running() == 2).await;
+        fleet.sim.node(&site.attempts()[0].node).kill();
+        fleet.sleep(8 * SECOND).await;
+        assert_eq!((site.running(), site.most_running.load(SeqCst)), (2, 2));
+    });
+}
+
+#[test]
+fn rate_limit_counts_retries_and_outlasts_restarts() {
+    on_both(async |rig| {
+        let site = Arc::default();
+        for start in 0..5 {
+            let office = rig.office_with(&site, |it| it.rate_limit(1, MINUTE)).await;
+            if start == 0 {
+                office.plan(&jobs(0..2, MS, End::Fail)).await;
+            }
+            rig.sleep(26 * SECOND).await;
+            rig.stop().await;
+        }
+        assert_eq!((site.attempts().len(), site.most_starts(MINUTE)), (3, 1));
+    });
+}
+
+#[test]
+fn expired_jobs_use_none_of_the_rate() {
+    in_memory_once(async |rig| {
+        let office = rig
+            .office_with(&Arc::default(), |it| it.rate_limit(1, MINUTE))
+            .await;
+        office
+            .plan(&vec![Plan::Job(1, MS, End::Reply, Some(SECOND)); 10])
+            .await;
+        rig.sleep(70 * SECOND).await;
+        assert_eq!(
+            (office.site.tags().len(), office.outcomes().await.len()),
+            (1, 10)
+        );
+    });
+}
+
+#[test]
+fn limit_of_zero_fails_the_start_and_a_corrected_one_does_not() {
+    in_memory_once(async |rig| {
+        let store = rig.open().await;
+        let start = |set: Settings| {
+            let (site, node) = (Arc::default(), rig.node.clone());
+            set(Workshop::worker_builder()).build(&store, WorkshopState { site, node })
+        };
+        fails_with(
+            start(|it| it.total_concurrency(0)).await,
+            &["`total_concurrency` of 0"],
+        );
+        fails_with(
+            start(|it| it.rate_limit(0, SECOND)).await,
+            &["`rate_limit`"],
+        );
+        fails_with(
+            start(|it| it.rate_limit(1, Duration::ZERO)).await,
+            &["`rate_limit`"],
+        );
+        start(|it| it.total_concurrency(1).rate_limit(1, SECOND))
+            .await
+            .unwrap();
+    });
+}
+
+#[test]
+fn extreme_limits_do_not_overflow() {
+    let cases: [(Settings, usize); 5] = [
+        (
+            |it| it.concurrency(usize::MAX).total_concurrency(usize::MAX),
+            5,
+        ),
+        (
+            |it| it.handler_timeout(Duration::MAX).max_attempts(u32::MAX),
+            5,
+        ),
+        (|it| it.rate_limit(u32::MAX, Duration::from_nanos(1)), 5),
+        (|it| it.rate_limit(u32::MAX, Duration::MAX), 5),
+        (|it| it.rate_limit(1, Duration::MAX), 1),
+    ];
+    for (set, replies) in cases {
+        on_both(async |rig| {
+            let office = rig.office_with(&Arc::default(), set).await;
+            office.plan(&jobs(0..5, MS, End::Reply)).await;
+            rig.sleep(SECOND).await;
+            assert_eq!(office.outcomes().await.len(), replies);
+        });
+    }
+}

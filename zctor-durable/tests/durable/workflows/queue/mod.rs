@@ -1,0 +1,12 @@
+//! The queue of jobs: which job starts when, and on which node.
+
+mod costs;
+mod crashes;
+mod crew;
+mod exploration;
+mod health;
+mod limits;
+mod order;
+mod outdated;
+mod retries;
+mod versions;
