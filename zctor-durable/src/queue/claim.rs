@@ -106,6 +106,16 @@ impl Claim {
         record.set_failed_on(hosts.add_failure(record.failed_on(), self.choice.term.node));
     }
 
+    /// Returns true if the shared limits have not admitted this claim, so the handler must not run.
+    pub(crate) fn is_exempt(&self) -> bool {
+        self.choice.is_exempt
+    }
+
+    pub(crate) fn note_unreadable(&self) {
+        let now = self.queue.engine.uptime();
+        self.queue.state().note_unreadable(&self.choice.job, now);
+    }
+
     pub(crate) fn note_attempt(&self, has_succeeded: bool) {
         let engine = &self.queue.engine;
         match has_succeeded {

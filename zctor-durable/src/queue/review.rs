@@ -33,7 +33,8 @@ pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Vec<
         let is_own = matches!(record.running_on, RunningOn::Begun(node) | RunningOn::Parked(node) if node == term.node);
         let next = match state.taken.get_mut(&id) {
             Some(taken) if is_own => {
-                if attempts.is_none() {
+                // A purge erases the sender, and lets the attempt finish.
+                if attempts.is_none() && !record.lane.name.is_empty() {
                     taken.stop();
                 }
                 continue;

@@ -1,8 +1,6 @@
 //! [`Queues`]: the queues of a node's workers, and their part in the commits of others.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::AtomicI64;
-use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
@@ -27,8 +25,8 @@ pub(crate) struct Queues {
     bids: Mutex<Vec<(Arc<JobQueue>, Vec<Bid>)>>,
     /// The workers for whose jobs other nodes should look.
     pub(crate) calls_for_help: Queue<Arc<str>>,
-    /// The last time at which the roster had a node that ignores claims.
-    outdated_at: AtomicI64,
+    /// The last time at which a node that ignores claims has run each kind.
+    outdated_at: Mutex<BTreeMap<Arc<str>, WallTime>>,
 }
 
 /// One worker on this node, for the health report.
@@ -61,15 +59,14 @@ impl Queues {
         lock(&self.workers).get(kind).cloned()
     }
 
-    /// Takes the news of a roster. `outdated_at` is its time, if any of its nodes ignores claims.
+    /// Takes the news of a roster. `outdated` has the kinds of its nodes that ignore claims, each with its time.
     #[cfg_attr(not(feature = "postgres"), allow(dead_code))]
     pub(crate) fn set_hosts(
         &self,
-        outdated_at: Option<WallTime>,
+        outdated: impl Iterator<Item = (Arc<str>, WallTime)>,
         hosts_of: impl Fn(&str) -> Hosts,
     ) {
-        self.outdated_at
-            .fetch_max(outdated_at.unwrap_or_default().0, Relaxed);
+        lock(&self.outdated_at).extend(outdated);
         for queue in self.all() {
             let hosts = hosts_of(&queue.kind);
             let state = &mut *queue.state();
@@ -81,11 +78,13 @@ impl Queues {
         }
     }
 
-    /// Returns false if a node of 0.1.3, which records no attempt, has stored this job or was seen since.
+    /// Returns false if a node of 0.1.3, which records no attempt, has stored this job or has run its worker since.
     pub(crate) fn records_attempts(&self, job: &Message) -> bool {
         // The roster is read several times in a second.
         Body::parse(&job.body).header.is_tracked
-            && job.id.sent_at() > WallTime(self.outdated_at.load(Relaxed)) + 1_000
+            && lock(&self.outdated_at)
+                .get(&job.lane.to.kind)
+                .is_none_or(|at| job.id.sent_at() > *at + 1_000)
     }
 
     pub(crate) fn status(&self, kind: &str) -> Option<Status> {

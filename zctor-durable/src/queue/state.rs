@@ -7,11 +7,12 @@ use super::hosts::Hosts;
 use super::slots::{Limit, Slots};
 use super::suspects::{Trial, needs_probe};
 use super::window::Window;
-use crate::backend::jobs::CLAIMED;
+use crate::backend::jobs::{CLAIMED, NodeSet};
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Failure, RunningOn};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{KindShards, Pin, Term};
+use crate::format::body::Body;
 use crate::format::json::shard_of;
 use crate::ids::MessageId;
 use crate::poison::crashes::{MAX_CRASHES, begun, cooldown};
@@ -26,12 +27,18 @@ const FRESH: Millis = 1_000;
 const STREAK: u32 = 8;
 const FAILING: Millis = 5_000;
 
+/// The variants of unreadable jobs are remembered for longer than such a job pauses.
+const DISTRUST: Millis = 60_000;
+const MAX_UNREADABLE: usize = 64;
+
 /// A job that this node has chosen, with the claim that it stores for it.
 pub(super) struct Choice {
     pub(super) job: Listed,
     pub(super) record: Failure,
     pub(super) term: Arc<Term>,
     pub(super) trial: Option<Trial>,
+    /// True if the claim passes the shared limits by, so the handler must not run.
+    pub(super) is_exempt: bool,
     /// Keeps the job's shard from a node that would ignore the claim.
     _pin: Option<Pin>,
 }
@@ -58,6 +65,9 @@ impl Taken {
 
 pub(super) struct State {
     pub(super) hosts: Hosts,
+    is_limited: bool,
+    /// The variants of which a job could not be read here, each until it is trusted again.
+    unreadable: Vec<(String, Uptime)>,
     pub(super) slots: Slots,
     pub(super) window: Window,
     pub(super) read_at: Uptime,
@@ -114,9 +124,11 @@ impl Moment {
 }
 
 impl State {
-    pub(super) fn new(concurrency: usize) -> State {
+    pub(super) fn new(concurrency: usize, is_limited: bool) -> State {
         State {
             hosts: Hosts::default(),
+            is_limited,
+            unreadable: Vec::new(),
             slots: Slots::new(concurrency),
             window: Window::default(),
             read_at: Uptime::START,
@@ -233,12 +245,33 @@ impl State {
         self.taken.insert(job.message.id, taken);
         self.starts += 1;
         Some(Choice {
+            is_exempt: self.is_limited && self.will_not_run(&job, at),
             job,
             record,
             term: Arc::clone(&at.term),
             trial: None,
             _pin: pin,
         })
+    }
+
+    pub(super) fn note_unreadable(&mut self, job: &Listed, now: Uptime) {
+        let variant = Body::parse(&job.message.body).variant();
+        self.unreadable
+            .retain(|(other, until)| other != variant && now < *until);
+        self.unreadable.truncate(MAX_UNREADABLE);
+        self.unreadable.push((variant.to_owned(), now + DISTRUST));
+    }
+
+    /// Returns true if the job will give up, or probably cannot be read. After a rollback, such jobs would use up
+    /// the rate. One that can be read after all is released without `failed_on`, and then gets an ordinary claim.
+    fn will_not_run(&self, job: &Listed, at: &Moment) -> bool {
+        let (body, record) = (Body::parse(&job.message.body), job.failure.as_ref());
+        let is_doubted =
+            |(variant, until): &(String, Uptime)| variant == body.variant() && at.now < *until;
+        body.header.deadline.is_some_and(|end| end <= at.time)
+            || record.is_some_and(|it| it.crashes >= MAX_CRASHES)
+            || record.is_none_or(|it| it.failed_on() != NodeSet::default())
+                && self.unreadable.iter().any(is_doubted)
     }
 
     fn choose_probes(&mut self, now: Uptime, isolation: &Isolation) -> Vec<Choice> {

@@ -78,7 +78,7 @@ pub(crate) fn spawn(
         kind: Arc::clone(kind),
         limits,
         bell: Queue::default(),
-        state: Mutex::new(State::new(concurrency)),
+        state: Mutex::new(State::new(concurrency, limits != SharedLimits::default())),
         start: Box::new(move |queue, choice, stopped| run(Claim::new(queue, choice, stopped))),
     });
     queues.add(&queue);

@@ -14,7 +14,6 @@ use crate::engine::shared::Engine;
 use crate::engine::tenure::Term;
 use crate::engine::transaction::{Chain, Lost, Transaction};
 use crate::format::body::Body;
-use crate::poison::crashes::MAX_CRASHES;
 use crate::time::{Millis, Uptime};
 
 /// The pause after a failed commit or read, and between two claims at the shared limit of concurrency.
@@ -65,14 +64,9 @@ impl JobQueue {
     pub(super) fn bid(&self, choice: Choice) -> Bid {
         let (message, record) = (&choice.job.message, choice.record.clone());
         let seen = Version::of(message, choice.job.failure.as_ref());
-        let is_overdue = || {
-            let deadline = Body::parse(&message.body).header.deadline;
-            deadline.is_some_and(|end| end <= self.engine.now())
-        };
         let action = if choice.is_parked() {
             Action::Record(Some(record))
-        } else if self.is_limited() && (record.crashes >= MAX_CRASHES || is_overdue()) {
-            // It only gives up.
+        } else if choice.is_exempt {
             Action::Begin(record, SharedLimits::default())
         } else {
             Action::Begin(record, self.limits)
@@ -155,7 +149,11 @@ impl JobQueue {
         match verdict {
             Some(Verdict::Full) => state.meet(Limit::Concurrency, now + PAUSE, job),
             Some(Verdict::Early(time)) => {
-                let wait = time.saturating_since(self.engine.now()).clamp(1, 60_000);
+                let mut wait = time.saturating_since(self.engine.now()).clamp(1, 60_000);
+                // It comes too late for each start that a healthy node wants.
+                if state.is_failing(now) && state.hosts.rivals().next().is_some() {
+                    wait += wait.clamp(PAUSE, 2_000);
+                }
                 state.meet(Limit::Rate, now + wait, job);
             }
             Some(Verdict::Locked) if self.is_limited() || job.is_none() => {

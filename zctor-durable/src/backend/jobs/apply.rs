@@ -168,7 +168,14 @@ impl<E> Changes<'_, E> {
         match (before.holder, if_claimed) {
             (Some(_), IfClaimed::Spare) => return Ok(Verdict::Claimed),
             (Some(_), IfClaimed::Stop) => {}
-            (Some(_), IfClaimed::Abandon) | (None, _) => self.replace(before, None)?,
+            (Some(_), IfClaimed::Abandon) => {
+                let anonymous = before.record.clone().map(|mut claim| {
+                    (claim.lane.name, claim.error) = Default::default();
+                    claim
+                });
+                self.rows.set_record(before.slot.1, anonymous.as_ref())?;
+            }
+            (None, _) => self.replace(before, None)?,
         }
         self.rows.set_tell(before.slot, None)?;
         if let Some(Answers { begun, untouched }) = answers {

@@ -79,7 +79,7 @@ pub(crate) enum IfClaimed {
     Spare,
     /// Leaves the claim without its job, which makes its node cancel the attempt. It counts for the limits until then.
     Stop,
-    /// Deletes the claim too, so the attempt continues.
+    /// Like `Stop`, but erases the sender and the error in the claim, and the attempt continues.
     Abandon,
 }
 

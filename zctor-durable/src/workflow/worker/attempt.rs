@@ -9,6 +9,7 @@ use zctor::extend::guard::plain;
 use crate::actor::attempts::{FailedAttempt, MAX_ERROR, Remains, StoredAttempt};
 use crate::actor::shared::KindState;
 use crate::actor::staged::Staged;
+use crate::backend::jobs::NodeSet;
 use crate::backend::jobs::change::Action;
 use crate::backend::lookup::{Listed, Lookup};
 use crate::backend::records::{Failure, Slot};
@@ -109,6 +110,10 @@ impl<'a> JobAttempt<'a> {
         self.variant = Some(variant);
         if self.stored.is_overdue(self.now()) {
             return Some(self.give_up(0, self.stored.expiry()));
+        } else if self.claim.is_exempt() {
+            let mut record = self.claim.released(self.now());
+            record.set_failed_on(NodeSet::default());
+            return Some(Action::Record(Some(record)));
         }
         self.policy
             .kind
@@ -125,6 +130,7 @@ impl<'a> JobAttempt<'a> {
             delivery.unreadable.clear(&message.lane.to, Record::Message);
             return self.give_up(0, StoredAttempt::unreadable_expiry(error));
         }
+        self.claim.note_unreadable();
         let was_reported = delivery.unreadable.has(&message.lane.to, Record::Message);
         delivery.report_unreadable(&message.lane, error);
         if !was_reported && delivery.unreadable.has(&message.lane.to, Record::Message) {
@@ -181,7 +187,12 @@ impl<'a> JobAttempt<'a> {
             || left.is_some_and(|left| delay > left)
             || self.stored.is_overdue(now + delay)
         {
-            return self.give_up(1, error);
+            let note = if is_free {
+                " (earlier attempts with `retry_after` are not counted)"
+            } else {
+                ""
+            };
+            return self.give_up(1, error + note);
         }
         let record = Failure {
             due: now + delay,

@@ -203,7 +203,7 @@ fn withdrawal_respects_only_a_held_claim(join: Join) {
         for if_claimed in [Spare, Stop, Abandon] {
             let (expected, claims) = match if_claimed {
                 Spare if is_held => (Claimed, vec![(1, true, Some(0))]),
-                Stop if is_held => (Applied, vec![(1, true, None)]),
+                Stop | Abandon if is_held => (Applied, vec![(1, true, None)]),
                 _ => (Applied, Vec::new()),
             };
             node.write(&[put(job(1)), store(1, record.clone())]);

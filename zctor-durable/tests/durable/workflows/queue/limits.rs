@@ -156,3 +156,34 @@ fn extreme_limits_do_not_overflow() {
         });
     }
 }
+
+#[test]
+fn broken_node_leaves_the_rate_to_the_others_who_soon_retry_its_jobs() {
+    on_fleet(async |fleet| {
+        let crew = Crew::of_three(&fleet, |it| it.rate_limit(10, SECOND)).await;
+        crew.plan(jobs(0..200, MS, End::FailOn('b'))).await;
+        crew.finish(MINUTE).await;
+        let attempts = crew.site.attempts();
+        assert!((201..230).contains(&attempts.len()), "{}", attempts.len());
+        for failed in attempts.iter().filter(|it| it.node == "b") {
+            let retried = crew.site.attempts_of(failed.tag)[1].at;
+            assert!(retried < failed.at + 5 * SECOND, "{failed:?} {retried:?}");
+        }
+    });
+}
+
+#[test]
+fn running_jobs_of_a_purged_key_count_until_they_end() {
+    on_fleet(async |fleet| {
+        let crew = Crew::of_three(&fleet, |it| it.total_concurrency(2)).await;
+        crew.plan(detached(2, 5 * SECOND)).await;
+        fleet
+            .until("two run", SECOND, || crew.site.running() == 2)
+            .await;
+        crew.planners["b"].purge("p").await.unwrap();
+        crew.plan(detached(2, SECOND)).await;
+        crew.finish(MINUTE).await;
+        assert_eq!(crew.site.most_running.load(SeqCst), 2);
+        assert!(crew.site.attempts().iter().all(|it| it.has_finished));
+    });
+}

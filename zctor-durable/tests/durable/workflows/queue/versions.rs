@@ -85,6 +85,20 @@ fn unreadable_job_gives_up_at_its_deadline_and_waits_without_one() {
     });
 }
 
+#[test]
+fn unreadable_jobs_leave_the_rate_to_the_others() {
+    in_memory_once(async |rig| {
+        let store = rig.open().await;
+        let builder = Workshop::worker_builder().rate_limit(1, SECOND);
+        builder.build(&store, WorkshopState).await.unwrap();
+        let planner = planners(&store, &rig.world, false).await.unwrap().get("p");
+        let plans = [jobs(0..100, MS, End::Reply), vec![Plan::Remind; 5]];
+        planner.r#do(plans.concat()).await.unwrap();
+        rig.sleep(40 * SECOND).await;
+        assert_eq!(planner.outcomes().await.unwrap().len(), 5);
+    });
+}
+
 /// The nodes of a simulation have the default limit.
 #[tokio::test(start_paused = true)]
 async fn higher_shutdown_limit_lets_a_long_job_finish() -> zctor::Result<()> {

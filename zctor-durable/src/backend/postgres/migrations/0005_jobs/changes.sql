@@ -86,7 +86,7 @@ BEGIN
             END IF;
 
             is_held := false;
-            IF is_claim AND actions[i] IN ('spare', 'stop') THEN
+            IF is_claim AND is_withdrawal THEN
                 -- This commit may have revoked its own fence.
                 is_held := abs(stored.running_on) = self OR EXISTS (
                     SELECT FROM {schema}.zctor_nodes n WHERE n.id = abs(stored.running_on) AND NOT n.revoked
@@ -155,6 +155,8 @@ BEGIN
                     timer = false, key = excluded.key, lane = excluded.lane, shard = excluded.shard, due = excluded.due,
                     scheduled = excluded.scheduled, first_attempt = excluded.first_attempt, crashes = excluded.crashes,
                     running_on = excluded.running_on, uptime = excluded.uptime, error = excluded.error;
+            ELSIF is_held AND actions[i] = 'abandon' THEN
+                UPDATE {schema}.zctor_failures f SET lane = '', error = '' WHERE f.id = ids[i];
             ELSIF stored.due IS NOT NULL AND NOT is_held THEN
                 DELETE FROM {schema}.zctor_failures f WHERE f.id = ids[i];
             END IF;
