@@ -6,6 +6,9 @@ const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--round
        zctor-durable-benches postgres [SERVER…] [--quick] [--rounds N] [--pool CONNECTIONS]
        zctor-durable-benches network [--quick] [--rounds N]
        zctor-durable-benches workflows [--quick] [--rounds N]
+       zctor-durable-benches jobs [backlog] [latency] [depth] [pile] [zctor] [graphile] [apalis]
+           [--quick] [--rounds N] [--jobs N] [--keys N] [--nodes N] [--millis N] [--concurrency N]
+           [--settings LIST]
        zctor-durable-benches waiting [postgres] [--quick] [--rounds N]
        zctor-durable-benches watches [latency] [hot] [idle] [kill] [--quick] [--rounds N] [--keys N]
        zctor-durable-benches rows [deposits] [pages] [fill] [soak] [--quick] [--rounds N] [--keys N]
@@ -24,6 +27,13 @@ pub struct Options {
     pub pool: Option<usize>,
     /// The largest size. For the mode `serve`, the limit of active keys.
     pub keys: Option<u64>,
+    pub jobs: Option<u64>,
+    pub nodes: Option<usize>,
+    /// The round trip to PostgreSQL.
+    pub millis: Option<u64>,
+    pub concurrency: Option<usize>,
+    /// The settings to try for a rival queue, separated by spaces.
+    pub settings: Option<String>,
     pub minutes: Option<f64>,
     pub rate: Option<u32>,
     pub keep_receipts: Option<u64>,
@@ -42,6 +52,14 @@ impl Options {
                 "--rounds" => options.rounds = Some(positive(&word, arguments.next())),
                 "--pool" => options.pool = Some(positive(&word, arguments.next())),
                 "--keys" => options.keys = Some(positive(&word, arguments.next())),
+                "--jobs" => options.jobs = Some(positive(&word, arguments.next())),
+                "--nodes" => options.nodes = Some(positive(&word, arguments.next())),
+                "--concurrency" => options.concurrency = Some(positive(&word, arguments.next())),
+                "--millis" => {
+                    let millis = arguments.next().and_then(|value| value.parse().ok());
+                    options.millis = millis.or_else(|| refuse("`--millis` needs a whole number"));
+                }
+                "--settings" => options.settings = arguments.next(),
                 "--minutes" => options.minutes = Some(positive(&word, arguments.next())),
                 "--rate" => options.rate = Some(positive(&word, arguments.next())),
                 "--keep-receipts" => {
@@ -70,6 +88,17 @@ impl Options {
         }
         if named.is_empty() {
             usual.to_vec()
+        } else {
+            named
+        }
+    }
+
+    /// Returns the `names` that are on the command line, or all if none is.
+    pub fn named_or_all<'a>(&self, names: &[&'a str]) -> Vec<&'a str> {
+        let mut named = names.to_vec();
+        named.retain(|name| self.words.iter().any(|word| word == name));
+        if named.is_empty() {
+            names.to_vec()
         } else {
             named
         }

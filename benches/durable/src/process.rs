@@ -1,4 +1,4 @@
-//! The memory and the CPU time of processes. Both are 0 on systems other than Linux.
+//! The memory, the writes and the CPU time of processes. All are 0 on systems other than Linux.
 
 use std::fs;
 use std::time::Duration;
@@ -15,6 +15,13 @@ pub fn resident_kib(process: u32) -> u64 {
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
     let kib = line.and_then(|line| line.split_whitespace().next()?.parse().ok());
     kib.unwrap_or(0)
+}
+
+/// Returns the bytes that this process has passed to `write` and similar calls.
+pub fn written_bytes() -> u64 {
+    let io = fs::read_to_string("/proc/self/io").unwrap_or_default();
+    let bytes = io.lines().find_map(|line| line.strip_prefix("wchar: "));
+    bytes.map_or(0, |bytes| bytes.parse().unwrap())
 }
 
 /// Returns the user and system time of a process, with its threads and its exited children.

@@ -10,7 +10,7 @@ use crate::baselines::{grouped, pooled, restate, sqlite};
 use crate::network::{actors, statements};
 use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
-use crate::{http, rows, waiting, watches, workflows};
+use crate::{http, jobs, rows, waiting, watches, workflows};
 
 const POOL: usize = 16;
 
@@ -34,6 +34,10 @@ pub async fn serve(name: &str, options: &Options) {
         }
         ("actors", _) => actors::router(&system, location).await,
         ("orders", _) => workflows::service::router(&system, location).await,
+        ("jobs", _) => {
+            let concurrency = options.concurrency.expect("`jobs` needs `--concurrency`");
+            jobs::service::router(&system, location, concurrency).await
+        }
         ("waiting", _) => waiting::service::router(&system, location).await,
         ("watched" | "watching", _) => {
             watches::service::router(&system, location, name == "watched").await

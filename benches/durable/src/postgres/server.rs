@@ -28,6 +28,12 @@ impl Postgres {
         format!("{server}/{name}")
     }
 
+    pub fn drop_database(&self, name: &str) {
+        let name = name.replace(' ', "_");
+        self.0
+            .sql(&format!("DROP DATABASE \"{name}\" WITH (FORCE)"));
+    }
+
     pub fn port(&self) -> u16 {
         self.0.port()
     }
