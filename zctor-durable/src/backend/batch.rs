@@ -1,5 +1,6 @@
 //! [`Batch`]: the writes of many transactions as one.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -136,8 +137,13 @@ impl Batch {
     /// Returns the first new tell of each lane, unless there are very many.
     pub(crate) fn first_tells(&self) -> Vec<&Message> {
         let mut firsts = Vec::<&Message>::new();
-        let is_new_tell =
-            |message: &&Message| !message.lane.is_timer && message.due == WallTime::IMMEDIATELY;
+        // A job that this batch claims is offered to no node.
+        let claimed = LazyCell::new(|| BTreeSet::from_iter(self.jobs.iter().map(|it| it.slot.1)));
+        let is_new_tell = |message: &&Message| {
+            !message.lane.is_timer
+                && message.due == WallTime::IMMEDIATELY
+                && !claimed.contains(&message.id)
+        };
         for tell in self.messages.values().flatten().filter(is_new_tell) {
             if firsts.len() > MAX_FIRST_TELLS {
                 return Vec::new();

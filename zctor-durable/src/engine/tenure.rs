@@ -125,12 +125,9 @@ impl Tenure {
         }
     }
 
-    /// Like [`enter`](Tenure::enter), for a job. With `even_if_closed`, it joins others that still keep the shard.
-    pub(crate) fn pin(self: &Arc<Self>, even_if_closed: bool) -> Option<Pin> {
-        let admit = |handlers| {
-            let is_kept = handlers & CLOSED == 0 || even_if_closed && handlers != CLOSED;
-            is_kept.then_some(handlers + 1)
-        };
+    /// Like [`enter`](Tenure::enter), but it also admits to a closed shard that others still keep.
+    pub(crate) fn pin(self: &Arc<Self>) -> Option<Pin> {
+        let admit = |handlers| (handlers != CLOSED).then_some(handlers + 1);
         self.handlers.fetch_update(AcqRel, Acquire, admit).ok()?;
         Some(Pin(Arc::clone(self)))
     }

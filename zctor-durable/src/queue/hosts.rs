@@ -1,6 +1,7 @@
 //! [`Hosts`]: the other nodes that run a worker, and whether they obey claims.
 
 use crate::backend::jobs::NodeSet;
+use crate::engine::tenure::{KindShards, Pin};
 use crate::ids::{NodeId, ProcessId};
 
 /// The lowest bits in the ID of a process that obeys claims. Earlier releases choose all bits at random. If one of
@@ -30,6 +31,13 @@ impl Hosts {
     /// Returns true if a node may take the jobs of all shards.
     pub(super) fn share_jobs(&self) -> bool {
         self.outdated.is_none()
+    }
+
+    /// Keeps a shard of this node, if it could otherwise go to a node that ignores claims.
+    pub(super) fn pin(&self, owned: &KindShards, shard: u8) -> Option<Pin> {
+        self.outdated
+            .as_ref()
+            .and_then(|_| owned.tenure(shard)?.pin())
     }
 
     /// Returns the other nodes that could take a job from this one.

@@ -8,19 +8,20 @@ use super::worker::JobQueue;
 use crate::backend::jobs::change::{Action, Condition, JobChange, Verdict, Version};
 use crate::backend::jobs::search::ClaimRow;
 use crate::backend::records::{RunningOn, Write};
-use crate::engine::tenure::{Pin, Term};
+use crate::backend::roster::Shards;
+use crate::engine::tenure::Term;
 use crate::engine::transaction::Chain;
 use crate::format::json::shard_of;
 
-/// Returns pins for the shards of this node whose jobs run on others, or None if the review must be repeated.
-pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Vec<Pin>> {
+/// Returns the shards whose jobs run on other nodes, or None if the review must be repeated.
+pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Shards> {
     let engine = &queue.engine;
     // A job that ends during the read is no forgotten claim.
     let was_taken = Vec::from_iter(queue.state().taken.keys().copied());
     let claims = engine.backend.claims(Arc::clone(&queue.kind)).await;
     engine.note_scan(claims.as_ref().err());
     let (owned, now) = (engine.owned.of(&queue.kind), engine.now());
-    let (mut pins, mut changes) = (Vec::new(), Vec::new());
+    let (mut lent, mut changes) = (Shards::default(), Vec::new());
     for ClaimRow {
         id,
         record,
@@ -29,7 +30,8 @@ pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Vec<
     } in claims.ok()?
     {
         let state = &mut *queue.state();
-        let tenure = owned.tenure(shard_of(&record.lane.to.key));
+        let shard = shard_of(&record.lane.to.key);
+        let tenure = owned.tenure(shard);
         let is_own = matches!(record.running_on, RunningOn::Begun(node) | RunningOn::Parked(node) if node == term.node);
         let next = match state.taken.get_mut(&id) {
             Some(taken) if is_own => {
@@ -42,7 +44,7 @@ pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Vec<
             _ if is_own && was_taken.binary_search(&id).is_ok() => continue,
             _ if is_own && is_held => released(&record, now),
             _ if is_held => {
-                pins.extend(tenure.and_then(|it| it.pin(!state.hosts.share_jobs())));
+                lent.insert(shard);
                 continue;
             }
             _ if tenure.is_none() && !state.hosts.share_jobs() => continue,
@@ -60,12 +62,12 @@ pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Vec<
         ));
     }
     if changes.is_empty() {
-        return Some(pins);
+        return Some(lent);
     }
     let writes = changes.iter().cloned().map(Write::Job).collect();
     engine.commit(Some(&Chain::of(&term)), writes).await.ok()?;
     queue.state().expect_retry(now);
     let is_decided =
         |it: &Arc<JobChange>| matches!(it.verdict.get(), Some(Verdict::Applied | Verdict::Stale));
-    changes.iter().all(is_decided).then_some(pins)
+    changes.iter().all(is_decided).then_some(lent)
 }

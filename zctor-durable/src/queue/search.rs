@@ -16,7 +16,7 @@ use crate::time::{Millis, Uptime};
 
 /// The limits of a window, which grows with the concurrency and with the rate of jobs.
 pub(super) const MIN_WINDOW: usize = 32;
-const MAX_WINDOW: usize = 2_048;
+const MAX_WINDOW: usize = 8_192;
 
 /// The most senders of one search.
 const SENDERS: usize = 64;
@@ -161,7 +161,8 @@ impl Searcher {
             });
         }
         if search.has_senders {
-            self.senders_at = now + (4 * took).min(5_000);
+            let rest = if state.window.is_dominated { 4 } else { 16 };
+            self.senders_at = now + (rest * took).min(5_000);
             let same_sender = |a: &Listed, b: &Listed| a.message.lane.name == b.message.lane.name;
             self.last_senders = found.by_sender.chunk_by(same_sender).count();
             if found.by_sender.is_empty() {
@@ -174,7 +175,7 @@ impl Searcher {
         state.window.replace(found.retries, found.oldest);
         state.read_at = now;
         // Below the present size, so that the next search waits for some starts.
-        state.refill_at = has_more.then(|| (search.limit / 4).min(state.window.len() / 2));
+        state.refill_at = has_more.then(|| (search.limit / 6).min(state.window.len() / 2));
         state.next_retry = state.next_retry.into_iter().chain(found.next_due).min();
         if has_more && has_found && state.window.is_empty() {
             self.paused_until = now + OWNER_FIRST;

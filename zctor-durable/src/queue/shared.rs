@@ -71,8 +71,7 @@ impl Queues {
             let hosts = hosts_of(&queue.kind);
             let state = &mut *queue.state();
             if state.hosts != hosts {
-                (state.hosts, state.needs_review) = (hosts, true);
-                state.search_from(Uptime::START);
+                state.set_hosts(hosts, &queue.engine.owned.of(&queue.kind));
                 queue.bell.push(());
             }
         }

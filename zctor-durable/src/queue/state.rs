@@ -10,6 +10,7 @@ use super::window::Window;
 use crate::backend::jobs::{CLAIMED, NodeSet};
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Failure, RunningOn};
+use crate::backend::roster::Shards;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{KindShards, Pin, Term};
 use crate::format::body::Body;
@@ -39,8 +40,6 @@ pub(super) struct Choice {
     pub(super) trial: Option<Trial>,
     /// True if the claim passes the shared limits by, so the handler must not run.
     pub(super) is_exempt: bool,
-    /// Keeps the job's shard from a node that would ignore the claim.
-    _pin: Option<Pin>,
 }
 
 impl Choice {
@@ -55,6 +54,9 @@ pub(super) struct Taken {
     /// Dropping it cancels the attempt.
     pub(super) stop: Option<oneshot::Sender<()>>,
     pub(super) is_stopped: bool,
+    shard: u8,
+    /// Keeps the shard from a node that would ignore the claim, while there is one.
+    pin: Option<Pin>,
 }
 
 impl Taken {
@@ -65,6 +67,8 @@ impl Taken {
 
 pub(super) struct State {
     pub(super) hosts: Hosts,
+    /// The shards whose jobs ran on other nodes at the last review, and their pins.
+    pub(super) lent: (Shards, Vec<Pin>),
     is_limited: bool,
     /// The variants of which a job could not be read here, each until it is trusted again.
     unreadable: Vec<(String, Uptime)>,
@@ -127,6 +131,7 @@ impl State {
     pub(super) fn new(concurrency: usize, is_limited: bool) -> State {
         State {
             hosts: Hosts::default(),
+            lent: Default::default(),
             is_limited,
             unreadable: Vec::new(),
             slots: Slots::new(concurrency),
@@ -147,6 +152,23 @@ impl State {
             waiting_since: None,
             next_retry: None,
         }
+    }
+
+    /// Precedes the node's decision on its shards, so that an outdated host gets none with a running job.
+    pub(super) fn set_hosts(&mut self, hosts: Hosts, owned: &KindShards) {
+        for taken in self.taken.values_mut() {
+            taken.pin = hosts.pin(owned, taken.shard);
+        }
+        (self.hosts, self.needs_review) = (hosts, true);
+        self.set_lent(self.lent.0, owned);
+        self.search_from(Uptime::START);
+    }
+
+    pub(super) fn set_lent(&mut self, shards: Shards, owned: &KindShards) {
+        let pins = shards
+            .iter()
+            .filter_map(|shard| self.hosts.pin(owned, shard));
+        self.lent = (shards, pins.collect());
     }
 
     pub(super) fn search_from(&mut self, time: Uptime) {
@@ -216,8 +238,8 @@ impl State {
 
     /// Returns None if the job is left to another node.
     pub(super) fn take(&mut self, job: Listed, at: &Moment) -> Option<Choice> {
-        let tenure = at.owned.tenure(shard_of(&job.message.lane.to.key));
-        let pin = tenure.and_then(|it| it.pin(!self.hosts.share_jobs()));
+        let shard = shard_of(&job.message.lane.to.key);
+        let (tenure, pin) = (at.owned.tenure(shard), self.hosts.pin(&at.owned, shard));
         let is_left = match self.hosts.share_jobs() {
             true => tenure.is_none() && job.failure.is_none() && self.is_failing(at.now),
             false => pin.is_none(),
@@ -241,6 +263,8 @@ impl State {
             term: Arc::clone(&at.term),
             stop: None,
             is_stopped: false,
+            shard,
+            pin,
         };
         self.taken.insert(job.message.id, taken);
         self.starts += 1;
@@ -250,7 +274,6 @@ impl State {
             record,
             term: Arc::clone(&at.term),
             trial: None,
-            _pin: pin,
         })
     }
 

@@ -19,10 +19,11 @@ use super::worker::{JobQueue, PAUSE};
 use crate::backend::jobs::change::SharedLimits;
 use crate::backend::lookup::Listed;
 use crate::backend::records::Message;
+use crate::backend::roster::Shards;
 use crate::delivery::event::{Event, NewTells};
 use crate::delivery::shared::Delivery;
 use crate::engine::queue::{Queue, yield_now};
-use crate::engine::tenure::{self, Term};
+use crate::engine::tenure::Term;
 use crate::poison::crashes::MAX_CRASHES;
 use crate::time::{Millis, Uptime, millis, to_duration};
 
@@ -42,7 +43,7 @@ const RESERVE: Duration = Duration::from_secs(8);
 const MIN_GRACE: Millis = 2_000;
 const LAST_COMMITS: Millis = 1_000;
 
-type Review = Pin<Box<dyn Future<Output = Option<Vec<tenure::Pin>>> + Send>>;
+type Review = Pin<Box<dyn Future<Output = Option<Shards>> + Send>>;
 
 struct Task {
     queue: Arc<JobQueue>,
@@ -53,7 +54,6 @@ struct Task {
     reviewed_at: Uptime,
     /// Keeps reviews to a small share of the time.
     review_pause: Millis,
-    pins: Vec<tenure::Pin>,
     term: Option<Arc<Term>>,
     polled_at: Uptime,
     /// True if jobs have arrived of which no other node knows.
@@ -91,7 +91,6 @@ pub(crate) fn spawn(
         review: None,
         reviewed_at: now,
         review_pause: 0,
-        pins: Vec::new(),
         term: None,
         polled_at: now,
         has_arrivals: false,
@@ -124,7 +123,6 @@ impl Task {
         let (begun, mut cut_at) = (engine.uptime(), None);
         while !queue.state().taken.is_empty() && !engine.is_closed() && !engine.system.has_ended() {
             let now = engine.uptime();
-            self.pins.clear();
             if cut_at.is_none() && poll_fn(|cx| Poll::Ready(ends.poll_due(cx).is_ready())).await {
                 // Slow actors or a short limit leave less time, and a claim that is not released looks like a crash.
                 let left = millis(engine.system.shutdown_limit()) - (now - begun);
@@ -142,6 +140,7 @@ impl Task {
         // A handler that blocks its thread cannot release its claim, which would then count as a crash.
         let is_unfinished = {
             let state = &mut *queue.state();
+            state.lent = Default::default();
             !std::mem::take(&mut state.taken).is_empty() || state.needs_review
         };
         if let Some(term) = self
@@ -247,7 +246,7 @@ impl Task {
         let pause = match state.needs_review {
             true => self.review_pause.min(PAUSE),
             false if !self.queue.engine.is_shared() => return None,
-            false if state.taken.is_empty() && self.pins.is_empty() => POLL,
+            false if state.taken.is_empty() && state.lent.1.is_empty() => POLL,
             false => self.review_pause.clamp(TICK, POLL),
         };
         if now < self.reviewed_at + pause {
@@ -316,12 +315,12 @@ impl Task {
             has_news |= hook.as_mut().is_some_and(|it| it.poll_due(cx).is_ready());
             has_news |= self.searcher.poll(&queue, cx).is_ready();
             if let Some((review, begun)) = &mut self.review
-                && let Poll::Ready(pins) = review.as_mut().poll(cx)
+                && let Poll::Ready(lent) = review.as_mut().poll(cx)
             {
                 self.reviewed_at = engine.uptime();
                 self.review_pause = PAUSE.max(20 * (self.reviewed_at - *begun));
-                match pins {
-                    Some(pins) => self.pins = pins,
+                match lent {
+                    Some(lent) => queue.state().set_lent(lent, &engine.owned.of(&queue.kind)),
                     None => queue.state().needs_review = true,
                 }
                 (self.review, has_news) = (None, true);

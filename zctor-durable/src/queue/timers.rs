@@ -44,7 +44,7 @@ async fn convert_due(engine: &Engine, kind: &Arc<str>) -> Result<Option<Millis>,
     let lookup: &dyn Lookup = &*engine.backend;
     for entry in page.entries {
         let tenure = owned.tenure(shard_of(&entry.lane.to.key));
-        let Some((tenure, _pin)) = tenure.and_then(|it| Some((it, it.pin(false)?))) else {
+        let Some((tenure, _pin)) = tenure.and_then(|it| Some((it, it.pin()?))) else {
             continue;
         };
         let slot = (entry.lane, MessageId::ANY_TIMER);

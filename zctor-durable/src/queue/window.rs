@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use crate::backend::lookup::Listed;
 
-/// A sender with more of the oldest jobs is in the way of others.
+/// A sender with more of the oldest jobs, and with a sixteenth of them, is in the way of others.
 const MANY: usize = 8;
 
 #[derive(Default)]
@@ -19,7 +19,7 @@ pub(super) struct Window {
     by_sender: VecDeque<Listed>,
     /// The sender who has had the last turn.
     pub(super) served: Option<Arc<str>>,
-    is_dominated: bool,
+    pub(super) is_dominated: bool,
     was_retry: bool,
     fresh_starts: usize,
 }
@@ -34,7 +34,7 @@ impl Window {
     }
 
     pub(super) fn replace(&mut self, retries: Vec<Listed>, oldest: Vec<Listed>) {
-        self.is_dominated = ranks(&oldest).contains(&MANY);
+        self.is_dominated = ranks(&oldest).contains(&MANY.max(oldest.len() / 16));
         (self.retries, self.oldest) = (retries.into(), oldest.into());
     }
 
