@@ -66,24 +66,32 @@ CREATE OR REPLACE FUNCTION {schema}.zctor_begin_jobs_1(
 ) RETURNS bigint[] LANGUAGE plpgsql
 {settings} AS $$
 DECLARE
+    shards smallint[];
     begun bigint[];
 BEGIN
-    -- ON CONFLICT also sees a record that is newer than the snapshot.
-    WITH claims AS (
-        INSERT INTO {schema}.zctor_failures AS f
-            (id, kind, timer, key, lane, shard, due, scheduled, first_attempt, crashes, running_on, uptime, error)
-        SELECT u.id, u.kind, false, u.key, u.lane, m.shard, {claimed}, coalesce(u.scheduled, 0), u.first_attempt,
-            0, self, coalesce(u.uptime, 0), ''
-        FROM (
-            SELECT unnest(kinds), unnest(keys), unnest(lanes), unnest(ids), unnest(seen_attempts), unnest(schedules),
-                unnest(first_attempts), unnest(uptimes)
-        ) u(kind, key, lane, id, attempts, scheduled, first_attempt, uptime), LATERAL (
+    -- A job that could not be locked has no shard.
+    shards := ARRAY(
+        SELECT (
             SELECT m.shard FROM {schema}.zctor_messages m
             WHERE m.kind = u.kind AND NOT m.timer AND m.key = u.key AND m.lane = u.lane AND m.position = u.id
                 AND m.attempts = coalesce(u.attempts, 0)
             FOR UPDATE SKIP LOCKED
-        ) m
-        ON CONFLICT (id) DO NOTHING RETURNING f.id
+        ) FROM (
+            SELECT unnest(kinds), unnest(keys), unnest(lanes), unnest(ids), unnest(seen_attempts)
+        ) u(kind, key, lane, id, attempts)
+    );
+    -- A separate statement, whose snapshot has the writes of the locks' last holders. That is faster than ON CONFLICT.
+    WITH claims AS (
+        INSERT INTO {schema}.zctor_failures AS f
+            (id, kind, timer, key, lane, shard, due, scheduled, first_attempt, crashes, running_on, uptime, error)
+        SELECT u.id, u.kind, false, u.key, u.lane, u.shard, {claimed}, coalesce(u.scheduled, 0), u.first_attempt,
+            0, self, coalesce(u.uptime, 0), ''
+        FROM (
+            SELECT unnest(kinds), unnest(keys), unnest(lanes), unnest(ids), unnest(shards), unnest(schedules),
+                unnest(first_attempts), unnest(uptimes)
+        ) u(kind, key, lane, id, shard, scheduled, first_attempt, uptime)
+        WHERE u.shard IS NOT NULL AND (SELECT true FROM {schema}.zctor_failures r WHERE r.id = u.id) IS NULL
+        RETURNING f.id
     ) SELECT array_agg(c.id) INTO begun FROM claims c;
     IF cardinality(begun) = cardinality(ids) THEN
         RETURN array_fill(0::bigint, ARRAY[cardinality(ids)]);
