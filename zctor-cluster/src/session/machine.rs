@@ -256,6 +256,8 @@ impl Session {
             (Frame::Pong(probe), State::Up) => self.events.push_back(Event::Alive(probe)),
             (Frame::Accept, State::AwaitOffer) => self.ask_membership(true),
             (Frame::Accept, State::AwaitAnswer(peer)) => self.establish(now, peer.clone()),
+            // The peer has begun to leave while this node's answer to its offer was on the way.
+            (Frame::Refuse(Refusal::Leaving), State::Up) => self.end(now, End::PeerLeft),
             (Frame::Refuse(refusal), _) => self.end(now, End::RefusedThere(refusal)),
             (Frame::Abort(reason), _) => self.end(now, End::Aborted(reason)),
             (frame, _) => return Err(Violation::Unexpected(frame.kind())),

@@ -12,7 +12,7 @@ use crate::session::{Command, End, LaneId, Overview};
 impl LaneRecord {
     /// Returns how and why the peer has gone, if its session ends with `end`.
     pub(super) fn departure(&self, end: &End) -> (Manner, String) {
-        if self.is_closing {
+        if self.is_closing || *end == End::PeerLeft {
             (Manner::Orderly, end.to_string())
         } else if self.shuts_down {
             (Manner::Orderly, "it has shut down".to_owned())

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::seeds;
 use crate::link::MAX_FRAME;
-use crate::session::end::Violation;
+use crate::session::end::{Refusal, Violation};
 use crate::session::frame::Frame;
 use crate::session::fuzz::{MESSAGE_LIMIT, TIMEOUT, encoded, fuzz_frames, hello};
 use crate::session::limits::{MAX_PEERS, PART, PAYLOAD_ROOM};
@@ -258,4 +258,11 @@ fn fuzz_target_holds_on_seeded_input() {
             "no input reaches {word:?}"
         );
     }
+}
+
+#[test]
+fn peer_that_leaves_at_the_end_of_the_handshake_is_not_lost() {
+    let mut session = established();
+    session.receive(START, &encoded(2, &Frame::Refuse(Refusal::Leaving)));
+    assert_eq!(end(&mut session), Some(End::PeerLeft));
 }
