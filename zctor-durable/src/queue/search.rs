@@ -6,7 +6,7 @@ use std::task::{Context, Poll, ready};
 use super::cursor::Cursor;
 use super::hosts::set_of;
 use super::state::{Moment, State};
-use super::worker::{JobQueue, PAUSE};
+use super::worker::{CONTENTION, JobQueue, PAUSE};
 use crate::backend::Answer;
 use crate::backend::jobs::change::{Action, Condition, JobChange, Version};
 use crate::backend::jobs::search::{Candidates, JobSearch, RetrySearch, SenderSearch};
@@ -146,6 +146,10 @@ impl Searcher {
             state.contended_until = now;
             state.search_from(now + OWNER_FIRST);
         }
+        if has_more && !self.keeps_to_shards && has_own_share(&found.oldest, state, at) {
+            found.oldest.retain(|job| at.owns(job));
+            state.contended_until = now + CONTENTION;
+        }
         for list in [&mut found.retries, &mut found.oldest, &mut found.by_sender] {
             list.retain(|job: &Listed| {
                 let id = job.message.id;
@@ -181,4 +185,15 @@ impl Searcher {
             self.paused_until = now + OWNER_FIRST;
         }
     }
+}
+
+/// Returns true if the other nodes keep up with this one in a fast queue. Taking their jobs would then only make
+/// hundreds of claims fail. The jobs of a node that is stuck soon outnumber this node's among the oldest.
+fn has_own_share(oldest: &[Listed], state: &State, at: &Moment) -> bool {
+    let hosts = state.hosts.rivals().count() + 1;
+    let own = || oldest.iter().filter(|job| at.owns(job)).count();
+    hosts > 1
+        && !state.is_limited
+        && oldest.len() >= 4 * MIN_WINDOW
+        && 4 * hosts * own() >= oldest.len()
 }

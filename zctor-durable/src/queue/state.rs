@@ -69,7 +69,7 @@ pub(super) struct State {
     pub(super) hosts: Hosts,
     /// The shards whose jobs ran on other nodes at the last review, and their pins.
     pub(super) lent: (Shards, Vec<Pin>),
-    is_limited: bool,
+    pub(super) is_limited: bool,
     /// The variants of which a job could not be read here, each until it is trusted again.
     unreadable: Vec<(String, Uptime)>,
     pub(super) slots: Slots,

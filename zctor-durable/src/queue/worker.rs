@@ -20,7 +20,7 @@ use crate::time::{Millis, Uptime};
 pub(super) const PAUSE: Millis = 250;
 
 /// The time for which a node keeps to its shards after it has lost a job to another node.
-const CONTENTION: Millis = 1_000;
+pub(super) const CONTENTION: Millis = 1_000;
 
 /// Starts the attempt of a claimed job, which is cancelled when the receiver's other end is dropped.
 pub(super) type Start =
