@@ -92,6 +92,8 @@ impl KindState {
             )));
         }
         parts.tables.open(&tables);
+        let views = tables.all().filter_map(|table| table.view);
+        let versions = views.chain([settings.version]).collect();
         Ok(Arc::new(KindState {
             access: store.access.clone(),
             traffic: parts
@@ -99,7 +101,7 @@ impl KindState {
                 .add(&name, protocol, is_worker, &engine.system),
             errands: parts
                 .errands
-                .add(&engine, &parts.delivery, &name, settings.version, &tables),
+                .add(&engine, &parts.delivery.isolation, &name, versions),
             engine,
             parts,
             name,

@@ -22,7 +22,7 @@ pub(crate) struct Delivery {
     /// By kind.
     dispatchers: Mutex<BTreeMap<Arc<str>, Arc<Queue<Event>>>>,
     posted: Queue<Posted>,
-    pub(crate) isolation: Isolation,
+    pub(crate) isolation: Arc<Isolation>,
     pub(crate) retries: Retries,
     pub(crate) unreadable: Unreadable,
 }
@@ -33,7 +33,7 @@ impl Delivery {
             engine: Arc::clone(engine),
             dispatchers: Mutex::default(),
             posted: Queue::default(),
-            isolation: Isolation::default(),
+            isolation: Arc::default(),
             retries: Retries::default(),
             unreadable: Unreadable::default(),
         })

@@ -10,21 +10,19 @@ use zctor::extend::guard::lock;
 use zctor_health::Problem;
 
 use super::crashes::{self, ERRAND_ISOLATION, ErrandRecord};
-use super::isolation::{PAUSE, Probe};
+use super::isolation::{Isolation, PAUSE, Probe};
 use super::known::{self, Known};
 use super::ledger::{ErrandId, Ledger, hash_key};
 use super::paused::{Paused, REMEDY};
 use super::work::{Work, release};
 use crate::backend::records::{Address, Write};
 use crate::backend::{Found, Read};
-use crate::delivery::shared::Delivery;
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{MOVING, Permit, Tenure};
 use crate::engine::transaction::{Chain, Transaction};
 use crate::error::StoreError;
 use crate::format::json::{fnv, shard_of};
 use crate::ids::IdClock;
-use crate::rows::tables::Tables;
 use crate::time::{Millis, to_duration};
 
 /// New watches are recorded for this long after a takeover. The watches of the lost node have returned by then.
@@ -41,17 +39,15 @@ impl AllErrands {
     pub(crate) fn add(
         &self,
         engine: &Arc<Engine>,
-        delivery: &Arc<Delivery>,
+        isolation: &Arc<Isolation>,
         kind: &Arc<str>,
-        state_version: u32,
-        tables: &Tables,
+        versions: Vec<u32>,
     ) -> Arc<Errands> {
-        let views = tables.all().filter_map(|table| table.view);
         let errands = Arc::new(Errands {
             engine: Arc::clone(engine),
-            delivery: Arc::clone(delivery),
+            isolation: Arc::clone(isolation),
             kind: Arc::clone(kind),
-            versions: views.chain([state_version]).collect(),
+            versions,
             ledger: Ledger::of(kind),
             known: Arc::default(),
             paused: Paused::default(),
@@ -85,8 +81,8 @@ impl AllErrands {
 pub(crate) struct Errands {
     pub(crate) engine: Arc<Engine>,
     pub(crate) kind: Arc<str>,
-    /// It has the isolation, which errands share with stored messages.
-    delivery: Arc<Delivery>,
+    /// Errands share it with stored messages.
+    isolation: Arc<Isolation>,
     /// The versions of the views and of the state.
     versions: Vec<u32>,
     ledger: Ledger,
@@ -261,7 +257,7 @@ impl Errands {
     }
 
     async fn isolate(&self, tenure: &Tenure) -> Result<Arc<Probe>, StoreError> {
-        let (engine, isolation) = (&self.engine, &self.delivery.isolation);
+        let (engine, isolation) = (&self.engine, &self.isolation);
         while !engine.is_stopping() && !tenure.is_over() {
             if let Some(probe) = isolation.begin(ERRAND_ISOLATION, (0, 0), false, engine.uptime()) {
                 return Ok(probe);
