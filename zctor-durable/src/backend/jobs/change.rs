@@ -10,7 +10,7 @@ use crate::time::WallTime;
 
 #[derive(Debug)]
 pub(crate) struct JobChange {
-    /// Never that of a timer. If it has no message, the verdict is `Stale`. Then any action but `Withdraw` deletes
+    /// Never a timer's slot. If it has no message, the verdict is `Stale`. Then any action but `Withdraw` deletes
     /// the job's record, unless that is a claim that another node holds.
     pub(crate) slot: Slot,
     pub(crate) condition: Condition,

@@ -1,4 +1,4 @@
-//! Changes of jobs beside the open transactions of other nodes, including those of 0.1.3.
+//! Changes of jobs beside the open transactions of other nodes, which may run 0.1.3.
 
 use std::thread;
 
