@@ -241,6 +241,7 @@ pub mod guide {
     #[doc = "[tokio]: crate::guide::tokio"]
     #[doc = "[tracing]: crate::guide::tracing#reports"]
     #[doc = "[durable#calling-other-services]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#calling-other-services"]
+    #[doc = "[workflows#jobs-on-many-nodes-and-during-a-deployment]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/workflows/index.html#jobs-on-many-nodes-and-during-a-deployment"]
     #[doc = include_str!("../docs/lifecycle.md")]
     pub mod lifecycle {}
 
@@ -282,6 +283,8 @@ pub mod guide {
     #[doc = "[supervisor]: crate::guide::supervision"]
     #[doc = "[inspector-checks#the-checks]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector_checks/index.html#the-checks"]
     #[doc = "[messages#timeouts-and-cancellation]: crate::guide::messages#timeouts-and-cancellation"]
+    #[doc = "[messages#declared-and-undeclared-errors]: crate::guide::messages#declared-and-undeclared-errors"]
+    #[doc = "[recipes#one-error-type-for-all-routes]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/recipes/index.html#one-error-type-for-all-routes"]
     #[doc = include_str!("../docs/errors.md")]
     pub mod errors {}
 
