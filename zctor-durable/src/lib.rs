@@ -134,9 +134,7 @@ pub use rows::convert::row::{Index, Row};
 pub use rows::read::{Page, Rows, StoredRow};
 /// The JSON library whose `Value` an [upgrade](DurableBuilder::version) gets.
 pub use serde_json;
-pub use store::Store;
-#[cfg(feature = "postgres")]
-pub use store::StoreBuilder;
+pub use store::{Store, StoreBuilder};
 pub use watch::stream::{Until, Watch};
 pub use workflow::ask::{DurableWorker, Job, StoredAsk, WorkflowContext};
 pub use workflow::outcome::{NoError, Outcome, OutcomeError};

@@ -16,6 +16,8 @@ pub(crate) mod location;
 pub(crate) mod lookup;
 pub(crate) mod memory;
 mod migration;
+#[cfg(feature = "postgres")]
+pub(crate) mod node_keys;
 pub(crate) mod page;
 pub(crate) mod pages;
 #[cfg(feature = "postgres")]

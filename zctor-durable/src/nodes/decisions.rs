@@ -48,10 +48,16 @@ impl Decisions {
             // The commit shows whether the fence is revoked or missing.
             return vec![Change::Beat];
         };
+        // On a copy of the store, the rows of the original's nodes must stay, to stop the next start too.
+        let is_starting = !lock(&self.node.status).has_opened;
+        let trust = self.node.trust.as_ref().filter(|_| is_starting);
         let is_dead = |member: &&Member| {
             // Nothing waits for a node without shards, so it gets the whole failure timeout.
-            let is_linked = self.node.reaches(member) || !directory.has_shards(member.node);
+            let is_linked = self.node.reaches(member)
+                || !directory.has_shards(member.node)
+                || trust.is_some_and(|it| it.awaits_keys(&member.contact));
             member.node != me
+                && !trust.is_some_and(|it| it.is_refused_by(&member.contact))
                 && self
                     .liveness
                     .is_dead(member.node, is_linked, self.failure_timeout)

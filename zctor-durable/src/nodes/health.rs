@@ -164,7 +164,12 @@ fn describe_status(node: &Node, report: &mut Report) {
             node.outage_cause(),
         )
     } else if status.excluded_by.is_some() {
-        let detail = "it leaves the shards to them; check its network, address and certificate";
+        let detail = match &node.trust {
+            Some(trust) if !trust.own.is_bridge => {
+                "it leaves the shards to them; check its network, `node_port` and `node_host`"
+            }
+            _ => "it leaves the shards to them; check its network, address and certificate",
+        };
         ("this node is cut off from most nodes", detail.to_owned())
     } else {
         return;
@@ -229,7 +234,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
             severity,
             [
                 name.clone(),
-                plain(&member.contact.address),
+                node.addresses(member),
                 total.to_string(),
                 state.to_owned(),
             ],
@@ -242,7 +247,10 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
             );
         }
         if !node.reaches(member) {
-            let detail = format!("{total} shards are on {}", node.unreached(member));
+            let mut detail = format!("{total} shards are on {}", node.unreached(member));
+            if node.trust.is_some() {
+                detail = format!("{detail}; {}", node.remedy(member));
+            }
             // A node without shards cannot reach the keys of this one.
             let text = match total {
                 0 => format!("node `{name}` cannot be reached"),

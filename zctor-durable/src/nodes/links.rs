@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use futures_util::future::select;
 use zctor::extend::guard::lock;
-use zctor_cluster::Cluster;
 
-use super::loopback::is_out_of_reach;
-use super::node::Node;
+use super::network::Network;
+use super::node::{Node, until};
 use super::wire::{Gateway, gateway_name};
 use crate::backend::roster::{Contact, Member};
 use crate::ids::ProcessId;
@@ -22,22 +21,29 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 pub(super) struct Links {
     node: Arc<Node>,
-    cluster: Cluster,
+    network: Network,
     /// By process. Dropping a sender ends the task of its link.
     tasks: BTreeMap<ProcessId, oneshot::Sender<()>>,
 }
 
 impl Links {
-    pub(super) fn new(node: Arc<Node>, cluster: Cluster) -> Links {
+    pub(super) fn new(node: Arc<Node>, network: Network) -> Links {
         let tasks = BTreeMap::new();
         Links {
             node,
-            cluster,
+            network,
             tasks,
         }
     }
 
     pub(super) fn follow(&mut self, members: &[Member]) {
+        if let Some(trust) = &self.node.trust {
+            trust.follow(
+                members,
+                self.node.contact.process,
+                self.node.engine.system.now(),
+            );
+        }
         let is_member =
             |process: &ProcessId| members.iter().any(|it| it.contact.process == *process);
         self.tasks.retain(|process, _| is_member(process));
@@ -48,16 +54,14 @@ impl Links {
         drop(gateways);
         drop(gone);
         for Member { contact, .. } in members.iter().filter(|it| !self.node.is(it)) {
-            if self.tasks.contains_key(&contact.process)
-                || is_out_of_reach(contact, &self.node.contact)
-            {
+            if self.tasks.contains_key(&contact.process) {
                 continue;
             }
             let (sender, ended) = oneshot::async_channel();
             self.tasks.insert(contact.process, sender);
             let link = keep(
                 Arc::clone(&self.node),
-                self.cluster.clone(),
+                self.network.clone(),
                 contact.clone(),
             );
             let task = async move { drop(select(ended, pin!(link)).await) };
@@ -75,9 +79,15 @@ impl Links {
 }
 
 /// Keeps the gateway of a process in the node's table for as long as it can be reached.
-async fn keep(node: Arc<Node>, cluster: Cluster, peer: Contact) {
+async fn keep(node: Arc<Node>, network: Network, peer: Contact) {
     let (system, name) = (&node.engine.system, gateway_name(peer.process));
+    let cluster = || network.cluster_of(&peer, &node.contact);
     loop {
+        let Some(cluster) = cluster() else {
+            let Some(trust) = &node.trust else { return };
+            until(&trust.was_read, || cluster().is_some()).await;
+            continue;
+        };
         cluster.connect(&peer.name, &peer.address);
         let found = match cluster.wait_for_node(&peer.name).timeout(PATIENCE).await {
             Ok(_) => cluster.lookup_on::<Gateway>(&peer.name, &name).await,

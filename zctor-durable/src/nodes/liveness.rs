@@ -11,7 +11,7 @@ pub(super) const TICK: Duration = Duration::from_millis(300);
 
 /// A node whose fence has stood still for so long gets no more shards. If its link is broken too, it
 /// has most likely been killed.
-const SUSPECT: Duration = Duration::from_secs(1);
+pub(super) const SUSPECT: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Default)]
 struct Pulse {

@@ -15,6 +15,7 @@ use zctor_cluster::Cluster;
 
 use super::copies::{Copies, Finding};
 use super::links::Links;
+use super::network::Network;
 use super::node::{Node, until};
 use super::outage::Outage;
 use super::status::{Comparison, Status};
@@ -46,7 +47,7 @@ struct Round {
 pub(super) struct Lookout {
     node: Arc<Node>,
     registry: Arc<dyn Registry>,
-    cluster: Cluster,
+    network: Network,
     outage: Outage,
     copies: Copies,
     waiting: Option<Round>,
@@ -63,15 +64,15 @@ impl Lookout {
     pub(super) fn new(
         node: Arc<Node>,
         registry: Arc<dyn Registry>,
-        cluster: Cluster,
+        network: Network,
         links: Arc<Mutex<Links>>,
     ) -> Lookout {
         Lookout {
-            outage: Outage::new(Arc::clone(&node), links, cluster.failure_timeout()),
+            outage: Outage::new(Arc::clone(&node), links, network.cluster.failure_timeout()),
             begun: (0, node.engine.system.now()),
             node,
             registry,
-            cluster,
+            network,
             copies: Copies::default(),
             waiting: None,
             members: VecDeque::new(),
@@ -86,11 +87,11 @@ impl Lookout {
 
     pub(super) async fn run(mut self, own: &Handle<Gateway>) {
         let node = Arc::clone(&self.node);
-        let name = witness_name(&node.engine.store_id, self.cluster.name());
-        let mut is_registered = false;
+        let name = witness_name(&node.engine.store_id, &node.contact.name);
+        let mut unregistered = Vec::from_iter(self.network.clusters().cloned());
         loop {
             // The name may still belong to a store of this process that has just failed to open.
-            is_registered = is_registered || self.cluster.register(&name, own).is_ok();
+            unregistered.retain(|cluster| cluster.register(&name, own).is_err());
             let (comparison, asked_at) = (lock(&node.status).comparisons, self.now());
             if comparison != self.begun.0 {
                 self.begun = (comparison, asked_at);
@@ -131,26 +132,25 @@ impl Lookout {
 
     /// Returns the reports of the nodes that serve this store, or a copy of it.
     async fn ask_all(&mut self) -> Vec<Report> {
-        let (now, peers) = (self.now(), self.cluster.nodes());
-        let mut names = Vec::from_iter(peers.iter().map(|peer| peer.name().to_owned()));
+        let now = self.now();
+        let mut peers = Vec::from_iter(self.network.clusters().flat_map(|cluster| {
+            let nodes = cluster.nodes().into_iter();
+            nodes.map(move |peer| (cluster, peer.name().to_owned()))
+        }));
         let unrelated = &mut self.unrelated;
         unrelated.retain(|_, found| now.saturating_duration_since(*found) < UNRELATED_PAUSE);
         {
             let status = lock(&self.node.status);
             if matches!(status.comparison, Comparison::Passed { .. }) {
-                let is_known =
-                    |name| status.outage(now).is_none() && status.committing.contains(name);
-                names = Vec::from_iter(
-                    (names
-                        .iter()
-                        .filter(|name| !unrelated.contains_key(*name) && !is_known(*name)))
-                    .cloned(),
-                );
+                let is_known = |name: &String| {
+                    status.outage(now).is_none() && status.committing.contains(name)
+                };
+                peers.retain(|(_, name)| !unrelated.contains_key(name) && !is_known(name));
             }
         }
-        let answers = join_all(names.iter().map(|name| self.ask(name))).await;
+        let answers = join_all(peers.iter().map(|(cluster, name)| self.ask(cluster, name))).await;
         let (directory, mut reports) = (self.node.directory(), Vec::new());
-        for (name, answer) in names.into_iter().zip(answers) {
+        for ((_, name), answer) in peers.into_iter().zip(answers) {
             // Stores that were made from one template have the same ID, and are still different.
             let is_related = |Report { standing, .. }: &Report| {
                 standing.place == self.node.place || self.members.contains(&standing.process)
@@ -169,9 +169,9 @@ impl Lookout {
     }
 
     /// A node of an earlier release has no gateway under this name, so it gets no question.
-    async fn ask(&self, name: &str) -> Option<Report> {
+    async fn ask(&self, cluster: &Cluster, name: &str) -> Option<Report> {
         let witness = witness_name(&self.node.engine.store_id, name);
-        let gateway = self.cluster.lookup_on::<Gateway>(name, &witness);
+        let gateway = cluster.lookup_on::<Gateway>(name, &witness);
         let gateway = gateway.timeout(PAUSE).await.ok()?;
         Some(Report {
             name: name.to_owned(),
@@ -224,7 +224,7 @@ impl Lookout {
         let may_hear_more = has(Finding::Doubtful)
             || is_open
                 && !is_confirmed
-                && node.engine.since(self.begun.1) < self.cluster.failure_timeout();
+                && node.engine.since(self.begun.1) < self.network.cluster.failure_timeout();
 
         let mut status = lock(&node.status);
         if status.comparisons != round.comparison {

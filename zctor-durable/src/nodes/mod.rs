@@ -5,10 +5,12 @@
 //! rules are the pure functions of `liveness.rs` and `balance.rs`. `router.rs` takes each call to the
 //! owner of its key, on another node through that node's `gateway.rs`. Begin with `shard_manager.rs`.
 //! `versions.rs` keeps a shard away from nodes that cannot read its states.
+//! `network.rs` has the clusters that carry the calls, and `trust.rs` decides who may connect.
 //!
 //! Two more tasks find a node that should not serve. `partitions.rs` finds one that is cut off from the
 //! `majority.rs`, and `lookout.rs` one that is alone in an `outage.rs`, or uses one of the `copies.rs`.
 
+pub(crate) mod addresses;
 mod balance;
 mod copies;
 mod coverage;
@@ -24,6 +26,7 @@ mod lookout;
 pub(crate) mod loopback;
 mod majority;
 mod moves;
+pub(crate) mod network;
 mod node;
 mod notices;
 mod outage;
@@ -37,5 +40,7 @@ mod shard_manager;
 mod shards;
 pub(crate) mod start;
 mod status;
+mod trust;
+mod unreached;
 mod versions;
 mod wire;

@@ -6,13 +6,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::Notify;
-use zctor::extend::guard::{lock, plain};
+use zctor::extend::guard::lock;
 
 use super::coverage::Coverage;
 use super::directory::Directory;
 use super::load::CallLoad;
 use super::moves::Moves;
 use super::status::{Comparison, Status};
+use super::trust::Trust;
 use super::wire::GatewayHandle;
 use crate::backend::roster::{Contact, Member};
 use crate::call::route::Inbox;
@@ -29,6 +30,8 @@ pub(super) struct Node {
     pub(super) engine: Arc<Engine>,
     pub(super) parts: Arc<Parts>,
     pub(super) contact: Contact,
+    /// None if this node has no key.
+    pub(super) trust: Option<Arc<Trust>>,
     /// The names of the store's database and schema.
     pub(super) place: String,
     pub(super) status: Mutex<Status>,
@@ -71,11 +74,18 @@ pub(super) struct NodeCounts {
 }
 
 impl Node {
-    pub(super) fn new(parts: Arc<Parts>, contact: Contact, place: String, status: Status) -> Node {
+    pub(super) fn new(
+        parts: Arc<Parts>,
+        contact: Contact,
+        trust: Option<Arc<Trust>>,
+        place: String,
+        status: Status,
+    ) -> Node {
         Node {
             engine: Arc::clone(&parts.engine),
             parts,
             contact,
+            trust,
             place,
             status: Mutex::new(status),
             has_left: AtomicBool::new(false),
@@ -173,15 +183,6 @@ impl Node {
 
     pub(super) fn reaches(&self, member: &Member) -> bool {
         self.is(member) || lock(&self.gateways).contains_key(&member.contact.process)
-    }
-
-    /// Says that a member cannot be reached, with the cause if the cluster has reported one.
-    pub(super) fn unreached(&self, member: &Member) -> String {
-        let (name, address) = (plain(&member.contact.name), plain(&member.contact.address));
-        let (problems, mark) = (lock(&self.problems), format!("`{name}`"));
-        let cause = problems.iter().rev().find(|text| text.contains(&mark));
-        let cause = cause.map_or_else(String::new, |text| format!(" ({text})"));
-        format!("the node `{name}`, which cannot be reached at {address}{cause}")
     }
 
     /// Waits until each shard of a kind has an owner that this node reaches, but at most for `START`.

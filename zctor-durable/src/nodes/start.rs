@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::pin::pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures_util::future::{self, select};
-use zctor::extend::guard::lock;
+use zctor::extend::guard::{lock, plain};
 use zctor::extend::spawn_service;
 use zctor_cluster::Cluster;
 
@@ -15,8 +15,9 @@ use super::directory::Directory;
 use super::gateway::GatewayState;
 use super::jobs;
 use super::links::Links;
-use super::liveness::TICK;
+use super::liveness::{SUSPECT, TICK};
 use super::lookout::Lookout;
+use super::network::Network;
 use super::node::Node;
 use super::pace::Pace;
 use super::router::Router;
@@ -32,7 +33,7 @@ use crate::engine::clock::{Clock, wall_time};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::{OwnedShards, Term};
 use crate::error::StoreError;
-use crate::ids::{NodeId, ProcessId};
+use crate::ids::{CommitNumber, NodeId, ProcessId};
 use crate::parts::Parts;
 use crate::watch::owner::publisher::Publisher;
 
@@ -45,17 +46,17 @@ pub(crate) struct StartedNode {
 }
 
 pub(crate) async fn join(
-    cluster: &Cluster,
-    host: String,
+    network: &Network,
     backend: Box<dyn Backend>,
     registry: Arc<dyn Registry>,
 ) -> Result<StartedNode, StoreError> {
+    let (cluster, keys) = (&network.cluster, network.keys.clone());
     let system = cluster.system();
     let contact = Contact {
         process: registry.mark(ProcessId::obeying_claims(new_id(system))),
         name: cluster.name().to_owned(),
         address: cluster.address(),
-        host,
+        host: network.host.clone(),
     };
     let failure_timeout = cluster.failure_timeout();
     let Joined {
@@ -69,30 +70,43 @@ pub(crate) async fn join(
     parts.start(system, &term, crate::health::register(system, &parts));
     let engine = &parts.engine;
     let status = Status::new(term, session.clock, system.now());
-    let node = Arc::new(Node::new(Arc::clone(&parts), contact, place, status));
+    let trust = keys.as_ref().map(|(trust, _)| Arc::clone(trust));
+    let node = Arc::new(Node::new(Arc::clone(&parts), contact, trust, place, status));
 
     let publisher = Publisher::new(&parts.changes, node.clone());
     let gateway = GatewayState(Arc::clone(&node), Arc::clone(&publisher));
     let gateway = spawn_service::<Gateway, _>(system, gateway);
-    let registered = cluster.register(&gateway_name(node.contact.process), &gateway);
+    let name = gateway_name(node.contact.process);
+    let registered = network
+        .clusters()
+        .try_for_each(|it| it.register(&name, &gateway));
     let router = Arc::new(Router::new(Arc::clone(&node)));
     let health = health::register(&node);
-    let links = Arc::new(Mutex::new(Links::new(Arc::clone(&node), cluster.clone())));
+    let links = Arc::new(Mutex::new(Links::new(Arc::clone(&node), network.clone())));
     let manager = ShardManager::new(
         Arc::clone(&node),
         registry.clone(),
         Arc::clone(&links),
         failure_timeout,
     );
-    let lookout = Lookout::new(Arc::clone(&node), registry.clone(), cluster.clone(), links);
+    let lookout = Lookout::new(Arc::clone(&node), registry.clone(), network.clone(), links);
     let watched = (Arc::clone(&node), Arc::clone(&registry));
-    cluster.subscribe(gateway.recipient(Gateway::Noticed));
+    for cluster in network.clusters() {
+        cluster.subscribe(gateway.recipient(Gateway::Noticed));
+    }
     let (opened, is_opened) = oneshot::async_channel();
     let pace = Pace::new(Arc::clone(&node), is_opened);
     engine.system.spawn(async move {
         let _health = health;
         let partitions = partitions::watch(&watched.0, &*watched.1, failure_timeout);
-        let checks = future::join(lookout.run(&gateway), partitions);
+        let keys = async {
+            if let Some((trust, table)) = keys {
+                trust
+                    .run(&watched.0.engine.system, &*table, &watched.0.contact)
+                    .await;
+            }
+        };
+        let checks = future::join3(lookout.run(&gateway), partitions, keys);
         select(pin!(manager.run(pace)), pin!(checks)).await;
         if watched.0.engine.system.is_shutting_down() {
             // The other nodes tell the gateway until they have read the roster, and would log each refusal as
@@ -107,7 +121,9 @@ pub(crate) async fn join(
         StoreError::configuration("the store cannot use this cluster").caused_by(error)
     })?;
     // Nodes that start at the same moment see one another only if both commit meanwhile.
-    loopback::check(&engine.system, &*registry, &node.contact).await?;
+    if !node.trust.as_ref().is_some_and(|it| it.is_on_network) {
+        loopback::check(&engine.system, &*registry, &node.contact).await?;
+    }
     check_links(&node, &*registry, failure_timeout).await?;
     check_copy(&node, &*registry, failure_timeout).await?;
     lock(&node.status).has_opened = true;
@@ -158,8 +174,10 @@ async fn check_links(
     let limit = failure_timeout.max(Duration::from_secs(3));
     let since = |time| node.engine.since(time);
     let (begun, mut numbers, mut dialed) = (system.now(), HashMap::new(), HashMap::new());
+    let mut refusals = HashMap::new();
     loop {
         let owners = owners(registry).await?;
+        check_refusals(node, &owners, &mut refusals)?;
         // A slow database delays both the dial, which follows the roster, and the takeover of a dead
         // owner. So the verdict needs an owner that was dialed long ago, and has just committed.
         let (directory, mut is_certain) = (node.directory(), false);
@@ -180,14 +198,41 @@ async fn check_links(
         };
         if is_certain || since(begun) >= 6 * limit {
             return Err(StoreError::configuration(format_args!(
-                "this node reaches none of the nodes that run the store's actors, such as {}; check \
-                 its certificate and its cluster name, that its own name is unique, and that the \
-                 network lets nodes connect",
-                node.unreached(first)
+                "this node reaches none of the nodes that run the store's actors, such as {}; {}",
+                node.unreached(first),
+                node.remedy(first)
             )));
         }
         let _ = system.timeout(TICK, changed).await;
     }
+}
+
+/// Fails if an owner is running, does not find this node in its database, and commits nothing to this one.
+/// It allows no link, so the lookout cannot ask it. `refusals` has the time at which each number was first read.
+fn check_refusals(
+    node: &Node,
+    owners: &[Member],
+    refusals: &mut HashMap<(NodeId, CommitNumber), Instant>,
+) -> Result<(), StoreError> {
+    let Some(trust) = &node.trust else {
+        return Ok(());
+    };
+    let refuses = |owner: &&Member| !node.reaches(owner) && trust.is_refused_by(&owner.contact);
+    for owner in owners.iter().filter(refuses) {
+        let since = refusals
+            .entry((owner.node, owner.number))
+            .or_insert(node.engine.system.now());
+        if node.engine.since(*since) >= SUSPECT {
+            return Err(StoreError::unavailable(format_args!(
+                "this node's database is another copy of the store than the one to which the node `{}` \
+                 commits; after a fail-over, find out which server is the former primary, and stop it; for \
+                 a copy for staging, run `UPDATE zctor_nodes SET revoked = true, revoked_at = now()` in \
+                 the store's schema on the copy",
+                plain(&owner.contact.name)
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Fails if the nodes that this one reaches commit to another copy of the store. Until that is ruled

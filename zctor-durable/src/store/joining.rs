@@ -13,11 +13,14 @@ use crate::backend::postgres::{Postgres, Target};
 use crate::backend::roster::Registry;
 use crate::call::route::Access;
 use crate::error::{Pending, StoreError};
+use crate::nodes::addresses::Exposure;
+use crate::nodes::network::Network;
 use crate::nodes::{loopback, start};
 
 impl Store {
     /// Like [`open`](Store::open), but the processes of a PostgreSQL store forward their calls over
-    /// this cluster, so they can run on many machines. It needs the feature `postgres`.
+    /// this cluster, with its certificates. It needs the feature `postgres`. To run on many machines,
+    /// [`on_private_network`](crate::StoreBuilder::on_private_network) is enough.
     ///
     /// The cluster needs no seeds, because nodes find one another in the database. Its
     /// [`failure_timeout`](zctor_cluster::Config::failure_timeout) is the time after which the keys of
@@ -68,31 +71,59 @@ impl Store {
         }
     }
 
-    pub(super) async fn on_loopback(system: &System, target: Target) -> Result<Store, StoreError> {
+    /// Starts a node with a cluster of the store's own, besides the `program`'s if that is given.
+    pub(super) async fn listening(
+        system: &System,
+        target: Target,
+        exposure: Option<Exposure>,
+        program: Option<&Cluster>,
+    ) -> Result<Store, StoreError> {
         let postgres = Postgres::connect(system, target).await?;
-        let cluster = loopback::cluster(system).await?;
-        let store = Store::shared(&cluster, loopback::host_name(), postgres).await;
+        let network =
+            Network::listen(system, Arc::new(postgres.clone()), exposure, program).await?;
+        let mut unfinished = Unfinished(Some(network.own()));
+        let store = Store::in_network(&network, postgres).await;
         if store.is_err() {
-            let _ = cluster.leave().await;
+            let _ = network.own().leave().await;
         }
+        unfinished.0.take();
         store
     }
 
-    /// Starts one node of a store.
+    /// Starts a node that uses only the program's cluster.
     pub(crate) async fn shared(
         cluster: &Cluster,
         host: String,
         backend: impl Backend + Registry + Clone,
     ) -> Result<Store, StoreError> {
+        Store::in_network(&Network::of(cluster.clone(), host), backend).await
+    }
+
+    async fn in_network(
+        network: &Network,
+        backend: impl Backend + Registry + Clone,
+    ) -> Result<Store, StoreError> {
         let registry = Arc::new(backend.clone());
-        let node = start::join(cluster, host, Box::new(backend), registry).await?;
+        let node = start::join(network, Box::new(backend), registry).await?;
         Ok(Store::new(
-            cluster.system(),
+            network.cluster.system(),
             node.parts,
             node.publisher,
             Access::Shared(node.router),
             node.repairs,
         )
         .registered())
+    }
+}
+
+/// Leaves the cluster of a start that is cancelled, because the next attempt may need its port.
+struct Unfinished<'a>(Option<&'a Cluster>);
+
+impl Drop for Unfinished<'_> {
+    fn drop(&mut self) {
+        if let Some(cluster) = self.0 {
+            let left = cluster.leave();
+            cluster.system().spawn(async move { drop(left.await) });
+        }
     }
 }

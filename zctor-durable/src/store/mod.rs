@@ -1,6 +1,5 @@
 //! [`Store`]: the database of durable actors.
 
-#[cfg(feature = "postgres")]
 mod builder;
 mod checking;
 mod chores;
@@ -16,13 +15,11 @@ use std::sync::{Arc, Mutex};
 use zctor::System;
 use zctor::extend::guard::lock;
 
-#[cfg(feature = "postgres")]
 pub use self::builder::StoreBuilder;
 use crate::admin::actions::Admin;
 use crate::admin::inspector;
 use crate::admin::letters::Letters;
 use crate::admin::repair::{self, OnOwner};
-use crate::backend::location::Location;
 use crate::backend::memory::{Memory, MemoryDatabase};
 use crate::backend::sqlite::Sqlite;
 use crate::backend::sqlite::location::check_new_name;
@@ -73,9 +70,10 @@ impl Store {
     /// | a path, or `sqlite://data/wallets.db` | a SQLite file on a local disk, for one process |
     /// | `postgres://user:password@host/database` | PostgreSQL, for any number of processes. It needs the feature `postgres` |
     ///
-    /// With PostgreSQL, the process listens on a free port of loopback, so that the other processes of
-    /// this machine can forward calls to it. On several machines or pods, call `Store::join` instead.
-    /// For a password that changes, such as an IAM token, use `Store::builder`.
+    /// With PostgreSQL, the process listens on a free port of loopback, so that the store's other nodes on
+    /// this machine can forward calls to it. On several machines or pods, use
+    /// [`on_private_network`](StoreBuilder::on_private_network) of [`Store::builder`], which also takes a
+    /// password that changes, such as an IAM token.
     ///
     /// # Errors
     ///
@@ -86,23 +84,7 @@ impl Store {
     /// Also fails instead of creating a store under a name that looks like a mistake, such as one with
     /// a comment or an unreplaced variable in it, or one that differs from another store's only by case.
     pub fn open(system: &System, location: impl AsRef<OsStr>) -> Pending<Store> {
-        Store::open_parsed(system, Location::parse(location.as_ref()))
-    }
-
-    /// Not generic, because the caller's crate would then compile all the futures of a store again.
-    fn open_parsed(system: &System, location: Result<Location, StoreError>) -> Pending<Store> {
-        let owned = system.unowned();
-        Pending::named(system, "opening the store".to_owned(), async move {
-            Store::at(&owned, location?).await
-        })
-    }
-
-    async fn at(system: &System, location: Location) -> Result<Store, StoreError> {
-        match location {
-            Location::File(path) => Store::on_file(system, path).await,
-            #[cfg(feature = "postgres")]
-            Location::Postgres(target) => Store::on_loopback(system, target).await,
-        }
+        Store::builder(location).open(system)
     }
 
     async fn on_file(system: &System, path: PathBuf) -> Result<Store, StoreError> {

@@ -3,6 +3,7 @@
 //! The server does not notice a closed socket during a statement, so a read that is given up gets a cancel
 //! request. A write never does, because that would end its wait for a standby, and show an unreplicated commit.
 
+use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -79,6 +80,11 @@ impl Connection {
     /// Returns the position of its server in the list of hosts.
     pub(super) fn host(&self) -> usize {
         self.host
+    }
+
+    /// Returns the address of its server, or None for a Unix socket.
+    pub(super) fn server(&self) -> Option<SocketAddr> {
+        self.session.canceller.address()
     }
 
     /// Closes the socket. A drop would wait for the answer to the current statement, maybe forever.

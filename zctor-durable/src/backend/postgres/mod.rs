@@ -23,6 +23,7 @@ mod lineage;
 mod lookup;
 pub(super) mod migrations;
 pub(crate) mod naming;
+mod node_keys;
 mod nodes;
 mod opening;
 mod pages;
@@ -41,7 +42,7 @@ mod writes;
 use std::future::ready;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use futures_util::future::{BoxFuture, Either, join, select};
 use futures_util::{FutureExt, TryFutureExt};
@@ -63,6 +64,7 @@ use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::diagnosis::Diagnosis;
 use super::erased::Erased;
 use super::migration::Migration;
+use super::node_keys::NodeKey;
 use super::records::{Address, Dead};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached, VersionRecord};
 use super::seen::Seen;
@@ -93,6 +95,8 @@ struct Shared {
     cursors: Mutex<Cursors>,
     /// `prepare_jobs` has succeeded.
     has_jobs: AtomicBool,
+    /// Stored with each fence row.
+    own_key: OnceLock<NodeKey>,
 }
 
 /// The connection that a call takes.
@@ -138,6 +142,7 @@ impl Postgres {
             lineage: Lineage::default(),
             cursors: Mutex::default(),
             has_jobs: AtomicBool::new(false),
+            own_key: OnceLock::new(),
         });
         let thread = IoThread::start().await?;
         let target = shared.pool.target.clone();
@@ -446,7 +451,7 @@ impl Registry for Postgres {
     fn join(&self, applicant: Applicant) -> Answer<Option<Joined>> {
         self.ask(ConnectionUse::Write, "join", move |connection, shared| {
             Box::pin(async move {
-                let joined = nodes::join(connection, &shared.schema, &applicant).await?;
+                let joined = nodes::join(connection, shared, &applicant).await?;
                 if joined.is_some() {
                     shared.seen.joined(applicant.node);
                     // A restore of the database brings deleted rows back.

@@ -7,20 +7,42 @@ use tokio_postgres::{Error, Row};
 use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint};
-use super::{Shared, lineage, store_row, versions};
+use super::{Shared, lineage, node_keys, store_row, versions};
+use crate::backend::node_keys::NodeKey;
 use crate::backend::roster::{
-    Applicant, Contact, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
+    Applicant, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
 use crate::backend::{Fence, Session, Step};
 use crate::ids::{CommitNumber, Epoch, IdClock, NodeId, ProcessId};
 
 pub(super) async fn join(
     connection: &Connection,
-    schema: &str,
+    shared: &Shared,
     applicant: &Applicant,
 ) -> Result<Option<Joined>, Fault> {
+    let (schema, key) = (&shared.schema, shared.own_key.get());
+    match join_with(connection, schema, applicant, key).await {
+        // The database has gone back to before the migration. The running nodes still know this key.
+        Err(fault)
+            if key.is_some()
+                && applicant.store_id.is_some()
+                && fault.is_missing_function_or_table() =>
+        {
+            join_with(connection, schema, applicant, None).await
+        }
+        result => result,
+    }
+}
+
+async fn join_with(
+    connection: &Connection,
+    schema: &str,
+    applicant: &Applicant,
+    key: Option<&NodeKey>,
+) -> Result<Option<Joined>, Fault> {
+    let scope = Scope { schema, seen: None };
     let (node, contact) = (applicant.node, &applicant.contact);
-    let mut call = Statement::call(Scope { schema, seen: None }, "zctor_join_2");
+    let mut call = Statement::call(scope, "zctor_join_2");
     call.bind(node).bind(contact.process).bind(&*contact.name);
     call.bind(&*contact.address).bind(&*contact.host);
     call.bind(MAX_NODES as i32);
@@ -30,6 +52,16 @@ pub(super) async fn join(
     call.bind(lineage::lowest_timeline(connection, timeline).await?);
     call.bind(timeline.map(|timeline| timeline.mark.node));
     call.bind(timeline.map(|timeline| timeline.mark.number));
+    if let Some(key) = key {
+        call.follow_with(
+            scope,
+            node_keys::PUBLISH,
+            "c.free_slot IS NOT NULL",
+            |call| {
+                node_keys::bind(call, contact, key);
+            },
+        );
+    }
     let row = connection.query_one(&call).await;
     if row.as_ref().is_err_and(Fault::is_too_many_rows) {
         store_row::check(&store_row::read(connection, schema).await?, schema)?;
@@ -154,12 +186,7 @@ fn member(row: &Row) -> Result<Member, Error> {
     let kinds: Vec<&str> = row.try_get("kinds")?;
     Ok(Member {
         node: row.try_get("node")?,
-        contact: Contact {
-            process: row.try_get("process")?,
-            name: row.try_get("name")?,
-            address: row.try_get("address")?,
-            host: row.try_get("host")?,
-        },
+        contact: node_keys::contact(row)?,
         number: row.try_get("number")?,
         moved_at: row.try_get("moved_at")?,
         clock: row.try_get("clock")?,

@@ -4,6 +4,7 @@
 //! can crash. So these streams wait until the server closes them, as libpq does.
 
 use std::io;
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
@@ -32,16 +33,21 @@ impl Canceller {
         })
     }
 
+    pub(crate) fn address(&self) -> Option<SocketAddr> {
+        let (ips, ports) = (self.config.get_hostaddrs(), self.config.get_ports());
+        Some(SocketAddr::new(*ips.first()?, *ports.first()?))
+    }
+
     /// Returns when the server has handled the request, or None if it cannot be sent. It has no timeout.
     pub(crate) async fn send(&self) -> Option<()> {
-        let port = *self.config.get_ports().first()?;
         let (stream, name): (Box<dyn Stream>, &str) = match self.config.get_hosts().first()? {
             Host::Tcp(name) => {
-                let address = (*self.config.get_hostaddrs().first()?, port);
+                let address = self.address()?;
                 (Box::new(TcpStream::connect(address).await.ok()?), name)
             }
             #[cfg(unix)]
             Host::Unix(folder) => {
+                let port = self.config.get_ports().first()?;
                 let stream =
                     tokio::net::UnixStream::connect(folder.join(format!(".s.PGSQL.{port}")));
                 (Box::new(stream.await.ok()?), "")

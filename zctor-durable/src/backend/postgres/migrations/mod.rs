@@ -9,6 +9,7 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0004_operations": "rights", "statements"),
     migration!("0005_jobs": "locks", "changes", "bulk", "search", "survey"),
     SENDERS,
+    migration!("0007_node_keys"),
 ];
 
 /// Only workers use this index, so an existing store gets it when the first one starts.
@@ -18,7 +19,7 @@ pub(super) const SENDERS: Migration = migration!("0006_senders");
 pub(super) fn is_optional(migration: &Migration) -> bool {
     matches!(
         migration.name,
-        "0003_versions" | "0004_operations" | "0005_jobs" | "0006_senders"
+        "0003_versions" | "0004_operations" | "0005_jobs" | "0006_senders" | "0007_node_keys"
     )
 }
 
@@ -29,6 +30,7 @@ pub(super) fn risk_without(migration: &Migration) -> &'static str {
             "an older node may get keys that it cannot read once you raise the version of a state"
         }
         "0004_operations" => "calls could be applied twice if you partition `zctor_receipts`",
+        "0007_node_keys" => "any process of this machine can call the actors of `Store::open`",
         _ => "workers may be unable to start",
     }
 }

@@ -1,0 +1,156 @@
+//! The statements about the public keys of nodes. Their migration is optional.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+
+use futures_util::FutureExt;
+use tokio_postgres::{Error, Row};
+use zctor::extend::guard::plain;
+
+use super::connection::Connection;
+use super::errors::Fault;
+use super::pool::ConnectionUse;
+use super::schema::has;
+use super::statement::Statement;
+use super::{Postgres, Shared};
+use crate::backend::Answer;
+use crate::backend::node_keys::{KeyObstacle, KeyTable, KeyedContact, NodeKey};
+use crate::backend::roster::Contact;
+use crate::error::ErrorKind;
+use crate::ids::ProcessId;
+
+pub(super) const PUBLISH: &str = "zctor_publish_key_1";
+
+impl KeyTable for Postgres {
+    fn obstacle(&self) -> Answer<Option<KeyObstacle>> {
+        self.ask(ConnectionUse::Write, "join", |connection, shared| {
+            obstacle(connection, shared).boxed()
+        })
+    }
+
+    fn local_ip(&self) -> Answer<Option<IpAddr>> {
+        self.ask(ConnectionUse::Write, "join", |connection, _| {
+            Box::pin(async { Ok(connection.server().and_then(source_for)) })
+        })
+    }
+
+    fn join_with(&self, key: NodeKey) {
+        self.shared.own_key.get_or_init(|| key);
+    }
+
+    fn peers(&self, own: Contact) -> Answer<Vec<KeyedContact>> {
+        self.ask(ConnectionUse::Load, "read", move |connection, shared| {
+            Box::pin(async move {
+                let mut peers = read(connection, shared, own.process).await?;
+                if let Some(at) = peers
+                    .iter()
+                    .position(|it| it.contact.process == own.process)
+                    && let Some(key) = shared.own_key.get()
+                {
+                    peers.remove(at);
+                    publish(connection, shared, &own, key).await?;
+                }
+                Ok(peers)
+            })
+        })
+    }
+}
+
+/// The driver hides its socket. Connecting a UDP socket chooses the same route, and sends nothing.
+fn source_for(server: SocketAddr) -> Option<IpAddr> {
+    let any = match server {
+        SocketAddr::V4(_) => IpAddr::from(Ipv4Addr::UNSPECIFIED),
+        SocketAddr::V6(_) => IpAddr::from(Ipv6Addr::UNSPECIFIED),
+    };
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect(server).ok()?;
+    Some(socket.local_addr().ok()?.ip().to_canonical()).filter(|ip| !ip.is_loopback())
+}
+
+async fn obstacle(connection: &Connection, shared: &Shared) -> Result<Option<KeyObstacle>, Fault> {
+    let target = &shared.pool.target;
+    let select = Statement::new(format!("SELECT {}", has(target.schema(), PUBLISH)));
+    let is_missing = !connection.query_one(&select).await?.try_get::<_, bool>(0)?;
+    let text = if is_missing {
+        format!(
+            "the store lacks the migration `0007_node_keys`; have an administrator run the SQL that \
+             `zctor-durable schema {}` prints, which disturbs no running node, and start again",
+            plain(target.schema())
+        )
+    } else {
+        match rehearse(connection, shared).await {
+            Err(fault) if fault.kind() != ErrorKind::Unavailable => format!(
+                "this role cannot use the table `zctor_node_keys` ({}); give it the grants and the \
+                 policies that a node needs on `zctor_nodes`, and start again",
+                fault.explain("join", target)
+            ),
+            result => return result.map(|()| None),
+        }
+    };
+    Ok(Some(KeyObstacle {
+        text,
+        is_logged: is_missing,
+    }))
+}
+
+/// Only an attempt shows what grants and policies allow. No node has this process, so no row remains.
+async fn rehearse(connection: &Connection, shared: &Shared) -> Result<(), Fault> {
+    let nobody = Contact {
+        process: ProcessId(-1),
+        ..Contact::default()
+    };
+    read(connection, shared, nobody.process).await?;
+    publish(connection, shared, &nobody, &NodeKey::default()).await
+}
+
+async fn publish(
+    connection: &Connection,
+    shared: &Shared,
+    contact: &Contact,
+    key: &NodeKey,
+) -> Result<(), Fault> {
+    let mut call = Statement::call(shared.scope(), PUBLISH);
+    bind(&mut call, contact, key);
+    connection.query(&call).await.map(drop)
+}
+
+/// Binds the arguments of [`PUBLISH`].
+pub(super) fn bind<'a>(call: &mut Statement<'a>, contact: &'a Contact, key: &'a NodeKey) {
+    call.bind(contact.process).bind(&*contact.name);
+    call.bind(&*key.public_key);
+    call.bind_array(Some(key.addresses.iter().map(String::as_str).collect()));
+    call.bind(i32::from(key.port)).bind(key.is_bridge);
+}
+
+async fn read(
+    connection: &Connection,
+    shared: &Shared,
+    own: ProcessId,
+) -> Result<Vec<KeyedContact>, Fault> {
+    let mut call = Statement::call(shared.scope(), "zctor_keys_1");
+    let rows = connection.query(call.bind(own)).await?;
+    rows.iter().map(|row| Ok(peer(row)?)).collect()
+}
+
+fn peer(row: &Row) -> Result<KeyedContact, Error> {
+    let key = match row.try_get("key")? {
+        Some(public_key) => Some(NodeKey {
+            public_key,
+            addresses: row.try_get("addresses")?,
+            // The table's constraint keeps the cast exact.
+            port: row.try_get::<_, i32>("port")? as u16,
+            is_bridge: row.try_get("is_bridge")?,
+        }),
+        None => None,
+    };
+    let contact = contact(row)?;
+    Ok(KeyedContact { contact, key })
+}
+
+pub(super) fn contact(row: &Row) -> Result<Contact, Error> {
+    Ok(Contact {
+        process: row.try_get("process")?,
+        name: row.try_get("name")?,
+        address: row.try_get("address")?,
+        host: row.try_get("host")?,
+    })
+}

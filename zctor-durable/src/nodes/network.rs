@@ -1,0 +1,179 @@
+//! [`Network`]: the clusters through which a node reaches the others.
+//!
+//! `open` makes a cluster whose links are pinned to the keys in the store, and `join` uses the program's.
+//! A *bridge* has both, so that a service can move from one to the other in rolling updates.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use zctor::System;
+use zctor::extend::LogEntry;
+use zctor_cluster::link::Direct;
+use zctor_cluster::link::pinned::{KeyPair, Keyring, Pinned};
+use zctor_cluster::{Cluster, Config};
+
+use super::addresses::{Exposure, cannot_listen};
+use super::loopback::{host_name, is_out_of_reach};
+use super::trust::{Trust, Way};
+use crate::backend::node_keys::{KeyObstacle, KeyTable, NodeKey};
+use crate::backend::roster::Contact;
+use crate::error::StoreError;
+
+#[derive(Clone)]
+pub(crate) struct Network {
+    /// The cluster whose address the node's row has.
+    pub(crate) cluster: Cluster,
+    /// The pinned cluster of a bridge.
+    second: Option<Cluster>,
+    pub(super) host: String,
+    pub(super) keys: Option<(Arc<Trust>, Arc<dyn KeyTable>)>,
+}
+
+impl Network {
+    /// Uses only this cluster, and no keys.
+    pub(crate) fn of(cluster: Cluster, host: String) -> Network {
+        Network {
+            cluster,
+            second: None,
+            host,
+            keys: None,
+        }
+    }
+
+    /// Makes the store's own cluster. With the `program`'s cluster, the node is a bridge.
+    pub(crate) async fn listen(
+        system: &System,
+        table: Arc<dyn KeyTable>,
+        exposure: Option<Exposure>,
+        program: Option<&Cluster>,
+    ) -> Result<Network, StoreError> {
+        let host = host_name();
+        let name = program.map_or_else(|| node_name(system, &host), |it| it.name().to_owned());
+        let pair = match table.obstacle().await?.map_or_else(generate, Err) {
+            Ok(pair) => pair,
+            Err(KeyObstacle { text, .. }) if exposure.is_some() => {
+                return Err(StoreError::configuration(format_args!(
+                    "`on_private_network` needs a key for each node, but {text}"
+                )));
+            }
+            Err(obstacle) => {
+                return Ok(Network::of(
+                    without_keys(system, name, obstacle).await?,
+                    host,
+                ));
+            }
+        };
+        let (keyring, public_key) = (Keyring::default(), pair.public_key().to_vec());
+        let (ips, port) = match exposure.clone() {
+            Some(exposure) => {
+                let (route, port, owned) =
+                    (table.local_ip().await?, exposure.port, system.unowned());
+                let ips = system
+                    .for_services()
+                    .spawn_blocking(move || exposure.to_bind(&owned, route));
+                (
+                    ips.await
+                        .map_err(|error| cannot_listen().caused_by(error))??,
+                    port,
+                )
+            }
+            None => (Vec::new(), 0),
+        };
+        let link = Pinned::bind(pair, keyring.clone(), &ips, port).map_err(|error| match port {
+            0 => cannot_listen().caused_by(error),
+            _ => StoreError::configuration(format_args!(
+                "{} ({error}); give each store and each cluster on this machine a different port, or omit `node_port`",
+                cannot_listen()
+            )),
+        })?;
+        let key = NodeKey {
+            public_key,
+            addresses: exposure
+                .as_ref()
+                .map_or_else(Vec::new, |it| it.to_publish(&link)),
+            port: link.port(),
+            is_bridge: program.is_some(),
+        };
+        table.join_with(key.clone());
+        let trust = Trust::new(key, exposure.is_some(), host.clone(), keyring);
+        let config = Config::new(name, link);
+        let (cluster, second) = match program {
+            Some(program) => (
+                program.clone(),
+                Some(join(system, config.secondary()).await?),
+            ),
+            None => (join(system, config).await?, None),
+        };
+        Ok(Network {
+            cluster,
+            second,
+            host,
+            keys: Some((Arc::new(trust), table)),
+        })
+    }
+
+    /// Returns the cluster that [`listen`](Self::listen) has made.
+    pub(crate) fn own(&self) -> &Cluster {
+        self.second.as_ref().unwrap_or(&self.cluster)
+    }
+
+    pub(super) fn clusters(&self) -> impl Iterator<Item = &Cluster> {
+        [&self.cluster].into_iter().chain(&self.second)
+    }
+
+    /// Returns the cluster in which `peer` can be reached, as far as its key is known.
+    pub(super) fn cluster_of(&self, peer: &Contact, own: &Contact) -> Option<&Cluster> {
+        let by_address = (!is_out_of_reach(peer, own)).then_some(&self.cluster);
+        match self.keys.as_ref().map(|(trust, _)| trust.way(peer)) {
+            None => by_address,
+            Some(Way::Program) => by_address.filter(|_| self.second.is_some()),
+            Some(Way::Own) => Some(self.own()),
+            Some(Way::Unknown | Way::OutOfReach) => None,
+        }
+    }
+}
+
+/// Returns a name that shows the machine and the process.
+fn node_name(system: &System, host: &str) -> String {
+    let is_allowed = |it: &char| it.is_ascii_alphanumeric() || "-_.".contains(*it);
+    let host: String = host.chars().filter(is_allowed).take(64).collect();
+    format!(
+        "{host}-{}-{:04x}",
+        std::process::id(),
+        system.random() as u16
+    )
+}
+
+fn generate() -> Result<KeyPair, KeyObstacle> {
+    KeyPair::generate().map_err(|error| KeyObstacle {
+        text: format!("this process cannot make a key: {error}"),
+        is_logged: false,
+    })
+}
+
+/// Listens as releases up to 0.1.3 do, because an upgrade must not stop a service from starting.
+async fn without_keys(
+    system: &System,
+    name: String,
+    obstacle: KeyObstacle,
+) -> Result<Cluster, StoreError> {
+    if !obstacle.is_logged {
+        system.report(
+            LogEntry::warn("durable"),
+            format_args!(
+                "any process of this machine can call the store's actors, because {}",
+                obstacle.text
+            ),
+        );
+    }
+    // A reply waits for a commit, so polling the socket for it would only cost processor time.
+    let link = Direct::new("127.0.0.1:0").busy_poll(Duration::ZERO);
+    join(system, Config::new(name, link)).await
+}
+
+async fn join(system: &System, config: Config) -> Result<Cluster, StoreError> {
+    // The largest message of a durable actor, with its key and its ID.
+    let config = config.message_limit(17 << 20).leave_at_shutdown();
+    let joined = Cluster::join(system, config).await;
+    joined.map_err(|error| cannot_listen().caused_by(error))
+}

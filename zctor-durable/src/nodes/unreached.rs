@@ -1,0 +1,102 @@
+//! Explains a missing link: where the other node was dialed, what happened, and the remedy.
+
+use zctor::extend::guard::{lock, plain};
+use zctor_cluster::link::pinned::Dial;
+
+use super::loopback::{is_on_loopback, is_out_of_reach};
+use super::node::Node;
+use super::trust::Way;
+use crate::backend::roster::Member;
+
+const CHECK_CLUSTER: &str = "check its certificate and its cluster name, that its own name is unique, and \
+    that the network lets nodes connect";
+
+const OPEN_PORT: &str = "let the nodes connect to one another over TCP; if a firewall or a network policy \
+    needs a fixed port, set `node_port` on the store's builder, and if these addresses are wrong, set `node_host`";
+
+const LEAVE_LOOPBACK: &str = "this node keeps to loopback; to run on several machines or pods, open the \
+    store with `Store::builder(url).on_private_network()`";
+
+const STOP_FIRST: &str = "that node listens only on the loopback of its machine, so a rolling update cannot \
+    replace it; stop it before you start the first node with `on_private_network` (on Kubernetes, deploy \
+    once with the strategy `Recreate`)";
+
+const BRIDGE_THERE: &str = "that node uses `Store::join`; deploy \
+    `Store::builder(url).on_private_network().join(&cluster)` to all nodes before you replace `join` by `open`";
+
+const BRIDGE_HERE: &str = "if that node uses `open` with `on_private_network`, this one needs \
+    `Store::builder(url).on_private_network()` too, even with `join`; otherwise stop that node first, \
+    because it listens only on loopback";
+
+const CHECK_DATABASE: &str =
+    "check that both nodes use the same database, and can read `zctor_node_keys`";
+
+impl Node {
+    /// Returns the addresses of a member, for people.
+    pub(super) fn addresses(&self, member: &Member) -> String {
+        let key = self.trust.as_ref().and_then(|trust| {
+            let key = if self.is(member) {
+                trust.own.clone()
+            } else {
+                trust.key_of(&member.contact)?
+            };
+            (!(key.is_bridge && trust.own.is_bridge)).then_some(key)
+        });
+        match key.filter(|it| !it.addresses.is_empty()) {
+            Some(key) => Vec::from_iter(key.addresses.iter().map(plain)).join(", "),
+            None => plain(&member.contact.address),
+        }
+    }
+
+    /// Says that a member cannot be reached, with the cause if one is known.
+    pub(super) fn unreached(&self, member: &Member) -> String {
+        let (name, addresses) = (plain(&member.contact.name), self.addresses(member));
+        let cause = self.failed_dial(member).or_else(|| {
+            let (problems, mark) = (lock(&self.problems), format!("`{name}`"));
+            problems.iter().rfind(|text| text.contains(&mark)).cloned()
+        });
+        let cause = cause.map_or_else(String::new, |text| format!(" ({text})"));
+        format!("the node `{name}`, which cannot be reached at {addresses}{cause}")
+    }
+
+    fn failed_dial(&self, member: &Member) -> Option<String> {
+        let trust = self.trust.as_ref()?;
+        if trust.way(&member.contact) == Way::Unknown {
+            return lock(&trust.failure)
+                .as_ref()
+                .map(|error| format!("its key is unknown: {error}"));
+        }
+        match trust.last_dial(&member.contact)? {
+            Dial::Accepted { .. } => None,
+            dial => Some(dial.to_string()),
+        }
+    }
+
+    /// Says how this node can reach a member, provided that the member is running.
+    pub(super) fn remedy(&self, Member { contact, .. }: &Member) -> String {
+        let Some(trust) = &self.trust else {
+            return match is_out_of_reach(contact, &self.contact) {
+                true => format!("{CHECK_CLUSTER}; {BRIDGE_HERE}"),
+                false => CHECK_CLUSTER.to_owned(),
+            };
+        };
+        let key = trust.key_of(contact);
+        let keeps_to_loopback = key.map_or(is_on_loopback(contact), |it| it.addresses.is_empty());
+        let remedy = match trust.way(contact) {
+            Way::Program if !trust.own.is_bridge => BRIDGE_THERE,
+            Way::Program if is_out_of_reach(contact, &self.contact) => STOP_FIRST,
+            Way::Program => CHECK_CLUSTER,
+            // On one machine, a node without a key fails only if its cluster has TLS or a name.
+            Way::Own if trust.key_of(contact).is_none() => {
+                return format!(
+                    "if it is in another container, {STOP_FIRST}; otherwise {BRIDGE_THERE}"
+                );
+            }
+            _ if trust.awaits_keys(contact) || trust.is_refused_by(contact) => CHECK_DATABASE,
+            _ if !trust.is_on_network => LEAVE_LOOPBACK,
+            _ if keeps_to_loopback => STOP_FIRST,
+            _ => OPEN_PORT,
+        };
+        remedy.to_owned()
+    }
+}
