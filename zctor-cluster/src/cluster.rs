@@ -134,13 +134,13 @@ impl Cluster {
             queue: config.queue_limit,
         };
         let directory = Directory::new(system, &config.name, limits);
-        let says_goodbye = config.leaves_at_shutdown;
+        let (says_goodbye, is_secondary) = (config.leaves_at_shutdown, config.is_secondary);
         Pending::named(system, call, async move {
             let system = directory.host.system.clone();
             let sessions = Arc::new(Sessions(Arc::clone(&directory)));
             let driver = Driver::start(&system, config, sessions).await;
             let driver = Arc::new(driver.map_err(ClusterError::Join)?);
-            let reports = Reports::new(&system, &driver);
+            let reports = Reports::new(&system, &driver, is_secondary);
             keeper::start(&directory, &driver, &reports, says_goodbye);
             Ok(Cluster {
                 directory,

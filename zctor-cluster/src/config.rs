@@ -37,6 +37,7 @@ pub struct Config {
     pub(crate) message_limit: usize,
     pub(crate) queue_limit: usize,
     pub(crate) leaves_at_shutdown: bool,
+    pub(crate) is_secondary: bool,
 }
 
 impl Config {
@@ -56,6 +57,7 @@ impl Config {
             message_limit: 16 << 20,
             queue_limit: 64 << 20,
             leaves_at_shutdown: false,
+            is_secondary: false,
         }
     }
 
@@ -148,6 +150,14 @@ impl Config {
     /// report no lost node in either case.
     pub fn leave_at_shutdown(mut self) -> Self {
         self.leaves_at_shutdown = true;
+        self
+    }
+
+    /// Lets the node have the name of a node of another cluster in the same system. Only that other
+    /// node reports health and series.
+    #[doc(hidden)]
+    pub fn secondary(mut self) -> Self {
+        self.is_secondary = true;
         self
     }
 

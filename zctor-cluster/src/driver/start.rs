@@ -43,7 +43,12 @@ impl Driver {
         if let Err(reason) = config.check() {
             return Err(JoinError::Config { node, reason });
         }
-        let Some(name) = system.reserve_service_name(&config.name) else {
+        let suffix = if config.is_secondary {
+            " (secondary)"
+        } else {
+            ""
+        };
+        let Some(name) = system.reserve_service_name(&format!("{}{suffix}", config.name)) else {
             return Err(JoinError::AlreadyJoined { node });
         };
         let clock = Clock::new(&system);
@@ -70,6 +75,9 @@ impl Driver {
         }
         if !endpoint.has_exclusive_address() {
             membership.look_for_namesake();
+        }
+        if endpoint.dials_by_name() {
+            membership.dial_by_name();
         }
         let shared = Shared::new(local, clock, membership);
         let (sender, joined) = oneshot::channel();

@@ -24,10 +24,10 @@ pub(crate) struct Reports {
 }
 
 impl Reports {
-    pub(crate) fn new(system: &System, driver: &Arc<Driver>) -> Arc<Reports> {
+    pub(crate) fn new(system: &System, driver: &Arc<Driver>, is_secondary: bool) -> Arc<Reports> {
         let (driver, own_system) = (Arc::downgrade(driver), system.unowned());
         let node = zctor_health::register(system, move |report| {
-            let Some(driver) = driver.upgrade() else {
+            let Some(driver) = driver.upgrade().filter(|_| !is_secondary) else {
                 return;
             };
             // This comes first, so that a leave between the two calls does not look like a failure.

@@ -14,9 +14,12 @@ mod io_thread;
 mod loopback;
 #[cfg(feature = "nats")]
 mod nats;
+#[doc(hidden)]
+pub mod pinned;
 mod renewal;
 #[cfg(feature = "test")]
 mod simulated;
+mod tcp;
 mod tls;
 mod traits;
 pub(crate) mod typed;

@@ -41,6 +41,12 @@ pub trait Endpoint: Send + Sync + 'static {
         true
     }
 
+    /// Returns true if [`open`](Self::open) takes the name of a node instead of its address.
+    #[doc(hidden)]
+    fn dials_by_name(&self) -> bool {
+        false
+    }
+
     /// Checks that `address` is well-formed and allowed, without any use of the network.
     ///
     /// # Errors

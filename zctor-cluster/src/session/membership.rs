@@ -111,6 +111,11 @@ impl Membership {
         self.seeds.dial_own();
     }
 
+    /// Makes each [dial](Action::Dial) of a known node carry its name instead of its address.
+    pub(crate) fn dial_by_name(&mut self) {
+        self.targets.dials_by_name = true;
+    }
+
     /// Marks a seed as a name, whose addresses the driver [looks up](Action::LookUp).
     pub(crate) fn look_up(&mut self, seed: &str) {
         self.seeds.look_up(seed);

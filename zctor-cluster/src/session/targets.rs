@@ -92,6 +92,8 @@ impl Target {
 
 pub(super) struct Targets {
     by_address: BTreeMap<String, Target>,
+    /// True if the name of a node serves as its address. Several nodes may then advertise the same.
+    pub(super) dials_by_name: bool,
     cluster: Option<String>,
     timing: Timing,
     random: fastrand::Rng,
@@ -101,6 +103,7 @@ impl Targets {
     pub(super) fn new(local: &Hello) -> Self {
         Self {
             by_address: BTreeMap::new(),
+            dials_by_name: false,
             cluster: local.cluster.clone(),
             timing: local.timing,
             random: fastrand::Rng::with_seed(local.node.instance()),
@@ -236,7 +239,11 @@ impl Targets {
                 true => ", as others do",
                 false => "",
             };
-            let text = format!("cannot reach node `{name}` at {address}{others}: {end}");
+            let at = match self.dials_by_name {
+                true => String::new(),
+                false => format!(" at {address}"),
+            };
+            let text = format!("cannot reach node `{name}`{at}{others}: {end}");
             Problem::new(source, format!("{name} {}", end.is_lasting()), text)
         });
         if is_over {
@@ -247,11 +254,12 @@ impl Targets {
 
     /// Forgets the other addresses of a node that has joined, and its loss.
     pub(super) fn connected(&mut self, peer: &Contact) {
+        let current = self.address_of(peer);
         self.by_address.retain(|address, target| {
             if target.name == peer.name {
                 target.loss = None;
             }
-            target.name != peer.name || *address == peer.address
+            target.name != peer.name || address == current
         });
     }
 
@@ -266,7 +274,7 @@ impl Targets {
             return self.by_address.retain(|_, it| it.name != peer.name);
         }
         self.entry(peer);
-        let Some(target) = self.by_address.get_mut(&peer.address) else {
+        let Some(target) = self.by_address.get_mut(self.address_of(peer)) else {
             return;
         };
         (target.retry).resume(now, session, self.timing, &mut self.random);
@@ -291,8 +299,16 @@ impl Targets {
         self.by_address.iter().filter(|it| order(*it) > own).count()
     }
 
+    fn address_of<'a>(&self, contact: &'a Contact) -> &'a str {
+        match self.dials_by_name {
+            true => &contact.name,
+            false => &contact.address,
+        }
+    }
+
     fn entry(&mut self, contact: &Contact) -> Option<&mut Target> {
-        if self.by_address.len() >= MAX_TARGETS && !self.by_address.contains_key(&contact.address) {
+        let address = self.address_of(contact);
+        if self.by_address.len() >= MAX_TARGETS && !self.by_address.contains_key(address) {
             // Nodes that vanished long ago must not keep new ones out.
             let failed = (self.by_address.iter())
                 .filter(|(_, it)| !it.retry.is_running && it.retry.failure.is_some());
@@ -300,7 +316,7 @@ impl Targets {
             let oldest = failed.min_by_key(|(_, it)| key(it))?.0.clone();
             self.by_address.remove(&oldest);
         }
-        let target = self.by_address.entry(contact.address.clone()).or_default();
+        let target = self.by_address.entry(address.to_owned()).or_default();
         if target.name != contact.name {
             let is_running = target.retry.is_running;
             *target = Target::default();

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use zctor::System;
 
-use super::address::Address;
 use super::endpoint::{DirectEndpoint, Settings};
 use crate::link::io_thread::IoThread;
 use crate::link::renewal::Owner;
+use crate::link::tcp::Address;
 use crate::link::typed::OwnAddress;
 use crate::link::{Endpoint, Link, LinkError, LinkErrorKind, Opening, Tls};
 

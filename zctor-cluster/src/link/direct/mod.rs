@@ -3,10 +3,7 @@
 //! Connecting and handshakes run on the endpoint's thread. After that, the thread only wakes the
 //! tasks that poll the lanes, and these read, write and encrypt.
 
-mod address;
 mod config;
-mod dial;
 mod endpoint;
-mod socket;
 
 pub use config::Direct;

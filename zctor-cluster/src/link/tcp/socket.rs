@@ -10,15 +10,17 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use socket2::SockRef;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, BufReader, ReadBuf};
 use tokio::net::TcpStream;
 
 use crate::link::io_thread::IoThread;
 
 /// The most writes in a row that are not followed by polling.
 const MAX_SKIPPED: u32 = 255;
+/// Without this buffer, rustls reads a few KiB with each system call.
+const TLS_READ_BUFFER: usize = 64 * 1024;
 
-pub(super) struct Socket {
+pub(in crate::link) struct Socket {
     stream: TcpStream,
     polling: BusyPoll,
     /// The task that waits for the endpoint's thread to report bytes.
@@ -27,7 +29,7 @@ pub(super) struct Socket {
 }
 
 impl Socket {
-    pub(super) fn new(stream: TcpStream, busy_poll: Duration, thread: IoThread) -> Self {
+    pub(in crate::link) fn new(stream: TcpStream, busy_poll: Duration, thread: IoThread) -> Self {
         // This fails only if the connection has ended, which the first read reports.
         let _ = stream.set_nodelay(true);
         Self {
@@ -36,6 +38,11 @@ impl Socket {
             reader: None,
             _thread: thread,
         }
+    }
+
+    /// Returns the socket with a read buffer for TLS.
+    pub(in crate::link) fn buffered(self) -> BufReader<Self> {
+        BufReader::with_capacity(TLS_READ_BUFFER, self)
     }
 
     fn after_write(&mut self, poll: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {

@@ -11,13 +11,13 @@ use crate::link::{LinkError, LinkErrorKind};
 const MAX_HOST: usize = 253;
 
 /// An address that the link is allowed to use.
-pub(super) struct Address {
+pub(in crate::link) struct Address {
     host: String,
-    pub(super) port: u16,
+    pub(in crate::link) port: u16,
 }
 
 impl Address {
-    pub(super) fn parse(text: &str, only_loopback: bool) -> Result<Self, LinkError> {
+    pub(in crate::link) fn parse(text: &str, only_loopback: bool) -> Result<Self, LinkError> {
         let text = trimmed(text);
         let Some(address) = Self::split(text) else {
             let (shown, cause) = (masked(text), mistake(text));
@@ -57,13 +57,13 @@ impl Address {
     }
 
     /// Returns true for `0.0.0.0` and `::`.
-    pub(super) fn is_unspecified(&self) -> bool {
+    pub(in crate::link) fn is_unspecified(&self) -> bool {
         self.host
             .parse()
             .is_ok_and(|ip: IpAddr| ip.is_unspecified())
     }
 
-    pub(super) async fn resolve(&self) -> io::Result<Vec<SocketAddr>> {
+    pub(in crate::link) async fn resolve(&self) -> io::Result<Vec<SocketAddr>> {
         match loopback(&self.host) {
             Some(ip) => Ok(vec![SocketAddr::new(ip, self.port)]),
             None => Ok(tokio::net::lookup_host((&*self.host, self.port))

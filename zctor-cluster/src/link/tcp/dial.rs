@@ -15,13 +15,13 @@ use crate::link::{LinkError, LinkErrorKind};
 const HEAD_START: Duration = Duration::from_millis(250);
 
 /// Returns false for an IP address, and for `localhost`, which is never looked up.
-pub(super) fn is_host_name(address: &Address) -> bool {
+pub(in crate::link) fn is_host_name(address: &Address) -> bool {
     let text = address.to_string();
     text.parse::<SocketAddr>().is_err() && Address::parse(&text, true).is_err()
 }
 
 /// Returns all addresses of a host name, in the form that can be dialed.
-pub(super) async fn look_up(name: Address) -> Result<Vec<String>, LinkError> {
+pub(in crate::link) async fn look_up(name: Address) -> Result<Vec<String>, LinkError> {
     let found = name.resolve().await.map_err(|error| {
         let message = format!("cannot look up {name}: {error}");
         LinkError::new(LinkErrorKind::Unreachable, message)
@@ -34,8 +34,9 @@ pub(super) async fn look_up(name: Address) -> Result<Vec<String>, LinkError> {
     Ok(found.into_iter().map(text).collect())
 }
 
-pub(super) async fn dial(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
-    first_success(addresses.into_iter().map(connect).collect()).await
+pub(in crate::link) async fn dial(address: &Address) -> io::Result<TcpStream> {
+    let addresses = address.resolve().await?;
+    first_success(HEAD_START, addresses.into_iter().map(connect).collect()).await
 }
 
 async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
@@ -48,7 +49,8 @@ async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
 }
 
 /// Starts the attempts one after the other. Returns the first success, or the last error.
-async fn first_success<T: Send + 'static>(
+pub(in crate::link) async fn first_success<T: Send + 'static>(
+    head_start: Duration,
     attempts: Vec<impl Future<Output = io::Result<T>> + Send + 'static>,
 ) -> io::Result<T> {
     let (mut waiting, mut running) = (attempts.into_iter(), JoinSet::new());
@@ -57,7 +59,11 @@ async fn first_success<T: Send + 'static>(
         if let Some(attempt) = waiting.next() {
             running.spawn(attempt);
         }
-        match timeout(HEAD_START, running.join_next()).await {
+        let next = match waiting.len() {
+            0 => Ok(running.join_next().await),
+            _ => timeout(head_start, running.join_next()).await,
+        };
+        match next {
             Ok(Some(joined)) => match joined? {
                 Ok(value) => return Ok(value),
                 Err(error) => last_error = error,
@@ -86,7 +92,8 @@ mod tests {
             .enable_time()
             .build()
             .unwrap();
-        let run = |first| runtime.block_on(first_success((first..4).map(attempt).collect()));
+        let run =
+            |first| runtime.block_on(first_success(HEAD_START, (first..4).map(attempt).collect()));
         assert_eq!(run(0).unwrap(), 1);
         assert_eq!(run(2).unwrap_err().to_string(), "refused");
     }

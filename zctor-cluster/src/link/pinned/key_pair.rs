@@ -1,0 +1,76 @@
+//! The key pair of a node, made by the provider of rustls.
+
+use std::fmt;
+use std::sync::Arc;
+
+use rustls::crypto::CryptoProvider;
+use rustls::pki_types::PrivatePkcs8KeyDer;
+use rustls::sign::CertifiedKey;
+use rustls::version::TLS13;
+use rustls::{ClientConfig, Error, SignatureScheme};
+
+use crate::link::tls::provider::{provider, unusable_provider};
+use crate::link::{LinkError, LinkErrorKind};
+
+/// An Ed25519 private key in PKCS #8 is these bytes and 32 random ones (RFC 8410, section 7).
+const PKCS8_PREFIX: &[u8] = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
+
+/// A key pair whose private key never leaves the memory of this process.
+#[derive(Clone)]
+pub struct KeyPair {
+    pub(super) provider: Arc<CryptoProvider>,
+    /// Its only "certificate" is the public key.
+    pub(super) key: Arc<CertifiedKey>,
+}
+
+impl KeyPair {
+    /// Returns a new key pair.
+    ///
+    /// # Errors
+    ///
+    /// Fails if rustls has no provider with TLS 1.3 and Ed25519.
+    pub fn generate() -> Result<Self, LinkError> {
+        let provider = provider()?;
+        ClientConfig::builder_with_provider(Arc::clone(&provider))
+            .with_protocol_versions(&[&TLS13])
+            .map_err(|error| unusable_provider("TLS 1.3", &error))?;
+        let key = ed25519(&provider).map(Arc::new).map_err(|error| {
+            let message = format!(
+                "the installed CryptoProvider of rustls cannot make an Ed25519 key ({error}): \
+                 install one that can, such as that of ring or aws-lc-rs"
+            );
+            LinkError::new(LinkErrorKind::Config, message)
+        })?;
+        Ok(Self { provider, key })
+    }
+
+    /// Returns the public key, as a `SubjectPublicKeyInfo` in DER.
+    #[must_use]
+    pub fn public_key(&self) -> &[u8] {
+        &self.key.cert[0]
+    }
+}
+
+fn ed25519(provider: &CryptoProvider) -> Result<CertifiedKey, Error> {
+    let schemes = provider
+        .signature_verification_algorithms
+        .supported_schemes();
+    if !schemes.contains(&SignatureScheme::ED25519) {
+        return Err(Error::General("it verifies no such signatures".into()));
+    }
+    let mut der = [PKCS8_PREFIX, &[0; 32]].concat();
+    provider
+        .secure_random
+        .fill(&mut der[PKCS8_PREFIX.len()..])?;
+    let der = PrivatePkcs8KeyDer::from(der).into();
+    let private = provider.key_provider.load_private_key(der)?;
+    let public = private.public_key().map(|key| key.to_vec());
+    let public = public.ok_or_else(|| Error::General("it returns no public key".into()))?;
+    Ok(CertifiedKey::new(vec![public.into()], private))
+}
+
+impl fmt::Debug for KeyPair {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("KeyPair").finish_non_exhaustive()
+    }
+}
