@@ -126,7 +126,7 @@ async fn read(
     shared: &Shared,
     own: ProcessId,
 ) -> Result<Vec<KeyedContact>, Fault> {
-    let mut call = Statement::call(shared.scope(), "zctor_keys_1");
+    let mut call = Statement::call(shared.scope(), "zctor_peers_1");
     let rows = connection.query(call.bind(own)).await?;
     rows.iter().map(|row| Ok(peer(row)?)).collect()
 }

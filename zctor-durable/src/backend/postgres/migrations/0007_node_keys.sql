@@ -56,7 +56,7 @@ $$;
 
 -- Returns the live nodes with their keys, except for those that a copy with a new ID has inherited.
 -- The caller is among them only if its key is missing.
-CREATE OR REPLACE FUNCTION {schema}.zctor_keys_1(self bigint) RETURNS TABLE (
+CREATE OR REPLACE FUNCTION {schema}.zctor_peers_1(self bigint) RETURNS TABLE (
     process bigint, name text, address text, host text, key bytea, addresses text[], port integer, is_bridge boolean
 ) LANGUAGE plpgsql SET jit = off SET lock_timeout = '3s' SET row_security = on AS $$
 BEGIN
