@@ -15,6 +15,7 @@ mod large_keys;
 #[path = "../durable/meter.rs"]
 mod meter;
 mod names;
+mod node_keys;
 mod node_limit;
 #[allow(dead_code)]
 #[path = "../durable/notebook.rs"]

@@ -25,7 +25,11 @@ impl Node {
     #[track_caller]
     pub fn start(location: impl AsRef<OsStr>) -> Node {
         let system = system();
-        let store = Store::open(&system, location).wait().unwrap();
+        Node::on(Store::open(&system, location).wait().unwrap(), system)
+    }
+
+    #[track_caller]
+    pub fn on(store: Store, system: System) -> Node {
         let wallets = Wallet::durable(&store, |_| WalletState::default());
         Node {
             wallets: wallets.wait().unwrap(),
