@@ -32,7 +32,7 @@ impl WatcherActor for WatcherState {
     }
 }
 
-fn problems(system: &System, cluster: &Cluster) -> Receiver<String> {
+pub fn problems(system: &System, cluster: &Cluster) -> Receiver<String> {
     let (sender, problems) = channel();
     let watcher = Watcher::spawn(system, WatcherState(sender));
     watcher.detach();

@@ -74,3 +74,42 @@ impl fmt::Debug for KeyPair {
         f.debug_struct("KeyPair").finish_non_exhaustive()
     }
 }
+
+#[cfg(all(test, not(zctor_without_ring)))]
+mod tests {
+    use std::future::poll_fn;
+
+    use futures_executor::block_on;
+    use futures_util::future::join;
+
+    use super::*;
+    use crate::link::Link;
+    use crate::link::pinned::{Keyring, Peer, Pinned};
+
+    #[test]
+    fn listed_public_key_without_its_private_key_fails_in_both_directions() {
+        let [honest, victim, mut forged] = [(); 3].map(|()| KeyPair::generate().unwrap());
+        Arc::make_mut(&mut forged.key)
+            .cert
+            .clone_from(&victim.key.cert);
+        let (keyring, mut peers) = (Keyring::default(), Vec::new());
+        let [a, b] = [("a", honest), ("b", forged)].map(|(name, keys)| {
+            let key = Some(keys.public_key().to_vec());
+            let link = Pinned::bind(keys, keyring.clone(), &[], 0).unwrap();
+            let endpoint = block_on(link.listen(name)).unwrap();
+            peers.push(Peer {
+                name: name.into(),
+                key,
+                addresses: vec![endpoint.address().into()],
+            });
+            endpoint
+        });
+        keyring.set(peers);
+        for (from, name, to) in [(&a, "b", &b), (&b, "a", &a)] {
+            let (opened, accepted) =
+                block_on(join(from.open(name), poll_fn(|cx| to.poll_accept(cx))));
+            let errors = format!("{} {}", opened.err().unwrap(), accepted.err().unwrap());
+            assert!(errors.contains("BadSignature"), "{errors}");
+        }
+    }
+}

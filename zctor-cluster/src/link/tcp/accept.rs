@@ -22,7 +22,7 @@ const MAX_HANDSHAKES: usize = 128;
 /// The pause after `accept` has failed, as it does while the process has no descriptor left.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(200);
 
-/// What a link makes of a new connection.
+/// A new connection, as a lane or as the handshake that leads to one.
 pub(in crate::link) enum Arrival {
     Lane(Box<dyn Lane>),
     Handshake(Opening<Box<dyn Lane>>),

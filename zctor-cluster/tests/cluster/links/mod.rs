@@ -19,6 +19,7 @@ mod nats_proxy;
 #[cfg(feature = "nats")]
 pub mod nats_server;
 mod pem;
+mod pinned;
 mod providers;
 mod renewal;
 mod simulated;
