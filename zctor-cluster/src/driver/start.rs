@@ -43,10 +43,11 @@ impl Driver {
         if let Err(reason) = config.check() {
             return Err(JoinError::Config { node, reason });
         }
+        // Each store that bridges one cluster has a secondary cluster with that name.
         let suffix = if config.is_secondary {
-            " (secondary)"
+            format!(" (secondary {:08x})", system.random() as u32)
         } else {
-            ""
+            String::new()
         };
         let Some(name) = system.reserve_service_name(&format!("{}{suffix}", config.name)) else {
             return Err(JoinError::AlreadyJoined { node });
