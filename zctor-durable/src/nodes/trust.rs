@@ -180,7 +180,7 @@ fn learn(known: &mut KnownPeers, peers: Vec<KeyedContact>) -> bool {
     let mut has_news = false;
     for mut peer in peers {
         let before = known.remove(&peer.contact.process).map(|it| it.peer);
-        // A lost row must not let anybody in under this name without the key.
+        // A lost row must not let a caller in under this name without the key.
         peer.key = peer.key.or_else(|| before.as_ref()?.key.clone());
         has_news |= before.as_ref() != Some(&peer);
         known.insert(

@@ -1,4 +1,4 @@
-//! Who may connect to a node. All nodes keep to loopback; `tests/bank` has nodes on several machines.
+//! The keys that a node accepts. All nodes keep to loopback; `tests/bank` has nodes on several machines.
 
 use std::thread;
 use std::time::{Duration, Instant};
