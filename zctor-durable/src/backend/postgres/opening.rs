@@ -160,7 +160,7 @@ async fn add_optional(
         LogEntry::warn("durable"),
         format_args!(
             "this node starts without the optional migration{plural} `{names}` ({cause}), so {risks}; have an \
-             administrator run the SQL that `zctor-durable schema {}` prints, and then restart one node",
+             administrator run the SQL that `zctor-durable schema {}` prints, and then restart each node",
             plain(target.schema())
         ),
     );
