@@ -43,7 +43,13 @@ impl Driver {
         if let Err(reason) = config.check() {
             return Err(JoinError::Config { node, reason });
         }
-        let Some(name) = system.reserve_service_name(&config.name) else {
+        // Each store that bridges one cluster has a secondary cluster with that name.
+        let suffix = if config.is_secondary {
+            format!(" (secondary {:08x})", system.random() as u32)
+        } else {
+            String::new()
+        };
+        let Some(name) = system.reserve_service_name(&format!("{}{suffix}", config.name)) else {
             return Err(JoinError::AlreadyJoined { node });
         };
         let clock = Clock::new(&system);
@@ -70,6 +76,9 @@ impl Driver {
         }
         if !endpoint.has_exclusive_address() {
             membership.look_for_namesake();
+        }
+        if endpoint.dials_by_name() {
+            membership.dial_by_name();
         }
         let shared = Shared::new(local, clock, membership);
         let (sender, joined) = oneshot::channel();
