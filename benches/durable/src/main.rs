@@ -18,6 +18,7 @@ mod growth;
 #[path = "../../../zctor-durable/examples/bank/http.rs"]
 mod http;
 mod jobs;
+mod links;
 mod load;
 mod network;
 mod nodes;
@@ -66,6 +67,7 @@ fn main() {
         ["watches", ..] => client().block_on(watches::measure(&options)),
         ["rows", ..] => client().block_on(rows::measure(Folder::new().path(), &options)),
         ["nodes"] => client().block_on(nodes::curve(&options)),
+        ["links"] => client().block_on(links::compare(&options)),
         ["growth"] => client().block_on(growth::watch(&options)),
         ["postgres", ref wanted @ ..] => {
             client().block_on(compare::on_postgres(wanted, Folder::new().path(), &options));

@@ -1,5 +1,6 @@
 //! The command line.
 
+use std::path::PathBuf;
 use std::str::FromStr;
 
 const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--rounds N]
@@ -14,6 +15,7 @@ const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--round
        zctor-durable-benches rows [deposits] [pages] [fill] [soak] [--quick] [--rounds N] [--keys N]
        zctor-durable-benches chores [sqlite] [postgres] [--quick] [--keys N]
        zctor-durable-benches nodes [--quick] [--rounds N]
+       zctor-durable-benches links [--quick] [--rounds N]
        zctor-durable-benches growth [--minutes N] [--rate PER_SECOND] [--keep-receipts SECONDS]
        zctor-durable-benches old [postgres] [--quick]
        zctor-durable-benches scale";
@@ -41,6 +43,8 @@ pub struct Options {
     pub store: Option<String>,
     /// Only for the mode `serve`.
     pub listen: Option<String>,
+    /// Only for the mode `serve`: the folder with the node's certificate.
+    pub tls: Option<PathBuf>,
 }
 
 impl Options {
@@ -65,6 +69,7 @@ impl Options {
                 "--keep-receipts" => {
                     options.keep_receipts = Some(positive(&word, arguments.next()));
                 }
+                "--tls" => options.tls = arguments.next().map(PathBuf::from),
                 "--store" => options.store = arguments.next(),
                 _ if let Some(address) = word.strip_prefix("--listen=") => {
                     options.listen = Some(address.to_owned());

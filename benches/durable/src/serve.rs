@@ -10,7 +10,7 @@ use crate::baselines::{grouped, pooled, restate, sqlite};
 use crate::network::{actors, statements};
 use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
-use crate::{http, jobs, rows, waiting, watches, workflows};
+use crate::{http, jobs, links, rows, waiting, watches, workflows};
 
 const POOL: usize = 16;
 
@@ -30,6 +30,11 @@ pub async fn serve(name: &str, options: &Options) {
                 builder = builder.keep_receipts(Duration::from_secs(seconds));
             }
             let wallets = builder.build(&store, |_| WalletState::default());
+            http::router(wallets.await.unwrap())
+        }
+        ("linked", _) => {
+            let store = links::open(&system, location, options.tls.as_deref()).await;
+            let wallets = Wallet::durable(&store, |_| WalletState::default());
             http::router(wallets.await.unwrap())
         }
         ("actors", _) => actors::router(&system, location).await,

@@ -10,6 +10,7 @@
 
 #![cfg(unix)]
 
+mod authority;
 pub mod bank;
 mod cleanup;
 mod disk;
@@ -27,6 +28,7 @@ mod wait;
 
 pub use fastrand;
 
+pub use self::authority::Authority;
 pub use self::disk::SmallDisk;
 pub use self::folder::Folder;
 pub use self::poolers::{Bouncer, Pgpool};
