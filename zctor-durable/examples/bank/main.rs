@@ -16,8 +16,7 @@
 //! bank --store postgres://bank@localhost/bank --listen 127.0.0.1:3002
 //! ```
 //!
-//! Copies on several machines also need a name, an address and a certificate each, as in
-//! `--node bank-0 --link 10.0.0.5:7400 --tls /etc/bank/tls`.
+//! Copies on several machines of a private network need no other setting.
 //!
 //! Before a rollout, run the new release with `--check`.
 //!
@@ -119,9 +118,16 @@ the accounts are in {store}; try:
 }
 
 async fn open_wallets(system: &System, options: &Options) -> zctor::Result<Durable<Wallet>> {
+    let mut builder = Store::builder(&options.store).on_private_network();
+    if let Some(port) = options.node_port {
+        builder = builder.node_port(port);
+    }
+    if let Some(host) = &options.node_host {
+        builder = builder.node_host(host);
+    }
     let store = match options.cluster()? {
-        Some(config) => Store::join(&Cluster::join(system, config).await?, &options.store).await?,
-        None => Store::open(system, &options.store).await?,
+        None => builder.open(system).await?,
+        Some(config) => builder.join(&Cluster::join(system, config).await?).await?,
     };
     start_wallets(&store, options).await
 }

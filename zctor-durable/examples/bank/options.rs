@@ -33,26 +33,32 @@ pub struct Options {
     /// Check that this release can read the store, and exit. It writes nothing, so the service can keep running.
     #[arg(long, conflicts_with_all = ["print_sql", "caller_only"])]
     pub check: bool,
+    /// The port on which this node listens for other nodes, for a firewall. By default it is a free port.
+    #[arg(long, value_name = "PORT")]
+    pub node_port: Option<u16>,
+    /// The address or name at which other nodes reach this node, instead of its private addresses.
+    #[arg(long, value_name = "HOST")]
+    pub node_host: Option<String>,
 
     /// The unique name of this node. With --tls it is the name in the node's certificate.
     #[arg(long, value_name = "NAME", requires = "link")]
-    #[arg(help_heading = MACHINES)]
+    #[arg(help_heading = CLUSTER)]
     node: Option<String>,
     /// The address on which this node listens for other nodes, such as 10.0.0.5:7400.
     #[arg(long, value_name = "ADDRESS", requires = "node")]
-    #[arg(help_heading = MACHINES)]
+    #[arg(help_heading = CLUSTER)]
     link: Option<String>,
     /// The address at which other nodes reach this node, if it differs from --link.
     #[arg(long, value_name = "ADDRESS", requires = "link")]
-    #[arg(help_heading = MACHINES)]
+    #[arg(help_heading = CLUSTER)]
     advertise: Option<String>,
     /// The folder with ca.crt, tls.crt and tls.key. A link beyond loopback needs it.
     #[arg(long, value_name = "DIR", requires = "link")]
-    #[arg(help_heading = MACHINES)]
+    #[arg(help_heading = CLUSTER)]
     tls: Option<PathBuf>,
 }
 
-const MACHINES: &str = "Nodes on several machines";
+const CLUSTER: &str = "A cluster with your own certificates";
 
 impl Options {
     /// Parses the arguments, or exits. clap would quote a stray argument, which may be a URL with a

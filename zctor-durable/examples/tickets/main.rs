@@ -13,9 +13,8 @@
 //!
 //! Open <http://127.0.0.1:3000/?event=1> in two tabs to see the seats being sold.
 //!
-//! With `--store postgres://…` and a `--listen` address for each, start as many copies as you like. The
-//! example `bank` shows the settings for copies on several machines. Before a rollout, run the new release
-//! with `--check`.
+//! With `--store postgres://…` and a `--listen` address for each, start as many copies as you like, on any
+//! machines of a private network. Before a rollout, run the new release with `--check`.
 //!
 //! With `--rate-limit 5`, all copies together call the payment provider at most five times in a second. After
 //! `echo busy > provider.txt`, the provider answers with status 429, and each charge waits for its `Retry-After`.
@@ -146,7 +145,8 @@ async fn serve(system: &System, options: Options) -> zctor::Result<()> {
         println!("inspector: {}", inspector.serve(system, address)?.url());
     }
 
-    let store = Store::open(system, &options.store).await?;
+    let builder = Store::builder(&options.store).on_private_network();
+    let store = builder.open(system).await?;
     let actors = start(&store, &options, address).await?;
     actors.calendar.get(()).start().await?;
 
