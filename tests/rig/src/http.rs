@@ -1,7 +1,7 @@
 //! An HTTP client that tells a request that was never sent from one whose answer was lost.
 
 use std::io::{ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 use crate::port::loopback;
@@ -81,12 +81,16 @@ impl Request {
 
     /// Sends the request to a loopback port, and does not wait for the answer.
     pub fn send(&self, port: u16) -> Call {
-        let Ok(mut stream) = TcpStream::connect_timeout(&loopback(port), self.timeout) else {
+        self.send_to(loopback(port))
+    }
+
+    pub(crate) fn send_to(&self, address: SocketAddr) -> Call {
+        let Ok(mut stream) = TcpStream::connect_timeout(&address, self.timeout) else {
             return Call(Err(Response::Refused));
         };
         // An answer in HTTP/1.0 has no chunks, and ends with the connection.
         let Request { method, path, .. } = self;
-        let mut head = format!("{method} {path} HTTP/1.0\r\nHost: 127.0.0.1:{port}\r\n");
+        let mut head = format!("{method} {path} HTTP/1.0\r\nHost: {address}\r\n");
         if let Some(id) = &self.id {
             head += &format!("Idempotency-Key: {id}\r\n");
         }
@@ -133,7 +137,7 @@ impl Call {
     }
 }
 
-fn parse(text: &str) -> Option<Response> {
+pub(crate) fn parse(text: &str) -> Option<Response> {
     let (head, body) = text.split_once("\r\n\r\n")?;
     let status = head.split(' ').nth(1)?.parse().ok()?;
     let mut headers = head.lines().filter_map(|line| line.split_once(':'));

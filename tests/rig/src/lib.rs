@@ -1,7 +1,8 @@
 //! Real processes for tests: PostgreSQL, its poolers, TCP proxies, and nodes of the example `bank`.
 //!
-//! Each listens on the loopback interface only. It ends when its value is dropped, and also when the
-//! test process dies. A function that fails panics, with the log of the process.
+//! Each listens on the loopback interface or in a closed [`network`], except for the authenticated port that
+//! an example opens for other nodes. It ends when its value is dropped, and also when the test process dies.
+//! A function that fails panics, with the log of the process.
 //!
 //! | variable | meaning |
 //! |---|---|
@@ -17,6 +18,7 @@ mod disk;
 pub mod examples;
 mod folder;
 pub mod http;
+pub mod network;
 mod poolers;
 mod port;
 mod postgres;

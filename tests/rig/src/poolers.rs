@@ -19,11 +19,21 @@ impl Bouncer {
 
     /// Starts a pooler for one role, with so many connections to the server.
     pub fn start_for(server: &Server, role: &str, password: &str, connections: u32) -> Bouncer {
+        Bouncer::start_on("127.0.0.1", server, role, password, connections)
+    }
+
+    pub(crate) fn start_on(
+        addresses: &str,
+        server: &Server,
+        role: &str,
+        password: &str,
+        connections: u32,
+    ) -> Bouncer {
         let (folder, port) = (Folder::new(), free_port());
         folder.write("users", &format!("\"{role}\" \"{password}\"\n"));
         // A small pool that takes turns, so that a client gets another session each time.
         let settings = format!(
-            "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
+            "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = {addresses}\n\
              listen_port = {port}\nunix_socket_dir =\nauth_type = plain\nauth_file = users\n\
              pool_mode = transaction\ndefault_pool_size = {connections}\nserver_round_robin = 1\n\
              server_login_retry = 1\n",

@@ -1,7 +1,8 @@
 //! Processes of the examples `bank` and `tickets` under faults, and beside nodes of earlier releases.
 //!
 //! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
-//! history. The page of `tickets` needs `chromium` and `npm`, and `faults::full_disk` needs root:
+//! history. The page of `tickets` needs `chromium` and `npm`, `faults::full_disk` needs root, and `pods` needs
+//! root, `iproute2`, `socat`, `curl` and `openssl`:
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
@@ -15,6 +16,7 @@ mod copies;
 mod faults;
 mod lists;
 mod open_asks;
+mod pods;
 mod pooler;
 mod readiness;
 mod releases;

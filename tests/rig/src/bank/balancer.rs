@@ -23,14 +23,14 @@ impl Balancer {
     /// Sends the node no further request. Open requests continue.
     pub fn withdraw(&self, node: &Node) {
         let mut nodes = self.0.lock().unwrap();
-        nodes.retain(|endpoint| endpoint.port != node.port());
+        nodes.retain(|endpoint| endpoint.address.port() != node.port());
     }
 
     /// Sends a request once.
     pub fn request(&self, request: &Request) -> Response {
         // Locked until the request is sent, so that a node gets none after it has been withdrawn.
         let nodes = self.0.lock().unwrap();
-        let call = fastrand::choice(&*nodes).map(|node| request.send(node.port));
+        let call = fastrand::choice(&*nodes).map(|node| request.send_to(node.address));
         drop(nodes);
         call.map_or(Response::Refused, |call| call.response())
     }

@@ -240,7 +240,11 @@ impl Load {
     pub fn thaw_with_queued_requests(&self, node: &Node) -> (usize, usize) {
         let plan = |meter: &Meter| meter.plan(fastrand::u8(..10) < 3);
         let visits = Vec::from_iter(self.shared.meters.iter().map(plan));
-        let calls = Vec::from_iter(visits.iter().map(|visit| visit.request.send(node.port())));
+        let calls = Vec::from_iter(
+            visits
+                .iter()
+                .map(|visit| visit.request.send_to(node.endpoint.address)),
+        );
         self.speed_up(BURST);
         node.thaw();
         let queued = visits.into_iter().zip(calls).enumerate();

@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::iter::Sum;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::str::FromStr;
@@ -10,11 +11,12 @@ use std::thread;
 use std::time::Duration;
 
 use crate::folder::Folder;
-use crate::http::{Request, Response};
-use crate::port::free_port;
+use crate::http::{self, Request, Response};
+use crate::network::Pod;
+use crate::port::{free_port, loopback};
 use crate::postgres::PASSWORD;
 use crate::process::Process;
-use crate::{sockets, wait_for};
+use crate::{patience, sockets, wait_for};
 
 const SHARDS: u32 = 256;
 /// The lines of its log that a node prints when its test fails.
@@ -24,6 +26,7 @@ pub struct Node {
     pub(super) endpoint: Endpoint,
     inspector: u16,
     link: Option<u16>,
+    pod: Option<Pod>,
     arguments: Vec<String>,
     /// The length of the log when the latest process was started.
     log_start: usize,
@@ -34,7 +37,7 @@ pub struct Node {
 #[derive(Clone)]
 pub(super) struct Endpoint {
     name: String,
-    pub(super) port: u16,
+    pub(super) address: SocketAddr,
     process: Arc<Mutex<Option<Process>>>,
 }
 
@@ -52,16 +55,17 @@ impl Endpoint {
 }
 
 impl Node {
-    /// Returns a node that uses `Store::open`. It does not run yet.
+    /// Returns a node that gets only the location of its store. It does not run yet.
     pub fn new(name: &str) -> Node {
         Node {
             endpoint: Endpoint {
                 name: name.to_owned(),
-                port: free_port(),
+                address: loopback(free_port()),
                 process: Arc::default(),
             },
             inspector: free_port(),
             link: None,
+            pod: None,
             arguments: Vec::new(),
             log_start: 0,
             folder: Folder::new(),
@@ -75,6 +79,21 @@ impl Node {
         node.argument(format!("--node={name}"));
         node.argument(format!("--link=127.0.0.1:{link}"));
         node
+    }
+
+    /// Returns a node like [`Node::new`], whose processes run in a pod.
+    pub fn in_pod(pod: &Pod) -> Node {
+        let mut node = Node::new(&pod.name());
+        node.endpoint.address.set_ip(pod.address());
+        node.pod = Some(pod.clone());
+        node
+    }
+
+    fn command(&self, program: &Path) -> Command {
+        match &self.pod {
+            Some(pod) => pod.command(program),
+            None => Command::new(program),
+        }
     }
 
     /// Adds an argument for each later start, such as `--caller-only`.
@@ -93,7 +112,7 @@ impl Node {
 
     /// Returns the port of the accounts.
     pub fn port(&self) -> u16 {
-        self.endpoint.port
+        self.endpoint.address.port()
     }
 
     /// Returns the port on which the node listens for other nodes.
@@ -116,11 +135,11 @@ impl Node {
     pub fn spawn(&mut self, program: &Path, store: &str) {
         let is_running = self.endpoint.process.lock().unwrap().is_some();
         assert!(!is_running, "{} runs already", self.name());
-        let mut command = Command::new(program);
+        let mut command = self.command(program);
         // Variables such as `PGHOST` would lead it to another server.
         command.current_dir(self.folder.path()).env_clear();
         command.args(["--store", store]).args(&self.arguments);
-        command.arg(format!("--listen=127.0.0.1:{}", self.port()));
+        command.arg(format!("--listen={}", self.endpoint.address));
         command.arg(format!("--inspect=127.0.0.1:{}", self.inspector));
         self.log_start = self.log().len();
         let process = Process::spawn(command, &self.folder, "KILL");
@@ -189,7 +208,7 @@ impl Node {
 
     /// Returns false while the kernel has connections or bytes that the node has not taken.
     pub fn has_read_all_requests(&self) -> bool {
-        !sockets::has_unread_input(self.port())
+        !sockets::has_unread_input(self.command("ss".as_ref()), self.port())
     }
 
     /// Panics if the process has exited without being told to.
@@ -204,7 +223,7 @@ impl Node {
 
     /// Sends a request once.
     pub fn request(&self, request: &Request) -> Response {
-        request.send(self.port()).response()
+        request.send_to(self.endpoint.address).response()
     }
 
     /// Repeats a request until it is answered.
@@ -254,7 +273,14 @@ impl Node {
 
     fn inspect(&self, path: &str) -> Response {
         self.check_alive();
-        Request::get(path).send(self.inspector).response()
+        let Some(pod) = &self.pod else {
+            return Request::get(path).send(self.inspector).response();
+        };
+        let (mut curl, seconds) = (pod.command("curl"), patience().as_secs().to_string());
+        curl.args(["--disable", "--include", "--max-time", &seconds]);
+        curl.arg(format!("http://{}{path}", loopback(self.inspector)));
+        let output = curl.output().unwrap().stdout;
+        http::parse(&String::from_utf8_lossy(&output)).unwrap_or(Response::Interrupted)
     }
 }
 
