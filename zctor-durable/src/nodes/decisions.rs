@@ -55,7 +55,7 @@ impl Decisions {
             // Nothing waits for a node without shards, so it gets the whole failure timeout.
             let is_linked = self.node.reaches(member)
                 || !directory.has_shards(member.node)
-                || trust.is_some_and(|it| it.awaits_keys(&member.contact));
+                || trust.is_some_and(|it| it.may_yet_refuse(&member.contact));
             member.node != me
                 && !trust.is_some_and(|it| it.is_refused_by(&member.contact))
                 && self

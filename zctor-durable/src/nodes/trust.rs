@@ -12,7 +12,7 @@ use futures_util::future::select;
 use tokio::sync::Notify;
 use zctor::System;
 use zctor::extend::guard::lock;
-use zctor_cluster::link::pinned::{Dial, Keyring, Peer};
+use zctor_cluster::link::pinned::{Dial, Failure, Keyring, Peer};
 
 use super::liveness::TICK;
 use super::loopback::is_on_loopback;
@@ -173,6 +173,19 @@ impl Trust {
         self.way(contact) == Way::Unknown
             || matches!(self.last_dial(contact), Some(Dial::Undecided { .. }))
     }
+
+    /// Returns true if the process has not answered yet. It may be busy on another copy of the store.
+    pub(super) fn may_yet_refuse(&self, contact: &Contact) -> bool {
+        let is_pinned = self.way(contact) == Way::Own && self.key_of(contact).is_some();
+        self.awaits_keys(contact) || is_pinned && is_unanswered(self.last_dial(contact))
+    }
+}
+
+fn is_unanswered(dial: Option<Dial>) -> bool {
+    match dial {
+        Some(Dial::Failed(all)) => all.iter().any(|(_, why)| *why == Failure::Silent),
+        dial => dial.is_none(),
+    }
 }
 
 /// Returns true if a process or a key is new.
@@ -226,6 +239,18 @@ mod tests {
             ..Contact::default()
         };
         KeyedContact { contact, key }
+    }
+
+    #[test]
+    fn dial_is_unanswered_while_any_address_is_silent() {
+        let failed =
+            |all: [Failure; 2]| Some(Dial::Failed(all.map(|why| (String::new(), why)).into()));
+        assert!(is_unanswered(None));
+        assert!(is_unanswered(failed([Failure::OtherKey, Failure::Silent])));
+        assert!(!is_unanswered(failed([
+            Failure::OtherKey,
+            Failure::Error("refused".into())
+        ])));
     }
 
     #[test]
