@@ -3,9 +3,10 @@
 use std::collections::VecDeque;
 use std::net::TcpStream;
 use std::path::Path;
+use std::thread;
 use std::time::Duration;
 
-use zctor_rig::bank::{Balancer, Load, Node, Tables, wait_for_even_shards};
+use zctor_rig::bank::{Balancer, Load, Node, Tables};
 use zctor_rig::network::{Family, Network, Pod};
 use zctor_rig::{Authority, Replication, run, wait_until};
 
@@ -46,7 +47,6 @@ struct Deployment {
 impl Deployment {
     fn start<const N: usize>(mut nodes: [Node; N], program: &Path, url: &str) -> Deployment {
         start_all(&mut nodes, program, url);
-        wait_for_even_shards(&nodes);
         let balancer = Balancer::of(&nodes);
         Deployment {
             load: Load::start(&balancer),
@@ -55,18 +55,26 @@ impl Deployment {
         }
     }
 
-    /// Starts a node, and checks that it reaches the keys of all others.
-    fn add(&mut self, mut node: Node, program: &Path, url: &str) {
+    fn admit(&mut self, mut node: Node, program: &Path, url: &str) {
         node.start(program, url);
         self.balancer.admit(&node);
+        self.load.wait_slowly_until("the new node has shards", || {
+            // A scrape takes more processor time than many requests.
+            thread::sleep(Duration::from_millis(500));
+            node.shards() > 0
+        });
         self.nodes.push_back(node);
-        self.load.progress();
-        wait_for_even_shards(self.nodes.make_contiguous());
+    }
+
+    /// Starts a node of this tree, and checks that it reaches the keys of all others.
+    fn add(&mut self, node: Node, url: &str) {
+        self.admit(node, current(), url);
         assert_all_keys_have(self.nodes.back().unwrap(), 0);
     }
 
+    /// Returns the node while the clients have their full pace.
     fn withdraw_oldest(&mut self) -> Node {
-        self.load.progress();
+        self.load.wait_for_more(1);
         let node = self.nodes.pop_front().unwrap();
         self.balancer.withdraw(&node);
         wait_until("a node has read its requests", || {
@@ -79,7 +87,7 @@ impl Deployment {
     #[track_caller]
     fn roll(&mut self, mut node: impl FnMut() -> Node, program: &Path, url: &str) {
         for _ in 0..self.nodes.len() {
-            self.add(node(), program, url);
+            self.admit(node(), program, url);
             self.withdraw_oldest().terminate();
         }
         self.load.stop();
@@ -102,7 +110,7 @@ fn pods_behind_pgbouncer_survive_update_and_reused_address() {
         bank.roll(|| with_fixed_port(&pods.next().unwrap()), current(), &url);
 
         bank.withdraw_oldest().kill();
-        bank.add(with_fixed_port(&network.pod(5)), current(), &url);
+        bank.add(with_fixed_port(&network.pod(5)), &url);
 
         let pod = network.pod(8);
         let mut caller = Node::in_pod(&pod);
@@ -137,17 +145,13 @@ fn ipv6_pods_with_loopback_proxies_need_only_one_direction() {
         let blocked = (first.address(), PORT).into();
         assert!(TcpStream::connect_timeout(&blocked, Duration::from_millis(200)).is_err());
         for pod in [&second, &third] {
-            bank.add(Node::in_pod(pod), current(), &pod.proxy(&server));
+            bank.add(Node::in_pod(pod), &pod.proxy(&server));
         }
         bank.withdraw_oldest().terminate();
 
         // The new node has to dial the running ones.
         fourth.block_port(PORT);
-        bank.add(
-            with_fixed_port(&fourth),
-            current(),
-            &network.url(&[server.port()]),
-        );
+        bank.add(with_fixed_port(&fourth), &network.url(&[server.port()]));
         bank.load.audit(&server);
     });
 }
@@ -187,12 +191,12 @@ fn isolated_pod_is_refused_until_any_interface_connects_it() {
         assert_refused(&mut node, &url, &parts);
         assert_eq!(bank.nodes[0].shards(), 256);
         second.add_interface(&["192.168.7.3/24", "203.0.113.3/24"]);
-        bank.add(node, current(), &url);
+        bank.add(node, &url);
 
         third.add_interface(&["203.0.113.4/24"]);
         let mut node = with_fixed_port(&third);
         node.argument("--node-host=203.0.113.4");
-        bank.add(node, current(), &url);
+        bank.add(node, &url);
         bank.load.audit(&server);
     });
 }
@@ -219,7 +223,7 @@ fn pods_survive_failover_and_pod_on_former_primary_is_refused() {
             &network.url(&[old.port()]),
             &["another copy of the store"],
         );
-        bank.add(late, current(), &url);
+        bank.add(late, &url);
         bank.load.audit(&new);
         new.audit_entries();
     });
@@ -241,7 +245,7 @@ fn last_release_on_loopback_is_updated_and_rolled_back_only_on_its_host() {
         while !bank.nodes.is_empty() {
             bank.withdraw_oldest().terminate();
         }
-        bank.add(elsewhere, current(), &url);
+        bank.add(elsewhere, &url);
         bank.load.audit(&server);
     });
 }
