@@ -1,8 +1,8 @@
 //! Processes of the examples `bank` and `tickets` under faults, and beside nodes of earlier releases.
 //!
 //! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
-//! history. The page of `tickets` needs `chromium` and `npm`, `faults::full_disk` needs root, and `pods` needs
-//! root, `iproute2`, `socat`, `curl` and `openssl`:
+//! history. The page of `tickets` needs `chromium` and `npm`, and `faults::full_disk` needs root.
+//! `pods` needs root, `iproute2`, `socat`, `curl` and `openssl`:
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!

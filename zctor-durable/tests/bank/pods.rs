@@ -10,7 +10,7 @@ use zctor_rig::bank::{Balancer, Load, Node, Tables};
 use zctor_rig::network::{Family, Network, Pod};
 use zctor_rig::{Authority, Replication, run, wait_until};
 
-use crate::setup::{assert_all_keys_have, current, last_release, start_all};
+use crate::setup::{balance, current, keys, last_release, start_all};
 
 const PORT: u16 = 7400;
 
@@ -35,6 +35,15 @@ fn assert_refused(node: &mut Node, url: &str, parts: &[&str]) {
     for part in parts {
         assert!(refusal.contains(part), "the refusal lacks {part:?}");
     }
+}
+
+/// Reads them together, because the load costs processor time for as long as this takes.
+fn read_all_keys(node: &Node) {
+    thread::scope(|scope| {
+        for key in keys() {
+            scope.spawn(move || assert_eq!(node.answer(&balance(&key)).number(), Some(0)));
+        }
+    });
 }
 
 /// Nodes under load, with the oldest first.
@@ -69,7 +78,7 @@ impl Deployment {
     /// Starts a node of this tree, and checks that it reaches the keys of all others.
     fn add(&mut self, node: Node, url: &str) {
         self.admit(node, current(), url);
-        assert_all_keys_have(self.nodes.back().unwrap(), 0);
+        read_all_keys(self.nodes.back().unwrap());
     }
 
     /// Returns the node while the clients have their full pace.
@@ -116,7 +125,7 @@ fn pods_behind_pgbouncer_survive_update_and_reused_address() {
         let mut caller = Node::in_pod(&pod);
         caller.argument("--caller-only");
         caller.start(current(), &url);
-        assert_all_keys_have(&caller, 0);
+        read_all_keys(&caller);
 
         let (account, cents) = Load::SAVER;
         let mut program = pod.command(env!("CARGO_BIN_EXE_zctor-durable"));
@@ -189,7 +198,7 @@ fn isolated_pod_is_refused_until_any_interface_connects_it() {
             "node_host",
         ];
         assert_refused(&mut node, &url, &parts);
-        assert_eq!(bank.nodes[0].shards(), 256);
+        read_all_keys(&bank.nodes[0]);
         second.add_interface(&["192.168.7.3/24", "203.0.113.3/24"]);
         bank.add(node, &url);
 
