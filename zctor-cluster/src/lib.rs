@@ -35,6 +35,8 @@ mod names;
 mod pending;
 mod session;
 
+#[doc(hidden)]
+pub use actors::losses::ignore_lost_tells;
 pub use cluster::Cluster;
 pub use config::Config;
 pub use error::ClusterError;

@@ -4,12 +4,16 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 
 use zctor::extend::guard::plain;
+use zctor::extend::remote::Actor;
 use zctor::observe::FailureKind;
+use zctor::{Handle, Protocol};
 
 use crate::actors::record::Record;
+use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Address, Peer};
 use crate::events::ClusterEvent;
 
@@ -29,12 +33,23 @@ pub(super) fn take_source() -> Option<Weak<Peer>> {
     SOURCE.take()
 }
 
+/// Stops counting and reporting the lost tells of a proxy, for a sender that makes up for them by itself.
+/// This is not a public API.
+pub fn ignore_lost_tells<P: Protocol>(proxy: &Handle<P>) {
+    if let Some(route) = RemoteActor::of(&Actor::of(proxy)) {
+        route.is_best_effort.store(true, Relaxed);
+    }
+}
+
 impl Peer {
     /// Counts tells as lost, with one event for each actor.
     pub(crate) fn report_lost(&self, runs: Vec<(Address, u64)>, kind: FailureKind, reason: &str) {
         let mut actors = BTreeMap::new();
         for (address, count) in runs {
             let Some(actor) = address.to else { continue };
+            if RemoteActor::of(&actor).is_some_and(|route| route.is_best_effort.load(Relaxed)) {
+                continue;
+            }
             let error = address.source.is_none().then_some(reason);
             actor.record_lost(address.message, count, kind, error);
             if let Some((source, tag)) = address.source.as_deref()

@@ -1,5 +1,6 @@
 //! The route of a proxy: it encodes on the sender's thread, straight into the outbox.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Weak};
 use std::task::Waker;
 use std::time::Duration;
@@ -21,6 +22,8 @@ pub(crate) struct RemoteActor {
     actor: u64,
     proxy: WeakActor,
     tags: Tags,
+    /// True if lost tells are not reported.
+    pub(super) is_best_effort: AtomicBool,
 }
 
 impl RemoteActor {
@@ -40,6 +43,7 @@ impl RemoteActor {
             actor: key.actor,
             proxy,
             tags: tags::<P>(),
+            is_best_effort: AtomicBool::new(false),
         }
     }
 
