@@ -84,6 +84,8 @@ async fn keep(node: Arc<Node>, cluster: Cluster, peer: Contact) {
             Err(error) => Err(error),
         };
         if let Ok(gateway) = found {
+            // A sweep or the next read of the roster makes up for each tell to a gateway.
+            zctor_cluster::ignore_lost_tells(&gateway);
             let replaced = lock(&node.gateways).insert(peer.process, gateway.clone());
             drop(replaced);
             node.changed.notify_waiters();
