@@ -1,5 +1,7 @@
 //! The report of one moment.
 
+use std::time::Instant;
+
 use crate::problem::{Check, Problem, Severity};
 use crate::series::{Sample, Series, is_name};
 
@@ -79,6 +81,10 @@ pub struct Report {
     /// The IDs of the checks that cannot work, each with the reason. This is not a public API.
     #[doc(hidden)]
     pub unchecked: Vec<(&'static str, &'static str)>,
+    /// The latest events, the oldest first. Each report repeats them, and the inspector lists each one
+    /// once. This is not a public API.
+    #[doc(hidden)]
+    pub events: Vec<(Instant, String)>,
 }
 
 impl Report {

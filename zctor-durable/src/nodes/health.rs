@@ -114,6 +114,7 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
         describe_status(&node, report);
         describe_counts(&node, report);
         describe_moves(&node, now, report);
+        describe_takeovers(&node, report);
         let troubles = describe_shards(&node, &node.directory(), report);
         let seen = &mut *lock(&seen);
         let (mut before, mut unreached) = (std::mem::take(seen), BTreeSet::new());
@@ -286,5 +287,21 @@ fn describe_moves(node: &Node, now: Instant, report: &mut Report) {
         let (from, to) = (plain(&moved.from), plain(&moved.to));
         let cells = [when, plain(&moved.kind), moved.shards.to_string(), from, to];
         report.row(MOVES, Severity::Ok, cells);
+    }
+}
+
+fn describe_takeovers(node: &Node, report: &mut Report) {
+    for takeover in lock(&node.moves).takeovers.iter().rev() {
+        let (from, to) = (plain(&takeover.from), plain(&takeover.to));
+        let shards = match takeover.shards {
+            1 => "1 shard".to_owned(),
+            count => format!("{count} shards"),
+        };
+        let text = if from == to {
+            format!("node `{to}` joined again, and took back {shards}")
+        } else {
+            format!("node `{to}` took over {shards} from node `{from}`")
+        };
+        report.events.push((takeover.at, text));
     }
 }

@@ -1,11 +1,11 @@
 //! The latest moves of shards, for the inspector.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::directory::Directory;
-use crate::ids::Epoch;
+use crate::ids::{Epoch, NodeId};
 
 const KEPT: usize = 20;
 
@@ -21,33 +21,73 @@ pub(super) struct Move {
     pub(super) to: Arc<str>,
 }
 
+/// Shards of any kind that a node has claimed from one that is leaving or gone.
+pub(super) struct Takeover {
+    pub(super) at: Instant,
+    pub(super) shards: usize,
+    pub(super) from: Arc<str>,
+    pub(super) to: Arc<str>,
+}
+
+#[derive(Default)]
+struct Owner {
+    node: NodeId,
+    epoch: Epoch,
+    name: Arc<str>,
+}
+
 #[derive(Default)]
 pub(super) struct Moves {
-    /// The epoch and the name of the last owner of each shard.
-    owners: HashMap<(Arc<str>, u8), (Epoch, Arc<str>)>,
+    /// The last owner of each shard.
+    owners: HashMap<(Arc<str>, u8), Owner>,
     has_looked: bool,
     /// The latest first.
     pub(super) latest: VecDeque<Move>,
+    /// The latest first.
+    pub(super) takeovers: VecDeque<Takeover>,
 }
 
 impl Moves {
     pub(super) fn record(&mut self, directory: &Directory, now: Instant) {
         let is_news = std::mem::replace(&mut self.has_looked, true);
+        let mut taken = BTreeMap::<_, usize>::new();
         for kind in directory.shards.keys() {
             for shard in 0..=u8::MAX {
                 let Some((owner, epoch)) = directory.owner(kind, shard) else {
                     continue;
                 };
                 let last = self.owners.entry((Arc::clone(kind), shard)).or_default();
-                if last.0 != epoch {
+                if last.epoch != epoch {
                     let to = Arc::<str>::from(&*owner.contact.name);
-                    let (_, from) = std::mem::replace(last, (epoch, Arc::clone(&to)));
+                    let new = Owner {
+                        node: owner.node,
+                        epoch,
+                        name: Arc::clone(&to),
+                    };
+                    let from = std::mem::replace(last, new);
+                    let stays = directory
+                        .member(from.node)
+                        .is_some_and(|it| !it.kinds.is_empty());
+                    if !stays && !from.name.is_empty() {
+                        *taken
+                            .entry((Arc::clone(&from.name), Arc::clone(&to)))
+                            .or_default() += 1;
+                    }
                     if is_news {
-                        self.add(kind, from, to, now);
+                        self.add(kind, from.name, to, now);
                     }
                 }
             }
         }
+        for ((from, to), shards) in taken {
+            self.takeovers.push_front(Takeover {
+                at: now,
+                shards,
+                from,
+                to,
+            });
+        }
+        self.takeovers.truncate(KEPT);
     }
 
     fn add(&mut self, kind: &Arc<str>, from: Arc<str>, to: Arc<str>, now: Instant) {

@@ -45,6 +45,7 @@ use self::kinds::KindReader;
 use self::losses::Losses;
 use self::probe::Probe;
 use self::process::{Usage, UsageReader};
+use self::reports::ReportedEvents;
 pub(crate) use self::startup::Startup;
 use self::unknown_keys::UnknownKeys;
 use crate::checks::{self, Facts, Verdict};
@@ -77,6 +78,7 @@ pub(crate) struct Recorder {
     usage: UsageReader,
     problems: checks::Memory,
     events: EventReader,
+    reported: ReportedEvents,
     senders: Option<Senders>,
 }
 
@@ -107,6 +109,7 @@ impl Recorder {
             usage: UsageReader::default(),
             problems: checks::Memory::default(),
             events: EventReader::new(system),
+            reported: ReportedEvents::default(),
             senders: None,
         }
     }
@@ -174,7 +177,9 @@ impl Recorder {
         };
         let verdict = checks::run(&facts, &mut self.problems);
         self.mark(&verdict);
-        for event in reports::events(&self.frame.health, &verdict.health, tick.now) {
+        let mut reported = reports::events(&self.frame.health, &verdict.health, tick.now);
+        reported.extend(self.reported.read(&report, tick.now));
+        for event in reported {
             self.events.add(event);
         }
 

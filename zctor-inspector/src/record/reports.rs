@@ -1,13 +1,14 @@
 //! Turns the report of other crates into panels and events.
 
 use std::cmp::Reverse;
+use std::time::Instant;
 
 use zctor_health::Report;
 
 use crate::model::event::{Event, Kind, Level};
 use crate::model::frame::{Panel, PanelRow};
 use crate::model::health::{Check, Health, Problem, Severity};
-use crate::model::text::{NAME_BYTES, bounded};
+use crate::model::text::{NAME_BYTES, TEXT_BYTES, bounded};
 
 /// The most rows of a panel.
 const ROWS: usize = 100;
@@ -77,4 +78,40 @@ pub(super) fn events(before: &Health, after: &Health, now: f64) -> Vec<Event> {
         _ => event(Level::Warning, problem.text.clone()),
     });
     ended.chain(begun).collect()
+}
+
+/// The events of the last report.
+#[derive(Default)]
+pub(super) struct ReportedEvents(Option<Vec<(Instant, String)>>);
+
+impl ReportedEvents {
+    /// Returns the new events of a report. The first report has only events from before the recording.
+    pub(super) fn read(&mut self, report: &Report, now: f64) -> Vec<Event> {
+        let Some(known) = self.0.replace(report.events.clone()) else {
+            return Vec::new();
+        };
+        let new = report.events.iter().filter(|event| !known.contains(event));
+        new.map(|(_, text)| Event::new(now, Kind::Reported, None, bounded(text, TEXT_BYTES)))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn event_that_reports_repeat_is_listed_once() {
+        let (mut reader, mut report) = (ReportedEvents::default(), Report::default());
+        let start = Instant::now();
+        for (second, listed) in [(0, 0), (1, 1), (2, 1)] {
+            report
+                .events
+                .push((start + Duration::from_secs(second), "a takeover".to_owned()));
+            assert_eq!(reader.read(&report, 0.0).len(), listed);
+            assert_eq!(reader.read(&report, 0.0), []);
+        }
+    }
 }

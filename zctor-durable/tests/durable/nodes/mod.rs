@@ -6,6 +6,7 @@ mod callers;
 mod calls;
 mod copies;
 mod deadlocks;
+mod departures;
 mod failover;
 pub mod faults;
 pub mod fleet;

@@ -1,0 +1,60 @@
+//! The reports of the other nodes after a node has left or died.
+
+use zctor::observe::EventKinds;
+use zctor_health::collect;
+
+use super::fleet::{Fleet, on_fleet};
+use crate::notebook::Step::Write;
+use crate::notebook::{lines, run, tell};
+use crate::{MS, SECOND};
+
+fn events(fleet: &Fleet, name: &str) -> Vec<String> {
+    let events = collect(&fleet.system(name)).events.into_iter();
+    events.map(|(_, text)| text).collect()
+}
+
+#[test]
+fn takeover_is_an_event_on_each_node_and_a_rebalancing_is_none() {
+    on_fleet(async |fleet| {
+        let [_a, b] = fleet.hosts(["a", "b"]).await;
+        fleet.caller("web").await;
+        fleet.sleep(SECOND).await;
+        b.node.kill();
+        fleet.sleep(3 * SECOND).await;
+        fleet.host("c").await;
+        fleet.until_even("Notebook", &["a", "c"]).await;
+        fleet.sleep(SECOND).await;
+        for name in ["a", "web"] {
+            assert_eq!(
+                events(&fleet, name),
+                ["node `a` took over 128 shards from node `b`"]
+            );
+        }
+        fleet.shut_down("c").await;
+        fleet.sleep(SECOND).await;
+        assert!(events(&fleet, "web")[1].ends_with("from node `c`"));
+    });
+}
+
+#[test]
+fn notice_on_its_way_to_a_departing_node_is_no_lost_message() {
+    for is_killed in [false, true] {
+        on_fleet(async |fleet| {
+            let [a, b] = fleet.hosts(["a", "b"]).await;
+            let ([local], [remote]) = (a.keys().await, b.keys().await);
+            let mut drops = fleet.system("a").events_of(EventKinds::DROPS);
+            a.node.route_to(&b.node).silence();
+            run(&a.notebooks, &local, &[tell(&remote, &[Write(1)])]).await;
+            fleet.sleep(10 * MS).await;
+            if is_killed {
+                b.node.kill();
+            } else {
+                fleet.shut_down("b").await;
+            }
+            fleet.sleep(7 * SECOND).await;
+            assert_eq!(lines(&a.notebooks, &remote).await, [1]);
+            let drops = Vec::from_iter(drops.try_iter());
+            assert!(drops.is_empty(), "{drops:?}");
+        });
+    }
+}
