@@ -127,8 +127,9 @@ impl Trust {
         match key {
             Some(key) if key.is_bridge && self.own.is_bridge => Way::Program,
             Some(_) if is_here || self.is_on_network => Way::Own,
+            // Even a node that listens elsewhere, with `Direct::insecure`, dials this one on loopback.
+            None if is_here && !self.own.is_bridge => Way::Own,
             None if self.own.is_bridge || !is_on_loopback(contact) => Way::Program,
-            None if is_here => Way::Own,
             _ => Way::OutOfReach,
         }
     }
@@ -239,6 +240,22 @@ mod tests {
             ..Contact::default()
         };
         KeyedContact { contact, key }
+    }
+
+    #[test]
+    fn node_without_key_is_admitted_only_from_the_same_host() {
+        let trust = Trust::new(NodeKey::default(), true, "here".into(), Keyring::default());
+        for (host, address, way) in [
+            ("here", "127.0.0.1:7400", Way::Own),
+            ("here", "192.0.2.1:7400", Way::Own),
+            ("there", "127.0.0.1:7400", Way::OutOfReach),
+            ("there", "192.0.2.1:7400", Way::Program),
+        ] {
+            let mut other = peer(1, None);
+            other.contact.host = host.into();
+            other.contact.address = address.into();
+            assert_eq!(trust.way_to(&other), way, "{host} {address}");
+        }
     }
 
     #[test]

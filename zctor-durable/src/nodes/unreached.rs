@@ -12,7 +12,8 @@ const CHECK_CLUSTER: &str = "check its certificate and its cluster name, that it
     that the network lets nodes connect";
 
 const OPEN_PORT: &str = "let the nodes connect to one another over TCP; if a firewall or a network policy \
-    needs a fixed port, set `node_port` on the store's builder, and if these addresses are wrong, set `node_host`";
+    needs a fixed port, set `node_port` on the store's builder, and if these addresses are wrong, set `node_host`; \
+    on a platform that forbids such connections, use `Store::join` with the NATS link";
 
 const LEAVE_LOOPBACK: &str = "this node keeps to loopback; to run on several machines or pods, open the \
     store with `Store::builder(url).on_private_network()`";
@@ -86,6 +87,7 @@ impl Node {
             Way::Program if !trust.own.is_bridge => BRIDGE_THERE,
             Way::Program if is_out_of_reach(contact, &self.contact) => STOP_FIRST,
             Way::Program => CHECK_CLUSTER,
+            Way::Own if !keeps_to_loopback && trust.key_of(contact).is_none() => BRIDGE_THERE,
             // On one machine, a node without a key fails only if its cluster has TLS or a name.
             Way::Own if trust.key_of(contact).is_none() => {
                 return format!(
