@@ -14,6 +14,9 @@ const LEAST_SPAN = 20;
 const TICK_STEPS = [5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600];
 const MOST_TICKS = 5;
 
+/** The events of `describe_takeovers` in zctor-durable. */
+const TAKEOVER = /^node .* took (over|back) [0-9]+ shard/;
+
 const KEYS = {
   ArrowLeft: () => step(-1),
   ArrowRight: () => step(1),
@@ -77,6 +80,8 @@ export function strip(frame) {
     50,
   );
   const marks = points.map((each) => (each.crashes + each.restarts ? `M${x(each)} 22v.01` : ""));
+  const events = state.events.filter(({ kind, text }) => kind === "reported" && TAKEOVER.test(text));
+  const takeovers = points.filter(({ n }) => events.some((event) => event.frame === n));
   const chosen = points.find((each) => each.n === moment) ?? frame;
   return h(
     "section.strip.card",
@@ -94,6 +99,11 @@ export function strip(frame) {
         h("path.marks", { d: marks.join("") }),
       ),
       h("span.tops", {}, h("span.rate", {}, `${number(topRate)}/s`), h("span.mail", {}, `${number(topMail)} mail`)),
+      h(
+        "span",
+        {},
+        takeovers.map((each) => h("span.takeover-line", { style: { left: `${x(each)}%` } })),
+      ),
       hover && h("span.hairline", { style: { left: `${x(hover)}%` } }),
       h("span.thumb", { style: { left: `${x(chosen)}%` } }),
     ),
@@ -101,7 +111,7 @@ export function strip(frame) {
     h(
       "div.axis",
       {},
-      legend(hover, hover ? failed[points.indexOf(hover)] : 0),
+      legend(hover, hover ? failed[points.indexOf(hover)] : 0, takeovers),
       h("span.wide-only", {}, hover ? clock(hover.at) : "drag to go back in time"),
     ),
     h("div.moment", {}, h("time", {}, clock(frame.at)), modeButton()),
@@ -138,8 +148,9 @@ function ticks(span, end) {
  * Names the series, with their values at `point`.
  * @param {Point | null} point
  * @param {number} failed requests a second at `point`
+ * @param {Point[]} takeovers
  */
-function legend(point, failed) {
+function legend(point, failed, takeovers) {
   const hasFailures = state.points.at(-1)?.failures !== undefined;
   const crashes = point && `${plural(point.crashes, "crash", "crashes")}, ${plural(point.restarts, "restart")}`;
   const tone = point?.problems ? problemTone(point) : "wrong";
@@ -156,6 +167,7 @@ function legend(point, failed) {
       point ? plural(point.problems, tone === "warning" ? "warning" : "problem") : "critical",
     ),
     !point && hasFailures && h("span.problem-band.warning", {}, "warning"),
+    takeovers.some((each) => !point || each === point) && h("span.takeover", {}, "takeover"),
   );
 }
 

@@ -290,6 +290,7 @@ fn describe_moves(node: &Node, now: Instant, report: &mut Report) {
     }
 }
 
+/// The inspector's `strip.js` recognizes these events by their text.
 fn describe_takeovers(node: &Node, report: &mut Report) {
     for takeover in lock(&node.moves).takeovers.iter().rev() {
         let (from, to) = (plain(&takeover.from), plain(&takeover.to));
