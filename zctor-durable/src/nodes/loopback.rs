@@ -49,7 +49,7 @@ pub(super) async fn check(
                 let (name, host) = (plain(&member.contact.name), plain(&member.contact.host));
                 return Err(StoreError::configuration(format_args!(
                     "the store is in use by the node `{name}` on the host `{host}`, which cannot \
-                     reach this process, because it listens only on loopback; to run on several \
+                     reach this process, because this process listens only on loopback; to run on several \
                      machines or pods, open the store with `Store::builder(url).on_private_network()`, or \
                      give each process a `Cluster` with an address and TLS, and call `Store::join` \
                      instead of `Store::open`"

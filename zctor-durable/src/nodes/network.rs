@@ -86,6 +86,12 @@ impl Network {
                 cannot_listen()
             )),
         })?;
+        if !ips.is_empty() && link.addresses().is_empty() {
+            return Err(StoreError::unavailable(format_args!(
+                "{} at any of {ips:?}; start again when the network is up, or set `node_host`",
+                cannot_listen()
+            )));
+        }
         let key = NodeKey {
             public_key,
             addresses: exposure

@@ -89,7 +89,7 @@ fn step(node: &Node, group: Option<BTreeSet<ProcessId>>) {
     match (was_out, is_out) {
         (false, true) => node.engine.warn(format_args!(
             "this node is cut off from a majority of the store's nodes, so it leaves the shards \
-             to them, and is not ready until it reaches them again"
+             to them, and is not ready until it reaches them again; check the firewall and the nodes' addresses"
         )),
         (true, false) => node.engine.warn(format_args!(
             "this node is no longer cut off from the store's other nodes, and is ready again"

@@ -159,7 +159,7 @@ async fn add_optional(
     target.report(
         LogEntry::warn("durable"),
         format_args!(
-            "this node starts without the optional migration{plural} `{names}` ({cause}), so {risks}; have an \
+            "this node cannot apply the optional migration{plural} `{names}` ({cause}), so {risks}; have an \
              administrator run the SQL that `zctor-durable schema {}` prints, and then restart each node",
             plain(target.schema())
         ),

@@ -14,7 +14,7 @@ use super::written::AnyState;
 
 pub(super) const UNKNOWN: &str = "this version of the program does not know the field, and would lose it; run \
     the newer version, keep the field, or remove it in an upgrade function \
-    (`DurableBuilder::version`)";
+    (`DurableBuilder::version`); a renamed field needs its other name as `#[serde(alias)]`";
 const WRITE_ONLY: &str = "it is written but never read; use `#[serde(skip)]`, or read it too";
 
 type Visit<'a> = &'a mut dyn FnMut(&dyn AnyState);
