@@ -11,7 +11,7 @@ use super::records::{
 use super::roster::Change;
 use super::table::layout::Table;
 use super::table::writes::{MarkChange, TableBatch, ViewRows};
-use crate::ids::MessageId;
+use crate::ids::{IdClock, MessageId};
 use crate::time::WallTime;
 
 /// A batch with more new lanes than this is a fan-out, whose tells would wait in memory for their turns.
@@ -44,6 +44,8 @@ pub(crate) struct Batch {
     pub(crate) marks: Vec<(Arc<Table>, MarkChange)>,
     /// The present time, by which receipts expire.
     pub(crate) now: WallTime,
+    /// The clock that it gives the fence.
+    pub(crate) clock: IdClock,
 }
 
 impl Batch {

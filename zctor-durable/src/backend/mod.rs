@@ -66,6 +66,10 @@ pub(crate) trait Backend: Lookup + Chores + Jobs {
     /// Refuses the batch if one of its `handled` tells has no row.
     /// The answer `Fenced` is as durable as a commit, so a fail-over cannot take back what it shows.
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed>;
+    /// Returns how many commits and reads of the fence should be in flight together. They may arrive in any order.
+    fn window(&self) -> usize {
+        1
+    }
     /// Raises a fence by one within the slack of a commit that is under way, without waiting for that
     /// commit. Returns false if the fence has not moved. Only a shared store needs this.
     fn beat(&self, _: Step) -> Answer<bool> {
@@ -148,6 +152,8 @@ pub(crate) struct Step {
     pub(crate) to: CommitNumber,
     /// Stored in the fence row, for the node that takes over.
     pub(crate) clock: IdClock,
+    /// True if earlier commits are in flight, so that the fence may not have reached `from` yet.
+    pub(crate) follows: bool,
 }
 
 impl Step {

@@ -37,12 +37,17 @@ impl Seen {
     }
 
     pub(crate) fn answered(&self, step: Step, commit: Commit) {
+        let (mut seen, node) = (lock(&self.0), step.node);
         let number = match commit {
-            Commit::Applied => Some(step.to),
+            // The answer to a later commit may have come first.
+            Commit::Applied => seen
+                .filter(|it| it.node == node)
+                .map(|it| it.number)
+                .max(Some(step.to)),
+            Commit::Fenced(_) if step.follows => return,
             Commit::Fenced(Fence::MISSING) => None,
             Commit::Fenced(fence) => Some(fence.number),
         };
-        let node = step.node;
-        *lock(&self.0) = number.map(|number| Mark { node, number });
+        *seen = number.map(|number| Mark { node, number });
     }
 }

@@ -85,7 +85,7 @@ impl CommitHook for Delivery {
             self.notify(kind, Event::Stored(stored));
         });
         if self.engine.is_shared() {
-            let clock = self.engine.ids.clock();
+            let clock = batch.clock;
             self.posted.push(Posted { tells, clock });
         }
     }

@@ -1,65 +1,42 @@
-//! Commits a group of transactions, and gives each one its outcome.
+//! [`Committer`]: gathers transactions into batches, and gives each transaction its outcome, in order.
 //!
-//! A commit of unknown outcome may still land, so no read can decide it. The same batch is sent
-//! again on the same condition, until the database either applies it or shows a fence that has
-//! moved. Meanwhile nothing else is committed.
-//!
-//! The fence's number is also the node's heartbeat, and a large batch can take long to upload. Such a
-//! batch accepts a range of numbers, its *slack*, within which heartbeats on another connection raise
-//! the fence. They end with its first attempt, so a node that cannot commit is still taken over.
+//! Several batches can be in flight, each on top of the one before. If one fails, the transactions of its
+//! followers wait again, as if they had never been sent.
 
+use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::pin::pin;
 use std::sync::Arc;
-use std::time::Duration;
+use std::task::{Context, Poll};
 
-use zctor::extend::guard::lock;
-
+use super::fencing::{BatchResult, Fencing, LARGE_BATCH};
+use super::flight::Flight;
 use super::hook::CommitHook;
 use super::meters::Activity;
 use super::shared::Engine;
 use super::tenure::Term;
 use super::transaction::{Lost, Transaction};
 use crate::backend::batch::Batch;
-use crate::backend::records::Write;
-use crate::backend::roster::Change;
-use crate::backend::{Commit, Failed, Fence, Heads, Step};
-use crate::backoff::Backoff;
 use crate::error::StoreError;
-
-const BACKOFF: Backoff = Backoff::new(Duration::from_millis(10), Duration::from_secs(1));
 
 /// A batch of several transactions has at most this size.
 const MAX_BATCH: usize = 8 << 20;
 
-/// From this size on, a batch has heartbeats beside it, and a timeout is considered its own fault.
-const LARGE_BATCH: usize = 256 << 10;
-
-const BEAT: Duration = Duration::from_millis(300);
-/// More heartbeats than any attempt has. The bits below it still count the node's commits.
-const SLACK: i64 = 1 << 24;
-
-/// A large batch whose attempt got no answer in this time would not get one the next time either.
-const OVERLONG: Duration = Duration::from_secs(10);
-
-/// The outcome of a batch.
-enum BatchResult {
-    Stored(Heads),
-    /// One of its rows is refused.
-    Refused(StoreError),
-    /// It needs too much time or memory.
-    Exhausted(StoreError),
-    /// The user's table with this name cannot be written.
-    Blocked(String, StoreError),
-    Lost(Lost),
+/// The batch of some consecutive transactions.
+struct Group {
+    flight: Flight,
+    size: usize,
+    must_be_alone: bool,
 }
 
 pub(super) struct Committer<'a> {
     engine: Arc<Engine>,
     hooks: &'a [Arc<dyn CommitHook>],
-    term: Arc<Term>,
-    /// Heartbeats may have raised the fence by so much, or may still do so, until a batch is stored.
-    slack: i64,
+    fencing: Fencing,
+    /// All without an outcome. The first ones are in the groups, and the others wait.
+    transactions: VecDeque<Transaction>,
+    groups: VecDeque<Group>,
+    /// The most transactions of the next batch, during the search for one that is refused.
+    limit: Option<usize>,
 }
 
 impl<'a> Committer<'a> {
@@ -69,119 +46,215 @@ impl<'a> Committer<'a> {
         hooks: &'a [Arc<dyn CommitHook>],
     ) -> Self {
         Committer {
+            fencing: Fencing::new(Arc::clone(&engine), term),
             engine,
             hooks,
-            term,
-            slack: 0,
+            transactions: VecDeque::new(),
+            groups: VecDeque::new(),
+            limit: None,
         }
     }
 
     /// Continues with a new fence.
-    pub(super) fn begin(&mut self, term: Arc<Term>) {
-        (self.term, self.slack) = (term, 0);
+    pub(super) async fn begin(&mut self, term: Arc<Term>) {
+        self.land_all().await;
+        self.fencing = Fencing::new(Arc::clone(&self.engine), term);
     }
 
-    /// Revokes the fence, which shows the next process that this one has ended cleanly. If that fails,
-    /// the next process only takes needless care, so there is one attempt.
-    pub(super) async fn leave(&self) {
-        let batch = Batch::new([Write::Change(Change::Leave)].iter(), self.engine.now());
-        let _ = self
-            .engine
-            .backend
-            .commit(self.step(), Arc::new(batch))
-            .await;
-    }
-
-    fn step(&self) -> Step {
-        let (from, slack) = (self.term.number(), self.slack);
-        Step {
-            node: self.term.node,
-            from,
-            slack,
-            to: from.raised_by(slack + 1),
-            clock: self.engine.ids.clock(),
+    /// Settles the batches in flight. The only process of a store then gives up its fence.
+    pub(super) async fn end(mut self) {
+        self.land_all().await;
+        if !self.engine.is_shared() {
+            self.fencing.leave().await;
         }
     }
 
-    /// Settles the transactions in order.
-    pub(super) async fn commit(&mut self, transactions: &mut [Transaction]) {
-        let (mut rest, mut size) = (transactions, usize::MAX);
-        while !rest.is_empty() {
-            size = fitting(&rest[..size.min(rest.len())]);
-            rest[..size].iter().for_each(Transaction::check_term);
-            let (batch, needs_fence) = self.gather(&rest[..size]);
-            let outcome = match self.store(&batch, needs_fence).await {
-                BatchResult::Stored(heads) => {
-                    for hook in self.hooks {
-                        hook.stored(&batch, &heads);
-                    }
-                    Ok(())
+    pub(super) fn add(&mut self, transaction: Transaction) {
+        self.transactions.push_back(transaction);
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.transactions.is_empty()
+    }
+
+    /// Returns true if new transactions could be sent immediately.
+    pub(super) fn wants_more(&self) -> bool {
+        self.in_flight() == self.transactions.len() && self.has_room()
+    }
+
+    fn in_flight(&self) -> usize {
+        self.groups.iter().map(|group| group.size).sum()
+    }
+
+    fn has_room(&self) -> bool {
+        self.groups.back().is_none_or(|last| {
+            !last.must_be_alone
+                && last.flight.can_be_followed()
+                && self.fencing.takes_followers()
+                && self.groups.len() < self.engine.backend.window()
+        })
+    }
+
+    /// Sends the waiting transactions, as far as there is room.
+    pub(super) fn send(&mut self) {
+        while self.in_flight() < self.transactions.len() && self.has_room() {
+            let (start, follows) = (self.in_flight(), !self.groups.is_empty());
+            let waiting = self.transactions.range(start..);
+            let size = fitting(waiting.clone().take(self.limit.unwrap_or(usize::MAX)));
+            let must_be_alone =
+                self.limit.is_some() || waiting.take(size).any(Transaction::must_be_alone);
+            if follows && must_be_alone {
+                break;
+            }
+            let mut flight = self.gather(start..start + size);
+            self.fencing.send(&mut flight, follows);
+            self.groups.push_back(Group {
+                flight,
+                size,
+                must_be_alone,
+            });
+        }
+    }
+
+    /// Returns the batch of the transactions that may still be stored.
+    fn gather(&mut self, range: std::ops::Range<usize>) -> Flight {
+        self.transactions
+            .range_mut(range.clone())
+            .for_each(Transaction::check_chain);
+        let mut alive = self.transactions.range(range).filter(|it| !it.is_doomed());
+        let mut batch = Batch::new(alive.clone().flat_map(|it| &it.writes), self.engine.now());
+        self.hooks.iter().for_each(|hook| hook.complete(&mut batch));
+        if batch.new_messages().next().is_some() {
+            // Other nodes look for new tells when they see the clock rise.
+            self.engine.ids.next();
+        }
+        batch.clock = self.engine.ids.clock();
+        Flight::new(&self.engine, batch, alive.any(|it| it.needs_fence))
+    }
+
+    /// Is ready when the oldest batch can [`land`](Self::land).
+    pub(super) fn poll_oldest(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let mut flights = self.groups.iter_mut().map(|group| &mut group.flight);
+        let Some(oldest) = flights.next() else {
+            return Poll::Pending;
+        };
+        let answered = oldest.poll(cx);
+        if answered.is_pending() {
+            self.engine.meters.begin(Activity::Commit, oldest.begun.1);
+        }
+        flights.for_each(|flight| _ = flight.poll(cx));
+        answered
+    }
+
+    async fn land_all(&mut self) {
+        while !self.groups.is_empty() {
+            poll_fn(|cx| self.poll_oldest(cx)).await;
+            self.land().await;
+        }
+    }
+
+    /// Settles the transactions of the oldest batch, or lets them wait for another.
+    pub(super) async fn land(&mut self) {
+        let Some(Group {
+            flight, mut size, ..
+        }) = self.groups.pop_front()
+        else {
+            return;
+        };
+        let (batch, needs_fence) = (Arc::clone(&flight.batch), flight.needs_fence);
+        let result = self.fencing.land(flight).await;
+        if !matches!(result, BatchResult::Stored(_)) {
+            // A follower of an empty batch can land all the same. It checks the fence too, so it decides for both.
+            if batch.is_empty()
+                && let Some(next) = self.groups.front_mut()
+            {
+                next.size += size;
+                next.flight.needs_fence |= needs_fence;
+                return;
+            }
+            if matches!(result, BatchResult::Lost(Lost::Unknown(_))) {
+                size += self.in_flight();
+            }
+            self.groups.clear();
+            self.hooks.iter().for_each(|hook| hook.failed());
+        }
+        if let Some(outcome) = self.outcome(result, &batch, size) {
+            self.settle(size, outcome, !batch.is_empty()).await;
+            self.hooks.iter().for_each(|hook| hook.settled());
+            self.limit = self
+                .limit
+                .filter(|_| !self.is_idle())
+                .map(|_| size.saturating_mul(2));
+        }
+    }
+
+    /// Returns the outcome of a batch's transactions, or None if they must be gathered again.
+    fn outcome(
+        &mut self,
+        result: BatchResult,
+        batch: &Batch,
+        size: usize,
+    ) -> Option<Result<(), Lost>> {
+        Some(match result {
+            BatchResult::Stored(heads) => {
+                for hook in self.hooks {
+                    hook.stored(batch, &heads);
                 }
-                // A batch is split only between transactions, and its first half goes first.
-                BatchResult::Refused(_) | BatchResult::Exhausted(_) if size > 1 => {
-                    size /= 2;
-                    continue;
+                Ok(())
+            }
+            // A batch is split only between transactions, and its first half goes first.
+            BatchResult::Refused(_) | BatchResult::Exhausted(_) if size > 1 => {
+                self.limit = Some(size / 2);
+                return None;
+            }
+            // A lock or an overloaded server is the more likely cause.
+            BatchResult::Exhausted(error) if batch.bytes() < LARGE_BATCH => {
+                self.engine.note_failure(&error, batch.rows() == 0);
+                Err(Lost::Aborted(error))
+            }
+            BatchResult::Refused(error) | BatchResult::Exhausted(error) => {
+                if self.engine.meters.refused(&error, self.engine.uptime()) {
+                    self.engine.warn(format_args!("{error}"));
                 }
-                // A lock or an overloaded server is the more likely cause.
-                BatchResult::Exhausted(error) if batch.bytes() < LARGE_BATCH => {
-                    self.engine.note_failure(&error, batch.rows() == 0);
-                    Err(Lost::Aborted(error))
+                Err(Lost::Refused(error))
+            }
+            BatchResult::Blocked(name, error) => {
+                if self.block(batch, &name, &error) {
+                    self.transactions
+                        .iter_mut()
+                        .for_each(|transaction| transaction.block(&name, &error));
+                    return None;
                 }
-                BatchResult::Refused(error) | BatchResult::Exhausted(error) => {
-                    if self.engine.meters.refused(&error, self.engine.uptime()) {
-                        self.engine.warn(format_args!("{error}"));
-                    }
-                    Err(Lost::Refused(error))
-                }
-                BatchResult::Blocked(name, error) => {
-                    if self.block(&batch, &name, &error) {
-                        rest.iter_mut()
-                            .for_each(|transaction| transaction.block(&name, &error));
-                        continue;
-                    }
-                    Err(Lost::Aborted(error))
-                }
-                BatchResult::Lost(lost) => Err(lost),
-            };
-            let (done, later) = rest.split_at_mut(size);
-            let mut fence = None;
-            for transaction in done {
-                // A query does not fail with the writes of other keys, for example on a full disk.
-                if matches!(outcome, Err(Lost::Aborted(_)))
-                    && !batch.is_empty()
-                    && transaction.writes.is_empty()
-                    && !transaction.is_doomed()
-                {
+                Err(Lost::Aborted(error))
+            }
+            BatchResult::Lost(lost) => Err(lost),
+        })
+    }
+
+    async fn settle(&mut self, size: usize, outcome: Result<(), Lost>, has_writes: bool) {
+        let mut fence = None;
+        for mut transaction in self.transactions.drain(..size) {
+            // A query does not fail with the writes of other keys, for example on a full disk.
+            if matches!(outcome, Err(Lost::Aborted(_)))
+                && has_writes
+                && transaction.writes.is_empty()
+            {
+                transaction.check_chain();
+                if !transaction.is_doomed() {
                     if fence.is_none() {
-                        fence = Some(self.store(&Arc::default(), true).await);
+                        let check = Flight::new(&self.engine, Batch::default(), true);
+                        fence = Some(self.fencing.land(check).await);
                     }
                     if matches!(fence, Some(BatchResult::Stored(_))) {
                         transaction.settle(Ok(()));
                         continue;
                     }
                 }
-                // After an unknown outcome, a later transaction of the same state is as unknown.
-                let doom = transaction.doom().filter(|_| outcome.is_ok());
-                transaction.settle(doom.map_or_else(|| outcome.clone(), Err));
             }
-            (rest, size) = (later, size.saturating_mul(2));
+            // After an unknown outcome, a later transaction of the same state is as unknown.
+            let doom = transaction.doom().filter(|_| outcome.is_ok());
+            transaction.settle(doom.map_or_else(|| outcome.clone(), Err));
         }
-    }
-
-    /// Returns the batch of the transactions that may still be stored, and whether one needs the fence.
-    fn gather(&self, transactions: &[Transaction]) -> (Arc<Batch>, bool) {
-        let alive = || {
-            transactions
-                .iter()
-                .filter(|transaction| !transaction.is_doomed())
-        };
-        let writes = alive().flat_map(|transaction| &transaction.writes);
-        let mut batch = Batch::new(writes, self.engine.now());
-        self.hooks.iter().for_each(|hook| hook.complete(&mut batch));
-        (
-            Arc::new(batch),
-            alive().any(|transaction| transaction.needs_fence),
-        )
     }
 
     /// Blocks the enum of a table. Returns false if the batch would be the same without that table.
@@ -195,215 +268,14 @@ impl<'a> Committer<'a> {
         }
         true
     }
-
-    async fn store(&mut self, batch: &Arc<Batch>, needs_fence: bool) -> BatchResult {
-        let engine = Arc::clone(&self.engine);
-        if let Some(error) = self.term.end.get() {
-            return BatchResult::Lost(Lost::Aborted(error.clone()));
-        }
-        if batch.is_empty() {
-            return if needs_fence {
-                engine.timed(Activity::Commit, self.check_fence()).await
-            } else {
-                BatchResult::Stored(Heads::new())
-            };
-        }
-        let begun = engine.system.now();
-        let outcome = engine.timed(Activity::Commit, self.write(batch)).await;
-        match &outcome {
-            BatchResult::Stored(_) => {
-                let took = engine.since(begun);
-                if engine.meters.committed(took, batch.rows(), engine.uptime()) {
-                    engine.warn(format_args!("the store takes writes again"));
-                }
-            }
-            BatchResult::Lost(Lost::Aborted(error)) => {
-                engine.note_failure(error, batch.rows() == 0)
-            }
-            BatchResult::Refused(_)
-            | BatchResult::Exhausted(_)
-            | BatchResult::Blocked(..)
-            | BatchResult::Lost(_) => {}
-        }
-        outcome
-    }
-
-    /// A process that was replaced has old states in memory. If the fence is still ours after a
-    /// query has run, no other process had written before it.
-    async fn check_fence(&mut self) -> BatchResult {
-        match self.engine.backend.fence(self.term.node).await {
-            Ok(fence) if self.step().begins_at(fence) => BatchResult::Stored(Heads::new()),
-            Ok(fence) => BatchResult::Lost(Lost::Aborted(self.give_up(fence))),
-            Err(error) => BatchResult::Lost(Lost::Aborted(error)),
-        }
-    }
-
-    async fn write(&mut self, batch: &Arc<Batch>) -> BatchResult {
-        let (is_large, is_routine) = (batch.bytes() >= LARGE_BATCH, batch.rows() == 0);
-        if batch.new_messages().next().is_some() {
-            // Other nodes look for new tells when they see the clock rise.
-            self.engine.ids.next();
-        }
-        let needs_beats = is_large && self.engine.is_shared();
-        if needs_beats {
-            self.slack = SLACK;
-        }
-        let mut step = self.step();
-        let (mut batch, mut pause) = (Arc::clone(batch), None);
-        let mut refusal = None;
-        loop {
-            let is_in_doubt = pause.is_some();
-            let begun = self.engine.system.now();
-            let result = self
-                .attempt(step, &batch, needs_beats && !is_in_doubt)
-                .await;
-            let took = self.engine.since(begun);
-            let (fence, heads) = match result {
-                Ok((Commit::Applied, heads)) => {
-                    let (number, is_revoked) = (step.to, false);
-                    (Fence { number, is_revoked }, heads)
-                }
-                Ok((Commit::Fenced(fence), _)) if is_in_doubt => (fence, Heads::new()),
-                Ok((Commit::Fenced(fence), _)) => {
-                    return BatchResult::Lost(Lost::Aborted(self.give_up(fence)));
-                }
-                Err(Failed::Unavailable(error)) if !is_in_doubt => {
-                    return BatchResult::Lost(Lost::Aborted(error));
-                }
-                Err(Failed::Refused(error)) if !is_in_doubt => return BatchResult::Refused(error),
-                Err(Failed::Exhausted(error)) if !is_in_doubt => {
-                    return BatchResult::Exhausted(error);
-                }
-                Err(Failed::Table(name, error)) if !is_in_doubt => {
-                    return BatchResult::Blocked(name, error);
-                }
-                // This batch may never pass, but an earlier attempt might still land. An empty batch
-                // with another number either shuts that attempt out, or finds it.
-                Err(Failed::Refused(error)) if refusal.is_none() => {
-                    (batch, step.to) = (Arc::default(), step.to.raised_by(1));
-                    refusal = Some(BatchResult::Refused(error));
-                    continue;
-                }
-                Err(Failed::Table(name, error)) if refusal.is_none() => {
-                    (batch, step.to) = (Arc::default(), step.to.raised_by(1));
-                    refusal = Some(BatchResult::Blocked(name, error));
-                    continue;
-                }
-                Err(failed @ (Failed::Exhausted(_) | Failed::Unknown(_)))
-                    if refusal.is_none()
-                        && (matches!(failed, Failed::Exhausted(_))
-                            || is_large && took >= OVERLONG) =>
-                {
-                    (batch, step.to) = (Arc::default(), step.to.raised_by(1));
-                    refusal = Some(BatchResult::Exhausted(failed.into_error()));
-                    pause.get_or_insert(BACKOFF.after(None));
-                    continue;
-                }
-                Err(failed) => {
-                    let error = failed.into_error();
-                    self.engine.note_failure(&error, is_routine);
-                    let wait = BACKOFF.after(pause);
-                    self.engine.system.sleep(*pause.insert(wait)).await;
-                    if self.engine.system.has_ended() {
-                        return BatchResult::Lost(Lost::Unknown(error));
-                    }
-                    continue;
-                }
-            };
-            return self.conclude(fence, heads, refusal);
-        }
-    }
-
-    /// Sends a batch once.
-    async fn attempt(
-        &self,
-        step: Step,
-        batch: &Arc<Batch>,
-        with_beats: bool,
-    ) -> Result<(Commit, Heads), Failed> {
-        let Engine {
-            backend, system, ..
-        } = &*self.engine;
-        let mut commit = backend.commit(step, Arc::clone(batch));
-        if !with_beats {
-            return commit.await;
-        }
-        let mut beats = pin!(async {
-            loop {
-                system.sleep(BEAT).await;
-                if backend.beat(step).await.is_ok() {
-                    *lock(&self.term.beaten_at) = Some(system.now());
-                }
-            }
-        });
-        poll_fn(|cx| {
-            let _: std::task::Poll<()> = beats.as_mut().poll(cx);
-            commit.as_mut().poll(cx)
-        })
-        .await
-    }
-
-    /// Decides by the fence the outcome of the batch that was to move it.
-    fn conclude(
-        &mut self,
-        fence: Fence,
-        heads: Heads,
-        refusal: Option<BatchResult>,
-    ) -> BatchResult {
-        let slack = std::mem::take(&mut self.slack);
-        let outcome = match (fence.number.steps_since(self.term.number()), refusal) {
-            (moved, _) if moved == slack + 1 => BatchResult::Stored(heads),
-            (moved, Some(refusal)) if moved == slack + 2 => refusal,
-            (moved, _) if (0..=slack).contains(&moved) && fence.is_revoked => {
-                BatchResult::Lost(Lost::Aborted(self.give_up(fence)))
-            }
-            _ => BatchResult::Lost(Lost::Unknown(self.give_up(fence))),
-        };
-        if fence.is_revoked {
-            self.give_up(fence);
-        }
-        self.term.set_number(fence.number);
-        outcome
-    }
-
-    /// Ends the term, because the states in memory may be out of date. A node of a shared store then
-    /// joins again. The only process of a store stops permanently.
-    fn give_up(&self, fence: Fence) -> StoreError {
-        let is_sole = !self.engine.is_shared();
-        let error = StoreError::lost_fence(match (is_sole, fence.is_revoked) {
-            (true, true) => {
-                "another process has taken the store over; this one must be restarted, or stopped"
-            }
-            (true, false) => {
-                "the store was replaced by another copy, such as a backup; restart this process"
-            }
-            (false, true) if fence.number >= self.term.number() => {
-                "other nodes have taken this node's shards over, because it did not commit in time; \
-                 it drops its states from memory, and joins again"
-            }
-            (false, _) => {
-                self.engine.meters.set_loss(Some(self.engine.now()));
-                "the database has gone back in time, after a restore or a fail-over to a standby that \
-                 was behind, so changes that were acknowledged may be lost; this node drops its \
-                 states from memory, and joins again"
-            }
-        });
-        if is_sole {
-            self.engine.fail(&error);
-        }
-        if self.term.end.set(error.clone()).is_ok() {
-            self.engine.warn(format_args!("{error}"));
-        }
-        error
-    }
 }
 
 /// Returns how many of the first transactions fit into one batch, and at least 1.
-fn fitting(transactions: &[Transaction]) -> usize {
+fn fitting<'a>(transactions: impl Iterator<Item = &'a Transaction>) -> usize {
     let mut bytes = 0;
     let fits = |transaction: &&Transaction| {
         bytes += transaction.bytes();
         bytes <= MAX_BATCH
     };
-    transactions.iter().take_while(fits).count().max(1)
+    transactions.take_while(fits).count().max(1)
 }

@@ -1,13 +1,15 @@
 //! Commits transactions in groups behind this node's fence, and loads states.
 //!
 //! Actors queue their transactions and continue. `writer.rs` takes all that have gathered, and `commit.rs`
-//! stores them as one batch. `reader.rs` loads states and receipts beside them. `tenure.rs` and `holds.rs` say
-//! who may change a key.
+//! makes them a batch, whose outcome `fencing.rs` finds out. `reader.rs` loads states and receipts beside them.
+//! `tenure.rs` and `holds.rs` say who may change a key.
 //!
 //! The engine imports no feature. A feature that must act on commits implements the trait of `hook.rs`.
 
 pub(crate) mod clock;
 mod commit;
+mod fencing;
+mod flight;
 pub(crate) mod holds;
 pub(crate) mod hook;
 pub(crate) mod ids;

@@ -8,6 +8,7 @@ use zctor::extend::guard::catch;
 
 use super::tenure::Term;
 use crate::backend::records::Write;
+use crate::backend::roster::Change;
 use crate::error::StoreError;
 
 /// The reason why a transaction is not known to be stored.
@@ -77,6 +78,8 @@ pub(crate) struct Transaction {
     chain: Option<Arc<Chain>>,
     /// True if it is doomed by one of its own writes.
     is_blocked: bool,
+    /// Its chain was broken when its batch was gathered. If the chain breaks later, the batch may still land.
+    is_doomed: bool,
     then: Option<Then>,
 }
 
@@ -95,6 +98,7 @@ impl Transaction {
             writes,
             chain: chain.cloned(),
             is_blocked: false,
+            is_doomed: false,
             then: Some(Box::new(then)),
         }
     }
@@ -103,13 +107,23 @@ impl Transaction {
         256 + self.writes.iter().map(Write::bytes).sum::<usize>()
     }
 
-    /// Dooms it if its term has ended.
-    pub(crate) fn check_term(&self) {
+    /// Returns true if no other batch may be in flight beside its own. The hooks complete a batch by the
+    /// shards, marks and states that are stored.
+    pub(crate) fn must_be_alone(&self) -> bool {
+        self.writes.iter().any(|write| match write {
+            Write::Change(change) => *change != Change::Beat,
+            write => matches!(write, Write::Fill(..) | Write::Marks(..)),
+        })
+    }
+
+    /// Dooms it if its term has ended, or an earlier transaction of its state has failed.
+    pub(crate) fn check_chain(&mut self) {
         if let Some(chain) = &self.chain
             && let Some(error) = chain.term.as_ref().and_then(|term| term.end.get())
         {
             chain.broken_by.get_or_init(|| error.clone());
         }
+        self.is_doomed = self.chain.as_ref().is_some_and(|chain| chain.is_broken());
     }
 
     /// Dooms it, with the rest of its chain, if it writes this table.
@@ -124,14 +138,19 @@ impl Transaction {
         }
     }
 
-    /// Returns true if an earlier transaction of its state has failed.
     pub(crate) fn is_doomed(&self) -> bool {
-        self.chain.as_ref().is_some_and(|chain| chain.is_broken())
+        self.is_doomed
     }
 
     /// Returns its outcome if it is doomed.
     pub(crate) fn doom(&self) -> Option<Lost> {
-        let cause = self.chain.as_ref()?.broken_by.get()?.clone();
+        let cause = self
+            .chain
+            .as_ref()
+            .filter(|_| self.is_doomed)?
+            .broken_by
+            .get()?
+            .clone();
         let earlier = "an earlier change of the same key was not stored";
         Some(Lost::Aborted(if self.is_blocked {
             cause

@@ -1,4 +1,4 @@
-//! The task that commits all transactions that have gathered, one batch after the other.
+//! The task that commits all transactions that have gathered.
 
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -21,32 +21,53 @@ pub(crate) async fn run(
     // Closes the queues even if the task is dropped with its system, or their callers would keep waiting.
     let _closes = Closes(&engine, hooks);
     let mut committer = Committer::new(Arc::clone(&engine), term, hooks);
-    'work: while let Some(work) = next_work(&engine, &mut shutdown).await {
-        let mut transactions = Vec::with_capacity(work.len());
-        for work in work {
-            match work {
-                Work::Commit(transaction) => transactions.push(transaction),
-                Work::Begin(term) => committer.begin(term),
-                Work::Close => break 'work,
+    'work: loop {
+        match next(&engine, &mut committer, &mut shutdown).await {
+            Next::Answer => {
+                committer.land().await;
+                yield_now().await;
             }
+            Next::Work(all) => {
+                for work in all {
+                    match work {
+                        Work::Commit(transaction) => committer.add(transaction),
+                        Work::Begin(term) => committer.begin(term).await,
+                        Work::Close => break 'work,
+                    }
+                }
+            }
+            Next::Shutdown => break,
         }
-        committer.commit(&mut transactions).await;
-        hooks.iter().for_each(|hook| hook.settled());
+        committer.send();
     }
-    if !engine.is_shared() {
-        committer.leave().await;
-    }
+    committer.end().await;
     if let Err(error) = engine.backend.close().await {
         engine.warn(format_args!("{error}"));
     }
 }
 
-/// Waits for work. Returns None when the system shuts down and none is left.
-async fn next_work(engine: &Engine, shutdown: &mut ShutdownHook) -> Option<Vec<Work>> {
-    yield_now().await;
-    poll_fn(|cx| match engine.poll_work(cx) {
-        Poll::Ready(work) => Poll::Ready(Some(work)),
-        Poll::Pending => shutdown.poll_due(cx).map(|()| None),
+enum Next {
+    /// The oldest batch in flight can land.
+    Answer,
+    Work(Vec<Work>),
+    /// The system shuts down, and no work is left.
+    Shutdown,
+}
+
+/// Work stays in its queue until it can be sent, because the length of that queue holds the actors back.
+async fn next(engine: &Engine, committer: &mut Committer<'_>, shutdown: &mut ShutdownHook) -> Next {
+    poll_fn(|cx| {
+        if committer.poll_oldest(cx).is_ready() {
+            Poll::Ready(Next::Answer)
+        } else if committer.wants_more()
+            && let Poll::Ready(work) = engine.poll_work(cx)
+        {
+            Poll::Ready(Next::Work(work))
+        } else if committer.is_idle() {
+            shutdown.poll_due(cx).map(|()| Next::Shutdown)
+        } else {
+            Poll::Pending
+        }
     })
     .await
 }

@@ -21,7 +21,7 @@ use crate::time::{Uptime, WallTime};
 #[derive(Default)]
 pub(crate) struct Queues {
     workers: Mutex<BTreeMap<Arc<str>, Arc<JobQueue>>>,
-    /// The claims that were added to the batch that is being committed.
+    /// The claims that were added to the batches in flight.
     bids: Mutex<Vec<(Arc<JobQueue>, Vec<Bid>)>>,
     /// The workers for whose jobs other nodes should look.
     pub(crate) calls_for_help: Queue<Arc<str>>,
@@ -114,7 +114,6 @@ impl Queues {
 impl CommitHook for Queues {
     /// Claims new jobs for free slots, unless others wait.
     fn complete(&self, batch: &mut Batch) {
-        self.forget_bids();
         if batch.messages.is_empty() {
             return;
         }
@@ -144,12 +143,17 @@ impl CommitHook for Queues {
             batch
                 .jobs
                 .extend(bids.iter().map(|(_, claim)| Arc::clone(claim)));
-            lock(&self.bids).push((queue, bids));
+            if !bids.is_empty() {
+                lock(&self.bids).push((queue, bids));
+            }
         }
     }
 
     fn stored(&self, batch: &Batch, _: &[Head]) {
-        let bids = std::mem::take(&mut *lock(&self.bids));
+        let has = |(_, claim): &Bid| batch.jobs.iter().any(|it| Arc::ptr_eq(it, claim));
+        let bids = Vec::from_iter(
+            lock(&self.bids).extract_if(.., |(_, bids)| bids.first().is_some_and(has)),
+        );
         for (queue, bids) in bids {
             queue.settle(bids, true);
         }
@@ -184,7 +188,7 @@ impl CommitHook for Queues {
         }
     }
 
-    fn settled(&self) {
+    fn failed(&self) {
         self.forget_bids();
     }
 

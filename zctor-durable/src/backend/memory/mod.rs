@@ -269,6 +269,10 @@ impl Backend for Memory {
         })
     }
 
+    fn window(&self) -> usize {
+        if self.name.is_empty() { 1 } else { 3 }
+    }
+
     fn beat(&self, step: Step) -> Answer<bool> {
         self.on_primary(move |rows| rows.nodes.beat(step))
     }

@@ -193,7 +193,7 @@ impl Nodes {
         let fence = self.fence(step.node);
         match self.rows.get_mut(&step.node) {
             Some(row) if step.begins_at(fence) => {
-                (row.member.number, row.member.clock) = (step.to, step.clock);
+                (row.member.number, row.member.clock) = (step.to, step.clock.max(row.member.clock));
                 true
             }
             _ => false,

@@ -5,22 +5,25 @@
 
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, Either, select};
 use futures_util::{FutureExt, TryStreamExt};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
-use tokio::time::timeout;
-use tokio_postgres::{Client, Error, Row, SimpleQueryMessage, SimpleQueryRow};
+use tokio::time::{Instant, timeout, timeout_at};
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, Error, Row, RowStream, SimpleQueryMessage, SimpleQueryRow};
+use zctor::extend::guard::lock;
 
 use super::endpoint::Canceller;
 use super::errors::{Fault, is_about_cancelled_wait};
-use super::statement::{Statement, is_writable};
-use super::{Target, io_thread};
+use super::prepared::Prepared;
+use super::statement::{Statement, TIMEOUT, is_writable};
+use super::{Target, io_thread, process_id};
 use crate::error::StoreError;
 
 /// The time for which a cancel request delays the next call. It is short, because the server may be gone.
@@ -50,15 +53,28 @@ pub(super) struct Connection {
     /// The current call writes nothing.
     is_reading: AtomicBool,
     host: usize,
-    /// The server has warned of a cancelled wait during the current statement.
-    is_unreplicated: Arc<AtomicBool>,
+    /// Counts the server's warnings about a cancelled wait for a standby.
+    cancelled_waits: Arc<AtomicU64>,
+    heard_at: Mutex<Instant>,
+    reach: Mutex<Reach>,
+    prepared: Mutex<Prepared>,
+}
+
+/// The way to the server. It is found out when the first statement is worth preparing.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reach {
+    Unknown,
+    Direct,
+    /// Each statement may go to another session, so none is prepared, and each waits for the one before.
+    Pooled,
 }
 
 impl Connection {
     pub(super) async fn open(target: &Target) -> Result<Connection, StoreError> {
-        let is_unreplicated = Arc::new(AtomicBool::new(false));
-        let flag = Arc::clone(&is_unreplicated);
-        let on_notice = move |notice| _ = flag.fetch_or(is_about_cancelled_wait(&notice), Relaxed);
+        let cancelled_waits = Arc::new(AtomicU64::new(0));
+        let count = Arc::clone(&cancelled_waits);
+        let on_notice =
+            move |notice| _ = count.fetch_add(is_about_cancelled_wait(&notice).into(), Relaxed);
         let (client, task, host, canceller) = target.connect(on_notice).boxed().await?;
         Ok(Connection {
             session: Arc::new(Session {
@@ -69,7 +85,10 @@ impl Connection {
             }),
             is_reading: AtomicBool::new(false),
             host,
-            is_unreplicated,
+            cancelled_waits,
+            heard_at: Mutex::new(Instant::now()),
+            reach: Mutex::new(Reach::Unknown),
+            prepared: Mutex::default(),
         })
     }
 
@@ -147,15 +166,24 @@ impl Connection {
         limit: Duration,
         step: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Fault> {
-        let Ok(result) = timeout(limit, step).await else {
-            if self.is_reading.load(Relaxed) {
-                let _ = timeout(CANCEL_WAIT, self.cancel()).await;
-            } else {
-                self.abort();
+        let (mut step, mut deadline) = (pin!(step), Instant::now() + limit);
+        loop {
+            if let Ok(result) = timeout_at(deadline, &mut step).await {
+                *lock(&self.heard_at) = Instant::now();
+                return Ok(result?);
             }
-            return Err(Fault::Silent(limit));
-        };
-        Ok(result?)
+            // The server may have been answering the statements ahead of this one.
+            let extended = *lock(&self.heard_at) + limit;
+            if extended <= std::mem::replace(&mut deadline, extended) {
+                break;
+            }
+        }
+        if self.is_reading.load(Relaxed) {
+            let _ = timeout(CANCEL_WAIT, self.cancel()).await;
+        } else {
+            self.abort();
+        }
+        Err(Fault::Silent(limit))
     }
 
     /// Runs a statement as one transaction. The rows arrive before its commit, so this waits until
@@ -172,21 +200,93 @@ impl Connection {
         if self.is_cancelled() {
             return Err(given_up());
         }
-        self.is_unreplicated.store(false, Relaxed);
-        let (sql, limit) = (statement.sql(), statement.timeout);
-        let sent = self
-            .session
-            .client
-            .query_typed_raw(&sql, statement.parameters());
-        let mut stream = pin!(self.within(limit, sent).await?);
+        let (client, limit) = (&self.session.client, statement.timeout);
+        let (sql, parameters) = (statement.sql(), statement.parameters());
+        let types = || parameters.iter().map(|(_, of)| of);
+        let may_prepare = statement.is_frequent && *lock(&self.reach) != Reach::Pooled;
+        if let Some(prepared) = may_prepare
+            .then(|| lock(&self.prepared).get(&sql, types()))
+            .flatten()
+        {
+            let values = Vec::from_iter(parameters.iter().map(|(value, _)| *value));
+            match self
+                .rows(limit, client.query_raw(&prepared, values).boxed())
+                .await
+            {
+                Err(fault) if fault.is_from_another_session() => *lock(&self.reach) = Reach::Pooled,
+                rows => return rows,
+            }
+        }
+        let rows = self
+            .rows(
+                limit,
+                client.query_typed_raw(&sql, parameters.clone()).boxed(),
+            )
+            .await?;
+        // Before the statement, this would let later statements overtake it.
+        if may_prepare && lock(&self.prepared).count(&sql) {
+            let types = Vec::from_iter(types().cloned());
+            if self
+                .prepare(sql, &types)
+                .boxed()
+                .await
+                .is_err_and(|it| it.is_from_another_session())
+            {
+                *lock(&self.reach) = Reach::Pooled;
+            }
+        }
+        Ok(rows)
+    }
+
+    async fn rows(
+        &self,
+        limit: Duration,
+        send: BoxFuture<'_, Result<RowStream, Error>>,
+    ) -> Result<Vec<Row>, Fault> {
+        let warnings = self.cancelled_waits.load(Relaxed);
+        let mut stream = pin!(self.within(limit, send).await?);
         let mut rows = Vec::new();
         while let Some(row) = self.within(limit, stream.try_next()).await? {
             rows.push(row);
         }
-        if self.is_unreplicated.load(Relaxed) {
+        // The warning may be about another statement in flight, which only costs a second attempt.
+        if self.cancelled_waits.load(Relaxed) != warnings {
             return Err(Fault::Unreplicated);
         }
         Ok(rows)
+    }
+
+    async fn prepare(&self, sql: String, types: &[Type]) -> Result<(), Fault> {
+        let client = &self.session.client;
+        if *lock(&self.reach) == Reach::Unknown {
+            let process = self
+                .query_one(&Statement::new("SELECT pg_backend_pid()"))
+                .await?;
+            let is_direct = process_id::announced(client).await == Some(process.try_get(0)?);
+            *lock(&self.reach) = if is_direct {
+                Reach::Direct
+            } else {
+                Reach::Pooled
+            };
+        }
+        if self.is_direct() {
+            let prepared = self
+                .within(TIMEOUT, client.prepare_typed(&sql, types))
+                .await?;
+            lock(&self.prepared).add(sql, prepared);
+        }
+        Ok(())
+    }
+
+    /// Returns true if it is known to have one server process to itself.
+    pub(super) fn is_direct(&self) -> bool {
+        *lock(&self.reach) == Reach::Direct
+    }
+
+    /// Makes a round trip that gives the server no work.
+    pub(super) async fn ping(&self) -> Result<(), Fault> {
+        self.within(TIMEOUT, self.session.client.check_connection())
+            .await
     }
 
     pub(super) async fn query_one(&self, statement: &Statement<'_>) -> Result<Row, Fault> {
@@ -203,7 +303,7 @@ impl Connection {
         sql: &str,
         limit: Duration,
     ) -> Result<Option<SimpleQueryRow>, Fault> {
-        self.is_unreplicated.store(false, Relaxed);
+        let warnings = self.cancelled_waits.load(Relaxed);
         let millis = limit.as_millis();
         let sql = Statement::new(format!(
             "SELECT WHERE CASE WHEN current_setting('statement_timeout')::interval NOT BETWEEN '1ms' AND '{millis}ms'
@@ -212,7 +312,7 @@ impl Connection {
         let messages = self
             .within(limit, self.session.client.simple_query(&sql))
             .await?;
-        if self.is_unreplicated.load(Relaxed) {
+        if self.cancelled_waits.load(Relaxed) != warnings {
             return Err(Fault::Unreplicated);
         }
         Ok(messages

@@ -12,35 +12,67 @@ use crate::time::{Millis, WallTime};
 /// The milliseconds after which a purge begins with the oldest receipt again.
 const PURGE_ROUND: Millis = 10_000;
 
+/// While no expired receipt is left over, small commits share a purge for so long, or up to so many rows.
+const PURGE_PAUSE: Millis = 100;
+const PURGE_ROWS: usize = 512;
+
 #[derive(Default)]
 pub(super) struct Cursors {
-    pub(super) purge: Purge,
+    pub(super) purge: Purges,
     /// For each lane into which this node has recently told, the first tell that was waiting then.
     pub(super) firsts: Recent<Lane, MessageId, 16_384>,
 }
 
-/// The deletion of expired receipts.
-#[derive(Clone, Copy, Default)]
+/// One commit's deletion of expired receipts.
+#[derive(Clone, Copy)]
 pub(super) struct Purge {
-    /// The expiry time at which it begins.
+    /// The expiry time at which it begins. After the commit, the time at which it has ended.
     pub(super) from: WallTime,
-    /// The time of the last purge from the start, which finds the receipts that were skipped.
+    /// The most rows, or zero if this commit skips the purge.
+    pub(super) limit: usize,
     round_began: Option<WallTime>,
 }
 
-impl Purge {
+#[derive(Default)]
+pub(super) struct Purges {
+    from: WallTime,
+    /// The time of the last purge from the start, which finds the receipts that were skipped.
+    round_began: Option<WallTime>,
+    /// The sum of the limits of the commits since the last purge.
+    owed: usize,
+}
+
+impl Purges {
     /// Returns the purge of the next commit.
-    pub(super) fn next(self, batch: &Batch) -> Purge {
-        let is_recent =
-            |began: WallTime| batch.now.saturating_since(began).saturating_abs() < PURGE_ROUND;
-        if !self.round_began.is_some_and(is_recent) {
-            return Purge {
-                from: WallTime::MIN,
-                round_began: Some(batch.now),
-            };
+    pub(super) fn next(&mut self, batch: &Batch) -> Purge {
+        let age = |time| batch.now.saturating_since(time).saturating_abs();
+        if self
+            .round_began
+            .is_none_or(|began| age(began) >= PURGE_ROUND)
+        {
+            (self.from, self.round_began) = (WallTime::MIN, Some(batch.now));
         }
         let expiries = batch.receipts.values().map(|receipt| receipt.expires);
-        let from = expiries.fold(self.from, WallTime::min);
-        Purge { from, ..self }
+        self.from = expiries.fold(self.from, WallTime::min);
+        self.owed += batch.receipts_to_purge();
+        let is_due = self.owed >= PURGE_ROWS || age(self.from) >= PURGE_PAUSE;
+        let limit = if is_due {
+            std::mem::take(&mut self.owed)
+        } else {
+            0
+        };
+        Purge {
+            from: self.from,
+            limit,
+            round_began: self.round_began,
+        }
+    }
+
+    /// Notes where the purge of a commit has ended.
+    pub(super) fn note(&mut self, purge: Purge) {
+        // A later commit in flight may have begun a new round.
+        if purge.limit > 0 && purge.round_began == self.round_began {
+            self.from = purge.from;
+        }
     }
 }

@@ -22,7 +22,7 @@ pub(super) async fn lanes(
     read: &LaneRead,
 ) -> Result<Vec<LanePage>, Fault> {
     let ranges = Vec::from_iter(&read.lanes);
-    let mut call = Statement::call(scope, "zctor_scan_lanes_1");
+    let mut call = Statement::call(scope, "zctor_scan_lanes_1").frequent();
     call.bind(&*read.kind)
         .column(&ranges, |range| range.lane.is_timer)
         .column(&ranges, |range| &*range.lane.to.key)

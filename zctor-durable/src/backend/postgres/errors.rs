@@ -130,6 +130,11 @@ impl Fault {
         Some(plain(error.message()))
     }
 
+    /// Returns true if a prepared statement is missing, or its name is taken, as behind a pooler.
+    pub(super) fn is_from_another_session(&self) -> bool {
+        matches!(self.rollback_code(), Some("26000" | "42P05"))
+    }
+
     pub(super) fn is_too_many_rows(&self) -> bool {
         self.rollback_code() == Some(TOO_MANY_ROWS)
     }

@@ -1,8 +1,8 @@
 //! A store in PostgreSQL, for any number of processes.
 //!
-//! A commit or a load is one statement, and so one transaction and one round trip. No call leaves anything
-//! in the session, so a pooler may run the next one on another connection. Most statements call the functions
-//! in `migrations/`, whose plans the server keeps.
+//! A commit or a load is one statement, and so one transaction and one round trip. Behind a pooler no call
+//! leaves anything in the session, so the next one may run on another connection. Most statements call the
+//! functions in `migrations/`, whose plans the server keeps.
 
 mod callers;
 mod chores;
@@ -27,7 +27,10 @@ mod node_keys;
 mod nodes;
 mod opening;
 mod pages;
+mod pipeline;
 mod pool;
+mod prepared;
+mod process_id;
 mod published;
 mod reads;
 pub(crate) mod schema;
@@ -37,6 +40,7 @@ mod store_row;
 mod support;
 pub(crate) mod tables;
 mod versions;
+mod window;
 mod writes;
 
 use std::future::ready;
@@ -57,6 +61,7 @@ pub(crate) use self::endpoint::{Password, Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
 use self::lineage::Lineage;
+use self::pipeline::Pipeline;
 use self::pool::{ConnectionUse, Pool};
 use self::statement::Scope;
 use super::batch::Batch;
@@ -80,6 +85,7 @@ use crate::time::WallTime;
 #[derive(Clone)]
 pub(crate) struct Postgres {
     thread: IoThread,
+    pipeline: Pipeline,
     shared: Arc<Shared>,
 }
 
@@ -149,7 +155,12 @@ impl Postgres {
         thread
             .run(async move { hosts::choose(&target).await })
             .await??;
-        Ok(Postgres { thread, shared })
+        let pipeline = Pipeline::start(thread.clone(), Arc::clone(&shared));
+        Ok(Postgres {
+            thread,
+            pipeline,
+            shared,
+        })
     }
 
     /// Connects, checks the database, and creates or migrates the store.
@@ -219,7 +230,7 @@ impl Postgres {
                     Err(fault) => Err(fault),
                 }
             };
-            turn.end(&result);
+            turn.end(result.as_ref().err());
             drop(thread);
             result
         });
@@ -285,10 +296,11 @@ impl Backend for Postgres {
                 error.with_kind(ErrorKind::Unstorable),
             ))));
         }
+        let is_one_statement = !batch.tables.iter().any(tables::statements::needs_check);
         let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
-        let done = self.run(Via::Own(ConnectionUse::Write), false, work);
+        let done = self.pipeline.send(work, is_one_statement);
         Box::pin(async move {
             let result = done.await.map_err(Failed::Unknown)?;
             let result = result.map(Erased::restore::<(Commit, Heads)>);
@@ -304,6 +316,10 @@ impl Backend for Postgres {
         })
     }
 
+    fn window(&self) -> usize {
+        self.pipeline.window()
+    }
+
     fn beat(&self, step: Step) -> Answer<bool> {
         self.ask(Via::Spare, "write to", move |connection, shared| {
             nodes::beat(connection, &shared.schema, step).boxed()
@@ -312,9 +328,13 @@ impl Backend for Postgres {
 
     fn fence(&self, node: NodeId) -> Answer<Fence> {
         // This read is never cancelled, because it decides the outcome of a commit.
-        self.ask(ConnectionUse::Write, "read", move |connection, shared| {
+        let work = erase::<Fence>(move |connection, shared| {
             nodes::fence(connection, &shared.schema, node).boxed()
-        })
+        });
+        Box::pin(
+            self.explained("read", self.pipeline.send(work, true))
+                .map_ok(Erased::restore),
+        )
     }
 
     fn last_lost_host(&self, kind: Arc<str>) -> Answer<Option<IdClock>> {

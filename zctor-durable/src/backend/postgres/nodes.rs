@@ -90,7 +90,7 @@ pub(super) async fn fence(
     node: NodeId,
 ) -> Result<Fence, Fault> {
     // Each query waits for this, so it calls one function that makes its own check.
-    let mut select = Statement::new(format!("SELECT {schema}.zctor_fence_2($1)"));
+    let mut select = Statement::new(format!("SELECT {schema}.zctor_fence_2($1)")).frequent();
     let row = connection.query_one(select.bind(node)).await?;
     Ok(match row.try_get::<_, Option<Vec<i64>>>(0)?.as_deref() {
         Some(&[number, revoked]) => Fence {

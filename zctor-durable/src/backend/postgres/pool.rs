@@ -272,13 +272,12 @@ impl Lease<'_> {
             .await
     }
 
-    /// Ends the turn, whose statements have had this result.
-    pub(super) fn end<T>(mut self, result: &Result<T, Fault>) {
+    /// Ends the turn, with the fault of its statements.
+    pub(super) fn end(mut self, fault: Option<&Fault>) {
         let Some((open, at, since)) = self.taken.take() else {
             return;
         };
         *self.last_duration = since.elapsed();
-        let fault = result.as_ref().err();
         let is_wrong_server = fault.is_some_and(Fault::is_from_wrong_server);
         if is_wrong_server {
             self.shared.target.try_last(open.connection.host());

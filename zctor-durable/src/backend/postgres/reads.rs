@@ -52,7 +52,7 @@ pub(super) async fn read(
             Read::ReceiptIds { of, from, limit } => pages.push((of, from, *limit)),
         }
     }
-    let mut call = Statement::call(scope, "zctor_read_2");
+    let mut call = Statement::call(scope, "zctor_read_2").frequent();
     call.column(&actors, |address| &*address.kind)
         .column(&actors, |address| &*address.key)
         .column(&receipts, |(address, _)| &*address.kind)

@@ -1,4 +1,4 @@
-//! [`Statement`]: SQL and its typed parameters, which take one round trip and no prepared statement.
+//! [`Statement`]: SQL and its typed parameters, which take one round trip.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -72,6 +72,8 @@ pub(super) struct Statement<'a> {
     /// The columns of a function that returns records, in parentheses.
     record: String,
     parameters: Vec<(Box<dyn ToSql + Send + Sync + 'a>, Type)>,
+    /// It is worth preparing, and its columns never change.
+    pub(super) is_frequent: bool,
     /// Limits each wait for the server, not the whole statement.
     pub(super) timeout: Duration,
 }
@@ -86,6 +88,7 @@ impl<'a> Statement<'a> {
             followers: String::new(),
             record: String::new(),
             parameters: Vec::new(),
+            is_frequent: false,
             timeout: TIMEOUT,
         }
     }
@@ -98,6 +101,11 @@ impl<'a> Statement<'a> {
         call.bind(scope.seen.map(|mark| mark.number));
         call.check_with(scope, "zctor_check_1");
         call
+    }
+
+    pub(super) fn frequent(mut self) -> Self {
+        self.is_frequent = true;
+        self
     }
 
     /// Marks a function that returns one value. The server then needs no table for its result.

@@ -50,7 +50,7 @@ pub(super) async fn commit(
             let cursors = &mut *lock(cursors);
             let mut heads = Heads::new();
             purge.from = WallTime(*from);
-            cursors.purge = purge;
+            cursors.purge.note(purge);
             for ((tell, (_, floor)), first) in firsts.into_iter().zip(floors).zip(found) {
                 let id = MessageId(*first);
                 cursors.firsts.insert(tell.lane.clone(), id);
@@ -68,7 +68,7 @@ pub(super) async fn commit(
         (false, ..) => Commit::Fenced(Fence::MISSING),
     };
     purge.from = row.try_get::<_, Option<WallTime>>(3)?.unwrap_or(purge.from);
-    lock(cursors).purge = purge;
+    lock(cursors).purge.note(purge);
     if commit == Commit::Applied {
         jobs.set_verdicts(&row)?;
     }
@@ -99,7 +99,7 @@ fn plain_call<'a>(
     purge: Purge,
     floors: &[(&'a Lane, MessageId)],
 ) -> Statement<'a> {
-    let mut call = Statement::call(scope, "zctor_commit_2").scalar();
+    let mut call = Statement::call(scope, "zctor_commit_2").scalar().frequent();
     jobs.precede(&mut call, scope);
     fence(&mut call, step);
     states(&mut call, batch);
@@ -121,7 +121,7 @@ fn full_call<'a>(
     jobs: &JobCalls<'a>,
     purge: Purge,
 ) -> Statement<'a> {
-    let mut call = Statement::call(scope, "zctor_commit_1");
+    let mut call = Statement::call(scope, "zctor_commit_1").frequent();
     if step.slack > 0 || !batch.failures.is_empty() {
         call.bind(step.node).bind(step.from).bind(step.slack);
         failures(&mut call, batch);
@@ -277,7 +277,7 @@ fn receipts<'a>(call: &mut Statement<'a>, batch: &'a Batch, purge: Purge) {
         .column(&put, |(_, receipt)| &*receipt.reply)
         .bind(purge.from)
         .bind(batch.now)
-        .bind(bigint(batch.receipts_to_purge()));
+        .bind(bigint(purge.limit));
 }
 
 fn failures<'a>(call: &mut Statement<'a>, batch: &'a Batch) {

@@ -92,6 +92,7 @@ impl<B: Backend + ?Sized> Node<'_, B> {
             slack: 0,
             to: CommitNumber(from + 1),
             clock: IdClock(self.session.clock.0 + 1_000),
+            follows: false,
         };
         self.backend
             .commit(step, Arc::new(Batch::new(writes.iter(), WallTime(now))))

@@ -65,6 +65,7 @@ fn join_begins_above_the_clock_of_each_node(join: JoinAs) {
         slack: 0,
         to: CommitNumber(1),
         clock,
+        follows: false,
     };
     ahead.wait(ahead.backend.commit(step, Default::default()));
     assert_eq!(join(3).session.clock, clock.next());
@@ -301,6 +302,7 @@ fn heartbeats_move_the_fence_only_within_the_slack_of_a_commit(join: JoinAs) {
         slack: 2,
         to: CommitNumber(4),
         clock: node.session.clock,
+        follows: false,
     };
     let beats = [(); 3].map(|()| node.wait(node.backend.beat(step)));
     assert_eq!(

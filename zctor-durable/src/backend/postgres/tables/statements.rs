@@ -104,13 +104,8 @@ pub(in crate::backend::postgres) async fn check_deletions(
     schema: &str,
     batch: &Batch,
 ) -> Result<(), Fault> {
-    for rows in &batch.tables {
-        let Table {
-            name, kind, view, ..
-        } = &*rows.table;
-        if view.is_some() || rows.deleted_ranges().next().is_none() {
-            continue;
-        }
+    for rows in batch.tables.iter().filter(|rows| needs_check(rows)) {
+        let Table { name, kind, .. } = &*rows.table;
         let is_futile = has_old_writer(&layout_for(rows), &oid_in(schema), "c.relkind = 'p'");
         let mut select = Statement::new(format!("SELECT {is_futile}"));
         if connection
@@ -126,6 +121,11 @@ pub(in crate::backend::postgres) async fn check_deletions(
         }
     }
     Ok(())
+}
+
+/// Returns true if [`check_deletions`] sends a statement for these rows.
+pub(in crate::backend::postgres) fn needs_check(rows: &TableBatch) -> bool {
+    rows.table.view.is_none() && rows.deleted_ranges().next().is_some()
 }
 
 /// Runs the call of a commit, and names the table if that is why it has failed.
