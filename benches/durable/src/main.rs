@@ -59,7 +59,7 @@ fn main() {
         ["old"] => threads().block_on(old_store::on_sqlite(Folder::new().path(), &options)),
         ["old", "postgres"] => threads().block_on(old_store::on_postgres(&options)),
         ["chores", ..] => threads().block_on(chores::measure(Folder::new().path(), &options)),
-        ["network"] => client().block_on(network::compare(&options)),
+        ["network", ..] => client().block_on(network::compare(&options)),
         ["workflows"] => client().block_on(workflows::compare(Folder::new().path(), &options)),
         ["jobs", ..] => threads().block_on(jobs::measure(Folder::new().path(), &options)),
         ["waiting"] => client().block_on(waiting::on_sqlite(Folder::new().path(), &options)),

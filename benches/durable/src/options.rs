@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--rounds N]
        zctor-durable-benches postgres [SERVER…] [--quick] [--rounds N] [--pool CONNECTIONS]
-       zctor-durable-benches network [--quick] [--rounds N]
+       zctor-durable-benches network [REQUEST…] [--quick] [--rounds N] [--millis N]
        zctor-durable-benches workflows [--quick] [--rounds N]
        zctor-durable-benches jobs [backlog] [latency] [depth] [pile] [zctor] [graphile] [apalis]
            [--quick] [--rounds N] [--jobs N] [--keys N] [--nodes N] [--millis N] [--concurrency N]

@@ -43,8 +43,8 @@ enum Work {
 
 /// Each has its name, its work, its clients, and the share of the statement's rate that is wanted at 1 ms.
 const ROWS: [(&str, Work, usize, Option<f64>); 11] = [
-    ("deposit", Work::Deposit, 1, Some(0.75)),
-    ("deposit", Work::Deposit, 16, Some(0.75)),
+    ("deposit", Work::Deposit, 1, Some(0.85)),
+    ("deposit", Work::Deposit, 16, Some(0.85)),
     ("deposit", Work::Deposit, 256, Some(2.0)),
     ("one key with 50,000 receipts", Work::Hot(0), 64, Some(4.0)),
     ("one key with 800,000 receipts", Work::Hot(1), 64, Some(4.0)),
@@ -86,7 +86,7 @@ struct Round {
 
 impl Contender {
     /// Without nodes, it starts the hand-written service.
-    async fn start(postgres: &Postgres, nodes: usize) -> Contender {
+    async fn start(postgres: &Postgres, nodes: usize, has_hot_keys: bool) -> Contender {
         let (url, delay) = (
             postgres.create_database(&format!("nodes {nodes}")),
             Delay::to(postgres.port()),
@@ -102,7 +102,7 @@ impl Contender {
                 .until_balanced(nodes)
                 .await;
         }
-        for (key, count) in HOT {
+        for (key, count) in HOT.into_iter().filter(|_| has_hot_keys) {
             let row = match nodes {
                 0 => format!("receipts SELECT {key}, md5(n::text)"),
                 _ => format!(
@@ -173,7 +173,7 @@ impl Contender {
     }
 
     /// Activates the keys, which stop after a while without a call.
-    async fn warm_up(&mut self) {
+    async fn warm_up(&mut self, has_hot_keys: bool) {
         self.delay.set(Duration::ZERO);
         // A hot key reads a page of its IDs with each round of calls.
         for (work, calls) in [
@@ -182,7 +182,7 @@ impl Contender {
             (Work::Hot(0), 4_000),
             (Work::Hot(1), 45_000),
         ] {
-            let is_paged = self.tables.is_some() || !matches!(work, Work::Hot(_));
+            let is_paged = has_hot_keys && self.tables.is_some() || !matches!(work, Work::Hot(_));
             let end = self.requests.load(Relaxed) + calls;
             while is_paged && self.requests.load(Relaxed) < end {
                 self.measure(work, 64, TIME / 4, 0).await;
@@ -217,21 +217,30 @@ impl Work {
 
 pub async fn compare(options: &Options) {
     let (postgres, rounds) = (Postgres::start(), options.rounds_or(3));
+    let names = options.parts(&ROWS.map(|row| row.0), &[]);
+    let has_hot_keys = ROWS
+        .iter()
+        .any(|row| matches!(row.1, Work::Hot(_)) && names.contains(&row.0));
     let mut contenders = Vec::new();
     for nodes in [0, 1, 3] {
-        contenders.push(Contender::start(&postgres, nodes).await);
+        contenders.push(Contender::start(&postgres, nodes, has_hot_keys).await);
     }
     let millis: &[u64] = if options.is_quick { &[1] } else { &[1, 0, 5] };
+    let millis = if options.millis.is_some() {
+        options.millis.as_slice()
+    } else {
+        millis
+    };
     for millis in millis {
         println!(
             "\n{millis} ms away: calls/s (divided by the statement's); statements and commits for each call\n"
         );
         println!("| request | clients | statement | zctor | zctor on 3 nodes | wanted |");
         for contender in &mut contenders {
-            contender.warm_up().await;
+            contender.warm_up(has_hot_keys).await;
             contender.delay.set(Duration::from_millis(*millis));
         }
-        for (name, work, clients, wanted) in ROWS {
+        for (name, work, clients, wanted) in ROWS.into_iter().filter(|row| names.contains(&row.0)) {
             let mut results = [const { Vec::new() }; 3];
             for round in 0..rounds {
                 for (contender, results) in contenders.iter_mut().zip(&mut results) {

@@ -2,14 +2,17 @@
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
 /// A sleep of a thread lasts about so much longer than it should.
 const OVERSLEEP: Duration = Duration::from_micros(50);
+
+/// The start of the message ReadyForQuery.
+const READY: &[u8] = b"Z\0\0\0\x05";
 
 #[derive(Default)]
 pub struct Delay {
@@ -32,9 +35,8 @@ impl Delay {
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
                 let server = TcpStream::connect(("127.0.0.1", target)).unwrap();
-                let is_asking = Arc::new(AtomicBool::new(false));
-                shared.relay(&client, &server, &is_asking, true);
-                shared.relay(&server, &client, &is_asking, false);
+                shared.relay(&client, &server, true);
+                shared.relay(&server, &client, false);
             }
         });
         delay
@@ -51,27 +53,24 @@ impl Delay {
             .store(one_way.as_micros() as u64, Relaxed);
     }
 
-    /// Returns how often a client has sent something after an answer. That is once for each statement.
+    /// Returns how often the server has ended an answer. That is once for each statement, even if they overlap.
     pub fn round_trips(&self) -> u64 {
         self.round_trips.load(Relaxed)
     }
 
-    fn relay(
-        self: &Arc<Self>,
-        from: &TcpStream,
-        to: &TcpStream,
-        is_asking: &Arc<AtomicBool>,
-        is_request: bool,
-    ) {
+    fn relay(self: &Arc<Self>, from: &TcpStream, to: &TcpStream, is_request: bool) {
         let (mut from, mut to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
         to.set_nodelay(true).unwrap();
-        let (delay, is_asking) = (Arc::clone(self), Arc::clone(is_asking));
+        let delay = Arc::clone(self);
         let (sender, chunks) = mpsc::channel();
         thread::spawn(move || {
             let mut buffer = vec![0; 1 << 16];
             while let Ok(length @ 1..) = from.read(&mut buffer) {
-                if !is_asking.swap(is_request, Relaxed) && is_request {
-                    delay.round_trips.fetch_add(1, Relaxed);
+                if !is_request {
+                    let ends = buffer[..length]
+                        .windows(READY.len())
+                        .filter(|it| *it == READY);
+                    delay.round_trips.fetch_add(ends.count() as u64, Relaxed);
                 }
                 let one_way = Duration::from_micros(delay.one_way_micros.load(Relaxed));
                 let _ = sender.send((Instant::now() + one_way, buffer[..length].to_vec()));
