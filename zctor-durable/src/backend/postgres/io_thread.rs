@@ -1,14 +1,20 @@
 //! The thread on which tokio waits for the sockets of one store, whatever executor the system has.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
+use tokio::time::timeout;
 
+use super::roaming;
 use crate::backend::erased::Erased;
 use crate::error::StoreError;
+
+/// A timer that another thread sets wakes this one if it is the earliest. A statement's timeout is longer than this.
+const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
 /// A tokio runtime on a dedicated thread, which ends when the last clone is dropped.
 #[derive(Clone)]
@@ -20,13 +26,15 @@ pub(super) struct IoThread {
 impl IoThread {
     pub(super) async fn start() -> Result<IoThread, StoreError> {
         const FAILED: &str = "cannot start the thread of the store's connections";
-        let (running, stopped) = oneshot::channel();
+        let (running, mut stopped) = oneshot::channel();
         let (report, started) = oneshot::channel();
         // The caller may be a task of tokio, where dropping a runtime panics.
         let run = move || match Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => {
                 let _ = report.send(Ok(runtime.handle().clone()));
-                let _ = runtime.block_on(stopped);
+                runtime.block_on(async {
+                    while timeout(LONGEST_SLEEP, &mut stopped).await.is_err() {}
+                });
                 runtime.shutdown_background();
             }
             Err(error) => drop(report.send(Err(error))),
@@ -39,6 +47,12 @@ impl IoThread {
             handle: handle.map_err(failed)?,
             _running: Arc::new(running),
         })
+    }
+
+    /// Calls `wake`, and polls on the current thread the [roaming] tasks that it wakes.
+    pub(super) fn run_here(&self, wake: impl FnOnce()) {
+        let _context = self.handle.enter();
+        roaming::run_here(wake);
     }
 
     /// Starts `work` on the thread. Dropping the returned future does not cancel the work, because

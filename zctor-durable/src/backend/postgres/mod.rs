@@ -33,6 +33,7 @@ mod prepared;
 mod process_id;
 mod published;
 mod reads;
+mod roaming;
 pub(crate) mod schema;
 mod slots;
 mod statement;
@@ -81,6 +82,10 @@ use super::{Answer, Backend, Commit, Failed, Fence, Found, Heads, Read, Step, Su
 use crate::error::{ErrorKind, StoreError};
 use crate::ids::{IdClock, MessageId, NodeId, ProcessId};
 use crate::time::WallTime;
+
+/// A larger batch is encoded on the I/O thread, so that the committer can continue meanwhile.
+const SMALL_ROWS: usize = 64;
+const SMALL_BYTES: usize = 32 << 10;
 
 #[derive(Clone)]
 pub(crate) struct Postgres {
@@ -296,11 +301,12 @@ impl Backend for Postgres {
                 error.with_kind(ErrorKind::Unstorable),
             ))));
         }
+        let is_small = batch.rows() <= SMALL_ROWS && batch.bytes() <= SMALL_BYTES;
         let is_one_statement = !batch.tables.iter().any(tables::statements::needs_check);
         let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
-        let done = self.pipeline.send(work, is_one_statement);
+        let done = self.pipeline.send(work, is_one_statement, is_small);
         Box::pin(async move {
             let result = done.await.map_err(Failed::Unknown)?;
             let result = result.map(Erased::restore::<(Commit, Heads)>);
@@ -332,7 +338,7 @@ impl Backend for Postgres {
             nodes::fence(connection, &shared.schema, node).boxed()
         });
         Box::pin(
-            self.explained("read", self.pipeline.send(work, true))
+            self.explained("read", self.pipeline.send(work, true, true))
                 .map_ok(Erased::restore),
         )
     }

@@ -21,7 +21,7 @@ use super::errors::Fault;
 use super::io_thread::IoThread;
 use super::pool::ConnectionUse;
 use super::window::Window;
-use super::{Call, Shared};
+use super::{Call, Shared, roaming};
 use crate::backend::Answer;
 use crate::backend::erased::Erased;
 use crate::error::StoreError;
@@ -61,7 +61,7 @@ impl Pipeline {
             window: Window::default(),
             size: Arc::clone(&size),
         };
-        drop(thread.run(driver.run(shared)));
+        drop(thread.run(roaming::task(driver.run(shared).boxed())));
         Pipeline {
             thread,
             requests: sender,
@@ -74,13 +74,25 @@ impl Pipeline {
     }
 
     /// Runs `work`, and never cancels it once it has begun. The outer error is a panic.
-    pub(super) fn send(&self, work: Call, is_one_statement: bool) -> Answer<Result<Erased, Fault>> {
+    pub(super) fn send(
+        &self,
+        work: Call,
+        is_one_statement: bool,
+        is_small: bool,
+    ) -> Answer<Result<Erased, Fault>> {
         let (caller, answer) = oneshot::channel();
-        drop(self.requests.send(Request {
-            work,
-            is_one_statement,
-            caller,
-        }));
+        let send = || {
+            drop(self.requests.send(Request {
+                work,
+                is_one_statement,
+                caller,
+            }))
+        };
+        if is_small {
+            self.thread.run_here(send);
+        } else {
+            send();
+        }
         let thread = self.thread.clone();
         Box::pin(async move {
             let answer = answer.await;

@@ -22,8 +22,8 @@ use super::cancel::Canceller;
 use super::failure::{LoginFailure, LoginFailures};
 use super::server::Server;
 use super::tls::{Mode, Tls};
-use crate::backend::postgres::io_thread;
 use crate::backend::postgres::statement::is_writable;
+use crate::backend::postgres::{io_thread, roaming};
 
 type Stream = <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream;
 
@@ -54,7 +54,7 @@ impl Login {
         on_notice: impl Fn(DbError) + Send + 'static,
     ) -> (Client, AbortHandle, Box<Canceller>) {
         let mut connection = self.connection;
-        let task = io_thread::spawn(async move {
+        let messages = Box::pin(async move {
             // After an error, the client's calls fail because the connection is dropped.
             while let Some(Ok(message)) = poll_fn(|cx| connection.poll_message(cx)).await {
                 if let AsyncMessage::Notice(notice) = message {
@@ -62,6 +62,7 @@ impl Login {
                 }
             }
         });
+        let task = io_thread::spawn(roaming::task(messages));
         (self.client, task, self.canceller)
     }
 }
