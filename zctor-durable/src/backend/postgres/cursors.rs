@@ -56,7 +56,8 @@ impl Purges {
         self.from = expiries.fold(self.from, WallTime::min);
         self.owed += batch.receipts_to_purge();
         let is_due = self.owed >= PURGE_ROWS || age(self.from) >= PURGE_PAUSE;
-        let limit = if is_due {
+        // A lock on the receipts must not delay a commit that has none, such as a heartbeat.
+        let limit = if is_due && !batch.receipts.is_empty() {
             std::mem::take(&mut self.owed)
         } else {
             0

@@ -110,12 +110,29 @@ fn purge_skips_locked_receipts_and_finds_them_in_its_next_round() {
     node.write(&[receipt("a", "locked", 1), receipt("a", "free", 2)]);
     let purge = format!("DELETE FROM {schema}.zctor_receipts WHERE id = 'locked'");
     let frozen = Frozen::after(&SERVER, &purge);
-    node.commit(1, 5, &[receipt("a", "new", i64::MAX)]);
+    node.commit(1, 500, &[receipt("a", "new", i64::MAX)]);
     assert!(frozen.runs("ROLLBACK"));
-    node.commit(2, 6, &[receipt("a", "new", i64::MAX)]);
+    node.commit(2, 1_000, &[receipt("a", "new", i64::MAX)]);
     assert!(node.has_receipt("a", "locked") && !node.has_receipt("a", "free"));
     node.commit(3, 60_000, &[receipt("a", "new", i64::MAX)]);
     assert!(!node.has_receipt("a", "locked"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn commit_without_receipts_does_not_wait_for_a_postponed_purge() {
+    let (schema, url) = new_store();
+    let node = join(&url, 1);
+    node.write(&[receipt("a", "first", i64::MAX)]);
+    node.write(&[receipt("a", "second", i64::MAX)]);
+    let _frozen = Frozen::after(
+        &SERVER,
+        &format!("LOCK {schema}.zctor_receipts IN EXCLUSIVE MODE"),
+    );
+    assert_eq!(
+        node.commit(2, 500, &[state("K", "a", "1")]),
+        Commit::Applied
+    );
 }
 
 #[test]
