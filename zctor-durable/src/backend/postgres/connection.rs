@@ -23,7 +23,7 @@ use super::endpoint::Canceller;
 use super::errors::{Fault, is_about_cancelled_wait};
 use super::prepared::Prepared;
 use super::statement::{Statement, TIMEOUT, is_writable};
-use super::{Target, io_thread, process_id};
+use super::{Target, io_thread, poolers};
 use crate::error::StoreError;
 
 /// The time for which a cancel request delays the next call. It is short, because the server may be gone.
@@ -161,7 +161,12 @@ impl Connection {
         Ok(self.query_one(&is_writable()).await?.try_get(0)?)
     }
 
-    async fn within<T>(
+    pub(super) fn client(&self) -> &Client {
+        &self.session.client
+    }
+
+    /// Waits for a step of the client, until the server has been silent for `limit`.
+    pub(super) async fn within<T>(
         &self,
         limit: Duration,
         step: impl Future<Output = Result<T, Error>>,
@@ -259,15 +264,11 @@ impl Connection {
     async fn prepare(&self, sql: String, types: &[Type]) -> Result<(), Fault> {
         let client = &self.session.client;
         if *lock(&self.reach) == Reach::Unknown {
-            let process = self
-                .query_one(&Statement::new("SELECT pg_backend_pid()"))
-                .await?;
-            let is_direct = process_id::announced(client).await == Some(process.try_get(0)?);
-            *lock(&self.reach) = if is_direct {
-                Reach::Direct
-            } else {
-                Reach::Pooled
-            };
+            // If the check fails, the connection stays on the safe side, and does not repeat the error.
+            *lock(&self.reach) = Reach::Pooled;
+            if poolers::is_direct(self).await? {
+                *lock(&self.reach) = Reach::Direct;
+            }
         }
         if self.is_direct() {
             let prepared = self

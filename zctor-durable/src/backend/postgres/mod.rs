@@ -29,6 +29,7 @@ mod opening;
 mod pages;
 mod pipeline;
 mod pool;
+mod poolers;
 mod prepared;
 mod process_id;
 mod published;

@@ -1,6 +1,6 @@
 //! Finds the process ID that a login was given for its cancel requests.
 //!
-//! A pooler makes that ID up, so it shows whether the connection has a server process to itself. tokio-postgres
+//! Most poolers make that ID up, so it shows whether the connection has a server process to itself. tokio-postgres
 //! reveals it only in a cancel request, so this lets it write one into memory.
 
 use std::convert::Infallible;
