@@ -1,6 +1,7 @@
 //! A TCP proxy in front of a loopback port, with the faults of a network.
 
 mod cuts;
+mod wire;
 
 use std::io::{self, Read};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -10,6 +11,7 @@ use std::time::Duration;
 
 pub use self::cuts::Cut;
 use self::cuts::{Flow, Relay};
+pub use self::wire::Counts;
 use crate::port::loopback;
 
 /// The connections that a fault strikes.
@@ -35,6 +37,7 @@ pub struct Proxy {
 struct Shared {
     port: u16,
     target: u16,
+    is_wire: bool,
     /// Each link needs this lock to forward, so slow work under it is a black hole for all of them.
     state: Mutex<State>,
     /// Wakes the links in a black hole.
@@ -50,6 +53,7 @@ struct State {
     /// The bytes per second that each connection may send to the server.
     upload_rate: Option<u32>,
     latency: Duration,
+    counts: Counts,
     accepted: u64,
     is_dropped: bool,
 }
@@ -66,10 +70,23 @@ struct Link {
 impl Proxy {
     /// Starts a proxy for the loopback port `target`.
     pub fn to(target: u16) -> Proxy {
+        Proxy::start(target, false)
+    }
+
+    /// Starts a proxy that counts the messages of PostgreSQL's clients, which need `sslmode=disable`.
+    ///
+    /// Its delay holds several requests at a time. [`Proxy::cut_next`] waits until two of them have the marker,
+    /// and cuts all of them as one request. It does not limit uploads.
+    pub fn to_postgres(target: u16) -> Proxy {
+        Proxy::start(target, true)
+    }
+
+    fn start(target: u16, is_wire: bool) -> Proxy {
         let listener = TcpListener::bind(loopback(0)).unwrap();
         let shared = Arc::new(Shared {
             port: listener.local_addr().unwrap().port(),
             target,
+            is_wire,
             state: Mutex::default(),
             changed: Condvar::new(),
         });
@@ -80,6 +97,15 @@ impl Proxy {
 
     pub fn port(&self) -> u16 {
         self.shared.port
+    }
+
+    pub fn counts(&self) -> Counts {
+        self.shared.lock().counts
+    }
+
+    /// Returns the counts, and resets them.
+    pub fn take_counts(&self) -> Counts {
+        std::mem::take(&mut self.shared.lock().counts)
     }
 
     /// Closes the open connections. New ones work.
@@ -198,6 +224,10 @@ impl Shared {
         drop(state);
         client.set_nodelay(true)?;
         server.set_nodelay(true)?;
+        if self.is_wire {
+            self.serve_wire(number, client, &server);
+            return Ok(());
+        }
         let relay = Relay::new(client, &server);
         thread::scope(|scope| {
             scope.spawn(|| {

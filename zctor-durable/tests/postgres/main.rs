@@ -22,6 +22,7 @@ mod node_limit;
 mod notebook;
 mod outages;
 mod passwords;
+mod pipeline;
 mod program;
 mod refusals;
 mod repairs;

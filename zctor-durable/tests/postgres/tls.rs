@@ -318,3 +318,14 @@ fn provider_without_ciphers_fails_require_and_leaves_prefer_encrypted() {
         connects(&db.url("db.test", "sslmode=prefer"));
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn warm_lone_call_with_tls_is_one_prepared_statement() {
+    within(10, || {
+        let db = Secured::start(ONLY_TLS);
+        let node = Node::start(db.url("db.test", "sslmode=require"));
+        crate::pipeline::assert_lone_calls_are_small(&db.server, &node);
+        node.stop();
+    });
+}

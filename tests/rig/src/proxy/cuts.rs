@@ -2,6 +2,8 @@
 
 use std::io::{self, Write};
 use std::net::{Shutdown, TcpStream};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Mutex, OnceLock};
 use std::thread;
 use std::time::Duration;
@@ -39,6 +41,7 @@ pub(super) struct Relay<'a> {
     client: &'a TcpStream,
     server: &'a TcpStream,
     cut: OnceLock<Cut>,
+    has_sent_late: AtomicBool,
     lost_answer: Mutex<Vec<u8>>,
 }
 
@@ -48,6 +51,7 @@ impl<'a> Relay<'a> {
             client,
             server,
             cut: OnceLock::new(),
+            has_sent_late: AtomicBool::new(false),
             lost_answer: Mutex::default(),
         }
     }
@@ -74,6 +78,7 @@ impl<'a> Relay<'a> {
                 // later ones.
                 self.client.shutdown(Shutdown::Both)?;
                 thread::sleep(Duration::from_millis(500));
+                self.has_sent_late.store(true, SeqCst);
                 server.write_all(bytes).map(|()| Flow::Stop)
             }
             Some(Cut::After | Cut::Silent) | None => {
@@ -91,6 +96,8 @@ impl<'a> Relay<'a> {
         answer.extend(bytes);
         Ok(match cut {
             _ if !answer[..answer.len() - 1].ends_with(READY) => Flow::Continue,
+            // The answer to an earlier request must not close the link before the late one arrives.
+            Cut::Late if !self.has_sent_late.load(SeqCst) => Flow::Continue,
             Cut::Silent => Flow::Stop,
             _ => Flow::Close,
         })
