@@ -152,7 +152,8 @@ pub(crate) struct Step {
     pub(crate) to: CommitNumber,
     /// Stored in the fence row, for the node that takes over.
     pub(crate) clock: IdClock,
-    /// True if earlier commits are in flight, so that the fence may not have reached `from` yet.
+    /// True if earlier commits are in flight, so that the fence may not have reached `from` yet. The answer
+    /// `Fenced` then says only that this attempt was not applied.
     pub(crate) follows: bool,
 }
 

@@ -38,14 +38,14 @@ impl Seen {
 
     pub(crate) fn answered(&self, step: Step, commit: Commit) {
         let (mut seen, node) = (lock(&self.0), step.node);
+        // The answer to a later commit may have come first.
+        let known = seen.filter(|it| it.node == node).map(|it| it.number);
         let number = match commit {
-            // The answer to a later commit may have come first.
-            Commit::Applied => seen
-                .filter(|it| it.node == node)
-                .map(|it| it.number)
-                .max(Some(step.to)),
+            Commit::Applied => known.max(Some(step.to)),
             Commit::Fenced(_) if step.follows => return,
             Commit::Fenced(Fence::MISSING) => None,
+            Commit::Fenced(fence) if fence.number >= step.from => known.max(Some(fence.number)),
+            // The database has gone back in time.
             Commit::Fenced(fence) => Some(fence.number),
         };
         *seen = number.map(|number| Mark { node, number });

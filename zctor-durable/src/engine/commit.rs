@@ -165,7 +165,9 @@ impl<'a> Committer<'a> {
         let result = self.fencing.land(flight).await;
         if !matches!(result, BatchResult::Stored(_)) {
             // A follower of an empty batch can land all the same. It checks the fence too, so it decides for both.
+            // Reads alone must not pass their queries on, or in an outage a stream of queries would never fail.
             if batch.is_empty()
+                && self.groups.iter().any(|it| !it.flight.batch.is_empty())
                 && let Some(next) = self.groups.front_mut()
             {
                 next.size += size;

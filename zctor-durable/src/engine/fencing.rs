@@ -184,6 +184,9 @@ impl Fencing {
     /// A process that was replaced has old states in memory. If the fence is still ours after a
     /// query has run, no other process had written before it.
     async fn check_fence(&mut self) -> BatchResult {
+        if let Some(error) = self.term.end.get() {
+            return BatchResult::Lost(Lost::Aborted(error.clone()));
+        }
         match self.engine.backend.fence(self.term.node).await {
             Ok(fence) if self.is_own(fence) => BatchResult::Stored(Heads::new()),
             Ok(fence) => BatchResult::Lost(Lost::Aborted(self.give_up(fence))),
@@ -254,6 +257,9 @@ impl Fencing {
             let begun = self.engine.system.now();
             let result = if let Some(answer) = first.take() {
                 answer
+            } else if !is_in_doubt && let Some(error) = self.term.end.get() {
+                // A former primary would still accept the batch.
+                return BatchResult::Lost(Lost::Aborted(error.clone()));
             } else {
                 self.is_recovering = true;
                 self.attempt(step, &batch, needs_beats && !is_in_doubt)

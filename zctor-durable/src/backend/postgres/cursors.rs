@@ -76,3 +76,28 @@ impl Purges {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::records::{Address, Receipt, Write};
+
+    #[test]
+    fn small_commits_share_a_purge_with_the_sum_of_their_limits() {
+        let receipt = Receipt {
+            digest: 0,
+            reply: [].into(),
+            expires: WallTime::MAX,
+        };
+        let writes = [Write::Receipt(Address::new("K", "a"), "id".into(), receipt)];
+        let mut purges = Purges::default();
+        let mut limit_at = |now| {
+            let from = WallTime(now);
+            let purge = purges.next(&Batch::new(writes.iter(), from));
+            purges.note(Purge { from, ..purge });
+            purge.limit
+        };
+        assert_eq!([0, 1, 99, 100].map(&mut limit_at), [18, 0, 0, 3 * 18]);
+        assert_eq!([100; 29].map(limit_at)[27..], [0, 29 * 18]);
+    }
+}

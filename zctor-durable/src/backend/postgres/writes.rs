@@ -17,12 +17,17 @@ use super::jobs::changes::JobCalls;
 use super::statement::{Scope, Statement, bigint, escape};
 use super::tables::statements::{add_to_commit, check_deletions, run_commit};
 use crate::backend::batch::Batch;
+use crate::backend::jobs::change::Action;
 use crate::backend::records::Lane;
 use crate::backend::roster::Change;
+use crate::backend::seen::Mark;
 use crate::backend::{Commit, Fence, Head, Heads, Step};
 use crate::format::json::shard_of;
 use crate::ids::{MessageId, NodeId};
 use crate::time::WallTime;
+
+/// The answer to a follower that has not found its number. It is sent again, so it needs no true fence.
+const TOO_EARLY: (Commit, Heads) = (Commit::Fenced(Fence::MISSING), Heads::new());
 
 pub(super) async fn commit(
     connection: &Connection,
@@ -31,8 +36,38 @@ pub(super) async fn commit(
     batch: &Batch,
     cursors: &Mutex<Cursors>,
 ) -> Result<(Commit, Heads), Fault> {
+    match attempt(connection, schema, step, batch, cursors).await {
+        // If the server is really the wrong one, the next attempt shows that.
+        Err(fault) if step.follows && fault.is_from_wrong_server() => Ok(TOO_EARLY),
+        answer => answer,
+    }
+}
+
+/// Returns the commit that the server must have before the call begins.
+///
+/// The functions that precede a commit do nothing unless the fence is at `from`. If an earlier batch on another
+/// connection took the fence there just after them, a follower would be stored without their rows and checks.
+fn base(step: Step, batch: &Batch) -> Option<Mark> {
+    let withdraws = || {
+        batch
+            .jobs
+            .iter()
+            .any(|job| matches!(job.action, Action::Withdraw { .. }))
+    };
+    let (node, number) = (step.node, step.from);
+    (step.follows && (!is_plain(batch) || withdraws())).then_some(Mark { node, number })
+}
+
+async fn attempt(
+    connection: &Connection,
+    schema: &str,
+    step: Step,
+    batch: &Batch,
+    cursors: &Mutex<Cursors>,
+) -> Result<(Commit, Heads), Fault> {
     check_deletions(connection, schema, batch).await?;
-    let scope = Scope { schema, seen: None };
+    let seen = base(step, batch);
+    let scope = Scope { schema, seen };
     let mut purge = lock(cursors).purge.next(batch);
     let jobs = JobCalls::new(step, batch);
     if step.slack == 0 && is_plain(batch) {
@@ -58,6 +93,8 @@ pub(super) async fn commit(
                 heads.extend((id == tell.id).then_some(Head { id, after }));
             }
             return Ok((Commit::Applied, heads));
+        } else if step.follows {
+            return Ok(TOO_EARLY);
         }
     }
     let call = full_call(scope, step, batch, &jobs, purge);

@@ -106,11 +106,14 @@ fn commit_with_a_receipt_purges_some_expired_ones_and_no_other(join: Join) {
         let read = |id: &i64| node.read(Read::Receipt(at("K", "a"), id.to_string().into()));
         Vec::from_iter((1..=30).filter(|id| matches!(read(id), Found::Receipt(Some(_)))))
     };
-    node.write(&Vec::from_iter((1..=30).map(|id| put(id, WallTime(id)))));
-    node.write(&[put(1, WallTime(1_000))]);
-    node.commit(2, 25, &[put(100, WallTime(1_000))]);
+    // On PostgreSQL, commits within 100 ms would share a purge.
+    node.write(&Vec::from_iter(
+        (1..=30).map(|id| put(id, WallTime(id * 200))),
+    ));
+    node.commit(1, 100, &[put(1, WallTime(9_000))]);
+    node.commit(2, 5_000, &[put(100, WallTime(9_000))]);
     assert_eq!(first(), Vec::from_iter([1].into_iter().chain(20..=30)));
-    node.commit(3, 25, &[put(101, WallTime(1_000))]);
+    node.commit(3, 5_000, &[put(101, WallTime(9_000))]);
     assert_eq!(first(), [1, 26, 27, 28, 29, 30]);
 }
 

@@ -53,8 +53,12 @@ fn partitioned_receipts_are_refused_until_the_migration_and_then_only_expired_on
     // A deletion takes the other of the two functions.
     for write in [state("K", "a", "1"), Write::State(at("K", "a"), None)] {
         SERVER.sql(&format!("TRUNCATE {name}.zctor_receipts"));
-        node.write(&[receipt("old", "r", 5), receipt("live", "r", 99)]);
-        node.commit(node.fence().number.0, 9, &[write, receipt("new", "r", 99)]);
+        node.write(&[receipt("old", "r", 5), receipt("live", "r", 999)]);
+        node.commit(
+            node.fence().number.0,
+            500,
+            &[write, receipt("new", "r", 999)],
+        );
         let kept = ["old", "live", "new"].map(|key| node.has_receipt(key, "r"));
         assert_eq!(kept, [false, true, true]);
     }

@@ -3,10 +3,13 @@
 use std::thread;
 
 use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store};
+use crate::backend::batch::Batch;
+use crate::backend::records::Write;
 use crate::backend::roster::Change;
-use crate::backend::tests::rig::{block_on, claim, receipt, state};
-use crate::backend::{Commit, Failed};
+use crate::backend::tests::rig::{block_on, claim, receipt, state, tell};
+use crate::backend::{Backend, Commit, Failed, Step};
 use crate::ids::{CommitNumber, NodeId};
+use crate::time::WallTime;
 
 fn lock_fence(schema: &str, node: NodeId) -> Frozen {
     let raise = format!(
@@ -69,6 +72,38 @@ fn node_ends_its_own_attempt_that_was_cut_off() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn follower_whose_base_lands_during_its_statement_skips_no_check() {
+    let (schema, url) = new_store();
+    let node = join(&url, 1);
+    // The lock lets the checks run, and stops the follower before it raises the fence.
+    let raise = format!(
+        "LOCK {schema}.zctor_nodes IN SHARE MODE; UPDATE {schema}.zctor_nodes SET commit_number = 1"
+    );
+    let base = Frozen::after(&SERVER, &raise);
+    let step = Step {
+        node: node.session.node,
+        from: CommitNumber(1),
+        slack: 0,
+        to: CommitNumber(2),
+        clock: node.session.clock,
+        follows: true,
+    };
+    let missing = [Write::Handled(tell("K", "a", "", 1).slot())];
+    let answer = node
+        .backend
+        .commit(step, Batch::new(missing.iter(), WallTime(0)).into());
+    let follower = thread::spawn(|| block_on(answer));
+    let waits = format!(
+        "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = '{schema}.zctor_nodes'::regclass"
+    );
+    eventually(|| follower.is_finished() || SERVER.sql(&waits) == "1");
+    assert!(base.runs("COMMIT"));
+    let answer = follower.join().unwrap();
+    assert!(matches!(answer, Ok((Commit::Fenced(_), _))), "{answer:?}");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn join_ends_a_frozen_join() {
     let (schema, url) = new_store();
     join(&url, 1);
@@ -110,9 +145,9 @@ fn purge_skips_locked_receipts_and_finds_them_in_its_next_round() {
     node.write(&[receipt("a", "locked", 1), receipt("a", "free", 2)]);
     let purge = format!("DELETE FROM {schema}.zctor_receipts WHERE id = 'locked'");
     let frozen = Frozen::after(&SERVER, &purge);
-    node.commit(1, 5, &[receipt("a", "new", i64::MAX)]);
+    node.commit(1, 500, &[receipt("a", "new", i64::MAX)]);
     assert!(frozen.runs("ROLLBACK"));
-    node.commit(2, 6, &[receipt("a", "new", i64::MAX)]);
+    node.commit(2, 600, &[receipt("a", "new", i64::MAX)]);
     assert!(node.has_receipt("a", "locked") && !node.has_receipt("a", "free"));
     node.commit(3, 60_000, &[receipt("a", "new", i64::MAX)]);
     assert!(!node.has_receipt("a", "locked"));
