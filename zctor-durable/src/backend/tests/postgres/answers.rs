@@ -63,7 +63,12 @@ fn each_read_fails_on_a_server_that_lacks_the_last_commit() {
 fn row_security_on_any_table_fails_each_call() {
     let (schema, node) = node_of_a_service();
     let tables = format!("SELECT tablename FROM pg_tables WHERE schemaname = '{schema}'");
-    for table in SERVER.sql(&tables).lines() {
+    // Only the read of the nodes' keys checks their table, so that commits do not pay for it.
+    for table in SERVER
+        .sql(&tables)
+        .lines()
+        .filter(|it| *it != "zctor_node_keys")
+    {
         SERVER.sql(&format!(
             "ALTER TABLE {schema}.{table} ENABLE ROW LEVEL SECURITY"
         ));
