@@ -18,6 +18,8 @@ pub(crate) mod queue;
 pub(crate) mod reader;
 pub(crate) mod shared;
 pub(crate) mod tenure;
+#[cfg(test)]
+mod tests;
 #[cfg_attr(not(feature = "tracing"), path = "no_traces.rs")]
 pub(crate) mod traces;
 pub(crate) mod transaction;

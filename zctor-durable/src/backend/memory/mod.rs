@@ -86,6 +86,18 @@ pub(crate) struct Memory {
     /// Set for a node of a shared store.
     audit: Option<Arc<Audit>>,
     seen: Arc<Seen>,
+    /// Takes over the calls that concern the fence.
+    #[cfg(test)]
+    pub(crate) network: Option<Arc<dyn Network>>,
+}
+
+/// A test's own way to the database, with harsher faults.
+#[cfg(test)]
+pub(crate) trait Network: Send + Sync {
+    fn commit(self: Arc<Self>, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed>;
+    fn beat(self: Arc<Self>, step: Step) -> Answer<bool>;
+    fn fence(self: Arc<Self>, node: NodeId) -> Answer<Fence>;
+    fn window(&self) -> usize;
 }
 
 /// A read that meets one of the last three goes to the standby.
@@ -111,6 +123,8 @@ impl Memory {
             name: String::new(),
             audit: None,
             seen: Arc::default(),
+            #[cfg(test)]
+            network: None,
         }
     }
 
@@ -241,6 +255,10 @@ fn on_purpose() -> StoreError {
 
 impl Backend for Memory {
     fn commit(&self, step: Step, batch: Arc<Batch>) -> Answer<(Commit, Heads), Failed> {
+        #[cfg(test)]
+        if let Some(network) = self.network.clone() {
+            return network.commit(step, batch);
+        }
         let audit = self.audit.clone();
         let seen = Arc::clone(&self.seen);
         let answered = Arc::clone(&batch);
@@ -270,14 +288,26 @@ impl Backend for Memory {
     }
 
     fn window(&self) -> usize {
+        #[cfg(test)]
+        if let Some(network) = self.network.clone() {
+            return network.window();
+        }
         if self.name.is_empty() { 1 } else { 3 }
     }
 
     fn beat(&self, step: Step) -> Answer<bool> {
+        #[cfg(test)]
+        if let Some(network) = self.network.clone() {
+            return network.beat(step);
+        }
         self.on_primary(move |rows| rows.nodes.beat(step))
     }
 
     fn fence(&self, node: NodeId) -> Answer<Fence> {
+        #[cfg(test)]
+        if let Some(network) = self.network.clone() {
+            return network.fence(node);
+        }
         self.on_primary(move |rows| rows.nodes.fence(node))
     }
 
