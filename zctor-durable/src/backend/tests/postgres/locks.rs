@@ -3,10 +3,13 @@
 use std::thread;
 
 use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store};
+use crate::backend::batch::Batch;
+use crate::backend::records::Write;
 use crate::backend::roster::Change;
-use crate::backend::tests::rig::{block_on, claim, receipt, state};
-use crate::backend::{Commit, Failed};
+use crate::backend::tests::rig::{block_on, claim, receipt, state, tell};
+use crate::backend::{Backend, Commit, Failed, Step};
 use crate::ids::{CommitNumber, NodeId};
+use crate::time::WallTime;
 
 fn lock_fence(schema: &str, node: NodeId) -> Frozen {
     let raise = format!(
@@ -65,6 +68,38 @@ fn node_ends_its_own_attempt_that_was_cut_off() {
     assert_says(&error, &["holds a lock"]);
     assert_eq!(node.commit(0, 0, &[]), Commit::Applied);
     assert!(!frozen.runs("COMMIT"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn follower_whose_base_lands_during_its_statement_skips_no_check() {
+    let (schema, url) = new_store();
+    let node = join(&url, 1);
+    // The lock lets the checks run, and stops the follower before it raises the fence.
+    let raise = format!(
+        "LOCK {schema}.zctor_nodes IN SHARE MODE; UPDATE {schema}.zctor_nodes SET commit_number = 1"
+    );
+    let base = Frozen::after(&SERVER, &raise);
+    let step = Step {
+        node: node.session.node,
+        from: CommitNumber(1),
+        slack: 0,
+        to: CommitNumber(2),
+        clock: node.session.clock,
+        follows: true,
+    };
+    let missing = [Write::Handled(tell("K", "a", "", 1).slot())];
+    let answer = node
+        .backend
+        .commit(step, Batch::new(missing.iter(), WallTime(0)).into());
+    let follower = thread::spawn(|| block_on(answer));
+    let waits = format!(
+        "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = '{schema}.zctor_nodes'::regclass"
+    );
+    eventually(|| follower.is_finished() || SERVER.sql(&waits) == "1");
+    assert!(base.runs("COMMIT"));
+    let answer = follower.join().unwrap();
+    assert!(matches!(answer, Ok((Commit::Fenced(_), _))), "{answer:?}");
 }
 
 #[test]
