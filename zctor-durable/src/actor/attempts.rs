@@ -43,6 +43,8 @@ pub(crate) struct StoredAttempt<'a> {
     pub(crate) body: Body<'a>,
     earlier: Option<&'a Failure>,
     pub(super) begun: WallTime,
+    /// False for an outcome that its job has handed off. It is stored only if it must wait.
+    has_row: bool,
 }
 
 /// The replacement for a message that has given up. It is never both, or an operator could repeat a step that
@@ -90,6 +92,7 @@ impl StoredAttempt<'_> {
             message: &ticket.message,
             body: Body::parse(&ticket.message.body),
             earlier: ticket.failure.as_deref(),
+            has_row: true,
             begun: parts.engine.now(),
         }
     }
@@ -106,6 +109,24 @@ impl StoredAttempt<'_> {
             message: &job.message,
             body: Body::parse(&job.message.body),
             earlier: job.failure.as_ref().filter(|it| it.has_begun()),
+            has_row: true,
+            begun: parts.engine.now(),
+        }
+    }
+
+    pub(super) fn of_step<'a>(
+        outcome: &'a Message,
+        tenure: &'a Arc<Tenure>,
+        parts: &'a Parts,
+    ) -> StoredAttempt<'a> {
+        StoredAttempt {
+            engine: &parts.engine,
+            retries: &parts.delivery.retries,
+            tenure,
+            message: outcome,
+            body: Body::parse(&outcome.body),
+            earlier: None,
+            has_row: false,
             begun: parts.engine.now(),
         }
     }
@@ -185,8 +206,10 @@ impl StoredAttempt<'_> {
         let old = self.message;
         if old.lane.is_timer {
             staged.put_timer(old.lane.name.clone(), new);
-        } else {
+        } else if self.has_row {
             staged.write(Write::Handled(old.slot()));
+            staged.write(Write::Message(old.slot(), new));
+        } else if new.is_some() {
             staged.write(Write::Message(old.slot(), new));
         }
     }

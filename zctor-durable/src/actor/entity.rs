@@ -40,6 +40,8 @@ pub(super) struct Entity {
     pub(super) loaded: Option<Loaded>,
     /// From before the key's rows were read. It is in use from `prepare` until the end of the message.
     pass: Option<Pass>,
+    /// Closes when the last step has its outcome. No message builds on a step before that: see `step.rs`.
+    pub(super) step: Option<oneshot::AsyncReceiver<()>>,
     /// The queue of transactions was full.
     pub(super) must_wait: bool,
     /// False while it has only run the queries of watches.
@@ -64,6 +66,7 @@ impl Entity {
             chain: Arc::default(),
             loaded: None,
             pass: None,
+            step: None,
             must_wait: false,
             is_in_use: false,
         }
@@ -80,6 +83,7 @@ impl Entity {
             Input::Stored(ticket, take_reply) => {
                 self.handle_stored(ticket, take_reply, typed).await
             }
+            Input::Step(outcome, handoff) => self.handle_step(outcome, handoff, typed).await,
             Input::Watched(run, take_reply) => self.handle_watched(run, take_reply, typed).await,
         }
         self.pass.iter().for_each(Pass::leave);
@@ -96,7 +100,7 @@ impl Entity {
         self.pass.as_ref().is_some_and(|pass| !pass.is_revoked())
     }
 
-    fn unload(&mut self, typed: &mut dyn Typed) {
+    pub(super) fn unload(&mut self, typed: &mut dyn Typed) {
         self.loaded = None;
         typed.drop_state();
     }
@@ -121,6 +125,9 @@ impl Entity {
             && let Some(error) = parts.tables.refusal(name)
         {
             return Err(Miss::Retryable(error.to_string()));
+        }
+        if let Some(step) = self.step.take() {
+            let _ = step.await;
         }
         // An async handler acts on the world, so it must see no change that may be taken back.
         let is_async = typed.is_async();
@@ -164,12 +171,18 @@ impl Entity {
         let address = typed.address(name).map_err(Miss::of)?;
         // A repair may be waiting for the old pass.
         self.pass = None;
-        self.pass = Some(engine.holds.pass(&address, &engine.system).await);
+        let chain = Chain::of(&tenure.term);
+        self.pass = Some(
+            engine
+                .holds
+                .pass(&address, Arc::clone(&chain), &engine.system)
+                .await,
+        );
         // A read would miss a write of this key that is still on its way.
         if self.chain.has_open() || orphans.load(SeqCst) > 0 {
             engine.barrier().await;
         }
-        self.chain = Chain::of(&tenure.term);
+        self.chain = chain;
         let mut receipts = Receipts::new(Arc::clone(&self.kind.hashes));
         let mut reads = vec![Read::Actor(address.clone())];
         let lookup = receipts.begin_lookup((&address, id), Vec::new(), engine.uptime(), &mut reads);

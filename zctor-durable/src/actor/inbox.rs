@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
+use zctor::Variant;
 use zctor::extend::RouteError;
 use zctor::extend::guard::catch;
 
@@ -11,11 +12,13 @@ use super::mailbox::{Mailbox, Mailboxes};
 use super::poisoned;
 use super::shared::KindState;
 use super::undecoded::Undecoded;
+use crate::backend::records::Message;
 use crate::call::route::{Attempt, CallId, Inbox, Miss};
 use crate::delivery::turn::{Ticket, TicketSink};
 use crate::engine::tenure::MOVING;
 use crate::format::body::Body;
 use crate::format::messages;
+use crate::queue::handoff::{Askers, Handoff};
 use crate::watch::owner::run::{QueryRunner, Run};
 use crate::watch::owner::screening::screen;
 use crate::watch::protocol::{Content, Query};
@@ -23,6 +26,7 @@ use crate::watch::protocol::{Content, Query};
 pub(super) struct KeyedInbox {
     pub(super) protocol: &'static str,
     pub(super) mailboxes: Box<dyn Mailboxes>,
+    pub(super) is_async: fn(&'static Variant) -> bool,
     pub(super) kind: Arc<KindState>,
 }
 
@@ -100,6 +104,26 @@ impl TicketSink for KeyedInbox {
     }
 }
 
+impl Askers for KeyedInbox {
+    fn hand_off(&self, outcome: Message, handoff: Handoff) {
+        let Ok(mut mailbox) = self.find(&outcome.lane.to.key) else {
+            return;
+        };
+        let bytes = Arc::clone(&outcome.body);
+        let message = Body::parse(&bytes).message;
+        let cx = &mut Context::from_waker(Waker::noop());
+        if mailbox.capacity().as_mut().poll(cx).is_ready()
+            && mailbox.decode(message, None, true).is_ok()
+            // An async handler acts on the world, so it must see no outcome that may be taken back.
+            && !mailbox.variant().is_some_and(self.is_async)
+        {
+            self.receive(message, false, || {
+                mailbox.deliver(Input::Step(outcome, handoff))
+            });
+        }
+    }
+}
+
 impl Inbox for KeyedInbox {
     fn attempt(&self, key: &str, attempt: Attempt, receiver: Option<&str>) {
         let decoded = self.find(key).and_then(|mut mailbox| {
@@ -152,7 +176,9 @@ impl KeyedInbox {
         let is_local = !self.kind.engine.is_shared();
         let decoded = self.find(&to.key).and_then(|mut mailbox| {
             match mailbox.decode(body, Some(mailbox.actor()), is_local)? {
-                Some(reply) if mailbox.has_query() => Ok((mailbox, reply)),
+                Some(reply) if mailbox.variant().is_some_and(Variant::is_query) => {
+                    Ok((mailbox, reply))
+                }
                 _ => Err("it is not a `#[query]` there".to_owned()),
             }
         });

@@ -6,9 +6,11 @@ use zctor::Protocol;
 use zctor::extend::{self, Envelope};
 
 use super::queued::Queued;
+use crate::backend::records::Message;
 use crate::call::route::Attempt;
 use crate::delivery::turn::Ticket;
 use crate::format::messages::TakeReply;
+use crate::queue::handoff::Handoff;
 use crate::watch::owner::run::Run;
 
 pub(crate) enum Input {
@@ -18,6 +20,8 @@ pub(crate) enum Input {
     Routed(Attempt, Option<TakeReply>, Option<Queued>),
     /// The port of a stored ask holds its reply back too.
     Stored(Ticket, Option<TakeReply>),
+    /// The outcome of a job that is not stored.
+    Step(Message, Handoff),
     Watched(Run, TakeReply),
 }
 

@@ -2,8 +2,8 @@
 
 use std::pin::Pin;
 
-use zctor::extend;
 use zctor::extend::remote::{Actor, Inlet};
+use zctor::{Variant, extend};
 use zctor_codec::HeldReply;
 use zctor_keyed::Keyed;
 
@@ -28,7 +28,7 @@ pub(crate) trait Mailbox: Send {
         actor: Option<Actor>,
         is_committed: bool,
     ) -> Result<Option<HeldReply>, String>;
-    fn has_query(&self) -> bool;
+    fn variant(&self) -> Option<&'static Variant>;
     /// Queues the message. Returns false if it is refused. It is then dropped, which may panic.
     fn deliver(&mut self, input: Input) -> bool;
 }
@@ -67,8 +67,8 @@ impl<P: DurableActor> Mailbox for KeyMailbox<P> {
         Ok(reply)
     }
 
-    fn has_query(&self) -> bool {
-        matches!(&self.message.0, Some(envelope) if extend::variant::<P>(envelope).is_query())
+    fn variant(&self) -> Option<&'static Variant> {
+        self.message.0.as_ref().map(extend::variant::<P>)
     }
 
     fn deliver(&mut self, input: Input) -> bool {

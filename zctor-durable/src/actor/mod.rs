@@ -26,6 +26,7 @@ pub(crate) mod shapes;
 pub(crate) mod shared;
 pub(crate) mod staged;
 pub(crate) mod start;
+mod step;
 mod stored;
 pub(crate) mod traits;
 pub(crate) mod typed;

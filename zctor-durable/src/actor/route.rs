@@ -92,7 +92,7 @@ impl<P: DurableActor> Route<P> for KeyRoute<P> {
         let timeout = timeout.map(|at| at.saturating_duration_since(system.now()));
         let id = match Input::take::<P>(&mut envelope) {
             Input::Direct(id) => id,
-            Input::Routed(..) | Input::Stored(..) | Input::Watched(..) => None,
+            Input::Routed(..) | Input::Stored(..) | Input::Step(..) | Input::Watched(..) => None,
         };
         let mut message = TypedMessage::<P>::new(envelope);
         let to = self.to.clone();

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use zctor::Variant;
+
 use super::inbox::KeyedInbox;
 use super::mailbox::Mailboxes;
 use super::shared::{KindState, Settings};
@@ -56,6 +58,7 @@ pub(crate) fn form(
 pub(crate) struct Actors {
     pub(crate) protocol: &'static str,
     pub(crate) mailboxes: Box<dyn Mailboxes>,
+    pub(crate) is_async: fn(&'static Variant) -> bool,
     pub(crate) limits: Limits,
 }
 
@@ -99,9 +102,12 @@ async fn connect(store: &Store, kind: &Arc<KindState>, actors: Actors) -> Result
     let inbox = Arc::new(KeyedInbox {
         protocol: actors.protocol,
         mailboxes: actors.mailboxes,
+        is_async: actors.is_async,
         kind: Arc::clone(kind),
     });
     kind.dispatch(store.system.clone(), inbox.clone(), actors.limits)?;
+    let queues = &kind.parts.queues;
+    queues.add_askers(Arc::clone(&kind.name), Arc::downgrade(&inbox) as _);
     let publisher = &store.watches.publisher;
     publisher.host(Arc::clone(&kind.name), Arc::downgrade(&inbox) as _);
     if let Access::Shared(router) = &store.access {

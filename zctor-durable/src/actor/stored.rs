@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use super::attempts::StoredAttempt;
+use zctor::Variant;
+
+use super::attempts::{FailedAttempt, StoredAttempt};
 use super::entity::Entity;
 use super::staged::Refusal;
 use super::typed::Typed;
@@ -87,20 +89,31 @@ impl Entity {
                 }
             }
         };
-        attempt.record(variant.name(), failure.as_ref());
+        self.note_attempt(&attempt, variant, failure.as_ref(), typed);
+        self.end_stored(
+            ticket,
+            failure.map_or(Disposition::Gone, |it| it.disposition),
+            typed,
+        );
+    }
+
+    /// Counts an attempt for the health report, and logs its failure.
+    pub(super) fn note_attempt(
+        &self,
+        attempt: &StoredAttempt<'_>,
+        variant: &Variant,
+        failure: Option<&FailedAttempt>,
+        typed: &dyn Typed,
+    ) {
+        attempt.record(variant.name(), failure);
         self.kind.traffic.attempted(failure.is_some());
-        if let Some(failure) = &failure {
+        if let Some(failure) = failure {
             let (name, verb) = (variant.name(), failure.verb);
             self.report(
                 typed,
                 format_args!("{verb} the stored `{name}`, which {failure}"),
             );
         }
-        self.end_stored(
-            ticket,
-            failure.map_or(Disposition::Gone, |it| it.disposition),
-            typed,
-        );
     }
 
     fn end_stored(&mut self, ticket: Ticket, disposition: Disposition, typed: &mut dyn Typed) {

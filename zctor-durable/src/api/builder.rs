@@ -285,6 +285,7 @@ impl<P: DurableActor> DurableBuilder<P> {
             let hosted = start::Actors {
                 protocol: P::NAME,
                 mailboxes: Box::new(actors.clone()),
+                is_async: zctor::extend::is_async::<P, S>,
                 limits,
             };
             start::host(&store, &kind, hosted, checker, check_message::<P>).await?;

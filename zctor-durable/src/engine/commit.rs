@@ -213,7 +213,9 @@ impl<'a> Committer<'a> {
                 Err(Lost::Aborted(error))
             }
             BatchResult::Refused(error) | BatchResult::Exhausted(error) => {
-                if self.engine.meters.refused(&error, self.engine.uptime()) {
+                // Such a job then stores its outcome, whose handler meets any lasting cause again.
+                let is_step = batch.jobs.iter().any(|change| change.is_required());
+                if !is_step && self.engine.meters.refused(&error, self.engine.uptime()) {
                     self.engine.warn(format_args!("{error}"));
                 }
                 Err(Lost::Refused(error))

@@ -13,6 +13,7 @@ use std::time::Duration;
 use zctor::System;
 use zctor::extend::guard::lock;
 
+use super::transaction::Chain;
 use crate::backend::records::Address;
 use crate::format::json::fnv;
 use crate::ids::MessageId;
@@ -22,9 +23,16 @@ const PAUSE: Duration = Duration::from_millis(5);
 
 const IN_USE: u8 = 1;
 const REVOKED: u8 = 2;
+/// The outcome of a job is on its way to the key. The next use of the pass clears it.
+const RESERVED: u8 = 4;
+
+struct Usage {
+    flags: AtomicU8,
+    chain: Arc<Chain>,
+}
 
 /// None for a key that is held. The map is never iterated, so its random order has no effect.
-type Keys = HashMap<Address, Option<Arc<AtomicU8>>>;
+type Keys = HashMap<Address, Option<Arc<Usage>>>;
 
 pub(crate) struct Holds {
     keys: Mutex<Keys>,
@@ -76,16 +84,35 @@ impl Holds {
         }
     }
 
-    /// Returns a pass that is in use.
-    pub(crate) async fn pass(self: &Arc<Self>, of: &Address, system: &System) -> Pass {
-        let flags = Arc::new(AtomicU8::new(IN_USE));
+    /// Returns true if a key is in memory, and has no running handler and no open transaction. That is only a hint.
+    /// It is given once between two messages, so jobs that end together do not fill the mailbox.
+    pub(crate) fn reserve_idle(&self, of: &Address) -> bool {
+        let keys = lock(&self.keys);
+        keys.get(of).and_then(Option::as_ref).is_some_and(|it| {
+            !it.chain.has_open()
+                && it
+                    .flags
+                    .compare_exchange(0, RESERVED, SeqCst, SeqCst)
+                    .is_ok()
+        })
+    }
+
+    /// Returns a pass that is in use, for the state that `chain` will change.
+    pub(crate) async fn pass(
+        self: &Arc<Self>,
+        of: &Address,
+        chain: Arc<Chain>,
+        system: &System,
+    ) -> Pass {
+        let flags = AtomicU8::new(IN_USE);
+        let usage = Arc::new(Usage { flags, chain });
         self.when_free(of, system)
             .await
-            .insert(of.clone(), Some(Arc::clone(&flags)));
+            .insert(of.clone(), Some(Arc::clone(&usage)));
         Pass {
             holds: Arc::clone(self),
             of: of.clone(),
-            flags,
+            usage,
         }
     }
 
@@ -93,8 +120,8 @@ impl Holds {
     pub(crate) async fn hold<'a>(&'a self, of: &'a Address, system: &System) -> Hold<'a> {
         let revoked = self.when_free(of, system).await.insert(of.clone(), None);
         let hold = Hold { holds: self, of };
-        while let Some(Some(flags)) = &revoked
-            && flags.fetch_or(REVOKED, SeqCst) & IN_USE != 0
+        while let Some(Some(usage)) = &revoked
+            && usage.flags.fetch_or(REVOKED, SeqCst) & IN_USE != 0
             && !system.has_ended()
         {
             system.sleep(PAUSE).await;
@@ -107,22 +134,22 @@ impl Holds {
 pub(crate) struct Pass {
     holds: Arc<Holds>,
     of: Address,
-    flags: Arc<AtomicU8>,
+    usage: Arc<Usage>,
 }
 
 impl Pass {
     /// Keeps repairs out until [`leave`](Pass::leave). Returns false if the pass is revoked.
     pub(crate) fn enter(&self) -> bool {
         let enter = |bits| (bits & REVOKED == 0).then_some(IN_USE);
-        self.flags.fetch_update(SeqCst, SeqCst, enter).is_ok()
+        self.usage.flags.fetch_update(SeqCst, SeqCst, enter).is_ok()
     }
 
     pub(crate) fn leave(&self) {
-        self.flags.fetch_and(!IN_USE, SeqCst);
+        self.usage.flags.fetch_and(!IN_USE, SeqCst);
     }
 
     pub(crate) fn is_revoked(&self) -> bool {
-        self.flags.load(SeqCst) & REVOKED != 0
+        self.usage.flags.load(SeqCst) & REVOKED != 0
     }
 }
 
@@ -130,7 +157,7 @@ impl Drop for Pass {
     fn drop(&mut self) {
         self.leave();
         let mut keys = lock(&self.holds.keys);
-        if matches!(keys.get(&self.of), Some(Some(flags)) if Arc::ptr_eq(flags, &self.flags)) {
+        if matches!(keys.get(&self.of), Some(Some(usage)) if Arc::ptr_eq(usage, &self.usage)) {
             keys.remove(&self.of);
         }
     }

@@ -3,20 +3,32 @@
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::task::Poll;
+use std::time::Duration;
 
+use super::handoff::{Askers, Handoff};
 use super::state::Choice;
 use super::suspects::released;
-use super::worker::{JobQueue, PAUSE};
+use super::worker::{Bid, JobQueue, PAUSE};
 use crate::backend::jobs::change::{Action, Condition, JobChange, Verdict};
 use crate::backend::jobs::{CLAIMED, NOT_BEGUN};
 use crate::backend::lookup::{Listed, Lookup, WHOLE_BODY};
-use crate::backend::records::Failure;
+use crate::backend::records::{Failure, Message};
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::Lost;
 use crate::error::StoreError;
+use crate::format::body::is_job_key;
+use crate::format::json::shard_of;
 use crate::ids::Epoch;
 use crate::time::{Uptime, WallTime, to_duration};
+
+/// A finished job waits so long for the transaction of its asker, and then stores its outcome itself.
+const PATIENCE: Duration = Duration::from_millis(20);
+
+/// A larger outcome is always stored, because the dispatcher limits the memory of such messages.
+const MAX_HANDOFF: usize = 16 << 10;
 
 /// One that is dropped before its [`end`](Claim::end) is released by the next review.
 pub(crate) struct Claim {
@@ -26,6 +38,12 @@ pub(crate) struct Claim {
     has_slot: bool,
     has_begun: bool,
     has_ended: bool,
+    /// The `is_decided` of its [`Handoff`].
+    handoff: Option<Arc<AtomicBool>>,
+    /// Tells an asker that was too late that the outcome is stored.
+    late_asker: Option<oneshot::Sender<()>>,
+    /// The claims of the next jobs, from a transaction of the asker that has failed.
+    next: Vec<Bid>,
 }
 
 impl Claim {
@@ -42,6 +60,9 @@ impl Claim {
             stopped,
             has_slot: true,
             has_ended: false,
+            handoff: None,
+            late_asker: None,
+            next: Vec::new(),
         }
     }
 
@@ -124,6 +145,68 @@ impl Claim {
         }
     }
 
+    /// Returns the tenure of the asker's shard, if the outcome may be handed off now.
+    ///
+    /// Only a job without a record qualifies. So a continuation that ends the process repeats its job at most once,
+    /// and the first crash counts against no job.
+    pub(crate) fn reserve_asker(&self, outcome: &Message) -> Option<Arc<Tenure>> {
+        let (engine, job, asker) = (&self.queue.engine, &self.choice.job, &outcome.lane.to);
+        let owned = engine.owned.of(&asker.kind);
+        let tenure = owned.tenure(shard_of(&asker.key))?;
+        let is_usual = job.failure.is_none()
+            // The outcomes of an enum that has become a worker share a lane, whose order they must keep.
+            && is_job_key(&job.message.lane.to.key, job.message.id)
+            && outcome.body.len() <= MAX_HANDOFF
+            && Arc::ptr_eq(&tenure.term, &self.choice.term)
+            && !engine.is_stopping()
+            && self.queue.state().hosts.share_jobs();
+        (is_usual && engine.holds.reserve_idle(asker)).then(|| Arc::clone(tenure))
+    }
+
+    /// Lets the asker finish the job. If this returns false, the job still needs its [`end`](Claim::end).
+    pub(crate) async fn hand_off(
+        &mut self,
+        outcome: Message,
+        askers: Arc<dyn Askers>,
+        tenure: Arc<Tenure>,
+    ) -> bool {
+        let (committed, mut commit) = oneshot::async_channel();
+        let (late_asker, stored_by_job) = oneshot::async_channel();
+        let handoff = Handoff {
+            tenure,
+            job: self.choice.job.message.slot(),
+            queue: Arc::clone(&self.queue),
+            is_decided: Arc::clone(self.handoff.insert(Arc::default())),
+            committed,
+            stored_by_job,
+        };
+        askers.hand_off(outcome, handoff);
+        let early = self
+            .queue
+            .engine
+            .system
+            .timeout(PATIENCE, &mut commit)
+            .await;
+        self.close_handoff();
+        if self.has_slot {
+            self.late_asker = Some(late_asker);
+            return false;
+        }
+        let result = match early {
+            Ok(result) => result,
+            Err(_) => commit.await,
+        };
+        match result.unwrap_or(Err(Vec::new())) {
+            Ok(()) => self.has_ended = true,
+            Err(next) => self.next = next,
+        }
+        self.has_ended
+    }
+
+    fn close_handoff(&mut self) {
+        self.has_slot &= !self.handoff.take().is_some_and(|it| it.swap(true, SeqCst));
+    }
+
     /// Commits the job's result, with the claim of the next job. A job can be long, so its result outlasts a fault
     /// of the store. It is dropped if the job is no longer this node's.
     ///
@@ -141,7 +224,12 @@ impl Claim {
             queue.submit(&term, Some(Arc::clone(&change)), next, |it| {
                 drop(done.send(it))
             });
-            match (stored.await, change.verdict.get()) {
+            let (stored, verdict) = (stored.await, change.verdict.get());
+            // The asker waits only for the first attempt, or an outage would block its calls.
+            if let (Some(asker), Some(Verdict::Applied)) = (self.late_asker.take(), verdict) {
+                let _ = asker.send(());
+            }
+            match (stored, verdict) {
                 (Ok(Err(Lost::Refused(error))), _) => return Err(error),
                 (Ok(Ok(())), Some(Verdict::Applied | Verdict::Stale)) => break,
                 _ => system.sleep(to_duration(pause)).await,
@@ -158,25 +246,16 @@ impl Claim {
 
     fn pass_slot_on(&mut self) -> Vec<Choice> {
         if !std::mem::take(&mut self.has_slot) {
-            return Vec::new();
+            return self.next.drain(..).map(|(choice, _)| choice).collect();
         }
-        let queue = &self.queue;
-        let at = queue
-            .moment()
-            .filter(|at| Arc::ptr_eq(&at.term, &self.choice.term));
-        let mut state = queue.state();
-        state.slots.free();
-        let had_work = state.has_waiting() || !state.suspects.is_empty();
-        let next = at.map_or_else(Vec::new, |at| state.choose(&at, &queue.delivery.isolation));
-        if had_work && (next.is_empty() || state.is_low()) {
-            queue.bell.push(());
-        }
-        next
+        self.queue.pass_slot_on(&self.choice.term)
     }
 }
 
 impl Drop for Claim {
     fn drop(&mut self) {
+        self.close_handoff();
+        self.queue.settle(std::mem::take(&mut self.next), false);
         let (queue, due) = (&self.queue, self.choice.record.due);
         let mut state = queue.state();
         if self.has_slot {

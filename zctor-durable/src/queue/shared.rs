@@ -1,16 +1,17 @@
 //! [`Queues`]: the queues of a node's workers, and their part in the commits of others.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
 use zctor::extend::guard::lock;
 
+use super::handoff::Askers;
 use super::hosts::Hosts;
 use super::slots::Limit;
 use super::worker::{Bid, JobQueue};
 use crate::backend::Head;
 use crate::backend::batch::Batch;
-use crate::backend::jobs::change::{Action, Condition, IfClaimed};
+use crate::backend::jobs::change::{Action, Condition, IfClaimed, Verdict};
 use crate::backend::lookup::{Listed, start_of_kind};
 use crate::backend::records::Message;
 use crate::engine::hook::CommitHook;
@@ -23,6 +24,10 @@ pub(crate) struct Queues {
     workers: Mutex<BTreeMap<Arc<str>, Arc<JobQueue>>>,
     /// The claims that were added to the batches in flight.
     bids: Mutex<Vec<(Arc<JobQueue>, Vec<Bid>)>>,
+    /// The claims that the last batch has won. Their jobs start after its transactions are settled, or a quick job
+    /// would not find its asker idle.
+    won: Mutex<Vec<(Arc<JobQueue>, Vec<Bid>)>>,
+    askers: Mutex<BTreeMap<Arc<str>, Weak<dyn Askers>>>,
     /// The workers for whose jobs other nodes should look.
     pub(crate) calls_for_help: Queue<Arc<str>>,
     /// The last time at which a node that ignores claims has run each kind.
@@ -49,6 +54,14 @@ impl Queues {
         if !queue.engine.is_closed() {
             workers.insert(Arc::clone(&queue.kind), Arc::clone(queue));
         }
+    }
+
+    pub(crate) fn add_askers(&self, kind: Arc<str>, askers: Weak<dyn Askers>) {
+        lock(&self.askers).insert(kind, askers);
+    }
+
+    pub(crate) fn askers(&self, kind: &str) -> Option<Arc<dyn Askers>> {
+        lock(&self.askers).get(kind)?.upgrade()
     }
 
     fn all(&self) -> Vec<Arc<JobQueue>> {
@@ -155,7 +168,10 @@ impl CommitHook for Queues {
             lock(&self.bids).extract_if(.., |(_, bids)| bids.first().is_some_and(has)),
         );
         for (queue, bids) in bids {
-            queue.settle(bids, true);
+            let is_won = |(_, claim): &Bid| claim.verdict.get() == Some(&Verdict::Applied);
+            let (won, others) = bids.into_iter().partition(is_won);
+            queue.settle(others, true);
+            lock(&self.won).push((queue, won));
         }
         let is_by_others = |action: &Action, condition| match action {
             Action::Withdraw { .. } => true,
@@ -185,6 +201,13 @@ impl CommitHook for Queues {
                 }
                 queue.bell.push(());
             }
+        }
+    }
+
+    fn settled(&self) {
+        let won = std::mem::take(&mut *lock(&self.won));
+        for (queue, bids) in won {
+            queue.settle(bids, true);
         }
     }
 

@@ -61,6 +61,19 @@ impl JobQueue {
         }
     }
 
+    /// Frees the slot of a job that ends, and chooses the jobs that its commit claims.
+    pub(super) fn pass_slot_on(&self, term: &Arc<Term>) -> Vec<Choice> {
+        let at = self.moment().filter(|at| Arc::ptr_eq(&at.term, term));
+        let mut state = self.state();
+        state.slots.free();
+        let had_work = state.has_waiting() || !state.suspects.is_empty();
+        let next = at.map_or_else(Vec::new, |at| state.choose(&at, &self.delivery.isolation));
+        if had_work && (next.is_empty() || state.is_low()) {
+            self.bell.push(());
+        }
+        next
+    }
+
     pub(super) fn bid(&self, choice: Choice) -> Bid {
         let (message, record) = (&choice.job.message, choice.record.clone());
         let seen = Version::of(message, choice.job.failure.as_ref());

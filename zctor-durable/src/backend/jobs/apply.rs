@@ -9,6 +9,7 @@ use super::change::{
 };
 use crate::backend::batch::Batch;
 use crate::backend::records::{Address, Dead, Failure, Message, Receipt, RunningOn, Slot};
+use crate::error::StoreError;
 use crate::ids::{MessageId, NodeId};
 use crate::time::WallTime;
 
@@ -46,6 +47,25 @@ pub(in crate::backend) fn claimant(record: &Failure) -> Option<NodeId> {
         RunningOn::Begun(node) | RunningOn::Parked(node) if record.due == CLAIMED => Some(node),
         _ => None,
     }
+}
+
+/// Returns the error that refuses the batch, if one of its required changes would be stale.
+pub(in crate::backend) fn refusal<E>(
+    rows: &dyn JobRows<E>,
+    node: NodeId,
+    batch: &Batch,
+) -> Result<Option<StoreError>, E> {
+    for change in batch.jobs.iter().filter(|change| change.is_required()) {
+        if batch.messages.contains_key(&change.slot)
+            || rows.attempts(&change.slot)?.is_none()
+            || rows.record(&change.slot)?.as_ref().and_then(claimant) != Some(node)
+        {
+            return Ok(Some(StoreError::unavailable(
+                "a job was changed while its outcome was handled",
+            )));
+        }
+    }
+    Ok(None)
 }
 
 pub(in crate::backend) fn change_jobs<E>(
@@ -91,7 +111,7 @@ impl Before<'_> {
         let is_own = self.holder == Some(node);
         match condition {
             Condition::Always => true,
-            Condition::Own => is_own,
+            Condition::Own | Condition::OwnOrRefused => is_own,
             Condition::Unchanged(seen) => seen == version,
             Condition::UnchangedOrOwn(seen) => seen == version || is_own,
         }

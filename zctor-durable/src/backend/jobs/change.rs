@@ -24,6 +24,9 @@ pub(crate) enum Condition {
     Always,
     /// The committing node has the claim, as `Begun` or as `Parked`.
     Own,
+    /// Like `Own`, but the database refuses the batch instead of skipping the change. Only for a `Finish` without a
+    /// dead letter.
+    OwnOrRefused,
     Unchanged(Version),
     /// Lets a node repeat a claim whose verdict was lost.
     UnchangedOrOwn(Version),
@@ -70,6 +73,16 @@ pub(crate) enum Action {
     Record(Option<Failure>),
     /// Stores a claim with `Begun`, if the limits allow it. They do if the node has that claim as `Begun` already.
     Begin(Failure, SharedLimits),
+}
+
+impl Action {
+    pub(crate) fn answer(&self) -> Option<&Message> {
+        match self {
+            Action::Withdraw { answers, .. } => answers.as_ref().map(|it| &it.begun),
+            Action::Finish { answer, .. } => answer.as_ref(),
+            _ => None,
+        }
+    }
 }
 
 /// The effect of a withdrawal on a job whose claim is held.
@@ -171,11 +184,17 @@ impl JobChange {
     /// A batch is sorted by this. So it waits for locks before it takes others, and ends jobs before it counts them.
     pub(crate) fn phase(&self) -> u8 {
         match self.action {
-            Action::Withdraw { .. } => 0,
-            Action::Finish { .. } => 1,
-            Action::Postpone { .. } | Action::Record(_) => 2,
-            Action::Begin(..) => 3,
+            // These go first, so that no other change of their batch can fail them.
+            _ if self.is_required() => 0,
+            Action::Withdraw { .. } => 1,
+            Action::Finish { .. } => 2,
+            Action::Postpone { .. } | Action::Record(_) => 3,
+            Action::Begin(..) => 4,
         }
+    }
+
+    pub(crate) fn is_required(&self) -> bool {
+        self.condition == Condition::OwnOrRefused
     }
 
     /// Returns false if it is known to have been skipped.
@@ -185,11 +204,7 @@ impl JobChange {
 
     /// Returns the answer that it stores if it applies. A withdrawal may store another body.
     pub(crate) fn answer(&self) -> Option<&Message> {
-        match &self.action {
-            Action::Withdraw { answers, .. } => answers.as_ref().map(|it| &it.begun),
-            Action::Finish { answer, .. } => answer.as_ref(),
-            _ => None,
-        }
+        self.action.answer()
     }
 
     pub(crate) fn bytes(&self) -> usize {

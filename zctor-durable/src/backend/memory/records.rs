@@ -8,7 +8,7 @@ use super::nodes::Nodes;
 use super::tables::UserTables;
 use crate::backend::batch::Batch;
 use crate::backend::jobs::CLAIMED;
-use crate::backend::jobs::apply::{Verdicts, change_jobs};
+use crate::backend::jobs::apply::{Verdicts, change_jobs, refusal};
 use crate::backend::records::{Address, Dead, Failure, Lane, Message, Receipt, Slot, StateRow};
 use crate::backend::{
     Commit, Failed, Found, Head, Heads, KindSurvey, LATE, MAX_LATE, Read, Step, Survey,
@@ -58,6 +58,11 @@ impl Records {
         let is_missing = |slot| !self.tells.contains_key(slot);
         if step.begins_at(fence) && batch.handled.iter().any(is_missing) {
             let error = StoreError::unavailable("a tell that was handled is not stored");
+            return Err(Failed::Refused(error));
+        }
+        if step.begins_at(fence)
+            && let Ok(Some(error)) = refusal(self, step.node, batch)
+        {
             return Err(Failed::Refused(error));
         }
         for rows in batch.tables.iter().filter(|_| step.begins_at(fence)) {

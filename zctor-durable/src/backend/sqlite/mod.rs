@@ -44,7 +44,7 @@ use self::mistakes::OpenFiles;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::erased::Erased;
-use super::jobs::apply::{Verdicts, change_jobs};
+use super::jobs::apply::{Verdicts, change_jobs, refusal};
 use super::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
 use super::records::{Address, Dead, Slot};
 use super::roster::{Change, Shards};
@@ -231,6 +231,9 @@ fn commit(
     let mut verdicts = Verdicts::default();
     let mut heads = Heads::new();
     if commit == Commit::Applied {
+        if let Some(error) = refusal(&&*transaction, step.node, batch).map_err(failed)? {
+            return Err(Failed::Refused(error));
+        }
         verdicts = change_jobs(&mut &*transaction, step.node, batch).map_err(failed)?;
         heads = writes::heads(&transaction, batch).map_err(failed)?;
         if batch.changes.contains(&Change::Leave) {

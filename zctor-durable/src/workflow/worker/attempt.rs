@@ -60,6 +60,7 @@ pub(super) struct JobAttempt<'a> {
     pub(super) stored: StoredAttempt<'a>,
     /// None until the job is decoded.
     variant: Option<&'static str>,
+    has_succeeded: bool,
 }
 
 impl<'a> JobAttempt<'a> {
@@ -76,6 +77,7 @@ impl<'a> JobAttempt<'a> {
             tenure,
             claim,
             variant: None,
+            has_succeeded: false,
         }
     }
 
@@ -151,7 +153,8 @@ impl<'a> JobAttempt<'a> {
         Action::Record(Some(self.claim.released(self.now())))
     }
 
-    pub(super) fn succeed(&self, answer: Option<Arc<[u8]>>) -> Action {
+    pub(super) fn succeed(&mut self, answer: Option<Arc<[u8]>>) -> Action {
+        self.has_succeeded = true;
         self.claim.note_attempt(true);
         self.report(None);
         Action::Finish {
@@ -244,6 +247,23 @@ impl<'a> JobAttempt<'a> {
             let text = format_args!("worker {name} {verb} the job `{variant}`, which {failure}");
             kind.engine.system.report(LogEntry::error("durable"), text);
         }
+    }
+
+    /// Returns the tenure of the asker's shard, if the asker may commit this result.
+    pub(super) fn reserve_asker(&self, action: &Action) -> Option<Arc<Tenure>> {
+        self.claim
+            .reserve_asker(action.answer().filter(|_| self.has_succeeded)?)
+    }
+
+    /// Like [`commit`](Self::commit), but in the asker's transaction if possible.
+    pub(super) async fn hand_off(&mut self, action: Action, tenure: Arc<Tenure>) {
+        if let Some(outcome) = action.answer()
+            && let Some(askers) = self.policy.kind.parts.queues.askers(&outcome.lane.to.kind)
+            && self.claim.hand_off(outcome.clone(), askers, tenure).await
+        {
+            return;
+        }
+        self.commit(action).await;
     }
 
     /// A result that the database refuses is a failed attempt.

@@ -67,9 +67,16 @@ where
         let message = attempt.stored.body.message;
         let work = async {
             let action = self.work(&mut attempt).await;
+            if let Some(tenure) = attempt.reserve_asker(&action) {
+                return Some((action, tenure));
+            }
             attempt.commit(action).await;
+            None
         };
-        engine.traces.job(W::NAME, message, work).await;
+        // Outside of the job's span, the outcome is traced like a stored one.
+        if let Some((action, tenure)) = engine.traces.job(W::NAME, message, work).await {
+            attempt.hand_off(action, tenure).await;
+        }
     }
 
     async fn work(&self, attempt: &mut JobAttempt<'_>) -> Action {

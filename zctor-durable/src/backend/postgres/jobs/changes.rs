@@ -42,6 +42,7 @@ impl<'a> JobCalls<'a> {
         let (mut finished, mut begun, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for job in jobs() {
             match (&job.action, job.condition) {
+                _ if job.is_required() => finished.push(job),
                 _ if repeated.contains(&job.slot.1) => others.push(job),
                 (Action::Finish { dead: None, .. }, Condition::Own) => finished.push(job),
                 (
@@ -91,7 +92,10 @@ impl<'a> JobCalls<'a> {
                 });
             }
         };
-        add("zctor_finish_jobs_1", &self.finished, &answers);
+        add("zctor_finish_jobs_1", &self.finished, &|call, jobs| {
+            answers(call, jobs);
+            call.sparse(jobs, |job| job.is_required().then_some(true));
+        });
         add("zctor_begin_jobs_1", &self.begun, &first_claims);
         add("zctor_change_jobs_1", &self.others, &|call, jobs| {
             any_changes(call, jobs, self.now)
@@ -223,7 +227,7 @@ fn if_own(job: &JobChange) -> Option<bool> {
 fn seen(job: &JobChange) -> Option<Version> {
     match job.condition {
         Condition::Unchanged(version) | Condition::UnchangedOrOwn(version) => Some(version),
-        Condition::Always | Condition::Own => None,
+        Condition::Always | Condition::Own | Condition::OwnOrRefused => None,
     }
 }
 

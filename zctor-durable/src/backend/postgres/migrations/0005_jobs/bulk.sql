@@ -1,11 +1,11 @@
 -- The two most frequent changes, with the verdicts of zctor_change_jobs_1. No job may occur twice.
 
--- Finishes the jobs that this node has claimed.
+-- Finishes the jobs that this node has claimed. It fails the commit instead of skipping a required one.
 CREATE OR REPLACE FUNCTION {schema}.zctor_finish_jobs_1(
     self bigint, kinds text[], keys text[], lanes text[], ids bigint[],
     answer_kinds text[], answer_timers boolean[], answer_keys text[], answer_lanes text[], answer_ids bigint[],
     answer_attempts bigint[], answer_bodies bytea[], answer_shards smallint[], answer_dues bigint[],
-    answer_periods bigint[]
+    answer_periods bigint[], required boolean[]
 ) RETURNS bigint[] LANGUAGE plpgsql
 {settings} AS $$
 DECLARE
@@ -37,6 +37,9 @@ BEGIN
     IF cardinality(finished) < cardinality(ids) THEN
         FOR i IN 1..cardinality(ids) LOOP
             CONTINUE WHEN ids[i] = ANY (finished);
+            IF required[i] THEN
+                RAISE 'a job was changed while its outcome was handled' USING HINT = 'Its node recovers by itself.';
+            END IF;
             verdicts[i] := CASE WHEN ids[i] = ANY (locked) THEN -1
                 WHEN {schema}.zctor_sweep_job_1(self, kinds[i], keys[i], lanes[i], ids[i]) THEN -1 ELSE -2 END;
         END LOOP;

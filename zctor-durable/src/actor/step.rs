@@ -1,0 +1,77 @@
+//! The handling of a job's outcome that is not stored: see `queue/handoff.rs`.
+//!
+//! An operator or another node can make such a *step* fail. So it is the only open transaction of its key, and takes
+//! no call with it.
+
+use std::sync::Arc;
+
+use super::attempts::StoredAttempt;
+use super::entity::Entity;
+use super::staged::Refusal;
+use super::typed::Typed;
+use crate::backend::records::{Message, Write};
+use crate::format::body::marker;
+use crate::queue::handoff::Handoff;
+
+impl Entity {
+    pub(super) async fn handle_step(
+        &mut self,
+        outcome: Message,
+        handoff: Handoff,
+        typed: &mut dyn Typed,
+    ) {
+        let (parts, tenure) = (Arc::clone(&self.kind.parts), Arc::clone(&handoff.tenure));
+        let (variant, marker) = (typed.variant(), marker(handoff.job.1));
+        let Ok(_permit) = tenure.enter() else {
+            return;
+        };
+        // An open transaction may be cancelling the job.
+        if parts.engine.is_stopping()
+            || self.chain.has_open()
+            || self.prepare(variant, &tenure, None, typed).await.is_err()
+            || !typed.staged().is_set(&marker)
+            || !handoff.is_open()
+        {
+            return;
+        }
+        let attempt = StoredAttempt::of_step(&outcome, &tenure, &parts);
+        typed.staged().origin = Some(attempt.origin());
+        typed.staged().put_timer(marker, None);
+        let handled = self.transact(typed, || Ok(())).await;
+
+        let writes = &mut typed.staged().changes.writes;
+        // `cancel_job` has found this job in the store, but a job that has finished keeps its outcome.
+        writes.retain(|write| !matches!(write, Write::Job(change) if change.slot == handoff.job));
+        let settle = match handoff.finish(writes) {
+            Ok(settle) => settle,
+            Err(_) if handled.is_err() => return,
+            Err(stored_by_job) => return self.end_late_step(stored_by_job.await.is_ok(), typed),
+        };
+        match handled {
+            Ok(()) => self.note_attempt(&attempt, variant, None, typed),
+            Err(Refusal::Invalid(error)) => {
+                let failure = attempt.fail(typed.staged(), &error.to_string());
+                self.note_attempt(&attempt, variant, Some(&failure), typed);
+            }
+            Err(Refusal::Backlog(reason) | Refusal::Unavailable(reason)) => {
+                attempt.postpone(typed.staged(), &reason);
+            }
+        }
+        let (settled, step) = oneshot::async_channel();
+        self.step = Some(step);
+        self.submit(typed, move |stored| {
+            settle(stored);
+            drop(settled);
+        });
+    }
+
+    /// Spares a slow handler a second run. Its transaction deletes the marker, so the stored outcome is dropped.
+    fn end_late_step(&mut self, is_stored: bool, typed: &mut dyn Typed) {
+        if is_stored {
+            self.submit(typed, drop);
+        } else {
+            typed.staged().roll_back();
+            self.unload(typed);
+        }
+    }
+}
