@@ -98,8 +98,8 @@ fn warm_lone_call_is_one_prepared_statement_and_two_wakeups() {
         let (woken, counts) = (wakeups() - before, proxy.take_counts());
         println!("{woken} wake-ups, {counts:?}, at most {periodic} periodic");
         assert!(counts.statements <= CALLS + periodic && counts.parses <= periodic);
-        // One for the request and one for the answer. The rest is for pings, timers and contended locks.
-        assert!(woken <= counts.statements * 9 / 4 + periodic);
+        // One for the answer, and none for the request. The rest is for pings, timers and contended locks.
+        assert!(woken <= counts.statements * 7 / 4 + periodic);
         node.stop();
     });
 }

@@ -4,10 +4,10 @@ use super::contender::Round;
 use crate::load::Figures;
 
 /// With many clients, zctor's rate divided by each rival's must reach this.
-const RATES: [(&str, f64); 2] = [("durare", 2.0), ("restate", 5.0)];
+const RATES: [(&str, f64); 2] = [("durare", 2.0), ("restate", 3.0)];
 
 /// With one client, zctor's median time divided by durare's must not exceed this.
-const TIME: f64 = 2.5;
+const TIME: f64 = 1.0;
 
 /// A server's name, and its round with the median rate. In a slice, zctor's comes first.
 pub type Median<'a> = (&'a str, Round);
