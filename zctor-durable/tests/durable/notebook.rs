@@ -34,7 +34,7 @@ impl World {
         self.is_broken.load(SeqCst)
     }
 
-    fn note(&self, text: &str) {
+    pub fn note(&self, text: &str) {
         self.log.lock().unwrap().push(text.to_owned());
     }
 

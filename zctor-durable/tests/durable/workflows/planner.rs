@@ -41,6 +41,10 @@ pub enum Plan {
     /// Starts a job whose continuation has so many bytes.
     NamedLarge(String, usize),
     Cancel(String),
+    /// Starts a job with the name `step`, whose continuation carries these plans out.
+    Step(Duration, Vec<Plan>),
+    /// Calls [`World::kill`].
+    Kill,
 }
 
 pub fn ask(tag: u32, key: &str, steps: &[Step]) -> Plan {
@@ -81,6 +85,8 @@ pub enum Planner {
     Fragile(Outcome<()>),
     #[internal]
     Rang,
+    #[internal]
+    Stepped(Vec<Plan>, Outcome<u32, String>),
     #[query]
     #[reply(Vec<String>)]
     Outcomes,
@@ -150,6 +156,12 @@ impl PlannerState {
                 let job = ctx.job::<Workshop>().repeat(String::new(), 0).named(name);
                 job.then(|outcome| Planner::Repeated(vec![("x".repeat(bytes), Some(outcome))]));
             }
+            Plan::Step(time, plans) => {
+                let job = ctx.job::<Workshop>().work(0, time, End::Reply);
+                job.named("step")
+                    .then(|outcome| Planner::Stepped(plans, outcome));
+            }
+            Plan::Kill => ctx.resource::<Arc<World>>().kill.get().unwrap()(&ctx.system()),
             Plan::Cancel(name) => ctx.cancel_job::<Workshop>(name),
             Plan::Repeat(text, times) => {
                 let job = ctx.job::<Workshop>().repeat(text.clone(), times);
@@ -232,6 +244,19 @@ impl PlannerActor for PlannerState {
     fn fragile(&mut self, outcome: Outcome<()>, ctx: &mut Context<Planner>) {
         assert!(!ctx.resource::<Arc<World>>().is_broken(), "too fragile");
         self.note(0, outcome, ctx);
+    }
+
+    fn stepped(
+        &mut self,
+        plans: Vec<Plan>,
+        outcome: Outcome<u32, String>,
+        ctx: &mut Context<Planner>,
+    ) -> zctor::Result<()> {
+        ctx.resource::<Arc<World>>().note("stepped");
+        self.note(0, outcome, ctx);
+        plans
+            .into_iter()
+            .try_for_each(|plan| self.carry_out(plan, ctx))
     }
 
     fn rang(&mut self, ctx: &mut Context<Planner>) {

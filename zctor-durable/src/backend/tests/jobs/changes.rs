@@ -3,14 +3,16 @@
 use super::rig::{
     FRESH, NOW, answer, at_most, change, finish, job, retry, search, store, verdict, withdraw,
 };
-use crate::backend::Commit;
 use crate::backend::jobs::NOT_BEGUN;
-use crate::backend::jobs::change::Condition::{Always, Own, Unchanged, UnchangedOrOwn};
+use crate::backend::jobs::change::Condition::{
+    Always, Own, OwnOrRefused, Unchanged, UnchangedOrOwn,
+};
 use crate::backend::jobs::change::IfClaimed::{Abandon, Spare, Stop};
 use crate::backend::jobs::change::Verdict::{Applied, Claimed, Stale};
 use crate::backend::jobs::change::{Action, Answers, Version};
 use crate::backend::records::{Dead, Failure, Message, Write};
 use crate::backend::tests::rig::{Join, put};
+use crate::backend::{Commit, Failed};
 use crate::ids::MessageId;
 use crate::time::WallTime;
 
@@ -20,6 +22,7 @@ suite! {
     changes_of_one_job_apply_in_the_order_of_their_phases,
     unchanged_compares_the_attempts_the_time_and_the_node,
     own_needs_a_claim_of_the_committing_node,
+    required_finish_applies_or_refuses_its_batch,
     finish_stores_its_outcome_once,
     postpone_changes_the_message_and_record_does_not,
     change_of_a_missing_job_deletes_its_record_unless_it_withdraws,
@@ -108,6 +111,28 @@ fn own_needs_a_claim_of_the_committing_node(join: Join) {
         [Stale, Applied, Applied, Stale, Stale]
     );
     assert_eq!(node.claimed(), [(1, false, Some(0))]);
+}
+
+fn required_finish_applies_or_refuses_its_batch(join: Join) {
+    let node = join().with_jobs(3);
+    node.write(&[node.begin_job(1), node.begin_job(2)]);
+    let writes = [
+        withdraw(1, Stop),
+        finish(1, OwnOrRefused),
+        withdraw(2, Stop),
+        finish(3, Own),
+    ];
+    let before = node.fence().number.0;
+    assert_eq!(node.verdicts(&writes), [Stale, Applied, Applied, Stale]);
+    // A batch whose answer was lost is sent again, and must then find the fence.
+    assert_ne!(node.commit(before, NOW, &writes), Commit::Applied);
+    for id in 1..=3 {
+        let writes = [put(job(9)), finish(id, OwnOrRefused)];
+        let answer = node.send(node.fence().number.0, NOW, &writes);
+        let answer = node.wait::<_, ()>(Box::pin(async { Ok(answer.await) }));
+        assert!(matches!(answer, Err(Failed::Refused(_))), "{answer:?}");
+        assert_eq!(node.row_of(&job(9)), None);
+    }
 }
 
 fn finish_stores_its_outcome_once(join: Join) {

@@ -8,7 +8,7 @@ use crate::nodes::fleet::on_fleet;
 use crate::rig::{Rig, in_memory};
 use crate::{HOUR, MS, SECOND};
 
-async fn commits(rig: &Rig) -> usize {
+pub async fn commits(rig: &Rig) -> usize {
     sample(&rig.report().await, "zctor_durable_commits_total") as usize
 }
 

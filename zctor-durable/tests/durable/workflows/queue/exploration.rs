@@ -1,4 +1,4 @@
-//! Explorations: three nodes share jobs, while commits fail, and nodes are killed, frozen and replaced.
+//! Explorations: three nodes share and cancel jobs, while commits fail, and nodes are killed, frozen and replaced.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -40,6 +40,7 @@ struct Run {
     releases: &'static [Release],
     /// By their tags, each with its deadline.
     jobs: Vec<(End, Option<Duration>)>,
+    cancelled: Vec<u32>,
     /// The tags whose calls have succeeded, and when.
     stored: Arc<Mutex<BTreeMap<u32, SystemTime>>>,
 }
@@ -56,6 +57,7 @@ impl Run {
     async fn add_jobs(&mut self) {
         let first = self.jobs.len() as u32;
         let (tags, mut plans) = (first..first + self.pick(&[1, 1, 2, 8]), Vec::new());
+        let mut cancellation = None;
         for tag in tags.clone() {
             let flaky = End::FailAtFirst(1, self.pick(&[None, Some(SECOND)]));
             let end = self.pick(&[
@@ -69,12 +71,19 @@ impl Run {
             let time = self.pick(&[0, 30, 30, 700, 4_000]) * MS;
             let within = self.pick(&[None, None, None, Some(300 * MS), Some(3 * SECOND)]);
             self.jobs.push((end, within));
-            plans.push(Plan::Job(tag, time, end, within));
+            if tag == first && within.is_none() && self.pick(&[true, false]) {
+                // It comes at about the end of the job.
+                cancellation =
+                    Some((time + self.pick(&[0, 6, 9, 10, 12]) * MS).saturating_sub(10 * MS));
+                self.cancelled.push(tag);
+                plans.push(Plan::Named(tag.to_string(), tag, time, end));
+            } else {
+                plans.push(Plan::Job(tag, time, end, within));
+            }
         }
         let (fleet, name) = (&self.crew.fleet, self.pick(&NAMES));
-        let call = self.crew.planners[name]
-            .get(self.pick(&PLANNERS))
-            .r#do(plans);
+        let planner = self.crew.planners[name].get(self.pick(&PLANNERS));
+        let call = planner.r#do(plans);
         let (stored, system) = (Arc::clone(&self.stored), fleet.system(name));
         drop(fleet.sim.node(name).spawn(async move {
             if call.await.is_ok() {
@@ -82,6 +91,10 @@ impl Run {
                     .lock()
                     .unwrap()
                     .extend(tags.map(|tag| (tag, system.time())));
+            }
+            if let Some(delay) = cancellation {
+                system.sleep(delay).await;
+                drop(planner.r#do(vec![Plan::Cancel(first.to_string())]).await);
             }
         }));
         fleet.sleep(self.pick(&[2, 6, 50, 400, 2_000]) * MS).await;
@@ -138,6 +151,10 @@ impl Run {
                     finished > 0 && !matches!(end, End::Fail | End::Decline)
                 }
                 Some(text) if text.contains("declined") => finished > 0 && *end == End::Decline,
+                Some(text) if text.contains("it was cancelled") => {
+                    self.cancelled.contains(&tag)
+                        && (attempts.is_empty() || text.contains("may have begun"))
+                }
                 Some(text) if text.contains("before its first attempt") => {
                     within.is_some() && attempts.is_empty()
                 }
@@ -247,6 +264,7 @@ async fn scenario(
         limit,
         releases,
         jobs: Vec::new(),
+        cancelled: Vec::new(),
         stored: Arc::default(),
     };
     for (name, release) in NAMES.into_iter().zip(releases.iter().cycle()) {

@@ -9,4 +9,5 @@ mod limits;
 mod order;
 mod outdated;
 mod retries;
+mod steps;
 mod versions;
