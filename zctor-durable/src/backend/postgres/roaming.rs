@@ -8,8 +8,9 @@ use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
 
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, FutureExt};
 use futures_util::task::AtomicWaker;
+use tokio::task::coop::unconstrained;
 use zctor::extend::guard::{catch, lock};
 
 /// One poll for the pipeline and one for its connection, and as many again to spare.
@@ -84,11 +85,12 @@ pub(super) fn run_here(wake: impl FnOnce()) {
     wake();
     let next = || WOKEN.with_borrow_mut(|woken| woken.as_mut()?.pop());
     for task in std::iter::from_fn(next).take(MAX_POLLS) {
-        if !task
-            .work
-            .try_lock()
-            .is_ok_and(|mut work| task.poll(&mut work).is_pending())
-        {
+        let is_pending = async {
+            let work = task.work.try_lock();
+            work.is_ok_and(|mut work| task.poll(&mut work).is_pending())
+        };
+        // If the caller's task has spent its budget, tokio would leave the next wake-up to the caller's runtime.
+        if unconstrained(is_pending).now_or_never() != Some(true) {
             task.home.wake();
         }
     }
@@ -100,11 +102,12 @@ pub(super) fn run_here(wake: impl FnOnce()) {
 #[cfg(test)]
 mod tests {
     use tokio::sync::mpsc::unbounded_channel;
+    use tokio::task::coop::{consume_budget, has_budget_remaining};
 
     use super::*;
 
-    #[test]
-    fn sender_runs_the_task_that_it_wakes_until_its_home_is_dropped() {
+    #[tokio::test]
+    async fn sender_runs_the_task_that_it_wakes_until_its_home_is_dropped() {
         let ((requests, mut received), (answers, mut answered)) =
             (unbounded_channel(), unbounded_channel());
         let mut home = Box::pin(task(Box::pin(async move {
@@ -117,6 +120,9 @@ mod tests {
                 .poll(&mut Context::from_waker(Waker::noop()))
                 .is_pending()
         );
+        while has_budget_remaining() {
+            consume_budget().await;
+        }
         run_here(|| requests.send(1).unwrap());
         assert_eq!(answered.try_recv(), Ok(1));
         requests.send(2).unwrap();
