@@ -18,6 +18,9 @@ const STEP: Duration = Duration::from_millis(10);
 /// The longest that a node stays for its own open calls, after its actors have stopped.
 const LAST_CALLS: Duration = Duration::from_secs(5);
 
+/// The time for its last round and commit after that.
+const LEAVING: Duration = Duration::from_secs(1);
+
 pub(super) struct Pace {
     node: Arc<Node>,
     /// Gets a value when the store has opened, and is dropped if that fails or is cancelled.
@@ -34,11 +37,13 @@ impl Pace {
     pub(super) fn new(node: Arc<Node>, opened: oneshot::AsyncReceiver<()>) -> Pace {
         let work = "a durable store to hand its shards over";
         let hook = |phase| node.engine.system.shutdown_hook(phase, work.to_owned());
+        let actors = hook(ShutdownPhase::Clients);
+        actors.needs(LAST_CALLS + LEAVING);
         Pace {
             opened: Some(opened),
             is_abandoned: false,
             shutdown: Some(hook(ShutdownPhase::Actors)),
-            actors: hook(ShutdownPhase::Clients),
+            actors,
             actors_stopped_at: None,
             node,
         }

@@ -58,3 +58,16 @@ fn notice_on_its_way_to_a_departing_node_is_no_lost_message() {
         });
     }
 }
+
+#[test]
+fn node_whose_last_call_stays_open_still_leaves() {
+    on_fleet(async |fleet| {
+        let [a, b] = fleet.hosts(["a", "b"]).await;
+        let [remote] = b.keys().await;
+        fleet.separate("a", "b");
+        let _open = a.notebooks.get(&remote).run(vec![Write(1)]).send();
+        fleet.sleep(10 * MS).await;
+        fleet.shut_down("a").await;
+        assert!(fleet.database.live_fences("a").is_empty());
+    });
+}
