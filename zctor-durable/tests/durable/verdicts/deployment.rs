@@ -14,6 +14,8 @@ pub async fn replace(rig: &Rig, old: &Release, new: &Release) -> Result<(), Stri
     let database = Database::new();
     let start = async |release: &Release| (release.start)(&database.open(&rig.node.system())).await;
     let service = start(old).await.unwrap();
+    // The first filling of the view must end, or the new release would fill it with its own rows.
+    rig.sleep(TIMER / 2).await;
     service.put("first").await.unwrap();
     service.read(1).await.unwrap();
     rig.stop().await;
