@@ -22,14 +22,22 @@ const CHARGES: &str = "zctor_messages WHERE kind = 'Payments'";
 const CLAIMS: &str = "zctor_failures WHERE kind = 'Payments' AND due = CAST(1 AS bigint) << 60";
 const REFUSALS: &str = "zctor_failures WHERE error LIKE '%429 Too Many Requests%'";
 
-/// An order ignores a second outcome, so only the database can count them.
+/// An order ignores a second outcome, so only the database can count them. An outcome without a row shows
+/// as a marker that is deleted before its job.
 const RECORD_OUTCOMES: &str = "
     CREATE TABLE public.outcomes (key text, id bigint);
     CREATE FUNCTION public.record_outcome() RETURNS trigger LANGUAGE plpgsql
     AS $$ BEGIN INSERT INTO public.outcomes VALUES (new.key, new.id); RETURN NULL; END $$;
     CREATE TRIGGER record_outcome AFTER INSERT ON zctor.zctor_messages FOR EACH ROW
     WHEN (new.kind = 'Order' AND NOT new.timer AND position('Charged'::bytea IN new.body) > 0)
-    EXECUTE FUNCTION public.record_outcome()";
+    EXECUTE FUNCTION public.record_outcome();
+    CREATE FUNCTION public.record_step() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        INSERT INTO public.outcomes SELECT old.key, job.id FROM zctor.zctor_messages job
+        WHERE job.kind = 'Payments' AND '#ask-' || job.id = old.lane AND position('Charged'::bytea IN job.body) > 0;
+        RETURN NULL;
+    END $$;
+    CREATE TRIGGER record_step AFTER DELETE ON zctor.zctor_messages FOR EACH ROW
+    WHEN (old.kind = 'Order' AND old.timer) EXECUTE FUNCTION public.record_step()";
 
 fn released() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
