@@ -30,7 +30,7 @@ struct Session {
     requests: Vec<u8>,
     answers: Vec<u8>,
     has_executed: bool,
-    /// For each request that waits for ReadyForQuery, whether it has a statement.
+    /// For each request that waits for ReadyForQuery, whether it has a statement without an answer.
     open: VecDeque<bool>,
 }
 
@@ -72,6 +72,10 @@ impl Session {
             } else if tag == b'E' {
                 counts.errors += 1;
                 counts.followed_errors += usize::from(self.open.len() > 1);
+                // The error is the answer, and a client need not wait for the ReadyForQuery behind it.
+                if let Some(is_unanswered) = self.open.front_mut() {
+                    *is_unanswered = false;
+                }
             }
         }
     }
