@@ -75,7 +75,7 @@ pub fn assert_lone_calls_are_small(server: &Server, node: &Node) {
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn warm_lone_call_is_one_prepared_statement_and_two_wakeups() {
+fn warm_lone_call_is_one_prepared_statement_and_one_wakeup() {
     fn wakeups() -> usize {
         let threads = std::fs::read_dir("/proc/self/task").unwrap().flatten();
         let status = threads
