@@ -116,8 +116,9 @@ python_is_checked() { # FILE...
 on_postgres_18() { # COMMAND...
   # Not in the target directory: the server runs as another user, who must be able to read it.
   local folder=$logs/postgres-18
-  chmod 711 "$logs" && micromamba create -qy -p "$folder" --override-channels -c conda-forge postgresql=18 &&
-    ZCTOR_POSTGRES=$folder/bin "$@"
+  chmod 711 "$logs" || return 1
+  [ -x "$folder/bin/postgres" ] || micromamba create -qy -p "$folder" --override-channels -c conda-forge postgresql=18 || return 1
+  ZCTOR_POSTGRES=$folder/bin "$@"
 }
 
 groups_have_all_packages() {

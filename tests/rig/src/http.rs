@@ -1,6 +1,6 @@
 //! An HTTP client that tells a request that was never sent from one whose answer was lost.
 
-use std::io::{ErrorKind, Read, Write};
+use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
@@ -125,6 +125,16 @@ impl Call {
         let peeked = stream.peek(&mut [0]);
         stream.set_nonblocking(false).unwrap();
         !peeked.is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
+    }
+
+    /// Returns each whole line of the response as it arrives, until the connection ends or times out.
+    pub fn lines(self) -> impl Iterator<Item = String> {
+        let mut reader = self.0.ok().map(BufReader::new);
+        std::iter::from_fn(move || {
+            let mut line = String::new();
+            reader.as_mut()?.read_line(&mut line).ok()?;
+            line.ends_with('\n').then(|| line.trim_end().to_owned())
+        })
     }
 
     pub fn response(self) -> Response {

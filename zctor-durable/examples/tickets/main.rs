@@ -71,6 +71,9 @@ struct Options {
     /// For how long a request waits for the end of its checkout, before it is answered with status 202.
     #[arg(long, value_name = "SECONDS", default_value_t = 20)]
     wait: u64,
+    /// For how long the `Idempotency-Key` of an order is remembered.
+    #[arg(long, value_name = "SECONDS", default_value_t = 86_400)]
+    keep_receipts: u64,
     /// How long the payment provider takes for a charge.
     #[arg(long, value_name = "SECONDS", default_value_t = 2)]
     provider_delay: u64,
@@ -114,6 +117,7 @@ async fn start(store: &Store, options: &Options, address: SocketAddr) -> zctor::
     Mail::worker(store, MailState).await?;
     let events = Event::durable(store, |_| EventState::default()).await?;
     let orders = Order::durable_builder().resource(HoldTime(Duration::from_secs(options.hold)));
+    let orders = orders.keep_receipts(Duration::from_secs(options.keep_receipts));
     let orders = orders.build(store, |_| OrderState::default()).await?;
     let calendar = Calendar::durable(store, |_| CalendarState {}).await?;
     Ok(Actors {

@@ -2,7 +2,7 @@
 //!
 //! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
 //! history. The page of `tickets` needs `chromium` and `npm`, and `faults::full_disk` needs root.
-//! `pods` needs root, `iproute2`, `socat`, `curl` and `openssl`:
+//! `pods` needs root, `iproute2`, `socat`, `curl` and `openssl`, and the soak needs `gnuplot-nox`:
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!

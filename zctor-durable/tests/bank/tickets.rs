@@ -6,6 +6,7 @@ mod last_release;
 mod next_release;
 mod provider_limits;
 mod rollout;
+mod soak;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -49,11 +50,15 @@ impl Shop {
     }
 
     fn start(program: &Path, seats: u32, server: Server, arguments: &[&str]) -> Shop {
+        Shop::start_at(&server.url(), program, seats, server, arguments)
+    }
+
+    fn start_at(url: &str, program: &Path, seats: u32, server: Server, arguments: &[&str]) -> Shop {
         let mut nodes = ["a", "b", "c"].map(Node::new);
         for node in &mut nodes {
             arguments.iter().for_each(|it| node.argument(*it));
         }
-        start_all(&mut nodes, program, &server.url());
+        start_all(&mut nodes, program, url);
         nodes[0].answer(&Request::post(format!("/events/1/open/{seats}")));
         let orders = 0;
         let shop = Shop {
@@ -140,6 +145,17 @@ impl Shop {
         found == "complete"
     }
 
+    /// Compares an event that has opened with these seats with its paid orders.
+    fn audit_seats(&self, event: u32, seats: u32) {
+        let sales = format!(
+            "SELECT coalesce(sum(seats), 0) FROM zctor.orders WHERE event = {event} AND status = 'Paid'"
+        );
+        let sold: u32 = self.server.sql(&sales).parse().unwrap();
+        let found = self.nodes[0].answer(&Request::get(format!("/events/{event}")));
+        let expected = format!("{} free, 0 held, {sold} sold", seats - sold);
+        assert_eq!(found.body(), expected, "event {event}");
+    }
+
     /// Returns the number of paid orders.
     fn audit(&self) -> u32 {
         let waiting = "SELECT count(*) FROM zctor.zctor_messages WHERE kind <> 'Calendar'";
@@ -165,12 +181,7 @@ impl Shop {
         let wrong = "count(*) FROM orders WHERE cents <> CASE status WHEN 'Paid' THEN 4500 * seats ELSE 0 END";
         assert_eq!(number(wrong), 0);
         assert_eq!(number("count(*) FROM zctor.zctor_dead_letters"), 0);
-        let sold = number("coalesce(sum(seats), 0) FROM orders WHERE status = 'Paid'");
-        let seats = self.nodes[0].answer(&Request::get("/events/1"));
-        assert_eq!(
-            seats.body(),
-            format!("{} free, 0 held, {sold} sold", self.seats - sold)
-        );
+        self.audit_seats(1, self.seats);
         number("count(*) FROM orders WHERE status = 'Paid'")
     }
 }

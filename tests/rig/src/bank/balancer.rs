@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use super::node::{Endpoint, Node};
-use crate::http::{Request, Response};
+use crate::http::{Call, Request, Response};
 
 /// Its clones share the nodes.
 #[derive(Clone, Default)]
@@ -28,11 +28,14 @@ impl Balancer {
 
     /// Sends a request once.
     pub fn request(&self, request: &Request) -> Response {
+        self.send(request).map_or(Response::Refused, Call::response)
+    }
+
+    /// Sends a request, and does not wait for the answer. Returns `None` if no node is in service.
+    pub fn send(&self, request: &Request) -> Option<Call> {
         // Locked until the request is sent, so that a node gets none after it has been withdrawn.
         let nodes = self.0.lock().unwrap();
-        let call = fastrand::choice(&*nodes).map(|node| request.send_to(node.address));
-        drop(nodes);
-        call.map_or(Response::Refused, |call| call.response())
+        fastrand::choice(&*nodes).map(|node| request.send_to(node.address))
     }
 
     /// Panics if a node in service has exited without being told to.

@@ -82,6 +82,7 @@ pub fn build(folder: &Folder) -> PathBuf {
         "-Cstrip=debuginfo",
         "-Cembed-bitcode=no",
     ]);
+    rustc.args((!cfg!(debug_assertions)).then_some("-O"));
     rustc.arg(folder.path().join("main.rs"));
     add_libraries(&mut rustc);
     run(rustc.arg("-o").arg(&program));

@@ -50,7 +50,7 @@ fn rollout_and_rollback_of_new_fields_refuse_no_order() {
     println!("{paid} of {} orders are paid", shop.orders);
 }
 
-fn check_store(shop: &Shop, release: &Path) {
+pub fn check_store(shop: &Shop, release: &Path) {
     let mut check = Command::new(release);
     check
         .env_clear()
