@@ -15,7 +15,7 @@ use crate::delivery::retries::{Retries, Setback};
 use crate::delivery::turn::{Disposition, Ticket};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
-use crate::format::body::Body;
+use crate::format::body::{Body, marker};
 use crate::format::limits::check_size;
 use crate::format::messages::TakeReply;
 use crate::parts::Parts;
@@ -83,52 +83,44 @@ impl fmt::Display for FailedAttempt {
     }
 }
 
-impl StoredAttempt<'_> {
-    pub(crate) fn of<'a>(ticket: &'a Ticket, parts: &'a Parts) -> StoredAttempt<'a> {
-        StoredAttempt {
-            engine: &parts.engine,
-            retries: &parts.delivery.retries,
-            tenure: ticket.tenure(),
-            message: &ticket.message,
-            body: Body::parse(&ticket.message.body),
-            earlier: ticket.failure.as_deref(),
-            has_row: true,
-            begun: parts.engine.now(),
-        }
-    }
-
-    pub(crate) fn of_job<'a>(
-        job: &'a Listed,
-        tenure: &'a Arc<Tenure>,
-        parts: &'a Parts,
-    ) -> StoredAttempt<'a> {
+impl<'a> StoredAttempt<'a> {
+    fn new(message: &'a Message, tenure: &'a Arc<Tenure>, parts: &'a Parts) -> Self {
         StoredAttempt {
             engine: &parts.engine,
             retries: &parts.delivery.retries,
             tenure,
-            message: &job.message,
-            body: Body::parse(&job.message.body),
-            earlier: job.failure.as_ref().filter(|it| it.has_begun()),
-            has_row: true,
-            begun: parts.engine.now(),
-        }
-    }
-
-    pub(super) fn of_step<'a>(
-        outcome: &'a Message,
-        tenure: &'a Arc<Tenure>,
-        parts: &'a Parts,
-    ) -> StoredAttempt<'a> {
-        StoredAttempt {
-            engine: &parts.engine,
-            retries: &parts.delivery.retries,
-            tenure,
-            message: outcome,
-            body: Body::parse(&outcome.body),
+            message,
+            body: Body::parse(&message.body),
             earlier: None,
-            has_row: false,
+            has_row: true,
             begun: parts.engine.now(),
         }
+    }
+
+    pub(crate) fn of(ticket: &'a Ticket, parts: &'a Parts) -> Self {
+        StoredAttempt {
+            earlier: ticket.failure.as_deref(),
+            ..Self::new(&ticket.message, ticket.tenure(), parts)
+        }
+    }
+
+    pub(crate) fn of_job(job: &'a Listed, tenure: &'a Arc<Tenure>, parts: &'a Parts) -> Self {
+        StoredAttempt {
+            earlier: job.failure.as_ref().filter(|it| it.has_begun()),
+            ..Self::new(&job.message, tenure, parts)
+        }
+    }
+
+    pub(super) fn of_step(outcome: &'a Message, tenure: &'a Arc<Tenure>, parts: &'a Parts) -> Self {
+        StoredAttempt {
+            has_row: false,
+            ..Self::new(outcome, tenure, parts)
+        }
+    }
+
+    /// Returns true for an answer that its key no longer waits for, for example because the key was deleted after its ask.
+    pub(super) fn is_unwanted_answer(&self, staged: &Staged) -> bool {
+        (self.body.header.answers).is_some_and(|request| !staged.is_set(&marker(request)))
     }
 
     /// Returns true if its deadline allows no attempt at this time.

@@ -14,7 +14,6 @@ use super::staged::Staged;
 use crate::backend::{Found, Read};
 use crate::delivery::turn::{Disposition, Ticket, UncountedFailure};
 use crate::engine::transaction::Chain;
-use crate::format::body::marker;
 
 /// Ends a turn before its first poison message, or gives that message up if it is the first. The dropped tickets
 /// come again.
@@ -61,8 +60,7 @@ fn stage(kind: &KindState, ticket: &Ticket, crashes: u32, staged: &mut Staged) -
         attempt.forget(staged);
         return Disposition::Gone;
     }
-    // The key was deleted after its ask.
-    if (attempt.body.header.answers).is_some_and(|request| !staged.is_set(&marker(request))) {
+    if attempt.is_unwanted_answer(staged) {
         attempt.consume(staged);
         return Disposition::Gone;
     }

@@ -48,14 +48,13 @@ impl Entity {
             return;
         }
         attempt.begun = engine.now();
-        let (timer, marker) = (&ticket.message, attempt.body.header.answers.map(marker));
+        let timer = &ticket.message;
         let failure = match &ticket.uncounted {
             _ if timer.lane.is_timer && !typed.staged().has_timer(timer) => {
                 attempt.forget(typed.staged());
                 None
             }
-            // The key was deleted after its ask.
-            _ if marker.as_ref().is_some_and(|it| !typed.staged().is_set(it)) => {
+            _ if attempt.is_unwanted_answer(typed.staged()) => {
                 attempt.consume(typed.staged());
                 None
             }
@@ -70,8 +69,8 @@ impl Entity {
             None => {
                 typed.staged().origin = Some(attempt.origin());
                 attempt.consume(typed.staged());
-                if let Some(marker) = marker {
-                    typed.staged().put_timer(marker, None);
+                if let Some(request) = attempt.body.header.answers {
+                    typed.staged().put_timer(marker(request), None);
                 }
                 let answer = || attempt.answer(take_reply);
                 match self.transact(typed, answer).await {

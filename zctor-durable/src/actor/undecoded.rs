@@ -17,7 +17,7 @@ use crate::delivery::event::Event;
 use crate::delivery::turn::{Disposition, Ticket};
 use crate::delivery::unreadable::Record;
 use crate::engine::transaction::{Chain, Transaction};
-use crate::format::body::{Body, Header, marker};
+use crate::format::body::{Body, Header};
 use crate::time::{Millis, WallTime};
 
 /// The least time until the next look, so that many deadlines share one sweep.
@@ -89,7 +89,7 @@ impl Undecoded {
         };
         for (ticket, error) in answers {
             let attempt = StoredAttempt::of(&ticket, &self.kind.parts);
-            if (attempt.body.header.answers).is_some_and(|id| staged.is_set(&marker(id))) {
+            if !attempt.is_unwanted_answer(&staged) {
                 self.keep(&ticket, &error);
             } else if let Ok(_permit) = Arc::clone(ticket.tenure()).enter() {
                 attempt.consume(&mut staged);
