@@ -8,7 +8,7 @@ use zctor_health::stores::{self, Answer, Refusal, Request};
 
 use super::actions::Admin;
 use super::{causes, key};
-use crate::error::StoreError;
+use crate::error::{ErrorKind, StoreError};
 
 /// Shows a store in the inspector until its system ends.
 pub(crate) fn register(admin: &Admin) {
@@ -47,7 +47,9 @@ impl stores::Store for Admin {
             };
             match result {
                 Ok(value) => Ok(value.to_string()),
-                Err(error) if error.is_invalid_input() => Err(Refusal::Invalid(error.to_string())),
+                Err(error) if error.kind() == ErrorKind::InvalidInput => {
+                    Err(Refusal::Invalid(error.to_string()))
+                }
                 Err(error) => Err(Refusal::Unavailable(error.to_string())),
             }
         })

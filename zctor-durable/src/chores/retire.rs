@@ -17,7 +17,7 @@ use crate::backend::page::Page;
 use crate::backend::records::{Address, Message, Slot, Write};
 use crate::backend::roster::Change;
 use crate::engine::shared::Engine;
-use crate::error::StoreError;
+use crate::error::{ErrorKind, StoreError};
 use crate::format::body::Body;
 use crate::parts::Parts;
 
@@ -53,7 +53,7 @@ pub(crate) async fn run(
     parts.surveyor.request();
     match result {
         Ok(()) => Ok(retirement.states),
-        Err(error) if error.is_invalid_input() => Err(error),
+        Err(error) if error.kind() == ErrorKind::InvalidInput => Err(error),
         Err(error) => Err(retirement.pace.fail(error, &retirement.progress())),
     }
 }

@@ -42,8 +42,8 @@ impl StoreError {
         self.kind
     }
 
-    /// Returns true if the kind is [`InvalidInput`](ErrorKind::InvalidInput), for example because a read of
-    /// [`Rows`](crate::Rows) has an invalid cursor. A retry would not help, so answer the client with status 400.
+    /// Returns true if the kind is [`InvalidInput`](ErrorKind::InvalidInput).
+    #[deprecated(note = "use `error.kind() == zctor_durable::ErrorKind::InvalidInput`")]
     #[must_use]
     pub fn is_invalid_input(&self) -> bool {
         self.kind == ErrorKind::InvalidInput

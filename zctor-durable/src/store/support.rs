@@ -30,7 +30,8 @@ impl Store {
         self.take_dead_letter(id, letters::revive, "retried")
     }
 
-    /// Deletes a dead letter. Returns false if there is no such dead letter.
+    /// Deletes a dead letter. Returns false if there is no such dead letter. Unlike [`discard`](Self::discard), it
+    /// leaves the message alone if someone has retried it since you listed it, and it is still waiting.
     pub fn discard_dead_letter(&self, id: u64) -> Pending<bool> {
         self.take_dead_letter(id, letters::delete, "discarded")
     }
@@ -48,7 +49,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// Fails if the ID [is invalid](StoreError::is_invalid_input), or the store cannot be written. Some letters may
+    /// Fails if the ID [is invalid](crate::ErrorKind::InvalidInput), or the store cannot be written. Some letters may
     /// have been retried by then, so call it again for the others.
     pub fn retry_dead_letters(&self, cause: &str) -> Pending<u64> {
         let cause = cause.to_owned();
@@ -62,7 +63,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// Fails if the store cannot be read, and [as invalid input](StoreError::is_invalid_input) if it has no such enum, or
+    /// Fails if the store cannot be read, and [as invalid input](crate::ErrorKind::InvalidInput) if it has no such enum, or
     /// the text is not of that enum's key type.
     pub fn inspect(&self, kind: &str, key: &str) -> Pending<KeyReport> {
         let key = key::typed(kind, key);
@@ -77,7 +78,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// Fails if the store or the key's node stays unavailable, and [as invalid input](StoreError::is_invalid_input)
+    /// Fails if the store or the key's node stays unavailable, and [as invalid input](crate::ErrorKind::InvalidInput)
     /// for a timer that has not failed.
     pub fn retry(&self, message: &str) -> Pending<bool> {
         let message = message.to_owned();
@@ -93,7 +94,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// Fails if the store or the key's node stays unavailable, and [as invalid input](StoreError::is_invalid_input)
+    /// Fails if the store or the key's node stays unavailable, and [as invalid input](crate::ErrorKind::InvalidInput)
     /// for a waiting outcome, which its key must get.
     pub fn discard(&self, message: &str) -> Pending<bool> {
         let message = message.to_owned();

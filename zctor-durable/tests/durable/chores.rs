@@ -252,12 +252,13 @@ fn retired_enum_leaves_only_its_rows_and_its_askers_give_up() {
         clerk.visit(20).await.unwrap();
         assert_eq!(store.dead_letters(None, 9).await.unwrap().len(), 1);
         assert!(format!("{:?}", rig.report().await).contains("Meter"));
-        assert!(
+        assert_eq!(
             fails_with(
                 store.retire("meter").await,
                 &["nothing of `meter`", "\"Meter\""]
             )
-            .is_invalid_input()
+            .kind(),
+            ErrorKind::InvalidInput
         );
         assert_eq!(store.retire("Meter").await.unwrap(), u64::from(KEYS));
         assert!(!format!("{:?}", rig.report().await).contains("Meter"));

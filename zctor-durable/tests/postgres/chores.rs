@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio_postgres::{Client, NoTls};
+use zctor_durable::ErrorKind;
 use zctor_durable::prelude::*;
 
 use crate::meter::{clerks, meters};
@@ -166,7 +167,8 @@ async fn retirement_stops_for_a_starting_node_and_then_leaves_only_rows() {
     sql.batch_execute(ends).await.unwrap();
 
     for name in ["Meter'; --{table}", "Meter\0"] {
-        assert!(store.retire(name).await.unwrap_err().is_invalid_input());
+        let error = store.retire(name).await.unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::InvalidInput);
     }
     assert_eq!(store.retire("Meter").await.unwrap(), 2_000);
     for table in [

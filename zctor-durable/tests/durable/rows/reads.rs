@@ -150,13 +150,10 @@ fn bad_cursor_limit_or_condition_is_an_error() {
                 &["the cursor", "`notes`"],
             );
         }
-        assert!(
-            by().after("?".to_owned())
-                .page(1)
-                .await
-                .unwrap_err()
-                .is_invalid_input()
-        );
+        let error = by().after("?".to_owned()).page(1).await.unwrap_err();
+        #[expect(deprecated, reason = "released programs call it")]
+        let is_invalid = error.is_invalid_input();
+        assert!(is_invalid, "{error}");
         fails_with(by().page(0).await, &["1 to 10000"]);
         fails_with(by().page(usize::MAX).await, &["1 to 10000"]);
         fails_with(by().equal(text("\0")).page(1).await, &["`notes`", "NUL"]);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 
 use zctor_durable::prelude::*;
-use zctor_durable::{KeyReport, MessageRole, serde_json};
+use zctor_durable::{ErrorKind, KeyReport, MessageRole, serde_json};
 use zctor_health::stores::{self, Refusal, Request};
 
 use super::planner::{Plan, ask, job, planners};
@@ -82,7 +82,8 @@ fn report_has_all_work_of_a_key_and_purge_removes_it() {
             (office.store.retry(&report.timers[0].id), "has not failed"),
             (office.store.retry("é7"), "ID is invalid"),
         ] {
-            assert!(fails_with(refused.await, &[words]).is_invalid_input());
+            let error = fails_with(refused.await, &[words]);
+            assert_eq!(error.kind(), ErrorKind::InvalidInput);
         }
         fails_with(
             office.store.inspect("planner", "p").await,
