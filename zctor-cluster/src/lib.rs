@@ -9,7 +9,7 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![cfg_attr(docsrs, feature(doc_cfg))]
-#![warn(missing_docs)]
+#![warn(missing_docs, missing_debug_implementations)]
 
 // Generated code names the crate, also inside it.
 extern crate self as zctor_cluster;

@@ -4,6 +4,7 @@
 //! the same error at each use, and the compiler shows it once.
 
 use std::convert::Infallible;
+use std::fmt;
 
 use serde::Serialize;
 use serde::de::{DeserializeOwned, Deserializer, Visitor};
@@ -87,6 +88,12 @@ pub struct ReplyCodec<T, E> {
     pub decode: ReadReply<T, E>,
     /// Returns the fingerprints of the answer and of the declared error.
     pub(crate) fingerprints: fn() -> (u64, Option<u64>),
+}
+
+impl<T, E> fmt::Debug for ReplyCodec<T, E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ReplyCodec").finish_non_exhaustive()
+    }
 }
 
 const ANSWER: u8 = 0;

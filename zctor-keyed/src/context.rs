@@ -11,6 +11,8 @@ use crate::keyed::Keyed;
 
 /// The methods of a [`Context`] in the handlers and hooks of a keyed actor.
 ///
+/// Import this trait, but do not implement it, because it may gain methods.
+///
 /// # Panics
 ///
 /// The methods panic if the actor has no key because it was not started by a [`Keyed`], but by

@@ -1,7 +1,7 @@
 //! The effects of keys and updates.
 
-use std::mem;
 use std::time::{Duration, Instant};
+use std::{fmt, mem};
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
@@ -28,6 +28,12 @@ pub struct App {
     /// The number of rows in view.
     page_height: usize,
     quit: bool,
+}
+
+impl fmt::Debug for App {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("App").finish_non_exhaustive()
+    }
 }
 
 impl App {

@@ -1,5 +1,6 @@
 //! HTTP requests to one inspector.
 
+use std::fmt;
 use std::io::Read;
 use std::time::Duration;
 
@@ -20,6 +21,13 @@ pub struct Client {
     /// Without a slash at the end.
     url: String,
     token: Option<String>,
+}
+
+/// Does not show the token.
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Client").finish_non_exhaustive()
+    }
 }
 
 impl Client {

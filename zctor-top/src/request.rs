@@ -1,6 +1,8 @@
 //! One round of calls to the API: the new frames, the user's actions, and the data of the open
 //! page.
 
+use std::fmt;
+
 use serde::de::IgnoredAny;
 
 use crate::api::{self, ActorDetail, ActorState, Event, Follow, Frame, Live};
@@ -13,6 +15,12 @@ pub struct Request {
     pub(crate) known: Option<(String, u64)>,
     pub(crate) flows: bool,
     pub(crate) calls: Vec<Call>,
+}
+
+impl fmt::Debug for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Request").finish_non_exhaustive()
+    }
 }
 
 pub(crate) enum Call {
@@ -37,6 +45,12 @@ pub(crate) struct Control {
 pub struct Update {
     pub(crate) live: Live,
     pub(crate) answers: Vec<Result<Answer, Error>>,
+}
+
+impl fmt::Debug for Update {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Update").finish_non_exhaustive()
+    }
 }
 
 pub(crate) enum Answer {

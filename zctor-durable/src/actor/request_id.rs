@@ -8,6 +8,8 @@ use super::input::Input;
 use super::traits::DurableActor;
 
 /// The method that the asks of a durable actor gain.
+///
+/// Import this trait, but do not implement it, because it may gain methods.
 pub trait DurableAsk<P>: Sized {
     /// Gives the request an ID, so that it is applied at most once, however often it is repeated.
     ///

@@ -12,6 +12,8 @@ use crate::rows::convert::row::Row;
 use crate::rows::declared::AppendedBy;
 
 /// The method by which the handler of a durable actor writes a history.
+///
+/// Import this trait, but do not implement it, because it may gain methods.
 pub trait RowContext<P: Protocol> {
     /// Adds a row to its table, in this handler's transaction. The enum declares the table with
     /// `#[actor(durable, key = …, appends(Step))]`, and the [guide](crate::guide::rows) has an example.

@@ -243,6 +243,7 @@ impl<P: DurableActor> DurableBuilder<P> {
 
     /// Limits how many timers fire in a second, to 10,000 by default. After an outage, this keeps
     /// the overdue timers from crowding out requests. The lowest rate is 10.
+    #[doc(alias = "rate_limit")]
     pub fn timer_rate(mut self, per_second: u32) -> Self {
         self.timer_rate = per_second;
         self

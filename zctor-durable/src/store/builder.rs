@@ -89,6 +89,7 @@ impl StoreBuilder {
     ///
     /// If this machine has that address, the node listens on it, even if it is public. For a name, or an
     /// address behind NAT, the node listens on its private addresses too.
+    #[doc(alias = "advertise")]
     pub fn node_host(mut self, host: impl Into<String>) -> Self {
         self.host = Some(host.into());
         self

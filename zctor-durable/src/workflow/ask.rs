@@ -25,6 +25,8 @@ use crate::watch::stream::WatchedKey;
 ///
 /// The returned value borrows the context. So read `ctx.key()` or `ctx.time()` into a variable first, if
 /// the message needs it.
+///
+/// Import this trait, but do not implement it, because it may gain methods.
 pub trait WorkflowContext<P: Protocol> {
     /// Begins an ask to the durable actor with this key. Call the method of a message on the result, and
     /// then [`then`](StoredAsk::then): `ctx.ask::<Event>(7).hold(2).then(Order::Held)`.

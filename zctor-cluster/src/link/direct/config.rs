@@ -50,6 +50,7 @@ impl Direct {
 
     /// Sets the address at which other nodes reach this node. You need it if the node listens on
     /// `0.0.0.0`, or behind a forwarded port. Port 0 stands for the port on which the node listens.
+    #[doc(alias = "node_host")]
     pub fn advertise(mut self, address: impl Into<String>) -> Self {
         self.advertise = Some(OwnAddress::new(address));
         self

@@ -37,7 +37,7 @@ impl KeyPair {
         let key = ed25519(&provider).map(Arc::new).map_err(|error| {
             let message = format!(
                 "the installed CryptoProvider of rustls cannot make an Ed25519 key ({error}): \
-                 install one that can, such as that of ring or aws-lc-rs"
+                 install one that can, such as the provider of ring or aws-lc-rs"
             );
             LinkError::new(LinkErrorKind::Config, message)
         })?;

@@ -119,6 +119,7 @@ impl<W> WorkerBuilder<W> {
 
     /// Tries a failing job again for this long after its first attempt began, instead of 12 times. If you also set
     /// [`max_attempts`](WorkerBuilder::max_attempts), the job gives up at whichever comes first.
+    #[doc(alias = "within")]
     pub fn retry_for(mut self, time: Duration) -> Self {
         self.retry_for = Some(time);
         self.settings.max_attempts = u32::MAX;
