@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor_cluster::link::Direct;
 use zctor_cluster::{Cluster, Config};
-use zctor_durable::Store;
+use zctor_durable::prelude::*;
 
 #[derive(Default, Serialize, Deserialize)]
 struct Sum(u64);
