@@ -30,7 +30,9 @@ do for [i = 1:words(charts)] {
         set yrange [1:*]
         set logscale y
     }
-    files = system("echo " . chart . ".*")
+    files = system("ls " . chart . ".* 2>/dev/null | xargs")
+    # Before the first answer there is no latency.
+    if (files eq "") { continue }
     # There are eight colours.
     plot for [n = 1:words(files)] word(files, n) with lines dashtype 1 + (n - 1) / 8 \
         title word(files, n)[strlen(chart) + 2:]
