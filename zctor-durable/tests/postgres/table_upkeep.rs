@@ -1,5 +1,7 @@
 //! Tables of rows that an operator partitions, repacks or otherwise changes.
 
+use std::time::{Duration, Instant};
+
 use zctor_durable::StoreError;
 use zctor_durable::postgres::tables_sql;
 use zctor_durable::prelude::*;
@@ -314,6 +316,41 @@ fn commit_gets_a_lock_that_yields_only_to_waiters_as_in_vacuum() {
             scope.spawn(|| server.sql(vacuum));
             eventually("the table is locked", || server.sql(sleepers) == "1");
             log(&shelves, 1);
+        });
+        node.stop();
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn typed_read_outlasts_a_short_lock_and_names_a_long_one() {
+    within(20, || {
+        let server = Server::start();
+        let node = Node::start(server.url());
+        let shelves = start(&node).unwrap();
+        log(&shelves, 1);
+        server.sql("CREATE TABLE done ()");
+        let lock = "DO $$ BEGIN LOCK zctor.notes;
+            WHILE NOT EXISTS (SELECT FROM done) LOOP PERFORM pg_sleep(0.01); END LOOP;
+            PERFORM pg_sleep(0.25);
+        END $$";
+        let sleepers = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+        std::thread::scope(|scope| {
+            scope.spawn(|| server.sql(lock));
+            eventually("the table is locked", || server.sql(sleepers) == "1");
+            let read = || shelves.rows::<Note>().page(9).wait();
+            let refused = read();
+            server.sql("INSERT INTO done DEFAULT VALUES");
+            let begun = Instant::now();
+            match read() {
+                Ok(page) => assert_eq!(page.rows.len(), 1),
+                // On a slow machine the lock lasts longer.
+                Err(error) => assert!(begun.elapsed() >= Duration::from_secs(1), "{error}"),
+            }
+            has(
+                &refused.unwrap_err().to_string(),
+                &["has a lock on the table `notes`"],
+            );
         });
         node.stop();
     });

@@ -20,6 +20,7 @@ mod integers;
 mod io_thread;
 mod jobs;
 mod lineage;
+mod locked_reads;
 mod lookup;
 pub(super) mod migrations;
 pub(crate) mod naming;
@@ -424,11 +425,7 @@ impl Backend for Postgres {
     }
 
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {
-        self.query(Via::Tables, move |connection, shared| {
-            Box::pin(async move {
-                tables::statements::select(connection, shared.scope(), &selection).await
-            })
-        })
+        self.select_patiently(selection)
     }
 
     fn stamps(&self, view: Arc<Table>) -> Answer<Vec<Stamp>> {
