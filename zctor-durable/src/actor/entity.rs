@@ -9,6 +9,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 
@@ -22,6 +23,7 @@ use super::receipts::Receipts;
 use super::shared::{KindState, is_same_row};
 use super::staged::{Callback, Changes, Refusal, Staged};
 use super::typed::Typed;
+use crate::admin::own_handler;
 use crate::backend::records::{Address, StateRow, Write};
 use crate::backend::{Found, Read};
 use crate::call::route::Miss;
@@ -301,14 +303,13 @@ impl Entity {
     }
 
     async fn call_handler(&mut self, typed: &mut dyn Typed) -> Result<(), StoreError> {
-        let system = typed.is_async().then(|| typed.system());
-        let handler = guarded(typed.call_handler());
-        match system {
-            Some(system) => {
-                with_timeout(&system, self.kind.settings.handler_timeout, handler).await
-            }
-            None => handler.await,
+        if !typed.is_async() {
+            return guarded(typed.call_handler()).await;
         }
+        let (system, key) = (typed.system(), typed.staged().address.clone());
+        let handler = pin!(guarded(typed.call_handler()));
+        let handler = own_handler::marked(Arc::clone(&self.kind.engine), key, handler);
+        with_timeout(&system, self.kind.settings.handler_timeout, handler).await
     }
 
     fn stage_state(&self, loaded: &mut Loaded, typed: &mut dyn Typed) -> Result<(), StoreError> {

@@ -9,6 +9,7 @@ use zctor::extend::guard::{catch, lock, plain};
 use super::causes::cause_of;
 use super::key;
 use super::letters::{self, Letters};
+use super::own_handler;
 use super::repair::OnOwner;
 use super::repair::order::{Repair, Repaired};
 use super::report::{KeyReport, Locator, MessageRole, Purged};
@@ -135,6 +136,7 @@ impl Admin {
         repair: Repair,
         verb: &str,
     ) -> Result<bool, StoreError> {
+        own_handler::check(&self.engine, &message.lane.to)?;
         let repaired = self.on_owner(&message.lane.to, repair).await;
         let failed = |error: StoreError| {
             error.context(format_args!(

@@ -10,6 +10,7 @@ pub(crate) mod key;
 pub(crate) mod letters;
 #[cfg(feature = "postgres")]
 pub(crate) mod offline;
+pub(crate) mod own_handler;
 mod purge;
 pub(crate) mod repair;
 pub(crate) mod report;

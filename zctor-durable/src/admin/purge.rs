@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::actions::{Admin, PAGE};
 use super::letters;
+use super::own_handler;
 use super::repair::order::Repair;
 use super::report::{Locator, MessageRole, Purged};
 use super::withdrawal::{forget, has_claims, withdraw};
@@ -22,6 +23,7 @@ const HEADER: usize = 4 << 10;
 
 impl Admin {
     pub(crate) async fn purge(&self, key: &Address) -> Result<Purged, StoreError> {
+        own_handler::check(&self.engine, key)?;
         let mut purged = Purged::default();
         if let Err(error) = self.try_purge(key, &mut purged).await {
             let tells = purged.discarded_tells;

@@ -132,13 +132,13 @@ impl<P: DurableActor> Durable<P> {
     /// give up, and tells to it are discarded and reported. No handler runs.
     ///
     /// The [guide](crate::guide::durable_support#erasing-a-key) lists what this cannot reach, such as tells that the
-    /// key has sent. A later message finds a new key. It waits for a running handler of the key, so do not await it
-    /// in one.
+    /// key has sent. A later message finds a new key. It waits for a running handler of the key.
     ///
     /// # Errors
     ///
     /// Fails if the store or the key's node stays unavailable, or if that node runs an earlier release. The purge
-    /// takes several commits, so call it again after an error, or after you have dropped its future.
+    /// takes several commits, so call it again after an error, or after you have dropped its future. In a handler
+    /// of the same key, it fails immediately as invalid input.
     #[doc(alias = "erase", alias = "gdpr", alias = "forget")]
     pub fn purge(&self, key: impl AsKey<P::Key>) -> Pending<Purged> {
         let key = address(&self.0.kind, &key.into_key()).map_err(StoreError::invalid_input);

@@ -86,3 +86,30 @@ fn message_id_stays_across_tries_and_restarts_and_differs_between_messages() {
         rig.stop().await;
     });
 }
+
+#[test]
+fn handler_that_repairs_its_own_key_fails_immediately_and_changes_nothing() {
+    in_memory(async |rig| {
+        let (store, notebooks) = rig.start_with(|builder| builder).await;
+        for key in ["a", "b"] {
+            run(&notebooks, key, &[Write(1), Later(HOUR, vec![])]).await;
+        }
+        let inside = notebooks.clone();
+        *rig.world.task.lock().unwrap() = Some(Box::pin(async move {
+            let words = ["would wait for that handler", "from a route or a job"];
+            assert!(fails_with(inside.purge("a").await, &words).is_invalid_input());
+            let report = inside.inspect("a").await.unwrap();
+            fails_with(store.discard(&report.timers[0].id).await, &words);
+            inside.purge("b").await.unwrap();
+        }));
+        notebooks.get("a").linger(vec![], MS).await.unwrap();
+        assert!(lines(&notebooks, "b").await.is_empty());
+        assert_eq!(lines(&notebooks, "a").await, [1]);
+
+        let running = notebooks.get("a").linger(vec![], SECOND).send();
+        rig.sleep(100 * MS).await;
+        notebooks.purge("a").await.unwrap();
+        running.await.unwrap();
+        assert!(lines(&notebooks, "a").await.is_empty());
+    });
+}

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::io;
+use std::pin::Pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -14,6 +15,7 @@ use zctor_durable::prelude::*;
 use crate::wallet::Wallet;
 
 type Kill = Box<dyn Fn(&System) + Send + Sync>;
+type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// The resource through which handlers act outside of their transactions.
 #[derive(Default)]
@@ -23,6 +25,8 @@ pub struct World {
     timer: Mutex<Option<zctor::TimerKey>>,
     /// Ends the process of a system, for `Step::Crash`.
     pub kill: OnceLock<Kill>,
+    /// The next `Linger` awaits this after its sleep.
+    pub task: Mutex<Option<Task>>,
 }
 
 impl World {
@@ -232,6 +236,10 @@ impl NotebookActor for NotebookState {
             .into_iter()
             .try_for_each(|step| self.step(step, ctx))?;
         ctx.system().sleep(time).await;
+        let task = ctx.resource::<Arc<World>>().task.lock().unwrap().take();
+        if let Some(task) = task {
+            task.await;
+        }
         Ok(self.lines.clone())
     }
 
