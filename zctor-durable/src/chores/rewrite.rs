@@ -120,7 +120,7 @@ impl Rewrite<'_> {
         if self.engine.is_shared() && !roster.keeps_versions && self.form.version > 1 {
             return Err(StoreError::configuration(
                 "the versions of the nodes are unknown without the migration `0003_versions`; have an administrator \
-                 run the SQL that `zctor-durable schema` prints, restart one node, and call `rewrite_states` again",
+                 run the SQL that `zctor-durable schema` prints, wait a few seconds, and call `rewrite_states` again",
             ));
         }
         let versions = roster.versions.get(self.kind);

@@ -106,8 +106,10 @@ fn role_that_may_not_migrate_serves_and_records_versions_after_the_printed_sql()
     has(&refusal.to_string(), &["`zctor-durable schema`"]);
 
     server.sql(&succeeds(&mut program(&["schema"])));
-    let second = start();
     let hosts = "SELECT count(*) FROM zctor.zctor_node_versions";
+    eventually(hosts, || server.sql(hosts) == "1");
+    first.wallets.rewrite_states().wait().unwrap();
+    let second = start();
     eventually(hosts, || server.sql(hosts) == "2");
     first.wallets.rewrite_states().wait().unwrap();
     first.stop();
