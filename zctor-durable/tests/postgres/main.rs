@@ -41,5 +41,6 @@ mod tls;
 mod urls;
 mod versions;
 mod wallet;
+mod warnings;
 
 use zctor_rig as postgres;

@@ -79,6 +79,10 @@ fn describe([flaw, table, detail]: &[String; 3], schema: &str) -> (Harm, String)
             "has the rule `{detail}`, which makes commits fail or skips their changes; \
              run `DROP RULE {detail} ON {table}`, and use an AFTER trigger instead"
         )),
+        "trigger" => (Harm::Risky, format!(
+            "has the BEFORE trigger `{detail}`, so acknowledged changes are lost if it skips a row or changes one of \
+             zctor's columns; if it can do that, run `DROP TRIGGER {detail} ON {table}`, and use an AFTER trigger instead"
+        )),
         "index" => (Harm::Slow, format!(
             "lacks a valid index, so statements read all of its rows; run `CREATE INDEX CONCURRENTLY ON {table} {detail}`"
         )),

@@ -58,6 +58,14 @@ WITH RECURSIVE needs(name, is_key, columns, condition) AS (VALUES
         r.ev_type = '2' OR r.ev_enabled IN ('O', 'A') AND (r.ev_type = '3' OR r.is_instead OR t.name = 'zctor_receipts')
     )
     UNION ALL
+    -- Only a trigger BEFORE (2) each ROW (1) can change or skip that row. A partition's copy goes with its original.
+    SELECT 'trigger', t.oid, quote_ident(g.tgname) FROM tables t JOIN pg_trigger g ON g.tgrelid = t.oid
+    WHERE g.tgtype & 3 = 3 AND g.tgenabled IN ('O', 'A') AND NOT g.tgisinternal
+        AND g.tgfoid <> 'pg_catalog.suppress_redundant_updates_trigger'::regproc
+        AND NOT EXISTS (
+            SELECT FROM pg_depend d WHERE d.classid = 'pg_trigger'::regclass AND d.objid = g.oid AND d.deptype = 'P'
+        )
+    UNION ALL
     -- An index may have any name, as after CREATE TABLE ... LIKE.
     SELECT 'index', t.oid, format('(%s)%s', array_to_string(n.columns, ', '), n.condition)
     FROM tables t JOIN needs n USING (name) WHERE t.relkind = 'r' AND NOT EXISTS (
