@@ -78,7 +78,10 @@ impl Store {
         exposure: Option<Exposure>,
         program: Option<&Cluster>,
     ) -> Result<Store, StoreError> {
-        let postgres = Postgres::connect(system, target).await?;
+        let postgres = Postgres::connect(system, target.clone()).await?;
+        if exposure.is_some() {
+            target.warn_if_unverified(system);
+        }
         let network =
             Network::listen(system, Arc::new(postgres.clone()), exposure, program).await?;
         let mut unfinished = Unfinished(Some(network.own()));

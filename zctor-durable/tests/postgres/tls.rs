@@ -223,6 +223,28 @@ fn certificates_made_as_in_the_manual_of_postgresql_work() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
+fn unverified_remote_server_of_a_private_network_is_logged_until_a_remedy() {
+    let mut warnings = crate::warnings::logged("unverified server");
+    let db = Secured::start("host all all 127.0.0.1/32 password");
+    for (host, query, count) in [
+        ("db.test", "sslmode=require", 1),
+        // The default mode falls back to plain text.
+        ("db.test", "sslrootcert=$/ca.crt", 1),
+        ("db.test", "sslmode=verify-full&sslrootcert=$/ca.crt", 0),
+        ("db.test", "sslmode=no-verify", 0),
+        ("db.test", "sslmode=disable", 0),
+        ("localhost", "", 0),
+    ] {
+        assert_eq!(
+            warnings(&db.url(host, query)).len(),
+            count,
+            "{host} {query}"
+        );
+    }
+}
+
+#[test]
 #[ignore = "needs PostgreSQL and openssl"]
 fn fall_back_to_plain_text_is_logged_once_with_its_cause() {
     within(20, || {

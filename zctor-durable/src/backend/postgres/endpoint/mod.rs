@@ -122,6 +122,18 @@ impl Target {
         }
     }
 
+    /// For a node that accepts the keys in this database from other machines.
+    pub(crate) fn warn_if_unverified(&self, system: &System) {
+        if self.route.tls.trusts_silently() && !self.route.servers.iter().all(Server::is_local) {
+            let warning = format_args!(
+                "the connection to {self} accepts an unverified server, so someone who intercepts it can join the \
+                 nodes of `on_private_network`. Set `sslmode=verify-full`, with your provider's file as \
+                 `sslrootcert` if it has one, or accept the risk with `sslmode=no-verify` (encrypted) or `sslmode=disable`"
+            );
+            system.report(LogEntry::warn("durable"), warning);
+        }
+    }
+
     /// Returns why the URL may mean another store than it names, with the remedy.
     pub(super) fn doubt(&self) -> Option<&'static str> {
         self.doubt

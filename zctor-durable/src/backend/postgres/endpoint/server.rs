@@ -54,6 +54,15 @@ impl Server {
         servers.collect()
     }
 
+    /// Returns true if both the name and the address mean this machine.
+    pub(super) fn is_local(&self) -> bool {
+        let is_loopback = |ip: IpAddr| ip.is_loopback();
+        let has_local_name = self.is_socket()
+            || self.host.eq_ignore_ascii_case("localhost")
+            || self.host.parse().is_ok_and(is_loopback);
+        has_local_name && self.address.is_none_or(is_loopback)
+    }
+
     pub(super) fn is_socket(&self) -> bool {
         self.address.is_none() && self.host.starts_with('/')
     }

@@ -55,6 +55,8 @@ pub(super) enum Roots {
 pub(super) struct Tls {
     pub(super) mode: Mode,
     pub(super) roots: Roots,
+    /// The mode is `no-verify`.
+    is_unverified: bool,
     /// The files of the client's certificate and key.
     identity: Option<(PathBuf, PathBuf)>,
 }
@@ -100,12 +102,19 @@ impl Tls {
         Ok(Tls {
             mode,
             roots,
+            is_unverified,
             identity,
         })
     }
 
     pub(super) fn is_required(&self) -> bool {
         self.mode >= Mode::Require
+    }
+
+    /// Returns true if any server is accepted, and the mode does not say that this is intended.
+    pub(super) fn trusts_silently(&self) -> bool {
+        let verifies = self.is_required() && self.roots != Roots::None;
+        !(verifies || self.is_unverified || self.mode == Mode::Disable)
     }
 
     /// Reads the files, unless TLS is disabled. This blocks.
