@@ -137,8 +137,9 @@ impl<P: DurableActor> Durable<P> {
     /// # Errors
     ///
     /// Fails if the store or the key's node stays unavailable, or if that node runs an earlier release. The purge
-    /// takes several commits, so call it again after an error, or after you have dropped its future. In a handler
-    /// of the same key, it fails immediately as invalid input.
+    /// takes several commits, so call it again after an error, or after you have dropped its future. If a handler
+    /// of the same key awaits the purge itself, it fails immediately as invalid input. A handler that awaits another
+    /// task's purge of its key stalls until its timeout.
     #[doc(alias = "erase", alias = "gdpr", alias = "forget")]
     pub fn purge(&self, key: impl AsKey<P::Key>) -> Pending<Purged> {
         let key = address(&self.0.kind, &key.into_key()).map_err(StoreError::invalid_input);

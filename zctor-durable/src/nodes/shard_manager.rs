@@ -31,7 +31,7 @@ use crate::engine::transaction::Chain;
 use crate::error::StoreError;
 use crate::ids::{CommitNumber, IdClock, NodeId};
 
-/// A node that cannot record its versions looks for their migration after so many reads of the roster.
+/// A node that cannot record its versions looks for their migration once in so many reads of the roster.
 const READS_PER_PROBE: u64 = 5;
 
 enum Round {

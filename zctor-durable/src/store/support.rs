@@ -30,8 +30,8 @@ impl Store {
         self.take_dead_letter(id, letters::revive, "retried")
     }
 
-    /// Deletes a dead letter. Returns false if there is no such dead letter. Unlike [`discard`](Self::discard), it
-    /// leaves the message alone if someone has retried it since you listed it, and it is still waiting.
+    /// Deletes a dead letter. Returns false if there is no such dead letter. Unlike [`discard`](Self::discard), this
+    /// never removes a message that someone has retried meanwhile and that is still waiting.
     pub fn discard_dead_letter(&self, id: u64) -> Pending<bool> {
         self.take_dead_letter(id, letters::delete, "discarded")
     }
@@ -79,7 +79,7 @@ impl Store {
     /// # Errors
     ///
     /// Fails if the store or the key's node stays unavailable, and [as invalid input](crate::ErrorKind::InvalidInput)
-    /// for a timer that has not failed.
+    /// for a timer that has not failed, or for a waiting message of the key whose handler calls this.
     pub fn retry(&self, message: &str) -> Pending<bool> {
         let message = message.to_owned();
         self.administer("retrying a message", async move |admin| {
@@ -95,7 +95,7 @@ impl Store {
     /// # Errors
     ///
     /// Fails if the store or the key's node stays unavailable, and [as invalid input](crate::ErrorKind::InvalidInput)
-    /// for a waiting outcome, which its key must get.
+    /// for a waiting outcome, which its key must get, or for a waiting message of the key whose handler calls this.
     pub fn discard(&self, message: &str) -> Pending<bool> {
         let message = message.to_owned();
         self.administer("discarding a message", async move |admin| {

@@ -97,7 +97,8 @@ fn handler_that_repairs_its_own_key_fails_immediately_and_changes_nothing() {
         let inside = notebooks.clone();
         *rig.world.task.lock().unwrap() = Some(Box::pin(async move {
             let words = ["would wait for that handler", "from a route or a job"];
-            assert!(fails_with(inside.purge("a").await, &words).is_invalid_input());
+            let error = fails_with(inside.purge("a").await, &words);
+            assert_eq!(error.kind(), zctor_durable::ErrorKind::InvalidInput);
             let report = inside.inspect("a").await.unwrap();
             fails_with(store.discard(&report.timers[0].id).await, &words);
             inside.purge("b").await.unwrap();

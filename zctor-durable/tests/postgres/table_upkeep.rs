@@ -335,11 +335,29 @@ fn typed_read_outlasts_a_short_lock_and_names_a_long_one() {
             PERFORM pg_sleep(0.25);
         END $$";
         let sleepers = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+        let read = || shelves.rows::<Note>().page(9).wait();
+        let attempts = || {
+            server
+                .log()
+                .lines()
+                .filter(|line| line.contains("notes") && line.contains("ORDER BY"))
+                .count()
+        };
+        let (refused, later_attempts) = std::thread::scope(|scope| {
+            scope.spawn(|| server.sql(lock));
+            eventually("the table is locked", || server.sql(sleepers) == "1");
+            let (first, before, second) = (read(), attempts(), read());
+            server.sql("INSERT INTO done DEFAULT VALUES");
+            (first.or(second).unwrap_err(), attempts() - before)
+        });
+        has(&refused.to_string(), &["has a lock on the table `notes`"]);
+        assert_eq!(later_attempts, 1, "{}", server.log());
+
+        read().unwrap();
+        server.sql("DELETE FROM done");
         std::thread::scope(|scope| {
             scope.spawn(|| server.sql(lock));
             eventually("the table is locked", || server.sql(sleepers) == "1");
-            let read = || shelves.rows::<Note>().page(9).wait();
-            let refused = read();
             server.sql("INSERT INTO done DEFAULT VALUES");
             let begun = Instant::now();
             match read() {
@@ -347,10 +365,6 @@ fn typed_read_outlasts_a_short_lock_and_names_a_long_one() {
                 // On a slow machine the lock lasts longer.
                 Err(error) => assert!(begun.elapsed() >= Duration::from_secs(1), "{error}"),
             }
-            has(
-                &refused.unwrap_err().to_string(),
-                &["has a lock on the table `notes`"],
-            );
         });
         node.stop();
     });

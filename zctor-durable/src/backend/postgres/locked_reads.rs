@@ -2,10 +2,12 @@
 //!
 //! Each attempt waits only briefly and then frees its connection, because the reads of all tables share two.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
+use zctor::extend::guard::lock;
 
 use super::errors::Fault;
 use super::tables::statements;
@@ -21,15 +23,38 @@ const PAUSES_MS: [u64; 3] = [250, 250, 500];
 /// An older read is not repeated. This includes its wait for a connection, so repeats cannot feed a long queue.
 const PATIENCE: Duration = Duration::from_secs(1);
 
+/// The tables whose last read has given up. Their reads are not repeated, so that a long lock does not keep
+/// the connections from other tables.
+#[derive(Default)]
+pub(super) struct LongLocks(Mutex<BTreeSet<String>>);
+
+impl LongLocks {
+    fn has(&self, table: &str) -> bool {
+        lock(&self.0).contains(table)
+    }
+
+    fn note(&self, table: &str, is_locked: bool) {
+        if is_locked {
+            lock(&self.0).insert(table.to_owned());
+        } else {
+            lock(&self.0).remove(table);
+        }
+    }
+}
+
+fn is_locked(result: &Result<Erased, Fault>) -> bool {
+    matches!(result, Err(Fault::Table(.., ErrorKind::Unavailable)))
+}
+
 impl Postgres {
     pub(super) fn select_patiently(&self, selection: Selection) -> Answer<Vec<Cells>> {
         let (postgres, selection, begun) = (self.clone(), Arc::new(selection), Instant::now());
         let first = self.select_once(Arc::clone(&selection));
         let attempts = async move {
+            let (long_locks, table) = (&postgres.shared.long_locks, &selection.table.name);
             let mut result = first.await?;
             for pause in PAUSES_MS.map(Duration::from_millis) {
-                let is_locked = matches!(result, Err(Fault::Table(.., ErrorKind::Unavailable)));
-                if !is_locked || begun.elapsed() >= PATIENCE {
+                if !is_locked(&result) || long_locks.has(table) || begun.elapsed() >= PATIENCE {
                     break;
                 }
                 // The caller may have no runtime of tokio.
@@ -39,6 +64,7 @@ impl Postgres {
                     .await?;
                 result = postgres.select_once(Arc::clone(&selection)).await?;
             }
+            long_locks.note(table, is_locked(&result));
             Ok(result)
         };
         let done = self.explained("read", Box::pin(attempts));

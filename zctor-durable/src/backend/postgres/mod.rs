@@ -64,6 +64,7 @@ pub(crate) use self::endpoint::{Password, Target, check_schema};
 use self::errors::Fault;
 use self::io_thread::IoThread;
 use self::lineage::Lineage;
+use self::locked_reads::LongLocks;
 use self::pipeline::Pipeline;
 use self::pool::{ConnectionUse, Pool};
 use self::statement::Scope;
@@ -101,6 +102,7 @@ struct Shared {
     pool: Pool,
     /// For the users' tables, whose reads must not delay a load or a heartbeat. Without tables it stays empty.
     table_pool: Pool,
+    long_locks: LongLocks,
     /// Quoted for SQL.
     schema: String,
     seen: Seen,
@@ -151,6 +153,7 @@ impl Postgres {
             schema: schema::identifier(target.schema()),
             pool: Pool::new(target.clone()),
             table_pool: Pool::new(target),
+            long_locks: LongLocks::default(),
             seen: Seen::default(),
             lineage: Lineage::default(),
             cursors: Mutex::default(),

@@ -1,4 +1,4 @@
-//! What happens to the nodes and to the database.
+//! Deploys releases, and causes the faults of the nodes and of the database.
 
 use std::path::{Path, PathBuf};
 use std::{fs, mem};
