@@ -117,6 +117,14 @@ fn compare_columns(table: &Table, existing: &Existing) -> Result<Vec<usize>, Str
                 );
                 let remedy = match Vec::from_iter(unknown().filter(|found| found.of == wanted))[..]
                 {
+                    [former] if table.view.is_some() => {
+                        return Err(format!(
+                            "{difference}. If it was `{}`, keep that name for the Rust field, because columns ignore \
+                         `#[serde(rename)]`. Or {}",
+                            plain(&former.name),
+                            another_table(table)
+                        ));
+                    }
                     [former] => format!(
                         "if it was `{}`, keep that name or {}",
                         plain(&former.name),
@@ -179,4 +187,45 @@ fn compare(table: &Table, existing: &Existing) -> Result<Additions, String> {
         columns: compare_columns(table, existing)?,
         indexes: (0..table.indexes.len()).filter(is_missing).collect(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::table::value::Type;
+
+    fn view_with(field: &str) -> Table {
+        let column = |name: &str| Column {
+            name: name.to_owned(),
+            of: Type::Text,
+            is_nullable: false,
+        };
+        Table {
+            name: "issues".to_owned(),
+            kind: "Issue".to_owned(),
+            view: Some(1),
+            columns: ["key", "seq", field].map(column).into(),
+            indexes: Vec::new(),
+            host: None,
+        }
+    }
+
+    #[test]
+    fn renamed_field_of_a_view_is_told_its_former_name() {
+        let former = view_with("title");
+        let existing = Existing {
+            owner: Some((former.kind.clone(), true)),
+            dialect: Dialect::Postgres("zctor.issues".to_owned()),
+            columns: former.columns.iter().map(ExistingColumn::from).collect(),
+            primary_key: vec!["key".to_owned(), "seq".to_owned()],
+            indexes: Vec::new(),
+            obstacles: Vec::new(),
+        };
+        let error = plan(&view_with("summary"), &existing).unwrap_err();
+        assert!(
+            error.contains("If it was `title`, keep that name"),
+            "{error}"
+        );
+        plan(&former, &existing).unwrap();
+    }
 }
