@@ -36,6 +36,9 @@ enum ErrorOrigin {
 }
 
 impl StoreError {
+    /// The action of a failed connection or login.
+    pub(crate) const CONNECT: &str = "connect to";
+
     /// Returns the cause, for example to choose an HTTP status.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
@@ -105,6 +108,10 @@ impl StoreError {
 
     pub(crate) fn is_from_database(&self) -> bool {
         matches!(self.origin, ErrorOrigin::Database(_))
+    }
+
+    pub(crate) fn is_from_connecting(&self) -> bool {
+        matches!(self.origin, ErrorOrigin::Database(end) if self.text[..end].contains(Self::CONNECT))
     }
 
     /// Returns the part of the text that is the same for a read and a write with one cause.

@@ -170,6 +170,10 @@ fn outage(engine: &Engine, counts: &Counts, now: Uptime) -> Option<Problem> {
         .as_ref()
         .filter(|cause| !matches!(cause, Cause::Snapshot { .. }));
     let (text, detail) = match engine.failure().or(counts.error(now)) {
+        Some(error) if error.is_from_connecting() => (
+            "the durable store cannot connect to its database",
+            error_with_cause(cause, error),
+        ),
         Some(error) => ("the durable store fails", error_with_cause(cause, error)),
         None if counts.is_failing(now) => {
             let text = match cause {

@@ -15,7 +15,10 @@ fn stopped_server_is_named() {
     shop.server.stop();
     until_named(
         &shop.nodes,
-        &["store_writes", "check that a PostgreSQL server listens"],
+        &[
+            "store_writes: the durable store cannot connect",
+            "check that a PostgreSQL server listens",
+        ],
     );
     shop.server.restart();
     until_well(&shop.nodes, "again");

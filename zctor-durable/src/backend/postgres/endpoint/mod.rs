@@ -200,7 +200,7 @@ impl Target {
         on_notice: impl Fn(DbError) + Send + 'static,
     ) -> Result<(Client, AbortHandle, usize, Box<Canceller>), StoreError> {
         let failed = |why: LoginFailures| {
-            StoreError::of_database(why.kind(), "connect to", self).caused_by(why)
+            StoreError::of_database(why.kind(), StoreError::CONNECT, self).caused_by(why)
         };
         let mut config = self.route.config.clone();
         if let Some(password) = &self.password {
