@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use fastrand::Rng;
 use serde::{Deserialize, Serialize};
 use zctor::{actor, extend};
 use zctor_codec::{HeldReply, Remote, digest};
-use zctor_rig::fastrand::Rng;
 
 use super::forget_defaults;
 use super::losses::{Losses, RECEIVER_BUDGET};
