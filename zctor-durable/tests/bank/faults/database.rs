@@ -18,6 +18,19 @@ fn killed_server_loses_nothing() {
     Stage::run(short_crash);
 }
 
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn index_of_receipts_is_rebuilt_under_load() {
+    Stage::run(|stage| {
+        for _ in 0..5 {
+            stage
+                .server
+                .sql("REINDEX INDEX CONCURRENTLY zctor.zctor_receipts_pkey");
+            stage.load.progress();
+        }
+    });
+}
+
 pub fn short_crash(stage: &mut Stage) {
     crash(stage, Duration::from_secs(1));
 }
