@@ -7,6 +7,7 @@ use crate::backend::recent::Recent;
 use crate::backend::records::Lane;
 use crate::engine::tenure::Tenure;
 use crate::ids::{Claim, MessageId};
+use crate::time::WallTime;
 
 /// Another claim may follow a restore of the database, which brings handled tells back.
 type Floor = (Claim, MessageId);
@@ -24,7 +25,7 @@ impl Floors {
         }
     }
 
-    pub(super) fn set(&mut self, lane: Lane, tenure: &Tenure, id: MessageId) {
-        self.0.insert(lane, (tenure.claim(), id));
+    pub(super) fn set(&mut self, lane: Lane, tenure: &Tenure, id: MessageId, now: WallTime) {
+        self.0.insert(lane, (tenure.claim(), id), now);
     }
 }

@@ -88,7 +88,7 @@ async fn attempt(
             cursors.purge.note(purge);
             for ((tell, (_, floor)), first) in firsts.into_iter().zip(floors).zip(found) {
                 let id = MessageId(*first);
-                cursors.firsts.insert(tell.lane.clone(), id);
+                cursors.firsts.insert(tell.lane.clone(), id, batch.now);
                 let after = floor.previous();
                 heads.extend((id == tell.id).then_some(Head { id, after }));
             }

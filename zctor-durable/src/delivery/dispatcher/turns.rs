@@ -198,7 +198,8 @@ impl Dispatcher {
             let floor = gone.unwrap_or(part.after);
             if !part.listed.is_timer() && floor > MessageId::MIN && self.engine.is_shared() {
                 let lane = self.lane(&key, &part.listed);
-                self.floors.set(lane, &running.tenure, floor);
+                self.floors
+                    .set(lane, &running.tenure, floor, self.engine.now());
                 part.listed.first = First::Tell(MessageId::MAX);
             }
             match (has_more, gone) {
