@@ -10,9 +10,8 @@ use super::events::{FESTIVAL, seats};
 use crate::tickets::rollout::check_store;
 use crate::tickets::{Shop, next_release, program};
 
-/// The index of receipts levels off only after about 30 of their lifetimes (see `docs/durable-postgres.md`), so
-/// they live for a minute.
-const ARGUMENTS: [&str; 2] = ["--provider-delay=0", "--keep-receipts=60"];
+/// Receipts expire after five minutes, so that their table has to level off.
+const ARGUMENTS: [&str; 2] = ["--provider-delay=0", "--keep-receipts=300"];
 
 /// A string has the names of nodes.
 #[derive(Clone, Copy, Debug)]
