@@ -211,8 +211,9 @@ fn piped_blocking_work_returns_as_message() {
         let gate = Gate::default();
         desk.begin(gate.clone()).unwrap();
         gate.await_arrival();
-        assert!(desk.results().wait().unwrap() < 2);
         let both = desk.both().send();
+        // A result can overtake queued messages, so `Both` must be handled before the gate opens.
+        assert!(desk.results().wait().unwrap() < 2);
         gate.open();
         let mut both = both.wait().unwrap();
         both.sort_unstable();

@@ -11,6 +11,7 @@ use std::time::Duration;
 use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
+use zctor::sim::Sim;
 use zctor::{ExitReason, PipeKey, Place};
 
 const SOON: Duration = Duration::from_millis(30);
@@ -238,6 +239,36 @@ fn results_arrive_in_order_of_completion() {
         assert_eq!(order, [4, 3, 2, 1, 0].map(Seen::Done));
         drop(api);
     });
+}
+
+#[test]
+fn result_overtakes_a_queued_message() {
+    #[actor]
+    enum Oven {
+        Bake,
+        #[internal]
+        Baked,
+        #[reply(bool)]
+        IsBaked,
+    }
+    struct OvenState(bool);
+    #[handlers]
+    impl OvenActor for OvenState {
+        async fn bake(&mut self, ctx: &mut Context<Oven>) {
+            ctx.pipe(ctx.system().sleep(SOON), |()| Oven::Baked);
+            ctx.system().sleep(SOON * 2).await;
+        }
+        fn baked(&mut self) {
+            self.0 = true;
+        }
+        fn is_baked(&self) -> bool {
+            self.0
+        }
+    }
+    let sim = Sim::new(0);
+    let oven = Oven::spawn(sim.system(), OvenState(false));
+    oven.bake().unwrap();
+    assert!(sim.block_on(oven.is_baked()).unwrap().unwrap());
 }
 
 #[test]

@@ -27,7 +27,7 @@ impl<P: Protocol> Context<P> {
     ///
     /// The future runs on the system's workers, so it must not block its thread. It is aborted when
     /// this actor exits, and does not keep the actor alive. Its message does not count against the
-    /// mailbox's capacity.
+    /// mailbox's capacity, and can overtake the messages that wait there.
     ///
     /// If the future panics, so does this actor, instead of handling the message. Otherwise the
     /// actor would wait forever for the output.
