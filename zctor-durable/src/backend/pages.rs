@@ -5,11 +5,12 @@
 use std::sync::Arc;
 
 use super::page::Page;
-use super::records::Slot;
+use super::records::{Dead, Slot};
 use super::table::difference::Existing;
 use super::table::layout::{Cells, Table};
 use super::table::value::Value;
 use super::{Answer, Backend};
+use crate::ids::MessageId;
 
 pub(crate) const PAGE_ROWS: usize = 1_000;
 
@@ -19,6 +20,10 @@ pub(crate) trait Pages: Backend {
     fn kinds(&self) -> Answer<Vec<Arc<str>>>;
     /// Returns the tells and then the timers of the kind of `after`, behind that slot.
     fn bodies(&self, after: Slot) -> Answer<Page<PagedMessage>>;
+    /// Returns the dead letters from this ID on, without calling a stored function.
+    fn letter_page(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>> {
+        self.dead_letters(from, limit)
+    }
     /// Returns what the database has under the name of a table.
     fn existing(&self, table: Arc<Table>) -> Answer<Option<Existing>>;
     /// Returns the rows of each key, or None if its state has been written since its page was read. The

@@ -4,7 +4,7 @@ use zctor::extend::guard::plain;
 
 use super::program::{CheckMessage, Enums, Role, Started};
 use super::report::{CheckReport, Subject};
-use crate::backend::records::{Address, Lane};
+use crate::backend::records::{Address, Lane, Message};
 use crate::format::body::{Body, MARKER};
 
 pub(super) fn check(enums: &Enums, lane: &Lane, bytes: &[u8], report: &mut CheckReport) {
@@ -38,6 +38,16 @@ pub(super) fn check(enums: &Enums, lane: &Lane, bytes: &[u8], report: &mut Check
         Some(Role::Client) | None => {}
     }
     check_continuation(enums, &body, report);
+}
+
+/// Returns why the receiver could not read a dead letter after a retry.
+pub(super) fn letter_error(enums: &Enums, letter: &Message) -> Option<String> {
+    match &enums.get(&letter.lane.to.kind)?.role {
+        Role::Actors { message, .. } | Role::Worker(message) => {
+            decode(*message, Body::parse(&letter.body).message).err()
+        }
+        Role::Client => None,
+    }
 }
 
 /// A request holds a message for its asker, even if another program receives the request.

@@ -1,14 +1,16 @@
-//! The steps of a check: the tables and the states of each enum, and then all waiting messages.
+//! The steps of a check: the tables and the states of each enum, and then all waiting messages and dead letters.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use zctor::System;
+use zctor::extend::guard::plain;
 
 use super::messages;
 use super::program::{Enums, Program, Role};
-use super::report::{CheckReport, Coverage, EnumReport, SHOWN_KEYS};
+use super::report::{CheckReport, Coverage, EnumReport, SHOWN_KEYS, counted};
 use super::views::{Readable, Shared, ViewCheck};
 use crate::backend::location::Location;
 use crate::backend::lookup::start_of_kind;
@@ -22,10 +24,14 @@ use crate::backend::table::difference::plan;
 use crate::backend::table::layout::Table;
 use crate::backend::table::rename;
 use crate::error::StoreError;
+use crate::ids::MessageId;
 use crate::rows::tables::Tables;
 use crate::sample::record::Checker;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+/// A page of dead letters has no limit in bytes.
+const PAGE_LETTERS: usize = 64;
 
 pub(crate) async fn run(system: System, program: Arc<Program>) -> Result<CheckReport, StoreError> {
     let mut enums = program.take();
@@ -63,6 +69,7 @@ pub(crate) async fn run(system: System, program: Arc<Program>) -> Result<CheckRe
         }
         check.messages(&kind, &mut enums).await?;
     }
+    check.dead_letters(&mut enums).await?;
     Ok(check.report)
 }
 
@@ -197,6 +204,33 @@ impl Check {
                 messages::check(enums, &message.slot.0, &message.body, &mut self.report);
             }
             self.show_progress(kind);
+        }
+        Ok(())
+    }
+
+    /// Adds only notes, because a letter may be dead for the very reason that no release can read it.
+    async fn dead_letters(&mut self, enums: &mut Enums) -> Result<(), StoreError> {
+        let mut unreadable = BTreeMap::new();
+        let mut next = Some(MessageId::MIN);
+        while let Some(from) = next {
+            let page = self.pages.letter_page(from, PAGE_LETTERS).await?;
+            next = page
+                .get(PAGE_LETTERS - 1)
+                .map(|last| last.message.id.next());
+            for letter in page.iter().map(|letter| &letter.message) {
+                if let Some(error) = messages::letter_error(enums, letter) {
+                    let of_kind = unreadable.entry(Arc::clone(&letter.lane.to.kind));
+                    let (count, _) = of_kind.or_insert((0, error));
+                    *count += 1;
+                }
+            }
+        }
+        for (kind, (count, first)) in unreadable {
+            self.report.of(&kind).notes.push(format!(
+                "this program cannot read {}, so retry or discard them before the rollout; the oldest is {}",
+                counted(count, "dead letter"),
+                plain(&first)
+            ));
         }
         Ok(())
     }

@@ -24,7 +24,7 @@ impl Store {
     /// release before its rollout. `location` is as for [`open`](Store::open).
     ///
     /// The check does not join, migrate or write, so the service keeps running, and a role that can only read
-    /// is enough. It covers keys, states, tables, views and waiting messages, but not dead letters or the
+    /// is enough. It covers keys, states, tables, views, waiting messages and dead letters, but not the
     /// replies in receipts. It prints its progress to stderr every 2 s.
     ///
     /// `start` is your function that starts all enums and workers. It gets a scratch store, on which no

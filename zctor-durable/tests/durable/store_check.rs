@@ -102,6 +102,27 @@ fn each_cause_is_counted_across_pages_in_a_short_report() {
 }
 
 #[test]
+fn unreadable_dead_letters_are_noted_and_pass() {
+    on_file(async |rig| {
+        let shelves = stock(&rig.open().await).await;
+        // The tell keeps failing, so it stays as a readable body.
+        edit(&shelves, 1, &[Edit::Tell(2, vec![Edit::Fail])]).await;
+        let letters = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200)
+            INSERT INTO zctor_dead_letters SELECT i, iif(i > 190, 'Other', 'Shelf'), 0, 1, '', 1, 0, '',
+                iif(i % 2, (SELECT body FROM zctor_messages), CAST(char(4) || 'Gone' AS BLOB)) FROM n";
+        rig.sql().execute_batch(letters).unwrap();
+        says(
+            &check(&rig, Shelf::durable_builder()).await,
+            &[
+                "cannot read 95 dead letters",
+                "the oldest is `Gone`",
+                "passed",
+            ],
+        );
+    });
+}
+
+#[test]
 fn new_column_passes_and_is_not_added() {
     on_file(async |rig| {
         stocked(&rig).await;

@@ -94,6 +94,8 @@ fn read_only_role_checks_an_unmigrated_live_store_through_a_pooler() {
         INSERT INTO zctor.zctor_states VALUES ('Stock', 'a', 1, '{}');
         INSERT INTO zctor.zctor_messages
             SELECT 'Shelf', true, 1, i, 0, 0, i, 1e15, NULL, 0, '\x0141' FROM generate_series(1, 1100) i;
+        INSERT INTO zctor.zctor_dead_letters
+            SELECT i, 'Shelf', false, 1, '', 1, 0, '', '\x0141' FROM generate_series(1, 128) i;
         DELETE FROM zctor.items WHERE key = 2;
         INSERT INTO zctor.items VALUES (2099, 0, 1);
         ALTER TABLE zctor.notes RENAME number TO amount"#,
@@ -104,6 +106,7 @@ fn read_only_role_checks_an_unmigrated_live_store_through_a_pooler() {
             "Shelf: 1108 states",
             "states of `Shelf` cannot be read (3)",
             "timers of `Shelf` cannot be read (1100)",
+            "note: this program cannot read 128 dead letters",
             "stale rows (2)\n    Shelf[2], Shelf[2099]",
             "cannot use the table `notes`",
             r#"states such as Stock["a"]"#,

@@ -13,7 +13,7 @@ use zctor::extend::guard::plain;
 use super::connection::Connection;
 use super::errors::Fault;
 use super::pool::ConnectionUse::Survey;
-use super::reads::{bytes, count, text};
+use super::reads::{bytes, count, dead_letter, text};
 use super::schema::{fill_in, identifier, qualified};
 use super::statement::{Scope, Statement, bigint, escape, unescape};
 use super::tables::cells::{Cell, array_of};
@@ -22,12 +22,13 @@ use super::{Postgres, Target, store_row};
 use crate::backend::Answer;
 use crate::backend::page::{PAGE_BYTES, Page, PagedState};
 use crate::backend::pages::{PAGE_ROWS, PagedMessage, Pages, RowsOf};
-use crate::backend::records::{Address, Lane, Slot};
+use crate::backend::records::{Address, Dead, Lane, Slot};
 use crate::backend::table::difference::Existing;
 use crate::backend::table::layout::{Cells, Column, KEY, Table};
 use crate::backend::table::sql::list;
 use crate::backend::table::value::Value;
 use crate::error::StoreError;
+use crate::ids::MessageId;
 
 impl Postgres {
     /// Connects to a store of any release, even if the role is read-only.
@@ -50,6 +51,12 @@ impl Pages for Postgres {
     fn bodies(&self, after: Slot) -> Answer<Page<PagedMessage>> {
         self.query(Survey, |connection, shared| {
             bodies(connection, &shared.schema, after).boxed()
+        })
+    }
+
+    fn letter_page(&self, from: MessageId, limit: usize) -> Answer<Vec<Dead>> {
+        self.query(Survey, move |connection, shared| {
+            letters(connection, &shared.schema, from, limit).boxed()
         })
     }
 
@@ -168,6 +175,20 @@ async fn bodies(
         Ok(PagedMessage { slot, body })
     });
     Page::collect(messages, PAGE_ROWS, |message| message.body.len())
+}
+
+async fn letters(
+    connection: &Connection,
+    schema: &str,
+    from: MessageId,
+    limit: usize,
+) -> Result<Vec<Dead>, Fault> {
+    let mut select = Statement::new(format!(
+        "SELECT id, kind, timer, key, lane, attempts, failed_at, error, body FROM {schema}.zctor_dead_letters
+        WHERE id >= $1 ORDER BY id LIMIT {limit}"
+    ));
+    let rows = connection.query(select.bind(from)).await?;
+    rows.iter().map(|row| Ok(dead_letter(row)?)).collect()
 }
 
 /// The subqueries hide the arrays' lengths, which could make the server spend time on compiling the plan.
