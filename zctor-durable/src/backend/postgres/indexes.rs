@@ -13,7 +13,7 @@ use super::statement::Statement;
 use super::tables::obstacles::{REPACK_REMEDY, is_repacking};
 use super::tables::partitions::{has_index, is_partitioned, tree};
 
-const LONGEST_BUILD: Duration = Duration::from_secs(24 * 60 * 60);
+pub(super) const LONGEST_BUILD: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Begins to build the indexes that the store lacks. Only then does it open another connection.
 pub(super) async fn complete(

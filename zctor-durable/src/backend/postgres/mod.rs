@@ -4,6 +4,7 @@
 //! leaves anything in the session, so the next one may run on another connection. Most statements call the
 //! functions in `migrations/`, whose plans the server keeps.
 
+pub(super) mod bloat;
 mod callers;
 mod chores;
 mod connection;
@@ -203,7 +204,15 @@ impl Postgres {
             );
         }
         naming::warn_of_others(&postgres.shared.pool.target, &others);
+        postgres.limit_bloat(bloat::Pace::DEFAULT);
         Ok(postgres)
+    }
+
+    /// Begins to check for bloated indexes, and to rebuild them.
+    pub(super) fn limit_bloat(&self, pace: bloat::Pace) {
+        let shared = Arc::clone(&self.shared);
+        // The task continues without its future, which would keep the thread alive.
+        drop(self.thread.run(bloat::limit(shared, pace)));
     }
 
     /// Runs `work` on the thread, when its connection is free. The outer error is a panic.

@@ -2,6 +2,7 @@
 
 mod altered;
 mod answers;
+mod bloat;
 mod connections;
 mod faults;
 mod format;

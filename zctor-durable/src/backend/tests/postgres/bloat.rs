@@ -1,0 +1,116 @@
+//! The rebuilding of bloated indexes. Each test has its own server, because a rebuild waits for all transactions.
+
+use std::time::Duration;
+
+use super::rig::{Frozen, connect, eventually, join};
+use super::support::{Bouncer, Server, url_as};
+use crate::backend::postgres::bloat::Pace;
+use crate::backend::tests::rig::receipt;
+
+const PATIENT: Pace = Pace {
+    interval: Duration::from_millis(100),
+    rebuild_timeout: Duration::from_secs(3600),
+    ..Pace::DEFAULT
+};
+
+const IMPATIENT: Pace = Pace {
+    rebuild_timeout: Duration::ZERO,
+    ..PATIENT
+};
+
+/// Leaves one receipt of a hundred, so that each page of the primary key stays in use.
+const SPARSE_RECEIPTS: &str = "
+    INSERT INTO zctor.zctor_receipts SELECT 'K', lpad(n::text, 8, '0'), 'r', 0, 999, ''
+    FROM generate_series(1, 100000) n ORDER BY n % 100 <> 0, n;
+    DELETE FROM zctor.zctor_receipts WHERE key NOT LIKE '%00';
+    VACUUM zctor.zctor_receipts";
+
+const SPARSE_TIMERS: &str = "
+    INSERT INTO zctor.zctor_messages SELECT 'K', true, lpad(n::text, 8, '0'), 't', 0, 0, n, n, NULL, 0, ''
+    FROM generate_series(1, 100000) n ORDER BY n % 100 <> 0, n;
+    DELETE FROM zctor.zctor_messages WHERE key NOT LIKE '%00';
+    VACUUM zctor.zctor_messages";
+
+const SNAPSHOT: &str = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1";
+const INVALID: &str = "SELECT indexrelid::regclass FROM pg_index WHERE NOT indisvalid";
+const WAITING: &str = "SELECT count(*) FROM pg_stat_activity WHERE query LIKE '/* zctor: bloat%' AND wait_event_type = 'Lock'";
+
+/// The role `service` owns the store, and `login` assumes that role.
+fn bloated_store() -> (Server, String) {
+    let server = Server::start_with(&[("autovacuum", "off")]);
+    server.sql(&format!(
+        "SET password_encryption = 'scram-sha-256';
+        CREATE ROLE service; GRANT CREATE ON DATABASE postgres TO service;
+        CREATE ROLE login LOGIN PASSWORD '{}' IN ROLE service; ALTER ROLE login SET role = service",
+        server.password()
+    ));
+    let url = url_as("login", &[server.port()]);
+    connect(&url).unwrap();
+    server.sql(SPARSE_RECEIPTS);
+    assert!(!is_compact(&server, "zctor_receipts"));
+    (server, url)
+}
+
+fn is_compact(server: &Server, table: &str) -> bool {
+    server.sql(&format!("SELECT pg_indexes_size('zctor.{table}') < 300000")) == "t"
+        && server.sql(INVALID).is_empty()
+}
+
+fn has_cancelled(server: &Server) -> bool {
+    server.log().contains("canceling statement due to user")
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and PgBouncer"]
+fn sparse_indexes_are_rebuilt_through_a_pooler() {
+    let (server, _) = bloated_store();
+    server.sql(SPARSE_TIMERS);
+    assert!(!is_compact(&server, "zctor_messages"));
+    let bouncer = Bouncer::start(&server);
+    let node = join(&bouncer.url(), 1);
+    node.backend.limit_bloat(PATIENT);
+    eventually(|| is_compact(&server, "zctor_receipts") && is_compact(&server, "zctor_messages"));
+    assert!(node.has_receipt("00000100", "r"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn blocked_rebuild_is_cancelled_and_its_leftover_dropped() {
+    let reader = "SELECT FROM zctor.zctor_receipts LIMIT 1";
+    for (transaction, suffix) in [(SNAPSHOT, "ccnew"), (reader, "ccold")] {
+        let (server, url) = bloated_store();
+        let open = Frozen::after(&server, transaction);
+        let first = connect(&url).unwrap();
+        first.limit_bloat(PATIENT);
+        eventually(|| server.sql(WAITING) == "1" && server.sql(INVALID).ends_with(suffix));
+        drop(first);
+
+        // A node starts and commits during the rebuild, and then cancels the orphan.
+        let node = join(&url, 1);
+        node.write(&[receipt("new", "r", 999)]);
+        assert!(!has_cancelled(&server));
+        node.backend.limit_bloat(IMPATIENT);
+        eventually(|| has_cancelled(&server));
+        drop((node, open));
+
+        let node = join(&url, 2);
+        node.backend.limit_bloat(PATIENT);
+        eventually(|| is_compact(&server, "zctor_receipts"));
+        assert!(node.has_receipt("new", "r"));
+    }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn rebuild_yields_to_a_lock_that_commits_would_wait_for_and_then_pauses() {
+    let (server, url) = bloated_store();
+    let _open = Frozen::after(&server, SNAPSHOT);
+    let postgres = connect(&url).unwrap();
+    postgres.limit_bloat(PATIENT);
+    eventually(|| server.sql(WAITING) == "1");
+    server.sql("SET lock_timeout = '2min'; BEGIN; LOCK zctor.zctor_receipts; COMMIT");
+    assert!(has_cancelled(&server));
+    // The snapshot would block another rebuild, which would leave an invalid index again.
+    eventually(|| server.sql(INVALID).is_empty());
+    assert_eq!(server.sql(WAITING), "0");
+}
