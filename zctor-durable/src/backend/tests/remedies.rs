@@ -15,6 +15,7 @@ suite! { on_memory_and_sqlite, on_postgres:
     dropped_constraint_keeps_rows_and_rollback,
     widened_or_renamed_column_keeps_rows_without_rollback,
     other_type_gets_no_sql_and_only_a_view_gets_another_table,
+    renamed_field_of_a_view_is_told_its_former_name,
     renamed_optional_column_is_suspected_until_copied,
     removal_and_later_addition_leave_no_suspicion,
     addition_and_later_removal_leave_no_suspicion,
@@ -201,6 +202,20 @@ fn other_type_gets_no_sql_and_only_a_view_gets_another_table(join: Join) {
     );
     node.start(&view("second", Type::Text));
     node.start(&view("first", Type::Real));
+}
+
+fn renamed_field_of_a_view_is_told_its_former_name(join: Join) {
+    let view = |field: &str| {
+        entries(|table| {
+            table.view = Some(1);
+            table.columns[RATE].name = field.to_owned();
+        })
+    };
+    let node = join();
+    node.start(&view("rate"));
+    let error = node.prepare(&view("ratio")).unwrap_err();
+    assert!(error.contains("If it was `rate`, keep that"), "{error}");
+    node.start(&view("rate"));
 }
 
 fn renamed_optional_column_is_suspected_until_copied(join: Join) {
