@@ -129,7 +129,7 @@ impl Connection {
         sent.map(|sent| sent.is_ok()).boxed()
     }
 
-    /// Runs statements that write nothing, and cancels them at their timeout or when they are `abandoned`.
+    /// Runs statements that change no row, and cancels them at their timeout or when they are `abandoned`.
     /// With `may_reuse`, the connection stays usable if the request has ended the abandoned statement.
     pub(super) async fn read<T>(
         &self,

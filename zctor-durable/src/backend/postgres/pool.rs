@@ -146,6 +146,12 @@ impl Pool {
         });
     }
 
+    /// Returns a receiver that changes when the pool closes, unless it has. Closing waits briefly for its drop.
+    pub(super) fn closing(&self) -> Option<watch::Receiver<()>> {
+        let closing = self.shared.closing.subscribe();
+        (!lock(&self.shared.slots).is_closed()).then_some(closing)
+    }
+
     /// Fails later calls. Waits for the commit that is under way, and cancels slow reads.
     pub(super) async fn close(&self) {
         self.shared.change(Slots::close);

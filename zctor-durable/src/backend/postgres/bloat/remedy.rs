@@ -1,11 +1,16 @@
-//! Decides what an index needs, from its size and its table's.
+//! Decides what an index needs, from its size, its table's size, and this node's earlier attempts.
 
 use std::collections::HashMap;
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 /// Less wasted space is not worth a rebuild.
 const SLACK: i64 = 256 << 10;
 /// Less wasted space is not worth an operator's time.
 const SLACK_FOR_ADVICE: i64 = 64 << 20;
+/// The time without another warning or rebuild after a warning. A failure may have cost most of a build.
+const PAUSE: Duration = Duration::from_secs(6 * 60 * 60);
 
 /// An index of a table on which no other maintenance is running.
 pub(super) struct Index {
@@ -27,18 +32,58 @@ pub(super) enum Remedy {
     Advise,
 }
 
-/// The size of each index at the first check after this node has rebuilt it.
-///
-/// The index of a busy queue can need more space than its table. Without this, each check would rebuild it.
-#[derive(Default)]
-pub(super) struct WorkingSizes(HashMap<String, Option<i64>>);
+impl Remedy {
+    pub(super) fn sql(self, Index { name, .. }: &Index) -> String {
+        match self {
+            Remedy::Drop => format!("DROP INDEX CONCURRENTLY IF EXISTS {name}"),
+            Remedy::Rebuild | Remedy::Advise => format!("REINDEX INDEX CONCURRENTLY {name}"),
+        }
+    }
+}
 
-impl WorkingSizes {
-    pub(super) fn remedy(&mut self, index: &Index) -> Option<Remedy> {
+#[derive(Default)]
+pub(super) struct Planner {
+    /// The size of each index at the first check after this node has rebuilt it.
+    ///
+    /// The index of a busy queue can need more space than its table. Without this, each check would rebuild it.
+    working_sizes: HashMap<String, Option<i64>>,
+    /// The end of the pause of each index, and under `None` of the check's own warning.
+    pauses: HashMap<Option<String>, Instant>,
+}
+
+impl Planner {
+    /// Returns the first index that is due. A leftover has no pause, so no rebuild adds another while it stays.
+    pub(super) fn choose(&mut self, found: Vec<Index>, now: Instant) -> Option<(Remedy, Index)> {
+        self.pauses.retain(|_, end| now < *end);
+        // Each index must pass through `remedy`, which notes its working size.
+        let due = found.into_iter();
+        let due = Vec::from_iter(due.filter_map(|index| Some((self.remedy(&index)?, index))));
+        due.into_iter().find(|(_, index)| {
+            index.is_leftover || !self.pauses.contains_key(&Some(index.name.clone()))
+        })
+    }
+
+    /// Begins a pause, unless one is under way.
+    pub(super) fn may_warn(&mut self, index: Option<String>, now: Instant) -> bool {
+        let end = self.pauses.entry(index).or_insert(now);
+        let is_over = *end <= now;
+        if is_over {
+            *end = now + PAUSE;
+        }
+        is_over
+    }
+
+    pub(super) fn note_remedy(&mut self, index: Index) {
+        if !index.is_leftover {
+            self.working_sizes.insert(index.name, None);
+        }
+    }
+
+    fn remedy(&mut self, index: &Index) -> Option<Remedy> {
         if index.is_leftover {
             return index.is_managed.then_some(Remedy::Drop);
         }
-        let working = self.0.get_mut(&index.name);
+        let working = self.working_sizes.get_mut(&index.name);
         let working = working.map_or(0, |size| *size.get_or_insert(index.bytes));
         // An entry is smaller than its row, so a compact index stays below this even with long keys.
         let excess = index.bytes - index.table_bytes.max(working) * 3 / 2;
@@ -47,10 +92,6 @@ impl WorkingSizes {
         } else {
             (excess > SLACK_FOR_ADVICE).then_some(Remedy::Advise)
         }
-    }
-
-    pub(super) fn note_rebuild(&mut self, index: Index) {
-        self.0.insert(index.name, None);
     }
 }
 
@@ -70,22 +111,22 @@ mod tests {
 
     #[test]
     fn index_is_rebuilt_beyond_one_and_a_half_times_its_table() {
-        let remedies = [150, 151].map(|size| WorkingSizes::default().remedy(&index(size, 100)));
+        let remedies = [150, 151].map(|size| Planner::default().remedy(&index(size, 100)));
         assert_eq!(remedies, [None, Some(Remedy::Rebuild)]);
     }
 
     #[test]
     fn index_that_regains_its_size_immediately_is_left_until_it_grows() {
-        let mut sizes = WorkingSizes::default();
-        sizes.note_rebuild(index(10, 1));
-        let remedies = [10, 15, 16].map(|size| sizes.remedy(&index(size, 1)));
+        let mut planner = Planner::default();
+        planner.note_remedy(index(10, 1));
+        let remedies = [10, 15, 16].map(|size| planner.remedy(&index(size, 1)));
         assert_eq!(remedies, [None, None, Some(Remedy::Rebuild)]);
     }
 
     #[test]
     fn unmanaged_index_gets_only_advice_and_only_if_it_is_large() {
         let remedy = |size, is_leftover| {
-            WorkingSizes::default().remedy(&Index {
+            Planner::default().remedy(&Index {
                 is_managed: false,
                 is_leftover,
                 ..index(size, 0)
@@ -93,5 +134,24 @@ mod tests {
         };
         let remedies = [remedy(64, false), remedy(65, false), remedy(65, true)];
         assert_eq!(remedies, [None, Some(Remedy::Advise), None]);
+    }
+
+    #[test]
+    fn warning_pauses_only_its_own_index_and_never_a_drop() {
+        let named = |name: &str, is_leftover| Index {
+            name: name.into(),
+            is_leftover,
+            ..index(10, 1)
+        };
+        let (mut planner, now) = (Planner::default(), Instant::now());
+        let warned = ["a", "a", "a_ccnew"].map(|name| planner.may_warn(Some(name.into()), now));
+        assert_eq!(warned, [true, false, true]);
+        let mut chosen = |first, now| {
+            let (_, index) = planner.choose(vec![first, named("b", false)], now).unwrap();
+            index.name
+        };
+        assert_eq!(chosen(named("a", false), now), "b");
+        assert_eq!(chosen(named("a_ccnew", true), now), "a_ccnew");
+        assert_eq!(chosen(named("a", false), now + PAUSE), "a");
     }
 }

@@ -1,16 +1,15 @@
--- Returns the indexes that bloat/mod.rs checks: first the leftovers, and then the largest.
+-- Returns the indexes that bloat/ checks: first the leftovers, and then the largest.
 -- The sizes wait for locks, so they are read only for the tables that pass the conditions.
-WITH RECURSIVE tree(oid) AS (
-    SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-    WHERE n.nspname = {schema_text} AND c.relname IN ('zctor_receipts', 'zctor_messages', 'zctor_failures')
+WITH parts AS (
+    SELECT unnest({tree}) AS oid FROM pg_class root JOIN pg_namespace n ON n.oid = root.relnamespace
+    WHERE n.nspname = {schema_text} AND root.relname IN ('zctor_receipts', 'zctor_messages', 'zctor_failures')
         -- In these minor versions, a concurrent build can omit rows.
         AND current_setting('server_version_num')::integer NOT BETWEEN 130000 AND 130004
         AND current_setting('server_version_num')::integer NOT BETWEEN 140000 AND 140003
-    UNION SELECT i.inhrelid FROM pg_inherits i JOIN tree ON i.inhparent = tree.oid
 ), tables AS MATERIALIZED (
     -- On a partition, a rebuild can fail a concurrent ON CONFLICT with "invalid arbiter index list".
     SELECT t.oid, pg_has_role(t.relowner, 'USAGE') AND NOT t.relispartition AS is_managed
-    FROM tree JOIN pg_class t USING (oid) WHERE t.relkind = 'r' AND NOT {is_repacking}
+    FROM parts JOIN pg_class t USING (oid) WHERE t.relkind = 'r' AND NOT {is_repacking}
         -- A rebuild would wait for any other lock, and would interrupt autovacuum.
         AND t.oid <> ALL (ARRAY(
             SELECT relation FROM pg_locks JOIN pg_database d ON d.oid = database AND d.datname = current_database()

@@ -1,16 +1,21 @@
 //! The rebuilding of bloated indexes. Each test has its own server, because a rebuild waits for all transactions.
 
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
 use std::time::Duration;
+use std::{env, thread};
 
+use super::altered::{partition, remedy};
 use super::rig::{Frozen, connect, eventually, join};
 use super::support::{Bouncer, Server, url_as};
+use crate::backend::Backend;
 use crate::backend::postgres::bloat::Pace;
-use crate::backend::tests::rig::receipt;
+use crate::backend::tests::rig::{block_on, receipt};
 
 const PATIENT: Pace = Pace {
     interval: Duration::from_millis(100),
     rebuild_timeout: Duration::from_secs(3600),
-    ..Pace::DEFAULT
+    drop_timeout: Duration::from_secs(1),
 };
 
 const IMPATIENT: Pace = Pace {
@@ -58,6 +63,22 @@ fn is_compact(server: &Server, table: &str) -> bool {
 
 fn has_cancelled(server: &Server) -> bool {
     server.log().contains("canceling statement due to user")
+}
+
+const URL: &str = "ZCTOR_TEST_URL_OF_CHECKER";
+
+/// Runs a node in another process, because its log is stderr. Returns its first warning about its indexes.
+fn warning_of(url: &str, meanwhile: impl FnOnce()) -> String {
+    let mut child = Command::new(env::current_exe().unwrap());
+    child.args(["--ignored", "check_that_cannot_succeed_is_reported"]);
+    let child = child.env(URL, url).stdout(Stdio::null());
+    let mut child = child.stderr(Stdio::piped()).spawn().unwrap();
+    meanwhile();
+    let mut log = BufReader::new(child.stderr.take().unwrap()).lines();
+    let found = log.find(|line| line.as_ref().is_ok_and(|line| line.contains("index")));
+    child.kill().unwrap();
+    child.wait().unwrap();
+    found.expect("a warning").unwrap()
 }
 
 #[test]
@@ -113,4 +134,69 @@ fn rebuild_yields_to_a_lock_that_commits_would_wait_for_and_then_pauses() {
     // The snapshot would block another rebuild, which would leave an invalid index again.
     eventually(|| server.sql(INVALID).is_empty());
     assert_eq!(server.sql(WAITING), "0");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn closing_cancels_the_rebuild() {
+    let (server, url) = bloated_store();
+    let _open = Frozen::after(&server, SNAPSHOT);
+    let postgres = connect(&url).unwrap();
+    postgres.limit_bloat(PATIENT);
+    eventually(|| server.sql(WAITING) == "1");
+    block_on(postgres.close()).unwrap();
+    eventually(|| has_cancelled(&server));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn check_that_cannot_succeed_is_reported() {
+    if let Ok(url) = env::var(URL) {
+        let postgres = connect(&url).unwrap();
+        postgres.limit_bloat(PATIENT);
+        return thread::sleep(Duration::from_secs(120));
+    }
+    let (server, url) = bloated_store();
+    server.sql("REVOKE EXECUTE ON FUNCTION pg_table_size FROM PUBLIC");
+    let warning = warning_of(&url, || {});
+    assert!(warning.contains("look for bloated indexes"), "{warning}");
+    assert!(warning.contains("pg_table_size"), "{warning}");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn lost_session_and_blocked_drop_are_reported() {
+    let (server, url) = bloated_store();
+    let open = Frozen::after(&server, "SELECT FROM zctor.zctor_receipts LIMIT 1");
+    let lost = warning_of(&url, || {
+        eventually(|| server.sql(WAITING) == "1");
+        server.sql(&WAITING.replace("count(*)", "pg_terminate_backend(pid)"));
+    });
+    assert!(lost.contains("bloated") && lost.contains("57P01"), "{lost}");
+
+    let blocked = warning_of(&url, || {});
+    assert!(blocked.contains("left over"), "{blocked}");
+    drop(open);
+    server.sql(remedy(&blocked));
+    assert_eq!(server.sql(INVALID), "");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn partition_and_table_of_another_role_are_left_to_their_owner() {
+    let partitioned = partition("zctor", "zctor_receipts", "key", "old");
+    let partitioned = format!("SET ROLE service; {partitioned} RESET ROLE; {SPARSE_RECEIPTS}");
+    let foreign = "ALTER TABLE zctor.zctor_receipts OWNER TO postgres; GRANT ALL ON zctor.zctor_receipts TO service";
+    for change in [&partitioned, foreign] {
+        let (server, url) = bloated_store();
+        server.sql(change);
+        server.sql(SPARSE_TIMERS);
+        let size = "SELECT sum(pg_indexes_size(oid)) FROM pg_class WHERE relname IN ('rest', 'zctor_receipts')";
+        let before = server.sql(size);
+        let postgres = connect(&url).unwrap();
+        postgres.limit_bloat(PATIENT);
+        // The largest index goes first, and that is the receipts'.
+        eventually(|| is_compact(&server, "zctor_messages"));
+        assert_eq!(server.sql(size), before);
+    }
 }
