@@ -68,6 +68,8 @@ pub(super) struct Fencing {
     spent: CommitNumber,
     /// A batch has needed a second attempt, so its followers have probably failed for the same reason.
     is_recovering: bool,
+    /// This node has revoked its own fence, so a batch that comes later fails without a warning.
+    has_left: bool,
 }
 
 impl Fencing {
@@ -77,6 +79,7 @@ impl Fencing {
             tip: term.number(),
             spent: term.number(),
             is_recovering: false,
+            has_left: false,
             engine,
             term,
         }
@@ -170,7 +173,7 @@ impl Fencing {
                     engine.warn(format_args!("the store takes writes again"));
                 }
             }
-            BatchResult::Lost(Lost::Aborted(error)) => {
+            BatchResult::Lost(Lost::Aborted(error)) if !self.has_left => {
                 engine.note_failure(error, batch.rows() == 0)
             }
             BatchResult::Refused(_)
@@ -232,6 +235,7 @@ impl Fencing {
         mut first: Option<CommitAnswer>,
     ) -> BatchResult {
         let (is_large, is_routine) = (batch.bytes() >= LARGE_BATCH, batch.rows() == 0);
+        let leaves = batch.changes.contains(&Change::Leave);
         let needs_beats = is_large && self.engine.is_shared();
         let (mut batch, mut pause) = (Arc::clone(batch), None);
         let (mut step, mut refusal) = (
@@ -318,6 +322,7 @@ impl Fencing {
                     continue;
                 }
             };
+            self.has_left |= leaves && fence.number == planned.to;
             return self.conclude(planned, fence, heads, refusal);
         }
     }
@@ -378,6 +383,10 @@ impl Fencing {
     /// Ends the term, because the states in memory may be out of date. A node of a shared store then
     /// joins again. The only process of a store stops permanently.
     fn give_up(&self, fence: Fence) -> StoreError {
+        if self.has_left {
+            let left = "this node has left the store, because it shuts down";
+            return (self.term.end.get_or_init(|| StoreError::lost_fence(left))).clone();
+        }
         let is_sole = !self.engine.is_shared();
         let error = StoreError::lost_fence(match (is_sole, fence.is_revoked) {
             (true, true) => {

@@ -24,6 +24,7 @@ use super::writer;
 use crate::backend::memory::Memory;
 use crate::backend::records::{Address, StateRow, Write};
 use crate::backend::roster::Change;
+use crate::error::StoreError;
 use crate::time::WallTime;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -227,5 +228,23 @@ fn stream_of_queries_in_an_outage_gets_its_errors() {
         node.submit(0, Call::Query);
         node.wait(1);
         assert!(node.open() < 500, "queries pile up");
+    }
+}
+
+#[test]
+fn commit_after_the_leave_of_its_node_reports_no_takeover() {
+    for seed in 0..50 {
+        let node = Node::start(seed, 30);
+        let commit = |change| {
+            let stored = node.engine.commit(None, vec![Write::Change(change)]);
+            node.sim.block_on(stored).unwrap().map_err(StoreError::from)
+        };
+        // The outcome of some of these is unknown at first.
+        while commit(Change::Leave).is_err() {}
+        node.network.faults.store(0, Relaxed);
+        let error = commit(Change::Beat).unwrap_err();
+        assert!(error.to_string().contains("has left"), "{seed}: {error}");
+        let reported = node.engine.meters.error();
+        assert!(!reported.is_some_and(|it| it.is_lost_fence()), "{seed}");
     }
 }
