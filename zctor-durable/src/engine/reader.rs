@@ -23,11 +23,7 @@ pub(crate) async fn run(engine: Arc<Engine>) {
         let found = engine
             .timed(Activity::Load, engine.backend.read(reads))
             .await;
-        if engine.meters.loaded(found.as_ref().err(), engine.uptime())
-            && let Err(error) = &found
-        {
-            engine.warn(format_args!("{error}"));
-        }
+        engine.note_load(found.as_ref().err());
         let mut found = found.unwrap_or_else(failed).into_iter();
         for (count, caller) in callers {
             let _ = caller.send(found.by_ref().take(count).collect());

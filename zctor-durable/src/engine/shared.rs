@@ -214,9 +214,21 @@ impl Engine {
 
     /// Counts a read of stored messages, and logs each new cause of a failure.
     pub(crate) fn note_scan(&self, error: Option<&StoreError>) {
-        if self.meters.scanned(error, self.uptime())
-            && let Some(error) = error
-        {
+        if self.meters.scanned(error, self.uptime()) {
+            self.warn_of_read(error);
+        }
+    }
+
+    /// Like [`note_scan`](Self::note_scan), for a load of states and receipts.
+    pub(super) fn note_load(&self, error: Option<&StoreError>) {
+        if self.meters.loaded(error, self.uptime()) {
+            self.warn_of_read(error);
+        }
+    }
+
+    /// A shutdown closes the database while reads are under way, and their failure is no trouble.
+    fn warn_of_read(&self, error: Option<&StoreError>) {
+        if let Some(error) = error.filter(|_| !self.system.is_shutting_down()) {
             self.warn(format_args!("{error}"));
         }
     }

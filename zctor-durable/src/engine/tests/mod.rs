@@ -4,6 +4,7 @@ mod ledger;
 mod network;
 
 use std::collections::BTreeSet;
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -49,7 +50,10 @@ struct Node {
 
 impl Node {
     fn start(seed: u64, faults: u64) -> Node {
-        let sim = Sim::builder(seed).quiet().build();
+        Node::on(Sim::builder(seed).quiet().build(), faults)
+    }
+
+    fn on(sim: Sim, faults: u64) -> Node {
         let system = sim.system();
         let mut memory = Memory::new(system.for_services(), Arc::default());
         let session = lock(&memory.tables).join(WallTime(0));
@@ -246,5 +250,28 @@ fn commit_after_the_leave_of_its_node_reports_no_takeover() {
         assert!(error.to_string().contains("has left"), "{seed}: {error}");
         let reported = node.engine.meters.error();
         assert!(!reported.is_some_and(|it| it.is_lost_fence()), "{seed}");
+    }
+}
+
+#[test]
+fn failed_read_is_logged_unless_the_system_shuts_down() {
+    // The log is stderr, so the test runs itself in another process.
+    const IS_CHILD: &str = "ZCTOR_TEST_CHILD";
+    if std::env::var_os(IS_CHILD).is_none() {
+        let mut child = Command::new(std::env::current_exe().unwrap());
+        child.arg("failed_read_is_logged").env(IS_CHILD, "yes");
+        let output = child.output().unwrap();
+        let log = String::from_utf8(output.stderr).unwrap();
+        let counts = ["while running", "at the end"].map(|text| log.matches(text).count());
+        assert_eq!((output.status.success(), counts), (true, [2, 0]), "{log}");
+        return;
+    }
+    for note in [Engine::note_scan, Engine::note_load] {
+        let [running, ended] = [0, 1].map(|seed| Node::on(Sim::new(seed), 0));
+        let failed = StoreError::unavailable;
+        note(&running.engine, Some(&failed("while running")));
+        let shutdown = ended.sim.system().shutdown();
+        ended.sim.block_on(shutdown).unwrap().unwrap();
+        note(&ended.engine, Some(&failed("at the end")));
     }
 }
