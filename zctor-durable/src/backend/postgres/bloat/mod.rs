@@ -19,7 +19,6 @@ use zctor::extend::guard::plain;
 use self::remedy::{Index, Planner, Remedy};
 use super::Shared;
 use super::errors::Fault;
-use crate::error::ErrorKind;
 
 #[derive(Clone, Copy)]
 pub(in crate::backend) struct Pace {
@@ -54,7 +53,7 @@ pub(super) async fn limit(shared: Arc<Shared>, pace: Pace) {
     }
 }
 
-/// The name of the index that a warning is about, if any, and the warning's text.
+/// The name of the index that a warning pauses, if any, and the warning's text.
 type Warning = (Option<String>, String);
 
 async fn check(shared: &Shared, pace: Pace, planner: &mut Planner) -> Result<(), Warning> {
@@ -62,7 +61,8 @@ async fn check(shared: &Shared, pace: Pace, planner: &mut Planner) -> Result<(),
     let found = match statements::survey(shared, pace.rebuild_timeout).await {
         Ok(found) => found,
         // The commits report an outage, and the next check repeats this one.
-        Err(fault) if fault.kind() == ErrorKind::Unavailable => return Ok(()),
+        Err(Fault::Unsent(_) | Fault::Busy(_)) => return Ok(()),
+        Err(fault) if fault.needs_new_connection() => return Ok(()),
         Err(fault) => {
             let error = fault.explain("look for bloated indexes in", target);
             return Err((None, error.to_string()));
@@ -73,31 +73,31 @@ async fn check(shared: &Shared, pace: Pace, planner: &mut Planner) -> Result<(),
         return Ok(());
     };
     let sql = remedy.sql(&index);
-    let cause = match remedy {
-        Remedy::Advise => "a node leaves the tables of other roles to you, and also partitions, \
-             on which that command can fail a concurrent commit"
-            .to_owned(),
-        Remedy::Drop | Remedy::Rebuild => {
-            let timeout = match remedy {
-                Remedy::Drop => pace.drop_timeout,
-                _ => pace.rebuild_timeout,
-            };
-            match statements::run(shared, &index, &sql, timeout).await {
-                Ok(false) => return Ok(()),
-                Ok(true) => {
-                    planner.note_remedy(index);
-                    return Ok(());
-                }
-                Err(fault) => cause_of(fault, shared),
-            }
-        }
-    };
-    let text = format!(
-        "an index of the store {target} {}, so let its owner run `{}`, which blocks no commit: {cause}",
+    let advice = format!(
+        "an index of the store {target} {}, so let its owner run `{}`",
         trouble_of(&index),
         plain(&sql),
     );
-    Err((Some(index.name), text))
+    let timeout = match remedy {
+        Remedy::Drop => pace.drop_timeout,
+        Remedy::Rebuild => pace.rebuild_timeout,
+        Remedy::Advise => {
+            let reason = "a node leaves the tables of other roles to you, and also partitions, \
+                          on which that command can fail a concurrent commit";
+            return Err((Some(index.name), format!("{advice}; {reason}")));
+        }
+    };
+    match statements::run(shared, &index, &sql, timeout).await {
+        Ok(true) => planner.note_remedy(index),
+        Ok(false) => {}
+        Err(fault) => {
+            // A failed login has cost no work, so the next check tries again.
+            let paused = (!matches!(fault, Fault::Unsent(_))).then_some(index.name);
+            let cause = cause_of(fault, shared);
+            return Err((paused, format!("{advice}, which blocks no commit: {cause}")));
+        }
+    }
+    Ok(())
 }
 
 fn trouble_of(index: &Index) -> String {

@@ -47,7 +47,7 @@ pub(super) struct Planner {
     ///
     /// The index of a busy queue can need more space than its table. Without this, each check would rebuild it.
     working_sizes: HashMap<String, Option<i64>>,
-    /// The end of the pause of each index, and under `None` of the check's own warning.
+    /// The end of the pause of each index, and under `None` of all other warnings.
     pauses: HashMap<Option<String>, Instant>,
 }
 

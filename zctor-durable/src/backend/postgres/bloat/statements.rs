@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use futures_util::future::{Either, select};
+use futures_util::future::select;
 use tokio::time::sleep;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
@@ -60,17 +60,14 @@ pub(super) async fn run(
         return Ok(false);
     }
     let marked = format!("{MARK} {sql}");
-    let mut outcome = None;
-    let unwatched = async {
-        let watching = pin!(watch(&watchdog, &marked, timeout));
-        outcome = Some(match select(watching, pin!(closing.changed())).await {
-            Either::Left((fault, _)) => Err(fault),
-            Either::Right(_) => Ok(false),
-        });
+    let watched = async {
+        let watching = pin!(watch(watchdog, target, &marked, timeout));
+        select(watching, pin!(closing.changed())).await;
     };
     let statement = worker.run_script(&marked, LONGEST_BUILD).boxed();
-    if let Err(fault) = worker.read(statement, unwatched, false).await {
-        return outcome.unwrap_or(Err(fault));
+    match worker.read(statement, watched, false).await {
+        Err(_) if shared.pool.closing().is_none() => return Ok(false),
+        result => result?,
     }
     let news = format_args!("the store {target} has run `{}`", plain(sql));
     target.report(LogEntry::info("durable"), news);
@@ -95,12 +92,15 @@ async fn indexes(connection: &Connection, target: &Target) -> Result<Vec<Index>,
     indexes.collect()
 }
 
-/// Ends only if the connection fails.
-async fn watch(connection: &Connection, statement: &str, timeout: Duration) -> Fault {
+/// Never ends, and replaces a connection that fails.
+async fn watch(mut connection: Connection, target: &Target, statement: &str, timeout: Duration) {
     loop {
         sleep(WATCH).await;
-        if let Err(fault) = cancel_harmful(connection, statement, timeout).await {
-            return fault;
+        let cancelled = cancel_harmful(&connection, statement, timeout).await;
+        if cancelled.is_err_and(|fault| fault.needs_new_connection())
+            && let Ok(new) = Connection::open(target).await
+        {
+            connection = new;
         }
     }
 }

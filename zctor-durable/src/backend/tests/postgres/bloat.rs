@@ -129,6 +129,14 @@ fn rebuild_yields_to_a_lock_that_commits_would_wait_for_and_then_pauses() {
     let postgres = connect(&url).unwrap();
     postgres.limit_bloat(PATIENT);
     eventually(|| server.sql(WAITING) == "1");
+    // The watchdog replaces its connection.
+    let watchdog =
+        "FROM pg_stat_activity WHERE usename = 'login' AND query LIKE '%pg_cancel_backend%'";
+    eventually(|| {
+        !server
+            .sql(&format!("SELECT pg_terminate_backend(pid) {watchdog}"))
+            .is_empty()
+    });
     server.sql("SET lock_timeout = '2min'; BEGIN; LOCK zctor.zctor_receipts; COMMIT");
     assert!(has_cancelled(&server));
     // The snapshot would block another rebuild, which would leave an invalid index again.
@@ -198,5 +206,6 @@ fn partition_and_table_of_another_role_are_left_to_their_owner() {
         // The largest index goes first, and that is the receipts'.
         eventually(|| is_compact(&server, "zctor_messages"));
         assert_eq!(server.sql(size), before);
+        assert!(!server.log().contains("REINDEX"), "an attempt was refused");
     }
 }
