@@ -246,8 +246,12 @@ fn commit_after_the_leave_of_its_node_reports_no_takeover() {
         // The outcome of some of these is unknown at first.
         while commit(Change::Leave).is_err() {}
         node.network.faults.store(0, Relaxed);
+        // One of those faults may still be reported.
+        let reported = || format!("{:?}", node.engine.meters.error());
+        let before = reported();
         let error = commit(Change::Beat).unwrap_err();
         assert!(error.to_string().contains("has left"), "{seed}: {error}");
+        assert_eq!(reported(), before, "{seed}");
         let reported = node.engine.meters.error();
         assert!(!reported.is_some_and(|it| it.is_lost_fence()), "{seed}");
     }

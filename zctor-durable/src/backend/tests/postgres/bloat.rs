@@ -7,7 +7,7 @@ use std::{env, thread};
 
 use super::altered::{partition, remedy};
 use super::rig::{Frozen, connect, eventually, join};
-use super::support::{Bouncer, Server, url_as};
+use super::support::{Bouncer, Server, patience, url_as};
 use crate::backend::Backend;
 use crate::backend::postgres::bloat::Pace;
 use crate::backend::tests::rig::{block_on, receipt};
@@ -162,7 +162,7 @@ fn check_that_cannot_succeed_is_reported() {
     if let Ok(url) = env::var(URL) {
         let postgres = connect(&url).unwrap();
         postgres.limit_bloat(PATIENT);
-        return thread::sleep(Duration::from_secs(120));
+        return thread::sleep(patience());
     }
     let (server, url) = bloated_store();
     server.sql("REVOKE EXECUTE ON FUNCTION pg_table_size FROM PUBLIC");
@@ -187,6 +187,10 @@ fn lost_session_and_blocked_drop_are_reported() {
     drop(open);
     server.sql(remedy(&blocked));
     assert_eq!(server.sql(INVALID), "");
+    // The lost session had already swapped this index, and the leftover has held back the table's other one.
+    let compact = "SELECT indexrelid::regclass FROM pg_index
+        WHERE indrelid = 'zctor.zctor_receipts'::regclass AND pg_relation_size(indexrelid) < 150000";
+    assert_eq!(server.sql(compact), "zctor.zctor_receipts_pkey");
 }
 
 #[test]
