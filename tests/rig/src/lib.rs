@@ -36,7 +36,7 @@ pub use self::folder::Folder;
 pub use self::poolers::{Bouncer, Pgpool};
 pub use self::port::free_port;
 pub use self::postgres::{Replication, Server, url, url_as};
-pub use self::process::run;
+pub use self::process::{output_of, run, succeeds};
 pub use self::program::program;
 pub use self::wait::{patience, wait_for, wait_until};
 

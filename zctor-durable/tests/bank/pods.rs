@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use zctor_rig::bank::{Balancer, Load, Node, Tables};
 use zctor_rig::network::{Family, Network, Pod};
-use zctor_rig::{Authority, Replication, run, wait_until};
+use zctor_rig::{Authority, Replication, succeeds, wait_until};
 
 use crate::setup::{balance, current, keys, last_release, start_all};
 
@@ -130,7 +130,7 @@ fn pods_behind_pgbouncer_survive_update_and_reused_address() {
         let (account, cents) = Load::SAVER;
         let mut program = pod.command(env!("CARGO_BIN_EXE_zctor-durable"));
         program.env("DATABASE_URL", &url);
-        let report = run(program.args(["key", "Wallet", account]));
+        let report = succeeds(program.args(["key", "Wallet", account]));
         assert!(report.contains(&cents.to_string()), "{report}");
         assert!(
             bank.nodes.iter().any(|node| report.contains(node.name())),

@@ -119,13 +119,15 @@ fn role_without_right_to_upgrade_starts_after_administrator_has() {
     load.progress();
 
     let mut schema = Command::new(env!("CARGO_BIN_EXE_zctor-durable"));
-    server.sql(&zctor_rig::run(schema.arg("schema")));
+    server.sql(&zctor_rig::succeeds(schema.arg("schema")));
     load.progress();
     let refusal = new.try_start(current, &url);
     let refusal = refusal.expect_err("the node has started without its table");
     assert!(refusal.contains("tables_sql"), "{refusal}");
 
-    server.sql(&zctor_rig::run(Command::new(current).arg("--print-sql")));
+    server.sql(&zctor_rig::succeeds(
+        Command::new(current).arg("--print-sql"),
+    ));
     load.progress();
     new.start(current, &url);
     balancer.admit(new);

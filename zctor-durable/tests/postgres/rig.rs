@@ -2,10 +2,11 @@
 
 use std::error::Error;
 use std::ffi::OsStr;
-use std::process::{Command, Output};
+use std::process::Command;
 
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
+pub use zctor_rig::succeeds;
 
 use crate::support::HANG;
 use crate::wallet::{Wallet, WalletState};
@@ -91,19 +92,8 @@ pub fn program(arguments: &[&str]) -> Command {
 }
 
 #[track_caller]
-pub fn succeeds(command: &mut Command) -> String {
-    let Output {
-        status,
-        stdout,
-        stderr,
-    } = command.output().unwrap();
-    assert!(status.success(), "{}", String::from_utf8_lossy(&stderr));
-    String::from_utf8(stdout).unwrap()
-}
-
-#[track_caller]
 pub fn fails(command: &mut Command, code: i32, words: &[&str]) {
-    let output = command.output().unwrap();
+    let output = zctor_rig::output_of(command);
     let errors = String::from_utf8(output.stderr).unwrap();
     has(&errors, words);
     assert!(!errors.contains("secret"), "{errors}");

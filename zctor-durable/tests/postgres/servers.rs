@@ -133,7 +133,7 @@ fn start_that_changes_published_tables_logs_them() {
     let server = Server::start();
     let mut log_after = |sql: &str| {
         server.sql(sql);
-        let output = child.env("URL", server.url()).output().unwrap();
+        let output = zctor_rig::output_of(child.env("URL", server.url()));
         assert!(output.status.success());
         String::from_utf8(output.stderr).unwrap()
     };

@@ -16,7 +16,7 @@ pub fn logged(words: &str) -> impl FnMut(&str) -> Vec<String> {
         system.shutdown().wait().unwrap();
     });
     move |url| {
-        let output = child.env("URL", url).output().unwrap();
+        let output = zctor_rig::output_of(child.env("URL", url));
         let log = String::from_utf8(output.stderr).unwrap();
         assert!(output.status.success() && !log.contains("secret"), "{log}");
         let lines = log.lines().filter(|line| line.contains(words));

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use zctor_rig::bank::Balancer;
 use zctor_rig::http::{Request, Response};
-use zctor_rig::{Folder, Server, fastrand, wait_for};
+use zctor_rig::{Folder, Server, fastrand, succeeds, wait_for};
 
 use super::{CANCELLED, Shop, next_release, program};
 
@@ -55,10 +55,7 @@ pub fn check_store(shop: &Shop, release: &Path) {
     check
         .env_clear()
         .args(["--check", "--store", &shop.server.url()]);
-    let output = check.output().unwrap();
-    let report = String::from_utf8_lossy(&output.stdout);
-    let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{report}{errors}");
+    succeeds(&mut check);
 }
 
 /// Replaces one node at a time, and then repeats orders from each step so far.

@@ -235,7 +235,7 @@ const URL: &str = "ZCTOR_TEST_URL_OF_CHILD";
 pub(super) fn log(url: String) -> String {
     let mut child = Command::new(env::current_exe().unwrap());
     child.args(["--ignored", "settings_that_can_lose_commits_are_logged"]);
-    let output = child.env(URL, url).output().unwrap();
+    let output = zctor_rig::output_of(child.env(URL, url));
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stderr).unwrap()
 }
