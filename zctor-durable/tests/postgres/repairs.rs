@@ -8,7 +8,7 @@ use zctor_durable::prelude::*;
 use zctor_durable::{KeyReport, Row, serde_json};
 
 use crate::postgres::{Folder, Server};
-use crate::rig::{Node, fails, has, program, succeeds, system};
+use crate::rig::{Node, fails, has, program, succeeds, system, with_slow_read};
 use crate::support::{HANG, within};
 
 #[actor(durable, key = i64, appends(Visit))]
@@ -245,5 +245,19 @@ fn pages_and_purge_read_few_rows_of_a_large_store() {
         let rows = sum("seq_tup_read", "tables") + sum("idx_tup_read", "indexes");
         println!("{rows} rows were read in a store of {keys} keys");
         assert!(rows < 1_000);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn key_is_shown_after_a_slow_read() {
+    within(5, || {
+        let server = Server::start();
+        let node = Node::start(server.url());
+        node.deposit("alice", 731);
+        node.stop();
+        let mut key = program(&["key", "Wallet", "alice", &server.url()]);
+        let shown = with_slow_read(&server, || succeeds(&mut key));
+        has(&shown, &["state, version 1: {", "731"]);
     });
 }

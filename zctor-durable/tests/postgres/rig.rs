@@ -8,7 +8,8 @@ use zctor::prelude::*;
 use zctor_durable::prelude::*;
 pub use zctor_rig::succeeds;
 
-use crate::support::HANG;
+use crate::postgres::Server;
+use crate::support::{HANG, eventually};
 use crate::wallet::{Wallet, WalletState};
 
 pub fn system() -> System {
@@ -82,6 +83,24 @@ pub fn has(text: &str, words: &[&str]) {
     for word in words {
         assert!(text.contains(word), "no {word:?} in: {text}");
     }
+}
+
+/// Runs `work` while the first read of `zctor_states` takes over a second, which the pool considers slow.
+pub fn with_slow_read<T>(server: &Server, work: impl FnOnce() -> T) -> T {
+    let lock = "DO $$ BEGIN LOCK zctor.zctor_states;
+        WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND relation = 'zctor.zctor_states'::regclass)
+        LOOP
+            ASSERT clock_timestamp() < now() + interval '100 s', 'nothing has read the table';
+            PERFORM pg_sleep(0.01);
+        END LOOP;
+        PERFORM pg_sleep(1.1);
+    END $$";
+    let sleepers = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+    std::thread::scope(|scope| {
+        scope.spawn(|| server.sql(lock));
+        eventually("the table is locked", || server.sql(sleepers) == "1");
+        work()
+    })
 }
 
 /// Returns the program `zctor-durable`, without variables such as `DATABASE_URL`.

@@ -4,9 +4,9 @@ use zctor_durable::prelude::*;
 use zctor_durable::{DurableBuilder, Pending, StoreError};
 
 use crate::postgres::{Bouncer, Server, url_as};
-use crate::rig::{Node, has, system};
+use crate::rig::{Node, has, system, with_slow_read};
 use crate::shelf::{Edit, Shelf, ShelfState};
-use crate::support::{HANG, eventually};
+use crate::support::{HANG, eventually, within};
 use crate::wallet::{Wallet, WalletState};
 
 fn release() -> DurableBuilder<Shelf> {
@@ -150,4 +150,15 @@ fn sample_refuses_a_strict_start_and_otherwise_reports() {
         });
     }
     node.stop();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn check_continues_after_a_slow_read() {
+    within(5, || {
+        let server = Server::start();
+        stocked(&server).0.stop();
+        let report = with_slow_read(&server, || check(&server.url(), release()).unwrap());
+        has(&report, &["Shelf: 5 states", "Wallet: 1 state", "passed"]);
+    });
 }

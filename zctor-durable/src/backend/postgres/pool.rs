@@ -238,7 +238,10 @@ impl Lease<'_> {
                     shared.tend(&mut slots, own);
                 }
                 has_tried |= slots.is_opening(own);
-                let must_yield = is_slow && slots.count() == 1;
+                // A pool that only reads, as for `Store::check`, has no heartbeats, and may never open a
+                // second connection.
+                let has_commits = slots.is_used(ConnectionUse::Write as usize);
+                let must_yield = is_slow && has_commits && slots.count() == 1;
                 if !must_yield && let Some((open, at)) = slots.take(own) {
                     shared.warn_once(&mut slots);
                     return Ok(&self.taken.insert((open, at, Instant::now())).0.connection);

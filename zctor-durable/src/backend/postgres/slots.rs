@@ -76,6 +76,11 @@ impl Slots {
         self.slots.iter().filter(is_open).count()
     }
 
+    /// Returns true if a call has ever needed this slot. Only then is its connection opened.
+    pub(super) fn is_used(&self, at: usize) -> bool {
+        !matches!(self.slots[at], Slot::Unused)
+    }
+
     pub(super) fn is_opening(&self, at: usize) -> bool {
         matches!(self.slots[at], Slot::Opening(_))
     }
@@ -132,7 +137,7 @@ impl Slots {
 
     /// Returns the slots whose login is due, when a call needs the slot `own`.
     pub(super) fn begin_logins(&mut self, own: usize) -> Vec<usize> {
-        if matches!(self.slots[own], Slot::Unused) {
+        if !self.is_used(own) {
             self.slots[own] = Slot::Empty;
         }
         let has_working = self.slots.iter().any(|slot| match slot {
