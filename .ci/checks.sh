@@ -1,4 +1,4 @@
-# The checks of .ci/run that are more than one command. It sets `logs`, `target` and `examples`.
+# The checks of .ci/run that are more than one command. They use its `logs`, `target` and `examples`.
 
 rust_is_the_pinned_one() {
   # The lints of clippy and the expected output in ui-tests depend on the version.

@@ -51,4 +51,5 @@ jobs:
           workspaces: ${{ inputs.group == 'benches' && 'benches -> ../target/checks' || '.' }}
           cache-directories: ~/.cache/zctor
           save-if: ${{ github.ref == 'refs/heads/main' }}
-      - run: bash .ci/run ${{ inputs.group }}
+      # rust-cache keeps and prunes `target`. Without the variable, .ci/run would build in ~/.cache/zctor.
+      - run: CARGO_TARGET_DIR=$PWD/target bash .ci/run ${{ inputs.group }}
