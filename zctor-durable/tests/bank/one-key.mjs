@@ -90,7 +90,8 @@ try {
   // Without these retries, the refund would become a dead letter only after seven minutes.
   for (let attempts = 1; attempts < 12; attempts++) {
     await until(async () => {
-      const failed = Number(/Payments\.Refund\D*(\d+) attempt/.exec(await read(page, "Jobs"))?.[1]);
+      // A running job has no "Retry now", and the page shows the attempt's end only after a refresh.
+      const failed = Number(/Payments\.Refund\D*(\d+) attempts? · next due/.exec(await read(page, "Jobs"))?.[1]);
       if (failed === attempts) await confirm(page, "Payments.Refund", "Retry now", "Retry");
       return failed >= attempts || (await read(page, "Dead letters")).includes("Payments.Refund");
     });
