@@ -93,6 +93,8 @@ try {
       // A running job has no "Retry now", and the page shows the attempt's end only after a refresh.
       const failed = Number(/Payments\.Refund\D*(\d+) attempts? · next due/.exec(await read(page, "Jobs"))?.[1]);
       if (failed === attempts) await confirm(page, "Payments.Refund", "Retry now", "Retry");
+      // The store refuses a retry while another transaction changes the job.
+      if (await page.locator("#lookup-error", { hasText: "try again" }).count()) return false;
       return failed >= attempts || (await read(page, "Dead letters")).includes("Payments.Refund");
     });
   }
