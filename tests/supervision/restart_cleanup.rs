@@ -301,10 +301,13 @@ fn monitors_distinguish_restarts_from_the_final_end() {
         eventually("the end of the first", || {
             eye.seen().wait().unwrap().len() == 1
         });
+        // The monitor can be notified before the restart, when there is nothing to kill.
+        assert_eq!(desk.incarnation().wait().unwrap(), 2);
         desk.kill();
         eventually("the end of the second", || {
             eye.seen().wait().unwrap().len() == 2
         });
+        assert_eq!(desk.incarnation().wait().unwrap(), 3);
         office.terminate_child(OfficeChild::Desk).wait().unwrap();
         eventually("the end for good", || eye.seen().wait().unwrap().len() >= 4);
         let seen = eye.seen().wait().unwrap();
