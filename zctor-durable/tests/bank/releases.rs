@@ -7,7 +7,9 @@ use zctor_rig::bank::{Balancer, Load, Node, Tables, wait_for_even_shards};
 use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server};
 
-use crate::setup::{File, current, first_release, last_release, service_role, start_all};
+use crate::setup::{
+    File, current, first_release, last_release, release_0_1_3, service_role, start_all,
+};
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
@@ -25,6 +27,12 @@ fn rollback_and_update_on_current_schema_keep_balances() {
 #[ignore = "needs PostgreSQL and the Git history"]
 fn update_from_last_release_and_rollback_keep_balances() {
     roll_there_and_back(last_release(), current(), Node::linked);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn update_from_0_1_3_and_rollback_keep_balances() {
+    roll_there_and_back(release_0_1_3(), current(), Node::linked);
 }
 
 fn roll_there_and_back(founder: &Path, other: &Path, node: fn(&str) -> Node) {
@@ -72,6 +80,12 @@ fn current_file_survives_rollback_and_update() {
 #[ignore = "needs the Git history"]
 fn file_of_last_release_survives_update_and_rollback() {
     take_turns_on_one_file(last_release(), current());
+}
+
+#[test]
+#[ignore = "needs the Git history"]
+fn file_of_0_1_3_survives_update_and_rollback() {
+    take_turns_on_one_file(release_0_1_3(), current());
 }
 
 fn take_turns_on_one_file(founder: &Path, other: &Path) {
@@ -141,9 +155,19 @@ fn role_without_right_to_upgrade_starts_after_administrator_has() {
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn reused_id_is_recognized_between_last_release_and_current() {
+    reuse_ids_beside(last_release());
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn reused_id_is_recognized_between_0_1_3_and_current() {
+    reuse_ids_beside(release_0_1_3());
+}
+
+fn reuse_ids_beside(release: &Path) {
     let server = Server::start();
     let mut nodes = ["old", "new"].map(Node::linked);
-    nodes[0].start(last_release(), &server.url());
+    nodes[0].start(release, &server.url());
     nodes[1].start(current(), &server.url());
     wait_for_even_shards(&nodes);
     // Each node forwards the calls to about half of these keys.

@@ -1,4 +1,4 @@
-//! The programs of this tree and of two releases, and steps that several tests share.
+//! The programs of this tree and of three releases, and steps that several tests share.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -11,6 +11,8 @@ use zctor_rig::http::Request;
 
 /// The first release with durable actors. It has no asks, jobs, watches or rows.
 const FIRST_RELEASE: &str = "66d0c4b";
+/// The last release whose nodes have no keys, and ignore the claims of jobs.
+pub const RELEASE_0_1_3: &str = "db44560";
 pub const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 
 const BANK: Example = Example {
@@ -26,6 +28,12 @@ pub fn current() -> &'static Path {
 pub fn first_release() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
         LazyLock::new(|| BANK.released(FIRST_RELEASE, &[], "ZCTOR_RELEASED_BANK"));
+    &PROGRAM
+}
+
+pub fn release_0_1_3() -> &'static Path {
+    static PROGRAM: LazyLock<PathBuf> =
+        LazyLock::new(|| BANK.released(RELEASE_0_1_3, &["tickets"], "ZCTOR_0_1_3_BANK"));
     &PROGRAM
 }
 

@@ -2,9 +2,9 @@
 //! each order ends.
 
 mod inspector_page;
-mod last_release;
 mod next_release;
 mod provider_limits;
+mod releases;
 mod rollout;
 mod soak;
 
@@ -186,12 +186,7 @@ impl Shop {
     }
 }
 
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn kills_and_freezes_beside_the_first_release_leave_no_order_open() {
-    // It creates the store, and stays while the others come and go.
-    let (server, mut bank) = (Server::start(), Node::new("bank"));
-    bank.start(first_release(), &server.url());
+fn order_during_kills_and_freezes(server: Server) -> Shop {
     let mut shop = Shop::open(server, &["--wait=0", "--provider-delay=1"]);
     for victim in [0, 2] {
         let others = if victim == 0 { 1..3 } else { 0..2 };
@@ -206,6 +201,22 @@ fn kills_and_freezes_beside_the_first_release_leave_no_order_open() {
         shop.wait_until_all_nodes_have_jobs();
     }
     assert!(shop.audit() > 20);
+    shop
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn kills_and_freezes_leave_no_order_open() {
+    order_during_kills_and_freezes(Server::start());
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn kills_and_freezes_beside_the_first_release_leave_no_order_open() {
+    // It creates the store, and stays while the others come and go.
+    let (server, mut bank) = (Server::start(), Node::new("bank"));
+    bank.start(first_release(), &server.url());
+    let shop = order_during_kills_and_freezes(server);
     assert_eq!(bank.answer(&deposit("bob", 5)).number(), Some(5));
     // It also starts beside the tables, and leaves them as they are.
     bank.terminate();

@@ -101,7 +101,7 @@ fn add_role(server: &Server, name: &str, privileges: &str) -> String {
     url_as(name, &[server.port()])
 }
 
-fn restore_last_release(server: &Server) {
+fn restore_0_1_3(server: &Server) {
     server.sql(&include_str!("db44560.sql").replace("format_1", "zctor"));
     server.sql("TRUNCATE zctor.zctor_nodes, zctor.zctor_shards");
 }
@@ -168,7 +168,7 @@ fn keys_are_read_once_in_a_tick_for_unknown_callers_and_else_not() {
 #[ignore = "needs PostgreSQL"]
 fn role_that_cannot_write_nodes_cannot_join_or_write_keys() {
     let server = Server::start();
-    restore_last_release(&server);
+    restore_0_1_3(&server);
     let reader = add_role(&server, "reader", "SELECT");
     let service = add_role(&server, "bank", "ALL");
     add_role(&server, "guest", "ALL");
@@ -205,7 +205,7 @@ fn role_that_cannot_write_nodes_cannot_join_or_write_keys() {
 #[ignore = "needs PostgreSQL"]
 fn role_that_cannot_migrate_starts_without_a_key_and_links_with_later_nodes() {
     let server = Server::start();
-    restore_last_release(&server);
+    restore_0_1_3(&server);
     let url = add_role(&server, "bank", "SELECT, INSERT, UPDATE, DELETE");
     let old = Node::start(&url);
     has(

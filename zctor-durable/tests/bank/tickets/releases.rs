@@ -1,4 +1,4 @@
-//! Jobs pass between today's shop and the shop of the last release. Version 0.1.3 ignores claims.
+//! Jobs pass between today's shop and the shop of a release: the last one, and 0.1.3, which ignores claims.
 //!
 //! A node whose provider is `slow` or `busy` ends no charge, so each test decides which release has to end them.
 
@@ -13,7 +13,7 @@ use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server, fastrand, wait_for};
 
 use super::{CANCELLED, Shop, TICKETS, order, program};
-use crate::setup::{File, LAST_RELEASE, start_all};
+use crate::setup::{File, LAST_RELEASE, RELEASE_0_1_3, start_all};
 
 const ARGUMENTS: [&str; 3] = ["--wait=0", "--provider-delay=0", "--hold=3600"];
 const PAUSE: Duration = Duration::from_millis(200);
@@ -39,16 +39,47 @@ const RECORD_OUTCOMES: &str = "
     CREATE TRIGGER record_step AFTER DELETE ON zctor.zctor_messages FOR EACH ROW
     WHEN (old.kind = 'Order' AND old.timer) EXECUTE FUNCTION public.record_step()";
 
-fn released() -> &'static Path {
-    static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| TICKETS.released(LAST_RELEASE, &["bank"], "ZCTOR_LAST_TICKETS"));
-    &PROGRAM
+/// Declares a module that runs each scenario beside one release.
+macro_rules! beside {
+    ($module:ident, $commit:expr, $variable:literal) => {
+        mod $module {
+            use super::*;
+
+            static PROGRAM: LazyLock<PathBuf> =
+                LazyLock::new(|| TICKETS.released($commit, &["bank"], $variable));
+
+            #[test]
+            #[ignore = "needs PostgreSQL and the Git history"]
+            fn update_and_orderly_rollback_strand_no_job() {
+                super::update_and_orderly_rollback_strand_no_job(&PROGRAM);
+            }
+
+            #[test]
+            #[ignore = "needs PostgreSQL and the Git history"]
+            fn kills_among_both_releases_give_each_job_one_outcome() {
+                super::kills_among_both_releases_give_each_job_one_outcome(&PROGRAM);
+            }
+
+            #[test]
+            #[ignore = "needs PostgreSQL and the Git history"]
+            fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job() {
+                super::rollback_after_kill_of_all_nodes_with_claims_strands_no_job(&PROGRAM);
+            }
+
+            #[test]
+            #[ignore = "needs the Git history"]
+            fn update_kill_and_rollback_on_sqlite_strand_no_job() {
+                super::update_kill_and_rollback_on_sqlite_strand_no_job(&PROGRAM);
+            }
+        }
+    };
 }
 
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn update_and_orderly_rollback_strand_no_job() {
-    let mut shop = open(released());
+beside!(last, LAST_RELEASE, "ZCTOR_LAST_TICKETS");
+beside!(version_0_1_3, RELEASE_0_1_3, "ZCTOR_0_1_3_TICKETS");
+
+fn update_and_orderly_rollback_strand_no_job(released: &Path) {
+    let mut shop = open(released);
     shop.set_provider("slow");
     shop.order(12, 0..3);
     wait_for_rows(&shop.server, CHARGES, 12);
@@ -62,21 +93,19 @@ fn update_and_orderly_rollback_strand_no_job() {
     hold_claims(&mut shop);
     under_load(&mut shop, |shop| {
         for node in 0..3 {
-            replace(shop, node, Node::terminate, released());
+            replace(shop, node, Node::terminate, released);
         }
     });
     audit(&shop);
 }
 
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn kills_among_both_releases_give_each_job_one_outcome() {
+fn kills_among_both_releases_give_each_job_one_outcome(released: &Path) {
     let mut shop = open(program());
     hold_claims(&mut shop);
     under_load(&mut shop, |shop| {
         // The old nodes gain shards whose jobs have been claimed by the new node that stays.
-        replace(shop, 0, Node::kill, released());
-        replace(shop, 1, Node::kill, released());
+        replace(shop, 0, Node::kill, released);
+        replace(shop, 1, Node::kill, released);
         shop.set_provider("up");
         shop.wait_until_all_nodes_have_jobs();
         replace(shop, 0, Node::kill, program());
@@ -86,23 +115,19 @@ fn kills_among_both_releases_give_each_job_one_outcome() {
     audit(&shop);
 }
 
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job() {
+fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job(released: &Path) {
     let mut shop = open(program());
     hold_claims(&mut shop);
     under_load(&mut shop, |shop| {
         shop.nodes.iter().for_each(Node::kill);
         assert!(count(&shop.server, CLAIMS) > 0);
         shop.set_provider("up");
-        start_all(&mut shop.nodes, released(), &shop.server.url());
+        start_all(&mut shop.nodes, released, &shop.server.url());
     });
     audit(&shop);
 }
 
-#[test]
-#[ignore = "needs the Git history"]
-fn update_kill_and_rollback_on_sqlite_strand_no_job() {
+fn update_kill_and_rollback_on_sqlite_strand_no_job(released: &Path) {
     let folder = Folder::new();
     let file = File(folder.path().join("tickets.db").display().to_string());
     let mut node = Node::new("tickets");
@@ -115,7 +140,7 @@ fn update_kill_and_rollback_on_sqlite_strand_no_job() {
             assert_eq!(node.answer(&order(number, 1)).status(), Some(202));
         }
     };
-    node.start(released(), &file.0);
+    node.start(released, &file.0);
     node.answer(&Request::post("/events/1/open/12"));
     place_four(&node, 0, "slow");
     wait_for_rows(&file, CHARGES, 4);
@@ -131,7 +156,7 @@ fn update_kill_and_rollback_on_sqlite_strand_no_job() {
     node.kill();
 
     node.folder().write("provider.txt", "up");
-    node.start(released(), &file.0);
+    node.start(released, &file.0);
     wait_until_idle(&file);
     let paid = count(&file, "orders WHERE status = 'Paid'");
     assert_eq!(count(&file, "orders WHERE status = 'Declined'"), 12 - paid);
@@ -147,7 +172,7 @@ fn update_kill_and_rollback_on_sqlite_strand_no_job() {
 
 fn open(founder: &Path) -> Shop {
     // A build during the test would keep its load running for minutes.
-    let _ = (released(), program());
+    let _ = program();
     let shop = Shop::start(founder, 1_000_000, Server::start(), &ARGUMENTS);
     shop.server.sql(RECORD_OUTCOMES);
     shop
