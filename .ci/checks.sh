@@ -6,6 +6,17 @@ rust_is_the_pinned_one() {
   [[ $(rustc --version) == "rustc $(<.ci/rust-version)."* ]]
 }
 
+version_is_above_the_last_release() {
+  # Otherwise one number would name two programs. The changelog has each release's number, and its manifests may not.
+  local commit released current
+  commit=$(<.ci/last-release)
+  read -r released < <(sed -n "/^## [0-9]/ { s/^## \(.*\), commit \`$commit\`$/\1/p; q }" CHANGELOG.md) ||
+    { echo "the first release in CHANGELOG.md is not $commit, which .ci/last-release names"; return 1; }
+  current=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml)
+  echo "last release: $released, Cargo.toml: $current"
+  [ "$current" != "$released" ] && printf '%s\n' "$released" "$current" | sort --check --version-sort
+}
+
 tree_is_small() {
   local crates
   crates=$(cargo tree -p zctor -e normal --prefix none --no-dedupe | sed 's/ (.*//' | sort -u)
