@@ -117,7 +117,8 @@ fn take_turns_on_one_file(founder: &Path, other: &Path) {
 fn role_without_right_to_upgrade_starts_after_administrator_has() {
     let (released, current) = (first_release(), current());
     let server = Server::start();
-    let mut nodes = ["old-0", "old-1", "new"].map(Node::linked);
+    // One old node is enough here. Of two that start together on a slow machine, that release can revoke one.
+    let mut nodes = ["old", "new"].map(Node::linked);
     let [old @ .., new] = &mut nodes;
     old[0].start(released, &server.url());
     old[0].terminate();
