@@ -112,11 +112,11 @@ pub use crate::messaging::tell_error::{TellError, Undelivered};
 pub use crate::metrics::Metrics;
 pub use crate::protocol::{HandleOf, Kind, Mailbox, Overflow, Protocol, Style, Thread, Variant};
 pub use crate::resilience::backoff::Backoff;
-pub use crate::resilience::breaker_settings::{BreakerSettings, InvalidBreaker};
-pub use crate::resilience::breaker_state::{
+pub use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
+pub use crate::resilience::breaker::state::{
     BreakerMetrics, CircuitChange, CircuitOpen, CircuitState, GuardedError,
 };
-pub use crate::resilience::circuit_breaker::{CircuitBreaker, GuardedCall};
+pub use crate::resilience::breaker::{CircuitBreaker, GuardedCall};
 pub use crate::resilience::rate::{InvalidRate, Rate};
 pub use crate::resilience::rate_limiter::Limited;
 pub use crate::resilience::rate_limiter::{Acquire, RateLimiter};
@@ -125,8 +125,8 @@ pub use crate::routing::broadcast::Broadcast;
 pub use crate::routing::by_protocol::{NotSent, SendError};
 pub use crate::routing::pool::ActorPool;
 pub use crate::routing::pool::PoolOf;
-pub use crate::routing::pool_builder::{ActorPoolBuilder, SpawnPool};
-pub use crate::routing::pool_resize::{Resize, ResizeError};
+pub use crate::routing::pool::builder::{ActorPoolBuilder, SpawnPool};
+pub use crate::routing::pool::resize::{Resize, ResizeError};
 pub use crate::routing::publish_report::Published;
 pub use crate::routing::topic::Topic;
 pub use crate::routing::topic::TopicError;

@@ -69,7 +69,7 @@ pub use crate::protocol::{
     Every, Fault, HandleOf, Kind, LockFree, Locked, Mailbox, Overflow, Protocol, Style, Thread,
     Variant,
 };
-pub use crate::resilience::breaker_settings::BreakerSettings;
+pub use crate::resilience::breaker::settings::BreakerSettings;
 pub use crate::resilience::rate::Rate;
 pub use crate::resilience::rate_limiter::RateLimiter;
 pub use crate::supervision::generated::{child, children, start_child, start_child_here};

@@ -8,8 +8,8 @@ use super::{Cell, Core};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::protocol::{Kind, Protocol, Variant};
-use crate::resilience::breaker_state::CircuitState;
-use crate::resilience::circuit_breaker::CircuitBreaker;
+use crate::resilience::breaker::CircuitBreaker;
+use crate::resilience::breaker::state::CircuitState;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::registry::AnyActor;
 

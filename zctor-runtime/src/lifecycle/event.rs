@@ -8,7 +8,7 @@ use crate::child_name::ChildName;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{Crash, ExitReason, Place};
 use crate::id::ActorLabel;
-use crate::resilience::breaker_state::CircuitChange;
+use crate::resilience::breaker::state::CircuitChange;
 
 /// An event of a system: see [`System::events`](crate::System::events).
 ///
@@ -349,7 +349,7 @@ mod tests {
     use super::*;
     use crate::exit::{Cause, Exit, ShutdownReason};
     use crate::id::ActorId;
-    use crate::resilience::breaker_state::CircuitState;
+    use crate::resilience::breaker::state::CircuitState;
 
     const EACH_KIND: &str = r#"Shop#1 started
 Shop#1 stopped

@@ -4,7 +4,7 @@ use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::WaitInHandler;
 #[cfg(feature = "extend")]
 use crate::mailbox::route_error::RouteError;
-use crate::resilience::breaker_state::CircuitOpen;
+use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
 
 /// Reason why a message was not queued. Functions return it beside the message, or leave the

@@ -9,8 +9,8 @@ use std::task::{Context, Poll, ready};
 
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
-use crate::resilience::breaker_machine::Outcome;
-use crate::resilience::circuit_breaker::{CircuitBreaker, GuardedCall};
+use crate::resilience::breaker::machine::Outcome;
+use crate::resilience::breaker::{CircuitBreaker, GuardedCall};
 use crate::resilience::rate_limiter::{Acquire, Limited, RateLimiter};
 use crate::util::catch_panic;
 

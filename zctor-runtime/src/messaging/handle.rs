@@ -15,7 +15,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::{Kind, Protocol};
-use crate::resilience::circuit_breaker::CircuitBreaker;
+use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
 use crate::util::lock::lock;

@@ -12,12 +12,6 @@
 pub(crate) mod admission;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
-mod ask_error_conversions;
-mod ask_error_count;
-mod ask_error_note;
-#[cfg(feature = "extend")]
-mod ask_error_routed;
-mod ask_error_text;
 pub(crate) mod callers;
 pub(crate) mod error_text;
 pub(crate) mod flush;

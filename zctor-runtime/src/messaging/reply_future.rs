@@ -14,7 +14,7 @@ use crate::executor::deadline::Deadline;
 use crate::exit::crash::Crash;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
-use crate::messaging::ask_error_count::count_dropped;
+use crate::messaging::ask_error::count::count_dropped;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
 use crate::messaging::reply_slot::{PassedOn, Receiver};
 use crate::messaging::send::AnyDelivery;

@@ -7,7 +7,7 @@ use crate::child_name::ChildName;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
 use crate::metrics::actor::ActorMetrics;
-use crate::resilience::breaker_state::CircuitState;
+use crate::resilience::breaker::state::CircuitState;
 
 /// One actor in a [`Snapshot`](crate::observe::Snapshot). It displays as one line.
 #[derive(Clone, Debug)]

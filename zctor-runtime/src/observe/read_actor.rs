@@ -18,7 +18,7 @@ use crate::id::ActorId;
 use crate::observe::actor_snapshot::{
     ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor,
 };
-use crate::resilience::breaker_state::CircuitState;
+use crate::resilience::breaker::state::CircuitState;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;

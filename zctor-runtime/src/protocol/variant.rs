@@ -2,7 +2,7 @@
 
 use crate::exit::poll_errors::ErrorText;
 use crate::mailbox::batch_settings::BatchPlan;
-use crate::resilience::breaker_settings::BreakerSettings;
+use crate::resilience::breaker::settings::BreakerSettings;
 use crate::resilience::rate::Rate;
 
 /// The description of one message type, which is a variant of an actor's enum.

@@ -12,14 +12,6 @@ pub(crate) mod handle;
 pub(crate) mod handle_calls;
 pub(crate) mod plan;
 pub(crate) mod planner;
-#[cfg(test)]
-mod planner_budget_tests;
-pub(crate) mod planner_commands;
-#[cfg(test)]
-pub(crate) mod planner_model;
-pub(crate) mod planner_pieces;
-#[cfg(test)]
-pub(crate) mod planner_schedules;
 pub(crate) mod preparation;
 pub(crate) mod starting;
 pub(crate) mod supervisor;

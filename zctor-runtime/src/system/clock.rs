@@ -10,8 +10,8 @@ use pin_project_lite::pin_project;
 
 use crate::deadlock::tracker;
 use crate::executor::deadline::Deadline;
-use crate::resilience::breaker_settings::{BreakerSettings, InvalidBreaker};
-use crate::resilience::circuit_breaker::CircuitBreaker;
+use crate::resilience::breaker::CircuitBreaker;
+use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::rate::{InvalidRate, Rate};
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;

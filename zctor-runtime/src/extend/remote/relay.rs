@@ -34,7 +34,7 @@ use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::metrics::failures::FailureKind;
 use crate::protocol::exit_report::Unanswered;
 use crate::protocol::{Kind, Protocol, is_high};
-use crate::routing::pool_builder::ActorPoolBuilder;
+use crate::routing::pool::builder::ActorPoolBuilder;
 
 /// Returns a child of a supervisor whose state is on another node.
 ///

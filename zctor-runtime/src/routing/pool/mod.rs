@@ -1,5 +1,11 @@
 //! The handle of a pool.
 
+pub(crate) mod builder;
+pub(crate) mod resize;
+pub(crate) mod routing;
+pub(crate) mod selection;
+pub(crate) mod supervisor;
+
 use std::convert::Infallible;
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -13,7 +19,7 @@ use crate::children::tree::Tree;
 use crate::lifecycle::stats::Stats;
 use crate::messaging::handle::Handle;
 use crate::messaging::started_stopped::{Started, Stopped};
-use crate::routing::pool_selection::PoolWorkers;
+use crate::routing::pool::selection::PoolWorkers;
 
 /// A pool of supervised actors of one protocol, which share a load. Create it with
 /// [`Counter::pool(&system, n, factory)`](crate::SpawnPool::pool).

@@ -7,7 +7,7 @@ use crate::actor::spawn::Spawn;
 use crate::messaging::tell_error::TellError;
 use crate::routing::broadcast::Broadcast;
 use crate::routing::pool::ActorPool;
-use crate::routing::pool_selection::{at_random, hash_of, in_turn, least_loaded, of_key};
+use crate::routing::pool::selection::{at_random, hash_of, in_turn, least_loaded, of_key};
 
 impl<P: Spawn> ActorPool<P> {
     /// Returns the next worker. The workers take turns, across all handles of the pool.

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Instant;
 
-use crate::resilience::breaker_settings::Window;
+use crate::resilience::breaker::settings::Window;
 
 /// The numbers of calls of each kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -19,9 +19,9 @@
 
 use std::time::Instant;
 
-use crate::resilience::breaker_settings::{BreakerSettings, Window};
-use crate::resilience::breaker_state::{BreakerMetrics, CircuitChange, CircuitOpen, CircuitState};
-use crate::resilience::breaker_window::{CallWindow, Tally};
+use crate::resilience::breaker::settings::{BreakerSettings, Window};
+use crate::resilience::breaker::state::{BreakerMetrics, CircuitChange, CircuitOpen, CircuitState};
+use crate::resilience::breaker::window::{CallWindow, Tally};
 
 /// The outcome of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -255,5 +255,5 @@ fn reaches_threshold(settings: &BreakerSettings, window: Window, tally: Tally) -
 }
 
 #[cfg(test)]
-#[path = "breaker_machine_tests.rs"]
+#[path = "machine_tests.rs"]
 mod tests;

@@ -8,7 +8,7 @@ impl<E> AskError<E> {
     /// Counts the error as a failed request, and returns it. Each ask calls this at most once.
     #[cold]
     #[inline(never)]
-    pub(super) fn counted(self, actor: &Core) -> Self {
+    pub(in crate::messaging) fn counted(self, actor: &Core) -> Self {
         if actor.meter.is_none() {
             return self;
         }
@@ -42,7 +42,7 @@ fn count(error: &AskError, actor: &Core) {
 
 /// Counts an ask that its caller has dropped while it waited. With `has_crashed`, the ask only
 /// waited for the reason of a crash.
-pub(super) fn count_dropped(actor: &Core, message: &'static str, has_crashed: bool) {
+pub(in crate::messaging) fn count_dropped(actor: &Core, message: &'static str, has_crashed: bool) {
     if actor.meter.is_none() {
         return;
     }

@@ -9,7 +9,7 @@ use crate::executor::block_on::WaitInHandler;
 use crate::exit::Fate;
 use crate::failure::NO_HANDLER;
 use crate::messaging::ask_error::AskError;
-use crate::resilience::breaker_state::CircuitOpen;
+use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
 
 impl<E: fmt::Debug> fmt::Display for AskError<E> {

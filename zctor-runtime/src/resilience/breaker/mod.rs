@@ -1,14 +1,19 @@
 //! Circuit breakers: the state machine with a clock, a lock and listeners.
 
+pub(crate) mod machine;
+pub(crate) mod settings;
+pub(crate) mod state;
+pub(crate) mod window;
+
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use crate::executor::Executor;
 use crate::executor::budget;
-use crate::resilience::breaker_machine::{Admitted, BreakerMachine, Outcome};
-use crate::resilience::breaker_settings::{BreakerSettings, InvalidBreaker};
-use crate::resilience::breaker_state::{
+use crate::resilience::breaker::machine::{Admitted, BreakerMachine, Outcome};
+use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
+use crate::resilience::breaker::state::{
     BreakerMetrics, CircuitChange, CircuitOpen, CircuitState, GuardedError,
 };
 use crate::util::catch_panic::{self, Contained};

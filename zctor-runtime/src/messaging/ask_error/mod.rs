@@ -1,5 +1,12 @@
 //! [`AskError`]: the error of an ask.
 
+mod conversions;
+pub(super) mod count;
+mod note;
+#[cfg(feature = "extend")]
+mod routed;
+mod text;
+
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;

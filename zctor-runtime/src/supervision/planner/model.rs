@@ -5,7 +5,7 @@
 
 use crate::children::options::{AutoShutdown, Restart, Strategy};
 use crate::exit::ExitKind;
-use crate::supervision::planner_schedules::{Schedule, Step, of_the_planner, schedule};
+use crate::supervision::planner::schedules::{Schedule, Step, of_the_planner, schedule};
 
 pub(crate) struct Model<'a> {
     schedule: &'a Schedule,

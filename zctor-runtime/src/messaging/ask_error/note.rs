@@ -14,7 +14,7 @@ use crate::messaging::reply_channel::Reply;
 macro_rules! for_variants {
     ($($variant:ident $(($field:ident))?),* $(,)?) => {
         /// Returns the name of the variant, and the name of the message unless the handler answered.
-        pub(super) fn names(&self) -> (&'static str, Option<&'static str>) {
+        pub(in crate::messaging) fn names(&self) -> (&'static str, Option<&'static str>) {
             match self {
                 AskError::Failed(_) => ("Failed", None),
                 $(AskError::$variant { message, .. } => (stringify!($variant), Some(message)),)*
@@ -36,7 +36,7 @@ macro_rules! for_variants {
         }
 
         /// Returns the same error without the type `E`, or the `E` of `Failed`.
-        pub(super) fn without_failed<F>(self) -> Result<AskError<F>, E> {
+        pub(in crate::messaging) fn without_failed<F>(self) -> Result<AskError<F>, E> {
             match self {
                 AskError::Failed(error) => Err(error),
                 $(AskError::$variant { actor, message $(, $field)? } => {
@@ -67,14 +67,14 @@ impl<E> AskError<E> {
         Rejected(reason),
     }
 
-    pub(super) fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
+    pub(in crate::messaging) fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
         if let Some(actor) = self.actor_mut() {
             actor.edit_note(edit);
         }
     }
 
     /// Returns what the sender has recorded by [`handled`](AskError::handled).
-    pub(super) fn noted_as_handled(&self) -> Option<bool> {
+    pub(in crate::messaging) fn noted_as_handled(&self) -> Option<bool> {
         self.actor()?.note()?.may_have_been_handled
     }
 
@@ -89,13 +89,13 @@ impl<E> AskError<E> {
     }
 
     /// Returns the actor that has forwarded the ask, and the error of the forwarded ask.
-    pub(super) fn forward_error(&self) -> Option<(&ActorLabel, &Failure)> {
+    pub(in crate::messaging) fn forward_error(&self) -> Option<(&ActorLabel, &Failure)> {
         let actor = self.actor()?;
         Some((actor, actor.note()?.forward_error.as_deref()?))
     }
 
     /// Records that the ask was forwarded, and has failed with `error`.
-    pub(super) fn forwarded(mut self, error: Failure) -> Self {
+    pub(in crate::messaging) fn forwarded(mut self, error: Failure) -> Self {
         let mut error = Some(AssertUnwindSafe(error));
         self.edit_note(&mut |note| note.forward_error = error.take());
         self
@@ -103,7 +103,7 @@ impl<E> AskError<E> {
 
     /// Answers `reply` with this error of a forwarded ask.
     #[cold]
-    pub(super) fn pass_to<T>(self, reply: Reply<T, E>) {
+    pub(in crate::messaging) fn pass_to<T>(self, reply: Reply<T, E>) {
         match self.without_failed() {
             Ok(error) => reply.fail_forward(root_cause(error)),
             Err(failed) => reply.fail(failed),

@@ -45,7 +45,7 @@ impl<E> AskError<E> {
         }
     }
 
-    pub(super) fn coded(mut self, code: u8) -> Self {
+    pub(in crate::messaging) fn coded(mut self, code: u8) -> Self {
         if code != 0 {
             self.edit_note(&mut |note| note.code = code);
         }

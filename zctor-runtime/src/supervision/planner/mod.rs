@@ -1,11 +1,20 @@
 //! The decisions of a supervisor, as a pure state machine: an event goes in, and a plan comes out,
-//! which is a list of actions in their order. A long plan comes in pieces (`planner_pieces.rs`), so
+//! which is a list of actions in their order. A long plan comes in pieces (`pieces.rs`), so
 //! the time of a call does not grow with the number of children.
 //!
 //! The planner has no clock, no threads and no randomness. The time comes with each event, and the
 //! engine waits for the end of each action before it begins the next. The semantics are those of
 //! Erlang/OTP's `supervisor` (checked against OTP 25), and of backoff, which OTP does not have. The
 //! documentation of `#[supervisor]` names the intended differences.
+
+#[cfg(test)]
+mod budget_tests;
+pub(crate) mod commands;
+#[cfg(test)]
+pub(crate) mod model;
+pub(crate) mod pieces;
+#[cfg(test)]
+pub(crate) mod schedules;
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -407,5 +416,4 @@ impl Child {
 }
 
 #[cfg(test)]
-#[path = "planner_tests.rs"]
 mod tests;

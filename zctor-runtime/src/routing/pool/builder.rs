@@ -18,8 +18,8 @@ use crate::children::options::Patience;
 use crate::exit::ExitReason;
 use crate::messaging::handle::Handle;
 use crate::protocol::{Mailbox, Protocol};
+use crate::routing::pool::supervisor::PoolState;
 use crate::routing::pool::{ActorPool, PoolOf};
-use crate::routing::pool_supervisor::PoolState;
 use crate::system::System;
 use crate::system::registry::{AnyActor, Refusal};
 
