@@ -228,6 +228,7 @@ pub mod guide {
     #[doc = "[inspector]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html"]
     #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
     #[doc = "[metrics#prometheus]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html#prometheus"]
+    #[doc = "[lifecycle#work-that-is-left-at-a-stop]: crate::guide::lifecycle#work-that-is-left-at-a-stop"]
     #[doc = "[routing#pools]: crate::guide::routing#pools"]
     #[doc = "[routing#recipients]: crate::guide::routing#recipients"]
     #[doc = include_str!("../docs/messages.md")]

@@ -228,7 +228,7 @@ fn timeouts_open_the_breaker_and_half_open_limits_trials() {
     });
 }
 
-/// The `Sent` of the trial is leaked, so that its outcome is never reported.
+/// The `Sent` of the trial is leaked, so that only the actor can report its outcome.
 #[test]
 fn leaked_trial_does_not_keep_the_breaker_half_open() {
     within(60, || {
@@ -241,13 +241,9 @@ fn leaked_trial_does_not_keep_the_breaker_half_open() {
             }
             sim.advance(10 * SECOND);
             std::mem::forget(upstream.fetch("fine").send());
-            let turned = sim.block_on(upstream.fetch("fine")).unwrap();
-            assert!(turned.unwrap_err().is_circuit_open());
+            sim.run_until_idle();
             assert_eq!(breaker.state(), CircuitState::HalfOpen);
-            sim.advance(10 * SECOND);
-            for _ in 0..2 {
-                assert_eq!(sim.block_on(upstream.fetch("fine")).unwrap().unwrap(), 7);
-            }
+            assert_eq!(sim.block_on(upstream.fetch("fine")).unwrap().unwrap(), 7);
             assert_eq!(breaker.state(), CircuitState::Closed);
         }
     });

@@ -255,7 +255,7 @@ fn concurrent_tells_to_recipients_lose_no_message() {
 }
 
 /// An actor may crash with the error of a recipient of itself. The error names the state in which
-/// the value was refused, and not the crash.
+/// the value was refused, and not the crash. In a handler the same refusal is no crash.
 #[test]
 fn actor_can_crash_with_the_error_of_its_own_recipient() {
     #[actor]
@@ -268,10 +268,12 @@ fn actor_can_crash_with_the_error_of_its_own_recipient() {
     #[handlers]
     impl EchoActor for Cave {
         fn begin(&mut self, ctx: &mut Context<Echo>) -> Result<(), Failure> {
-            let own = self.0.insert(ctx.handle().recipient(Echo::Hear)).clone();
+            self.0 = Some(ctx.handle().recipient(Echo::Hear));
             ctx.stop();
-            own.tell(1)?;
-            Ok(())
+            Ok(self.0.as_ref().unwrap().tell(1)?)
+        }
+        fn on_stop(&mut self) -> Result<(), Failure> {
+            Ok(self.0.as_ref().unwrap().tell(2)?)
         }
         fn hear(&mut self, _value: u8) {}
     }
@@ -279,7 +281,7 @@ fn actor_can_crash_with_the_error_of_its_own_recipient() {
     let echo = Echo::spawn(&system, Cave(None));
     echo.begin().unwrap();
     let reason = echo.stopped().wait().unwrap();
-    let text = "crashed in the handler of `Begin`: the actor Echo#1 has stopped";
+    let text = "crashed in `on_stop`: the actor Echo#1 has stopped";
     assert_eq!(reason.to_string(), text);
     let error = echo.begin().unwrap_err().to_string();
     assert!(error.ends_with(text), "{error}");

@@ -1,14 +1,13 @@
 //! Circuit breakers: when they open, for how long, and how many trials they admit.
+//!
+//! The callers use the breaker by hand, so that they see each of its steps. tests/combinations has the attribute.
 
-use std::future::{Future, poll_fn};
-use std::pin::pin;
 use std::sync::{Arc, Mutex};
-use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use zctor::prelude::*;
 use zctor::sim::Faults;
-use zctor::{CircuitBreaker, CircuitState};
+use zctor::{BreakerSettings, CircuitBreaker, CircuitState};
 
 use super::{MS, Notes, promise};
 
@@ -21,7 +20,6 @@ const SUCCESSES: u32 = 3;
 #[actor]
 enum Upstream {
     #[reply(u32, error = Down)]
-    #[breaker(failures = FAILURES, recovery = "20ms", trials = TRIALS, successes = SUCCESSES)]
     #[timeout("50ms")]
     Fetch(u32),
 }
@@ -168,10 +166,8 @@ impl ClientActor for Person {
         for number in 0..value {
             let now = ctx.now();
             let before = self.breaker.state();
-            let call = self.upstream.fetch(number).send();
-            let mut call = pin!(call);
-            let first = poll_fn(|cx| Poll::Ready(call.as_mut().poll(cx))).await;
-            let turned_away = matches!(&first, Poll::Ready(Err(AskError::CircuitOpen { .. })));
+            let guarded = self.breaker.begin();
+            let turned_away = guarded.is_err();
             let admitted = {
                 let mut seen = self.seen.lock().unwrap();
                 let open_for = seen.since.map_or(Duration::ZERO, |since| now - since);
@@ -181,11 +177,12 @@ impl ClientActor for Person {
                     false => Some((seen.admitted(before, open_for, now), now)),
                 }
             };
-            let outcome = match first {
-                Poll::Ready(outcome) => outcome,
-                Poll::Pending => call.await,
-            };
-            if let Some(call) = admitted {
+            if let Some((call, guarded)) = admitted.zip(guarded.ok()) {
+                let outcome = self.upstream.fetch(number).await;
+                match outcome {
+                    Ok(_) => guarded.succeed(),
+                    Err(_) => guarded.fail(),
+                }
                 let now = ctx.now();
                 let after = self.breaker.state();
                 let mut seen = self.seen.lock().unwrap();
@@ -210,7 +207,9 @@ fn half_open_breaker_limits_its_trials() {
         |system| async move {
             let site = Site::start(&system, Ground).await.unwrap();
             let upstream = site.upstream();
-            let breaker = upstream.breaker(UpstreamKind::Fetch).unwrap();
+            let settings = BreakerSettings::new().failures(FAILURES).recovery(RECOVERY);
+            let settings = settings.trials(TRIALS).successes(SUCCESSES);
+            let breaker = CircuitBreaker::new(settings, &system).unwrap();
             let seen = Arc::new(Mutex::new(Seen::default()));
             let wrong = seen.lock().unwrap().wrong.clone();
             system.always("what is known of the breaker", move || wrong.are_none());

@@ -394,9 +394,9 @@ fn wait_with_a_timeout_is_no_deadlock() {
     });
 }
 
-/// The supervisor is busy with the start of another child, which waits for this one.
+/// The supervisor does not wait for the start of a child that was added at run time.
 #[test]
-fn start_hook_that_awaits_a_later_restart_gets_deadlock() {
+fn start_hook_of_an_added_child_can_await_a_later_restart() {
     simulated(|system| async move {
         let shop = Shop::start(&system, Plan::default()).await.unwrap();
         let again = act(|shop, _| async move {
@@ -410,16 +410,7 @@ fn start_hook_that_awaits_a_later_restart_gets_deadlock() {
             log: log.clone(),
         });
         shop.start_child("late", late).await.unwrap();
-        let said = log.take().concat();
-        assert!(
-            said.contains("Hand#2 \"first\" waits for Shop#1 to start it"),
-            "{said}"
-        );
-        assert_eq!(
-            shop.first().count().await.unwrap(),
-            1,
-            "and it is restarted"
-        );
+        assert_eq!(log.take().concat(), "done");
     });
 }
 

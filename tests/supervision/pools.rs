@@ -249,10 +249,16 @@ fn stopped_worker_is_not_chosen() {
             assert_ne!(pool.least_loaded(), workers[1]);
             pool.next().add(1).unwrap();
         }
-        // A crashed worker keeps its queued messages, and accepts more.
+        // A crashed worker accepts messages, but cannot serve them.
         workers[2].crash().unwrap();
         eventually("it waits for its restart", || {
             pool.which_children()[2].state() == ChildState::Restarting
+        });
+        let chosen: BTreeSet<_> = (0..6).map(|_| pool.next().id()).collect();
+        assert_eq!(chosen, BTreeSet::from([workers[0].id()]));
+        workers[0].crash().unwrap();
+        eventually("it waits for its restart", || {
+            pool.which_children()[0].state() == ChildState::Restarting
         });
         let chosen: BTreeSet<_> = (0..6).map(|_| pool.next().id()).collect();
         assert_eq!(chosen, BTreeSet::from([workers[0].id(), workers[2].id()]));

@@ -203,13 +203,18 @@ use proc_macro::TokenStream;
 /// An ask with `#[breaker]` fails immediately with `AskError::CircuitOpen` while its breaker is
 /// open. The breaker opens after repeated failures, which are the errors `Failed`, `Crashed`,
 /// `NoReply` and `Timeout`. A stopped actor, a full mailbox and a dropped ask do not count as
-/// failures.
+/// failures. If the caller leaves after the handler has started, the handler's result still moves the
+/// breaker, though its metrics have the call as ignored. The asks that one run of a handler fails, as in a
+/// batch, are one failure.
+///
+/// The breaker is checked again before the handler starts, so it also refuses the asks that were queued
+/// before it opened.
 ///
 /// All handles of an actor share the breaker, and the breaker keeps its state across restarts.
 /// `handle.breaker(CounterKind::Get)` returns it, and each change of its state is a system event.
-/// Messages that are sent with `handle.tell(…)` or through a recipient bypass the breaker. The
-/// breaker records the result of a call only when the caller reads the reply, so await or drop each
-/// ask that you send with `.send()`.
+/// Messages that are sent with `handle.tell(…)` or through a recipient bypass the breaker. A
+/// timeout counts only when the caller reads it, so await each ask that you send with `.send()`. With
+/// `ignore`, the same holds for `Crashed` and `NoReply`.
 ///
 /// | option | meaning |
 /// |---|---|
@@ -237,6 +242,10 @@ use proc_macro::TokenStream;
 /// | `burst = 10` | the size of the bucket: how many messages can pass together after an idle period. By default the whole limit, here 100 |
 /// | `overflow = reject` | a message without a permit is returned, and an ask fails with `Limited`; the default |
 /// | `overflow = wait` | a message without a permit waits for one, in the order of arrival; the method of a tell returns a lazy `Tell`. `.try_now()` and `.send()` do not wait |
+///
+/// With `overflow = wait`, at most `burst` admitted messages wait for their handlers. While that many do, no
+/// permit is granted, and the bucket stops refilling. After a stall, these messages and the permits that were
+/// left in the bucket can pass together, so at most twice `burst`.
 ///
 /// A circuit breaker is checked before the rate limit, so no ask waits for a permit while the
 /// breaker is open.
@@ -278,6 +287,9 @@ use proc_macro::TokenStream;
 /// A new message replaces the queued one, with all its fields, and needs no free slot in the
 /// mailbox. The replaced message is dropped and counted. A message that the actor has already
 /// received, even into a batch, is not replaced.
+///
+/// The new message keeps the position of the old one, so it can overtake messages that were sent between
+/// the two. The items of an attached stream replace one another too, and so do the messages of `ctx.send`.
 ///
 /// # Ticks
 ///
@@ -444,6 +456,9 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 ///   than 1 in 5 seconds. For OTP's default, write
 ///   `#[supervisor(max_restarts = 1, within = "5s")]`.
 /// - A supervisor handles its messages while children start, stop and are restarted.
+/// - A supervisor does not wait for the start of a dynamic child, or of a child of `start_child`, unless it
+///   restarts a group. The caller that has added the child does wait.
+/// - The crashes of an ask and of three of its retries count as one restart.
 /// - Dynamic children have the position of their declaration among the other children. The dynamic
 ///   children of one declaration are told to stop together, the last one first, and each has its
 ///   own shutdown timeout, as under a `simple_one_for_one` supervisor. All other children stop one

@@ -44,7 +44,7 @@ pub use crate::mailbox::batch::Batch;
 pub use crate::mailbox::batch_gathered::{Gathered, NoBatch};
 pub use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 pub use crate::mailbox::conflate::NoLatest;
-pub use crate::messaging::ask::{Ask, ask, guard, ignores_none};
+pub use crate::messaging::ask::{Ask, ask, guard, guard_strictly};
 pub use crate::messaging::ask_error::AskError;
 pub use crate::messaging::error_text::{ErrorOf, NoText, TextByDebug, TextByDisplay};
 pub use crate::messaging::flush::{FlushError, configure, flush};
@@ -64,12 +64,13 @@ pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
     Table, again, again_unvouched, by_key, hash_key, key, rows, same_key,
 };
-pub use crate::protocol::{AskDeadline, Attachment};
+pub use crate::protocol::{AskDeadline, Attachment, ReplyLink};
 pub use crate::protocol::{
     Every, Fault, HandleOf, Kind, LockFree, Locked, Mailbox, Overflow, Protocol, Style, Thread,
     Variant,
 };
 pub use crate::resilience::breaker::settings::BreakerSettings;
+pub use crate::resilience::pass::Pass;
 pub use crate::resilience::rate::Rate;
 pub use crate::resilience::rate_limiter::RateLimiter;
 pub use crate::supervision::generated::{child, children, start_child, start_child_here};

@@ -111,10 +111,11 @@ fn timers_and_streams_begin_traces_and_let_the_request_close() {
             (&timers[0], "Node.Note", 2),
             (&timers[1], "Node.Countdown", 1),
             (&timers[2], "Node.Chain", 2),
-            (&log.one("stream"), "Node.Cursor", 2),
+            // The second item replaces the first, because the message has `#[latest]`.
+            (&log.one("stream"), "Node.Cursor", 1),
         ] {
             assert_root_with_link(source, &request);
-            assert_eq!(source.closed, count == 1);
+            assert_eq!(source.closed, name == "Node.Countdown");
             assert_eq!(log.all(name).len(), count, "{name}");
             log.all(name)
                 .iter()

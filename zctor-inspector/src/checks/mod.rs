@@ -102,6 +102,7 @@ fn find(facts: &Facts<'_>, waits: &Waits, memory: &Memory) -> Vec<Finding> {
         findings.extend(stalls::blocked(facts, waits, index));
         findings.extend(stalls::unanswered(facts, waits, index));
         findings.extend(stalls::old_mail(facts, waits, index));
+        findings.extend(stalls::waiting_outside(facts, waits, index));
         findings.extend(stalls::full_mailbox(facts, waits, index));
         findings.extend(overload::slow_mailbox(facts, waits, memory, index));
         findings.extend(faults::breaker(facts, actor));

@@ -152,6 +152,23 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
     )
 }
 
+/// Finds messages that wait for long outside the mailbox. One sender that waits for its permit is a rate limit at
+/// work, and a line that does not grow is only a warning.
+pub(super) fn waiting_outside(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
+    let actor = &facts.actors[index];
+    let since = facts.clock.now - actor.oldest_outside;
+    if actor.outside < 2 || !facts.is_long_ago(since) {
+        return None;
+    }
+    let detail = format!(
+        "{} wait for a permit of `#[limit]`, or are outputs of pipes, the oldest for {}",
+        counted(actor.outside, "message"),
+        span(actor.oldest_outside)
+    );
+    let finding = blame(facts, waits, index, Check::OldMail, since, BEHIND, detail)?;
+    Some(finding.critical_if(actor.track.growth > 0))
+}
+
 /// Finds mailboxes that stay full, and either do not move or refuse messages.
 pub(super) fn full_mailbox(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
     let actor = &facts.actors[index];

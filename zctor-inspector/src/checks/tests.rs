@@ -166,6 +166,14 @@ fn old_mail_is_blamed_on_the_end_of_the_waits() {
 }
 
 #[test]
+fn long_wait_outside_the_mailbox_is_reported_for_several_messages() {
+    let mut all = actors(&["mailer"]);
+    (all[0].mail, all[0].outside, all[0].oldest_outside) = (3, 3, 8.0);
+    let problem = only_problem(&all, Check::OldMail, "mailer is behind with its mail");
+    assert!(problem.detail.starts_with("3 messages wait for a permit"));
+}
+
+#[test]
 fn actor_with_progress_passes_the_blame_on_only_if_it_mostly_waits() {
     let mut all = actors(&["stock", "bank"]);
     (all[0].mail, all[0].oldest_mail) = (3, 8.0);

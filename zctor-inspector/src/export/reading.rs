@@ -59,7 +59,10 @@ impl Reading {
                 .metrics
                 .as_ref()
                 .and_then(|metrics| metrics.oldest_mail);
-            sums.oldest_mail = sums.oldest_mail.max(oldest.unwrap_or_default());
+            sums.oldest_mail = sums
+                .oldest_mail
+                .max(oldest.unwrap_or_default())
+                .max(actor.oldest_outside);
             let open = actor
                 .breakers
                 .iter()
@@ -96,7 +99,11 @@ impl Reading {
 /// Returns the number of messages that wait for an actor.
 pub(super) fn mail(actor: &ActorSnapshot) -> u64 {
     match &actor.metrics {
-        Some(metrics) => actor.collected + metrics.mail.iter().map(|(_, count)| count).sum::<u64>(),
+        Some(metrics) => {
+            actor.collected
+                + actor.outside
+                + metrics.mail.iter().map(|(_, count)| count).sum::<u64>()
+        }
         None => actor.stats.queued(),
     }
 }

@@ -73,6 +73,11 @@ pub(crate) struct Actor {
     /// The part of `mail` that waits in an open batch.
     #[serde(skip)]
     pub(crate) collected: u64,
+    /// The part of `mail` that waits for a permit or is the output of a pipe, and its greatest age.
+    #[serde(skip)]
+    pub(crate) outside: u64,
+    #[serde(skip)]
+    pub(crate) oldest_outside: f64,
     #[serde(skip)]
     pub(crate) mail_by_variant: Vec<(&'static str, u64)>,
     #[serde(skip)]
@@ -157,7 +162,7 @@ pub(crate) enum Circuit {
 
 impl Actor {
     pub(crate) fn in_mailbox(&self) -> u64 {
-        self.mail.saturating_sub(self.collected)
+        self.mail.saturating_sub(self.collected + self.outside)
     }
 
     pub(crate) fn reference(&self) -> ActorRef {

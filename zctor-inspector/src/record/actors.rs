@@ -176,11 +176,14 @@ fn describe(row: &mut Actor, actor: &mut ActorSnapshot) {
                 CircuitState::HalfOpen => Circuit::HalfOpen,
             },
         }));
-    (row.mail, row.collected) = (actor.stats.queued(), actor.collected);
+    (row.collected, row.outside) = (actor.collected, actor.outside);
+    row.oldest_outside = seconds(actor.oldest_outside);
+    // Without metrics, only this shows that a handler hangs while nothing else waits.
+    row.mail = actor.stats.queued() + u64::from(actor.has_taken);
     if let Some(metrics) = &mut actor.metrics {
         row.mail_by_variant = std::mem::take(&mut metrics.mail);
         row.mail = row.mail_by_variant.iter().map(|(_, count)| count).sum();
-        row.mail += row.collected;
+        row.mail += row.collected + row.outside;
         row.oldest_mail = metrics.oldest_mail.map_or(0.0, seconds);
         row.max = seconds(metrics.handling_max);
         row.in_hand = metrics.in_hand.as_ref().map(|in_hand| InHand {
@@ -319,6 +322,7 @@ fn retire(rows: &mut Vec<Actor>, tick: Tick) {
             1..=ENDED_FRAMES => {
                 (row.state, row.mail, row.in_hand) = (State::Ended, 0, None);
                 (row.rate, row.oldest_mail, row.track.hook) = (0.0, 0.0, None);
+                row.outside = 0;
                 row.mail_by_variant.clear();
                 row.breakers.clear();
                 (row.track.asks_since, row.track.senders_since) = (None, None);

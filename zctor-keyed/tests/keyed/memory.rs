@@ -2,10 +2,12 @@
 
 use std::alloc::System as Allocator;
 use std::sync::Arc;
+use std::time::Duration;
 
 use stats_alloc::{INSTRUMENTED_SYSTEM, StatsAlloc};
 use zctor::sim::Sim;
 use zctor::test::assert_no_leaks;
+use zctor_keyed::prelude::*;
 
 use crate::max_active::at_most;
 use crate::room::{IDLE, rooms, simulate};
@@ -58,6 +60,41 @@ fn memory_is_flat_while_keys_pass_through() {
             heap()
         };
         let (before, after) = (pass(0..1_000), pass(1_000..4_000));
+        assert!(after < before + 3_000 * 8, "{before} -> {after} bytes");
+    });
+}
+
+#[zctor::actor(key = u32, idle = "1s")]
+enum Account {
+    #[reply(())]
+    #[limit(1, per = "1h")]
+    Login,
+}
+
+struct AccountState;
+
+#[zctor::handlers]
+impl AccountActor for AccountState {
+    fn login(&self) {}
+}
+
+#[test]
+fn limited_keys_are_kept_until_their_buckets_are_full() {
+    alone(20, || {
+        let sim = Sim::builder(1).trace(false).build();
+        let accounts = Account::keyed(sim.system(), |_| AccountState);
+        let pass = |keys: std::ops::Range<u32>| {
+            for admits in [true, false] {
+                for key in keys.clone() {
+                    assert_eq!(accounts.get(key).login().wait().is_ok(), admits);
+                }
+                sim.advance(Duration::from_secs(1_801));
+            }
+            heap()
+        };
+        let before = pass(0..1_000);
+        let after = (1..4).map(|round| pass(round * 1_000..(round + 1) * 1_000));
+        let after = after.max().unwrap();
         assert!(after < before + 3_000 * 8, "{before} -> {after} bytes");
     });
 }

@@ -141,9 +141,8 @@ pub(super) fn guarded(actor: &Actor, variant: &Variant, ask: TokenStream) -> Tok
         .breaker
         .as_ref()
         .and_then(|breaker| breaker.ignore.as_ref());
-    let ignores = match ignores {
-        Some(path) => quote!(#path),
-        None => quote!(#zp::ignores_none),
+    let Some(ignores) = ignores else {
+        return quote!(#zp::guard_strictly(#ask, #kind::#ident, #waits));
     };
     quote!(#zp::guard(#ask, #kind::#ident, #waits, #ignores))
 }

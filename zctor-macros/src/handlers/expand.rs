@@ -81,7 +81,18 @@ fn constant(handlers: &Handlers, check: Option<TokenStream>) -> TokenStream {
     };
     let awaiting =
         (may_hold || !names.is_empty()).then(|| quote!(.awaiting(#zp::Awaiting::#list(&[#names]))));
-    let mut value = quote!(#zp::Holds::<Self>::#base #inspect #awaiting);
+    let readers = tokens::each(&handlers.items, |item| match item {
+        Item::Handler(handler) if handler.reads.is_some() && handler.reply.is_some() => {
+            let (cfg, name) = (
+                conditions(&handler.function.attrs),
+                unraw(&handler.function.sig.ident),
+            );
+            Some(quote!(#cfg #name,))
+        }
+        _ => None,
+    });
+    let reading = (!readers.is_empty()).then(|| quote!(.reading(&[#readers])));
+    let mut value = quote!(#zp::Holds::<Self>::#base #inspect #awaiting #reading);
     if let Some(check) = check {
         value = quote!({ #check; #value });
     }
@@ -108,9 +119,8 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
     let function = &handler.function;
     let sig = &function.sig;
     let at = call_site_at(sig.fn_token.span);
-    let attrs = tokens::concat(&function.attrs);
     let vis = &function.vis;
-    let reading = reading(handlers, handler);
+    let (attrs, reading) = reading(handlers, handler);
     let handed_on = match &reading {
         Some(reading) if sig.asyncness.is_none() => &reading.inputs,
         _ => &sig.inputs,

@@ -1,14 +1,17 @@
-//! Handlers with `&self`, which may only read the state.
+//! Handlers whose body is in a separate method: those with `&self`, and those with an attribute macro.
 //!
 //! The trait passes the state to each handler as `&mut self`. To let the compiler check that a
 //! handler only reads, its body is put into a separate method with the user's receiver. An async
 //! body is in both methods, and the separate one is never called: its future would be `Send` only
 //! for a state that is `Sync`.
+//!
+//! In the trait, a handler without `async` returns a future too. An attribute macro such as
+//! `#[instrument(ret)]` would take that for its result, so it goes to a separate method with the user's signature.
 
-use proc_macro2::{Ident, Span, TokenStream};
+use proc_macro2::{Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote};
-use syn::Token;
 use syn::punctuated::Punctuated;
+use syn::{Attribute, Meta, Token};
 
 use super::check::conditions;
 use super::model::{Handler, Handlers};
@@ -27,15 +30,66 @@ pub(super) struct Reading {
     pub(super) call: TokenStream,
 }
 
-/// Returns `None` for a handler with `&mut self`. Also in rust-analyzer, which would find the
-/// user's tokens in two places.
-pub(super) fn reading(handlers: &Handlers, handler: &Handler) -> Option<Reading> {
-    if rust_analyzer::is_expanding() {
-        return None;
+/// Returns true if an attribute is certainly no macro.
+pub(super) fn is_inert(attr: &Attribute) -> bool {
+    const NAMES: [&str; 11] = [
+        "allow",
+        "cfg",
+        "cold",
+        "deny",
+        "deprecated",
+        "doc",
+        "expect",
+        "forbid",
+        "inline",
+        "must_use",
+        "warn",
+    ];
+    let Meta::List(list) = &attr.meta else {
+        return NAMES.iter().any(|name| attr.path().is_ident(name));
+    };
+    if !list.path.is_ident("cfg_attr") {
+        return NAMES.iter().any(|name| list.path.is_ident(name));
     }
+    // Each attribute begins after a comma.
+    let trees = Vec::from_iter(list.tokens.clone());
+    trees.windows(2).all(|pair| match pair {
+        [TokenTree::Punct(mark), first] if mark.as_char() == ',' => {
+            NAMES.contains(&&*first.to_string())
+        }
+        _ => true,
+    })
+}
+
+/// Returns the attributes of the trait's method, and the separate method if the handler needs one. In
+/// rust-analyzer it has none, because the user's tokens would be found in two places.
+pub(super) fn reading(handlers: &Handlers, handler: &Handler) -> (TokenStream, Option<Reading>) {
+    let (attrs, sig) = (&handler.function.attrs, &handler.function.sig);
+    let (mut kept, mut macros) = (TokenStream::new(), TokenStream::new());
+    for attr in attrs {
+        let stays = is_inert(attr) || sig.asyncness.is_some();
+        attr.to_tokens(if stays { &mut kept } else { &mut macros });
+    }
+    let is_needed =
+        (handler.reads.is_some() || !macros.is_empty()) && !rust_analyzer::is_expanding();
+    match is_needed
+        .then(|| separated(handlers, handler, &macros))
+        .flatten()
+    {
+        Some(reading) => (kept, Some(reading)),
+        None => (tokens::concat(attrs), None),
+    }
+}
+
+fn separated(handlers: &Handlers, handler: &Handler, macros: &TokenStream) -> Option<Reading> {
     let sig = &handler.function.sig;
-    let (of, is_unused) = (ident("__zctor_read"), sig.asyncness.is_some());
-    let (items, path) = separate(handlers, handler, &of, &TokenStream::new(), is_unused)?;
+    // A macro such as `instrument` shows the name.
+    let of = if macros.is_empty() {
+        ident("__zctor_read")
+    } else {
+        sig.ident.clone()
+    };
+    let (items, path) = separate(handlers, handler, &of, macros, sig.asyncness.is_some())?;
     let (mut inputs, mut values) = (Punctuated::new(), TokenStream::new());
     for (at, input) in sig.inputs.iter().enumerate() {
         let typed = match input {
@@ -69,8 +123,11 @@ pub(super) fn separate(
     attrs: &TokenStream,
     is_unused: bool,
 ) -> Option<(TokenStream, TokenStream)> {
-    let receiver = handler.reads.as_ref()?;
     let (function, state) = (&handler.function, &handlers.head.self_ty);
+    let receiver = match (&handler.reads, function.sig.inputs.first()) {
+        (Some(receiver), _) | (None, Some(FnArg::Receiver(receiver))) => receiver,
+        _ => return None,
+    };
     let name = ident("__ZctorReads");
     let sig = &function.sig;
     let mut types = sig.output.to_token_stream();

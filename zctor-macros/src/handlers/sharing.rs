@@ -5,12 +5,12 @@
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote};
-use syn::{Attribute, Type};
+use syn::Type;
 
 use super::check::conditions;
 use super::hooks::HOOKS;
 use super::model::{Handler, Handlers, Item};
-use super::reading::separate;
+use super::reading::{is_inert, separate};
 use crate::editor::rust_analyzer;
 use crate::expand::{HAS_WORKERS, shared_method};
 use crate::model::names::unraw;
@@ -36,17 +36,10 @@ pub(super) fn shared(handlers: &Handlers) -> Option<TokenStream> {
     (!arms.is_empty()).then(|| shared_method(zp, &protocol.to_token_stream(), &body))
 }
 
-fn is_inert(attr: &Attribute) -> bool {
-    let names = [
-        "allow", "cfg", "cold", "deny", "doc", "expect", "inline", "warn",
-    ];
-    names.iter().any(|name| attr.path().is_ident(name))
-}
-
 fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
     let (zp, function) = (&handlers.private, &handler.function);
     let (sig, name) = (&function.sig, unraw(&function.sig.ident));
-    if HOOKS.contains(&name.as_str()) || handler.reply.is_some() {
+    if HOOKS.contains(&name.as_str()) || handler.reply.is_some() || handler.reads.is_none() {
         return None;
     }
     let attrs = tokens::concat(&function.attrs);

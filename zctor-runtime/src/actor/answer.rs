@@ -3,6 +3,7 @@
 use std::mem;
 
 use crate::actor::handler::{Counters, Output, Running};
+use crate::cell::ends::End;
 use crate::failure::Failure;
 use crate::messaging::reply_channel::{DeferredPort, NoReply, Port};
 use crate::protocol::any_reply::WithoutCaller;
@@ -13,7 +14,7 @@ impl<T, E> Port<T, E> {
     pub fn claim(&self, counters: Counters<'_>) -> bool {
         let withdrawn = self.is_withdrawn();
         if withdrawn {
-            counters.0.count_skipped();
+            counters.0.count_end(counters.0.place_name(), End::Skipped);
         }
         !withdrawn
     }

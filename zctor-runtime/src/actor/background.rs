@@ -88,6 +88,11 @@ impl<P: Protocol> Context<P> {
     /// alive. [`abort`](Context::abort) cancels the future earlier. If a future must outlive this
     /// actor, spawn it from an actor that lives longer.
     ///
+    /// A graceful stop waits for the futures of `spawn` and `pipe` while the caller of a deferred or held ask
+    /// waits. The wait ends after four fifths of the time until the parent would kill this actor, or half of the
+    /// time until the shutdown would, whichever is sooner. If nothing would kill it, the wait takes 5 s at most.
+    /// The callers of deferred asks then get [`NoReply`](crate::AskError::NoReply), which is reported.
+    ///
     /// If the future panics, so does this actor: otherwise the panic would go unnoticed.
     ///
     /// ```
@@ -191,7 +196,10 @@ impl<P: Protocol> Context<P> {
     /// Polls `stream` in the background. `each` converts every item into a message to this actor,
     /// and the messages are handled in order.
     ///
-    /// The stream gets backpressure: while 16 items are pending, it is not polled until the actor
+    /// An item with `#[latest]` replaces the pending item of this stream that has its key. Up to 1,024 of them can
+    /// be pending, and the stream pauses if it has yielded that many in a row without waiting.
+    ///
+    /// Otherwise the stream gets backpressure: while 16 items are pending, it is not polled until the actor
     /// has handled some of them. The messages do not count against the mailbox's capacity. The
     /// stream is dropped when it ends, when it is aborted, and when this actor exits. It does not
     /// keep the actor alive. If the stream panics, so does this actor, as with

@@ -26,6 +26,7 @@ use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, ready};
 
 use crate::cell::Cell;
+use crate::cell::start::Start;
 #[cfg(feature = "tracing")]
 use crate::cell::traces::BatchCauses;
 use crate::executor::deadline::Deadline;
@@ -33,6 +34,7 @@ use crate::executor::message_hooks;
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::batch_settings::{Due, reduced_capacity};
 use crate::mailbox::batch_shared::{Kept, Open};
+use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::util::shrink;
 
@@ -210,7 +212,7 @@ impl<P: Protocol> Collecting<P> {
         self.put(envelope, from)
     }
 
-    fn put(&mut self, envelope: P::Envelope, from: Origin) -> Option<Work<P>> {
+    fn put(&mut self, mut envelope: P::Envelope, from: Origin) -> Option<Work<P>> {
         let kind = P::kind(&envelope);
         match &self.open {
             _ if from == Origin::High => return Some(Work::One(envelope)),
@@ -237,6 +239,10 @@ impl<P: Protocol> Collecting<P> {
         if from == Origin::Local {
             self.own.push(self.items.len());
         }
+        // Otherwise a batch could never be larger than the burst of its rate limit.
+        P::pass(&mut envelope)
+            .into_iter()
+            .for_each(|pass| pass.leave_backlog());
         self.items.push_back(envelope);
         self.until_clock_read = self.until_clock_read.saturating_sub(1);
         self.count();
@@ -317,8 +323,16 @@ impl<P: Protocol> Collecting<P> {
         self.closing = false;
         self.deadline = None;
         let open = self.open.take()?;
-        let all = self.items.len();
         let own = mem::take(&mut self.own);
+        let mail = self.items.len() - own.len();
+        if const { used_options(P::VARIANTS).start } {
+            for _ in 0..self.items.len() {
+                let next = self.items.pop_front();
+                self.items
+                    .extend(next.and_then(|it| self.cell.start(it, Start::InBatch)));
+            }
+        }
+        let all = self.items.len();
         let slot = self.cell.batches().slot(open.kind.index())?;
         if message_hooks::EXIST && message_hooks::is_on() {
             self.cell.observe_items(&self.items);
@@ -330,7 +344,7 @@ impl<P: Protocol> Collecting<P> {
         self.counts = Some(Counts {
             kind: open.kind,
             all: all as u64,
-            mail: (all - own.len()) as u64,
+            mail: mail as u64,
             skipped: gathered.skipped(),
         });
         if let Some(capacity) = reduced_capacity(self.items.capacity(), all) {

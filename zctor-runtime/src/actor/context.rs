@@ -6,12 +6,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime};
 
 use crate::actor::durable::not_durable;
+use crate::actor::local_events::Signals;
 use crate::actor::local_events::{AnyLocalEvents, LocalEvents};
 use crate::actor::own_messages::Ready;
 use crate::actor::replicated::not_replicated;
 use crate::cell::Cell;
 #[cfg(feature = "extend")]
 use crate::cell::role::EntryValues;
+use crate::exit::ShutdownReason;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
@@ -172,6 +174,7 @@ impl<P: Protocol> Context<P> {
     /// queued messages, and then runs `on_stop`.
     pub fn stop(&self) {
         not_replicated!("stop", end);
+        self.cell.note_own_stop();
         self.cell.any().stop();
     }
 
@@ -202,13 +205,21 @@ impl<P: Protocol> Context<P> {
         not_replicated!("shut_down", end);
         not_durable!("shut_down", end);
         let (_, own) = self.parts();
-        own.shutdown_reason.get_or_insert_with(|| reason.into());
+        own.shutdown_reason
+            .get_or_insert_with(|| Box::new(ShutdownReason::Said(reason.into())));
+        self.cell.note_own_stop();
         self.cell.any().stop();
     }
 
     /// Takes the reason for which the actor shuts itself down, if it does.
-    pub(crate) fn take_leaving(&mut self) -> Option<Arc<str>> {
+    pub(crate) fn take_leaving(&mut self) -> Option<Box<ShutdownReason>> {
         self.parts_if_any()?.1.shutdown_reason.take()
+    }
+
+    /// Returns a copy of that reason.
+    pub(super) fn leaving(&self) -> Option<Box<ShutdownReason>> {
+        let mut own = crate::util::lock::lock(self.own.as_ref()?);
+        own.events.as_mut()?.all().shutdown_reason.clone()
     }
 
     /// Crashes this actor with `error` when the current handler or hook has returned: queued
@@ -256,12 +267,16 @@ impl<P: Protocol> Context<P> {
     /// `#[internal]` variant for each step.
     ///
     /// The message does not count against the mailbox's capacity. After each such message, the
-    /// actor handles one from the mailbox, if there is one. Messages sent before a stop are still
-    /// handled. `#[priority(high)]` has no effect here. The hook `ready` is called as for any other
+    /// actor handles one from the mailbox, if there is one. `#[latest]` replaces an earlier message of
+    /// this method, and `#[priority(high)]` has no effect here. The hook `ready` is called as for any other
     /// message.
     ///
     /// # Errors
-    /// If the actor is stopping. The error contains the message.
+    /// After [`stop`](Context::stop) in the same handler, and in `on_stop`. Also if the actor is stopping and is
+    /// handling a message of this method, because a loop of such messages would never stop. While the caller of a
+    /// deferred ask waits, the loop may continue for as long as [background work](Context::spawn).
+    ///
+    /// The error contains the message. Returning it from a handler does not crash the actor.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -295,13 +310,14 @@ impl<P: Protocol> Context<P> {
         }
         #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
         let mut envelope = message.seal();
-        if self.cell.mailbox.is_closed() {
+        if self.cell.mailbox.is_closed() && !self.takes_own_message() {
             return Err(TellError::new(&self.cell, Refused::Closed, envelope));
         }
         #[cfg(feature = "tracing")]
         self.cell
             .stamp_own(&mut envelope, scope::current_trace().linked());
-        self.parts().1.sent.push(envelope);
+        let (cell, own) = self.parts();
+        own.sent.push(cell, envelope);
         Ok(())
     }
 
@@ -348,7 +364,7 @@ impl<P: Protocol> Context<P> {
     /// Returns the next message that does not come from the mailbox: see [`AnyLocalEvents::next`].
     pub(crate) fn next_own(
         &mut self,
-        signals: bool,
+        signals: Signals,
         no_mail: bool,
         ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {

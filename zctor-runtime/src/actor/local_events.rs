@@ -9,11 +9,14 @@ use std::panic::resume_unwind;
 use std::sync::{Arc, Weak};
 
 use crate::actor::own_messages::{OwnMessages, Ready};
-use crate::actor::pipes::{PIPED, Pipes};
+use crate::actor::pipe_results::PIPED;
+use crate::actor::pipes::Pipes;
+use crate::actor::stopping::StopWait;
 use crate::actor::timers::Timers;
 use crate::cell::Cell;
 use crate::cell::watchers::Ticket;
 use crate::executor::message_hooks;
+use crate::exit::ShutdownReason;
 use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
@@ -25,6 +28,16 @@ use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 use crate::util::shrink;
 
+/// The signals that an actor makes messages of. Messages to itself are handled in any case.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Signals {
+    All,
+    /// The actor stops, but a caller waits. Timers, streams and monitors are ignored.
+    OfFutures,
+    /// The actor stops.
+    None,
+}
+
 /// The local events of one incarnation.
 pub(crate) struct LocalEvents<P: Protocol> {
     pub(crate) sent: OwnMessages<P>,
@@ -35,8 +48,11 @@ pub(crate) struct LocalEvents<P: Protocol> {
     pub(crate) trap: Option<Box<dyn FnMut(Exit) -> P + Send>>,
     /// The error of [`Context::fail`](crate::Context::fail).
     pub(crate) failure: Option<Failure>,
-    /// The reason of [`Context::shut_down`](crate::Context::shut_down).
-    pub(crate) shutdown_reason: Option<Arc<str>>,
+    /// The reason of [`Context::shut_down`](crate::Context::shut_down), or of a supervisor that ends itself.
+    pub(crate) shutdown_reason: Option<Box<ShutdownReason>>,
+    pub(crate) stop_wait: StopWait,
+    /// The current message is one that the actor has sent to itself.
+    pub(crate) handles_own: bool,
     tags: u64,
     /// Signals that are not handled yet, except for `notices`.
     signals: VecDeque<Signal>,
@@ -62,13 +78,12 @@ pub(crate) trait AnyLocalEvents<P: Protocol>: Send {
 
     /// Returns the next message.
     ///
-    /// Without `signals`, after a stop, only messages to itself are left. `no_mail` tells that the
-    /// mailbox was empty. With `ready` only messages that are ready are returned. The others stay
+    /// `no_mail` tells that the mailbox was empty. With `ready` only messages that are ready are returned. The others stay
     /// with their timers and streams, so that they can be cancelled and do not pile up.
     fn next(
         &mut self,
         cell: &Arc<Cell<P>>,
-        signals: bool,
+        signals: Signals,
         no_mail: bool,
         ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope>;
@@ -85,7 +100,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
     fn next(
         &mut self,
         cell: &Arc<Cell<P>>,
-        signals: bool,
+        signals: Signals,
         no_mail: bool,
         mut ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {
@@ -96,8 +111,11 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         if std::mem::take(&mut self.signal_last) {
             next = self.sent.next(&mut ready);
         }
-        if next.is_none() && signals {
+        let may_wait = !matches!(self.stop_wait, StopWait::Expired);
+        if next.is_none() && (signals == Signals::All || signals == Signals::OfFutures && may_wait)
+        {
             let message = match &mut ready {
+                ready if signals == Signals::OfFutures => self.next_of_futures(cell, ready),
                 Some(ready) => self.next_ready_signal(cell, no_mail, ready),
                 None => self.next_signal(cell, no_mail),
             };
@@ -110,7 +128,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             }
         }
         let next = next.or_else(|| self.sent.next(&mut ready))?;
-        self.active = true;
+        (self.active, self.handles_own) = (true, !self.signal_last);
         Some(next)
     }
 
@@ -159,6 +177,8 @@ impl<P: Protocol> LocalEvents<P> {
             trap: None,
             failure: None,
             shutdown_reason: None,
+            stop_wait: StopWait::NotBegun,
+            handles_own: false,
             tags: 0,
             signals: VecDeque::new(),
             notices: VecDeque::new(),
@@ -184,6 +204,7 @@ impl<P: Protocol> LocalEvents<P> {
 
     pub(crate) fn count_mail(&mut self, messages: u64) {
         self.mails += messages;
+        self.handles_own &= messages == 0;
         self.active = true;
     }
 
@@ -228,6 +249,35 @@ impl<P: Protocol> LocalEvents<P> {
         None
     }
 
+    /// Returns the next result of a pipe. The other signals stay, and end with the actor.
+    fn next_of_futures(
+        &mut self,
+        cell: &Arc<Cell<P>>,
+        ready: &mut Option<Ready<'_, P>>,
+    ) -> Option<P> {
+        self.take_signals(cell);
+        let mut at = 0;
+        while let Some(signal) = self.signals.remove(at) {
+            let is_of_future = match signal {
+                Signal::PipeDone(tag) | Signal::StreamEnded(tag) | Signal::Panicked(tag, _) => {
+                    self.pipes.is_future(tag)
+                }
+                _ => false,
+            };
+            if !is_of_future
+                || ready
+                    .as_mut()
+                    .is_some_and(|ready| self.must_wait(cell, at, &signal, *ready))
+            {
+                self.signals.insert(at, signal);
+                at += 1;
+            } else if let Some(message) = self.message_of(cell, signal) {
+                return Some(message);
+            }
+        }
+        None
+    }
+
     /// Returns true if the message of a signal, which was at this place, is not ready.
     fn must_wait(
         &mut self,
@@ -258,7 +308,8 @@ impl<P: Protocol> LocalEvents<P> {
         let Some(arrived) = cell.take_arrived() else {
             return false;
         };
-        let after = self.mails + cell.queued() as u64;
+        // Not `queued`, which may be too low for a moment.
+        let after = self.mails + (cell.mailbox.len() + cell.collected()) as u64;
         let before = self.notices.len();
         for signal in arrived {
             match signal {

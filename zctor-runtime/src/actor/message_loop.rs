@@ -11,6 +11,7 @@ use pin_project_lite::pin_project;
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::handler::Counters;
+use crate::actor::stopping;
 use crate::actor::turn::Turn;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
 use crate::children::queue::Stage;
@@ -108,7 +109,9 @@ where
                     }
                     .await;
                     turn.end();
-                    if let Err(failure) = handled {
+                    if let Err(failure) = handled
+                        && let Some(failure) = stopping::unless_refused(&*cell, failure)
+                    {
                         break 'life End::failed(cell.place(), failure);
                     }
                     if !turn.rest_after_single::<S>(&ctx) {
@@ -125,21 +128,19 @@ where
                 }
             }
             drop(turn);
-            let down = if const { P::SUPERVISES.is_some() } {
+            if const { P::SUPERVISES.is_some() } {
                 match Engine::end(&cell) {
-                    Some(End::Shutdown(why)) => Some(why),
+                    Some(End::Shutdown(why)) => ctx.parts().1.shutdown_reason = Some(why),
                     Some(end) => break 'life end,
-                    None => None,
+                    None => {}
                 }
-            } else {
-                None
-            };
+            }
             if let Some(failure) = ctx.take_failure() {
                 break 'life End::failed(cell.place(), failure);
             }
             cell.at_stop();
             let stopped = at_end(&cell, state.on_stop(&mut ctx)).await;
-            after_stop(stopped, ctx.take_failure(), down, ctx.take_leaving())
+            after_stop(stopped, ctx.take_failure(), ctx.take_leaving())
         };
         // Before the state is dropped, and with it the replies that it keeps: callers that wait for
         // them are told of the end, also if another incarnation follows.
@@ -156,10 +157,8 @@ where
 fn after_stop(
     stopped: Result<(), Failure>,
     failure: Option<Failure>,
-    down: Option<Box<ShutdownReason>>,
-    said: Option<Arc<str>>,
+    why: Option<Box<ShutdownReason>>,
 ) -> End {
-    let why = down.or_else(|| Some(Box::new(ShutdownReason::Said(said?))));
     match stopped.err().or(failure) {
         Some(failure) => End::failed(Place::Stop, failure),
         None => why.map_or(End::Orderly, End::Shutdown),

@@ -1,10 +1,14 @@
 //! The messages that an actor has sent to itself.
 
 use std::collections::VecDeque;
+use std::convert::Infallible;
 
+use crate::cell::Cell;
+use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::receiver::Next;
 use crate::mailbox::selective_receive::{Source, offer};
 use crate::mailbox::stash::{Place, Stash};
+use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
 use crate::util::shrink;
 
@@ -15,6 +19,8 @@ pub(crate) type Ready<'a, P> = &'a mut dyn FnMut(<P as Protocol>::Kind) -> bool;
 pub(crate) struct OwnMessages<P: Protocol> {
     sent: VecDeque<P::Envelope>,
     stash: Stash<P::Envelope>,
+    /// The newer messages with `#[latest]`, which have replaced those in the queue.
+    latest: Option<Box<Latest<P::Latest, P::Envelope>>>,
 }
 
 impl<P: Protocol> OwnMessages<P> {
@@ -22,14 +28,30 @@ impl<P: Protocol> OwnMessages<P> {
         OwnMessages {
             sent: VecDeque::new(),
             stash: Stash::new(),
+            latest: None,
         }
     }
 
-    pub(crate) fn push(&mut self, envelope: P::Envelope) {
+    pub(crate) fn push(&mut self, cell: &Cell<P>, envelope: P::Envelope) {
+        if const { used_options(P::VARIANTS).latest }
+            && let Some(key) = P::latest(&envelope)
+        {
+            let (kind, latest) = (
+                P::kind(&envelope),
+                self.latest.get_or_insert_with(|| Box::new(Latest::new())),
+            );
+            let queue = |envelope| -> Result<(), Infallible> {
+                self.sent.push_back(envelope);
+                Ok(())
+            };
+            if let Put::Replaced(older) = latest.put(key, envelope, queue) {
+                cell.replaced(kind, older, None);
+            }
+            return;
+        }
         self.sent.push_back(envelope);
     }
 
-    #[cfg(feature = "extend")]
     pub(crate) fn is_empty(&self) -> bool {
         self.sent.is_empty() && self.stash.len() == 0
     }
@@ -41,6 +63,16 @@ impl<P: Protocol> OwnMessages<P> {
 
     /// Takes the first message; with `ready`, the first that is ready.
     pub(crate) fn next(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<P::Envelope> {
+        let queued = self.next_queued(ready)?;
+        if const { used_options(P::VARIANTS).latest }
+            && let Some(latest) = &self.latest
+        {
+            return Some(latest.newest(queued, P::latest));
+        }
+        Some(queued)
+    }
+
+    fn next_queued(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<P::Envelope> {
         let Some(ready) = ready else {
             let oldest = self.stash.take_oldest();
             return oldest.or_else(|| shrink::pop(&mut self.sent));

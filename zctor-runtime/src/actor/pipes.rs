@@ -4,15 +4,15 @@
 //! so the signal queue is the same for all protocols, and an aborted pipe drops its results.
 
 use std::any::Any;
-use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
-use std::sync::{Arc, Mutex};
-use std::task::{Context, Poll, Waker};
+use std::sync::Arc;
+use std::task::Poll;
 
 use futures_core::Stream;
 
+use crate::actor::pipe_results::{PIPED, Results};
 use crate::cell::Cell;
 use crate::executor::background::{BackgroundTask, spawn_background};
 use crate::executor::task::TaskTag;
@@ -22,21 +22,20 @@ use crate::protocol::{Protocol, with_kind};
 #[cfg(feature = "tracing")]
 use crate::trace::{Trace, scope::current_trace, spans::Source};
 use crate::util::catch_panic::{self, Contained};
-use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
-/// The number of items of a stream that may wait.
-const WINDOW: usize = 16;
-
 /// The pipes of one incarnation.
-pub(crate) struct Pipes<P> {
+pub(crate) struct Pipes<P: Protocol> {
     running: OrderedMap<Tag, Running<P>>,
+    /// The number of streams among them.
+    streams: usize,
 }
 
-struct Running<P> {
+struct Running<P: Protocol> {
     #[expect(dead_code, reason = "dropped to abort it")]
     task: BackgroundTask,
     results: Arc<Results<P>>,
+    is_stream: bool,
     /// The message at the end of a stream.
     then: Option<P>,
     /// The cause of its messages.
@@ -48,6 +47,7 @@ impl<P: Protocol> Pipes<P> {
     pub(crate) fn new() -> Pipes<P> {
         Pipes {
             running: OrderedMap::new(),
+            streams: 0,
         }
     }
 
@@ -58,7 +58,7 @@ impl<P: Protocol> Pipes<P> {
         M: FnOnce(F::Output) -> P + Send + 'static,
     {
         let results = Arc::new(Results::new());
-        let out = Arc::clone(&results);
+        let (out, actor) = (Arc::clone(&results), Arc::clone(cell));
         // Contained one by one, since the drops of both may panic.
         let (future, make) = (Contained::new(future), Contained::new(make));
         let work = async move {
@@ -67,7 +67,9 @@ impl<P: Protocol> Pipes<P> {
                 make.into_inner()(result)
             };
             match caught(message).await {
-                Ok(message) => out.put(message).map(|_| Signal::PipeDone(tag)),
+                Ok(message) => out
+                    .put_output(&actor, message)
+                    .then_some(Signal::PipeDone(tag)),
                 Err(panic) => Some(Signal::Panicked(tag, panic)),
             }
         };
@@ -110,18 +112,18 @@ impl<P: Protocol> Pipes<P> {
         let (stream, mut make) = (Contained::new(stream), Contained::new(make));
         let items = async move {
             let mut stream = pin!(stream);
+            // The number of items that were ready in a row, without a wait of the stream.
+            let mut in_a_row = 0;
             while let Some(message) = poll_fn(|cx| {
                 let next = stream.as_mut().as_pin_mut().poll_next(cx);
+                in_a_row = if next.is_ready() { in_a_row + 1 } else { 0 };
                 next.map(|item| item.map(&mut *make))
             })
             .await
             {
-                let Some((number, full)) = out.put(message) else {
-                    return;
-                };
-                actor.arrive(Signal::StreamItem(tag, number));
-                if full {
-                    poll_fn(|cx| out.poll_window(cx)).await;
+                let queued = |number| actor.arrive(Signal::StreamItem(tag, number));
+                if !out.put_item(&actor, message, &mut in_a_row, &queued) {
+                    poll_fn(|cx| out.poll_resumed(cx)).await;
                 }
             }
         };
@@ -129,7 +131,8 @@ impl<P: Protocol> Pipes<P> {
         let items = cell
             .scope_with(current_trace().without_span().unfollowed())
             .around(items);
-        self.run(cell, tag, results, then, finished(tag, items));
+        self.streams += 1;
+        self.run(cell, tag, results, Some(then), finished(tag, items));
         #[cfg(feature = "tracing")]
         self.set_cause(tag, cell.source_trace(Source::Stream, None));
     }
@@ -153,7 +156,8 @@ impl<P: Protocol> Pipes<P> {
         cell: &Arc<Cell<P>>,
         tag: Tag,
         results: Arc<Results<P>>,
-        then: Option<P>,
+        // For a stream, the message at its end.
+        stream: Option<Option<P>>,
         work: impl Future<Output = Option<Signal>> + Send + 'static,
     ) {
         let (executor, actor) = (Arc::clone(&cell.system.executor), Arc::clone(cell));
@@ -165,16 +169,32 @@ impl<P: Protocol> Pipes<P> {
         let running = Running {
             task,
             results,
-            then,
+            is_stream: stream.is_some(),
+            then: stream.flatten(),
             #[cfg(feature = "tracing")]
             cause: Trace::NONE,
         };
         self.running.insert(tag, running);
     }
 
+    fn remove(&mut self, tag: Tag) -> Option<Running<P>> {
+        let running = self.running.remove(&tag)?;
+        self.streams -= usize::from(running.is_stream);
+        Some(running)
+    }
+
+    /// Returns true if this is a future of `pipe` or `spawn`, and no stream.
+    pub(crate) fn is_future(&self, tag: Tag) -> bool {
+        self.running.get(&tag).is_some_and(|it| !it.is_stream)
+    }
+
+    pub(crate) fn has_futures(&self) -> bool {
+        self.running.len() > self.streams
+    }
+
     /// Returns false if there is no such pipe.
     pub(crate) fn abort(&mut self, tag: Tag) -> bool {
-        let Some(aborted) = self.running.remove(&tag) else {
+        let Some(aborted) = self.remove(tag) else {
             return false;
         };
         // Messages that do not come any more are dropped here.
@@ -210,7 +230,7 @@ impl<P: Protocol> Pipes<P> {
 
     /// Takes the result of a future. None if it was aborted.
     pub(crate) fn take_piped(&mut self, tag: Tag) -> Option<P> {
-        let running = self.running.remove(&tag)?;
+        let running = self.remove(tag)?;
         let message = running.results.take(PIPED);
         catch_panic::dispose(running);
         message
@@ -223,100 +243,10 @@ impl<P: Protocol> Pipes<P> {
 
     /// Removes a stream that has ended, and returns the message at its end.
     pub(crate) fn finish(&mut self, tag: Tag) -> Option<P> {
-        let mut running = self.running.remove(&tag)?;
+        let mut running = self.remove(tag)?;
         let then = running.then.take();
         catch_panic::dispose(running);
         then
-    }
-}
-
-/// The number of the only result of a pipe.
-pub(crate) const PIPED: u64 = 0;
-
-/// The results of a future or a stream that the actor has not handled yet.
-struct Results<P>(Mutex<Waiting<P>>);
-
-struct Waiting<P> {
-    messages: VecDeque<(u64, P)>,
-    next: u64,
-    /// The waker of a stream that is stopped, since a window of items waits. It goes on when half
-    /// of them have been handled.
-    waker: Option<Waker>,
-    /// The pipe was aborted.
-    closed: bool,
-}
-
-impl<P: Protocol> Results<P> {
-    fn new() -> Results<P> {
-        Results(Mutex::new(Waiting {
-            messages: VecDeque::new(),
-            next: PIPED,
-            waker: None,
-            closed: false,
-        }))
-    }
-
-    /// Returns the number of the message, and whether the window is full. None if the pipe was
-    /// aborted: then the message is dropped.
-    fn put(&self, message: P) -> Option<(u64, bool)> {
-        let mut waiting = lock(&self.0);
-        if waiting.closed {
-            drop(waiting);
-            catch_panic::dispose(message);
-            return None;
-        }
-        let number = waiting.next;
-        waiting.next += 1;
-        waiting.messages.push_back((number, message));
-        Some((number, waiting.messages.len() >= WINDOW))
-    }
-
-    fn take(&self, number: u64) -> Option<P> {
-        let mut waiting = lock(&self.0);
-        let place = waiting.place(number)?;
-        let (_, message) = waiting.messages.remove(place)?;
-        if waiting.messages.len() == WINDOW / 2 {
-            let waker = waiting.waker.take();
-            drop(waiting);
-            waker.into_iter().for_each(catch_panic::wake);
-        }
-        Some(message)
-    }
-
-    /// Ready when an item has a place in the window.
-    fn poll_window(&self, cx: &Context<'_>) -> Poll<()> {
-        let waker = cx.waker().clone();
-        let mut waiting = lock(&self.0);
-        if waiting.messages.len() < WINDOW {
-            return Poll::Ready(());
-        }
-        let replaced = waiting.waker.replace(waker);
-        drop(waiting);
-        drop(replaced);
-        Poll::Pending
-    }
-
-    fn kind_of(&self, number: u64) -> Option<P::Kind> {
-        let mut waiting = lock(&self.0);
-        let place = waiting.place(number)?;
-        let (number, message) = waiting.messages.remove(place)?;
-        let (message, kind) = with_kind(message);
-        waiting.messages.insert(place, (number, message));
-        Some(kind)
-    }
-
-    fn close(&self) {
-        let mut waiting = lock(&self.0);
-        waiting.closed = true;
-        let messages = std::mem::take(&mut waiting.messages);
-        drop(waiting);
-        catch_panic::drop_each(messages);
-    }
-}
-
-impl<P> Waiting<P> {
-    fn place(&self, number: u64) -> Option<usize> {
-        self.messages.iter().position(|(other, _)| *other == number)
     }
 }
 

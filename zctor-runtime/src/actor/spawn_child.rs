@@ -12,6 +12,7 @@ use crate::actor::task;
 use crate::cell::Cell;
 use crate::children::spec::LIMIT;
 use crate::children::stop::Entry;
+use crate::children::stop::ON_THE_CHILD;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
@@ -126,6 +127,7 @@ impl<P: Protocol> Context<P> {
         let entry = Entry {
             child: actor,
             limit: settings.limit.unwrap_or(LIMIT),
+            setting: settings.limit.is_none().then_some(ON_THE_CHILD),
             keep: false,
             held: !ends_with_last_handle,
             concurrent: settings.stops_concurrently,

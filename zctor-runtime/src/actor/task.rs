@@ -297,6 +297,9 @@ fn reason_of(core: &Core, end: std::thread::Result<End>) -> ExitReason {
     if let Place::Message(_) = place {
         core.count_crash(&crash);
     }
+    if let Some(link) = core.parent_link().filter(|link| link.is_started()) {
+        link.set_repeated_crash(core.crash_is_repeated());
+    }
     core.system.report_crash(&crash);
     core.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));
     errors.report(&crash);

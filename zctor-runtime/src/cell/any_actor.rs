@@ -5,6 +5,8 @@ use std::any::Any;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::AcqRel;
+use std::sync::atomic::Ordering::Acquire;
+use std::sync::atomic::fence;
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
@@ -100,6 +102,12 @@ impl<P: Protocol> AnyActor for Cell<P> {
             .empty(&mut |envelope| self.discard_mail(envelope, Fault::Stopped));
     }
 
+    fn caller_left(&self) {
+        if self.mailbox.note_withdrawal() {
+            Core::wake(self);
+        }
+    }
+
     fn into_any(self: Arc<Self>) -> Arc<dyn Any + Send + Sync> {
         self
     }
@@ -129,14 +137,24 @@ impl Deref for dyn AnyActor + '_ {
 
 impl dyn AnyActor + '_ {
     pub(crate) fn stats(&self) -> Stats {
-        self.core().stats(self.queued())
+        // In the order in which messages move on: see `Core::stats`.
+        let outside = self.waiting_outside();
+        self.core().stats(outside + self.queued())
     }
 
     /// Returns the number of messages that wait, also in a batch that is being collected.
     pub(crate) fn queued(&self) -> usize {
+        self.queued_with(0)
+    }
+
+    /// Like [`queued`](Self::queued), with up to `current` messages that have left an unbounded mailbox.
+    pub(crate) fn queued_with(&self, current: u16) -> usize {
         // In the order in which messages move on: see `Core::stats`.
-        let queued = self.mail();
-        queued + self.core().collected()
+        let counted = self.mail();
+        // The actor clears `taken` before it counts those messages out, so they are never subtracted twice.
+        fence(Acquire);
+        let taken = usize::from(self.taken.load(Acquire).saturating_sub(current));
+        counted.saturating_sub(taken) + self.core().collected()
     }
 
     /// Ends the actor after the messages that are queued now.

@@ -59,6 +59,14 @@ impl<P: Protocol> Cell<P> {
         self.any().queued()
     }
 
+    /// Returns the number of messages that wait anywhere, with the one that is being handled.
+    pub(crate) fn load(&self) -> usize {
+        let handled = self.taken.load(Relaxed).saturating_sub(1);
+        self.mailbox.load().saturating_sub(handled.into())
+            + self.collected()
+            + self.waiting_outside()
+    }
+
     pub(crate) fn batches(&self) -> &Batches<P> {
         let made = || {
             Box::new(AnyBatches {

@@ -2,13 +2,13 @@
 
 use std::any::{Any, TypeId};
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
-use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU32, AtomicU64, AtomicUsize};
+use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
 use crate::cell::batches::AnyBatches;
-use crate::cell::flow_control::Flow;
+use crate::cell::flow::Flow;
 use crate::cell::inspection::Inspection;
 use crate::cell::parent_link::ParentLink;
 #[cfg(feature = "extend")]
@@ -17,6 +17,7 @@ use crate::cell::watchers::Watchers;
 use crate::children::spawned::SpawnedChildren;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waits;
+use crate::deadlock::tracker;
 use crate::executor::Executor;
 use crate::exit::ExitReason;
 use crate::id::{ActorId, ActorLabel};
@@ -58,7 +59,10 @@ pub(crate) struct Core {
     waits: AtomicBool,
     pub(crate) overflow: Overflow,
     /// See `current_activity.rs`.
-    pub(crate) place: AtomicU32,
+    pub(crate) place: AtomicU16,
+    /// The messages that the actor has taken from an unbounded mailbox, which still counts them: see
+    /// `mailbox/receiver.rs`. It is not in the mailbox, whose cache line the senders write.
+    pub(crate) taken: AtomicU16,
     /// Written by the actor alone, so counting needs no atomic read-modify-write.
     pub(crate) handled: AtomicU64,
     pub(crate) rare: OnceLock<Box<Rare>>,
@@ -95,8 +99,11 @@ pub(crate) struct Rare {
     pub(crate) parent_link: OnceLock<Box<ParentLink>>,
     /// Set if the actor is a supervisor.
     pub(crate) child_table: OnceLock<Arc<ChildTable>>,
-    /// The rate limits and circuit breakers of messages.
-    pub(crate) flow: OnceLock<Flow>,
+    pub(crate) flow: OnceLock<Arc<Flow>>,
+    /// The time at which its parent kills the stopping actor, or 0: see `stop_time.rs`.
+    pub(super) killed_at: AtomicU64,
+    /// The choices of a worker by its pool: see `routing/pool/choices.rs`.
+    pub(crate) choices: AtomicU64,
     pub(crate) batches: OnceLock<Box<AnyBatches>>,
     /// A [`Latest`](crate::mailbox::conflate::Latest), whose type depends on the protocol.
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
@@ -146,7 +153,8 @@ impl Core {
             overflow,
             signals: AtomicU16::new(0),
             waits: AtomicBool::new(false),
-            place: AtomicU32::new(0),
+            place: AtomicU16::new(0),
+            taken: AtomicU16::new(0),
             handled: AtomicU64::new(0),
             rare: name.map_or_else(OnceLock::new, |name| {
                 OnceLock::from(Box::new(Rare {
@@ -268,6 +276,12 @@ impl Core {
     /// Returns the context in which the task of the actor is polled.
     pub(crate) fn task_context(&self) -> Context<'_> {
         Context::from_waker(self.waker.get().unwrap_or(Waker::noop()))
+    }
+
+    /// Returns true if this thread is polling the actor's task.
+    pub(crate) fn is_current(&self) -> bool {
+        let current = tracker::current_actor();
+        current != 0 && current == self.task_context().waker().data().addr()
     }
 
     #[inline]

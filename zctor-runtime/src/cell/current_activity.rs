@@ -3,41 +3,44 @@
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
+use crate::cell::ends::End;
 use crate::exit::Place;
 use crate::protocol::{Kind, Variant};
 
 // `Core::place` is the index of the variant that is handled, or one of these.
-const START: u32 = u32::MAX;
-const STOP: u32 = u32::MAX - 1;
-const TIMER: u32 = u32::MAX - 2;
-const PIPE: u32 = u32::MAX - 3;
-const NOTICE: u32 = u32::MAX - 4;
-const RESTART: u32 = u32::MAX - 5;
-const STATE: u32 = u32::MAX - 6;
+const START: u16 = STOPS_ITSELF - 1;
+const STOP: u16 = START - 1;
+const TIMER: u16 = START - 2;
+const PIPE: u16 = START - 3;
+const NOTICE: u16 = START - 4;
+const RESTART: u16 = START - 5;
+const STATE: u16 = START - 6;
 /// Added to the index of a variant while the hook `ready` is called for it.
-const READY: u32 = 1 << 30;
+const READY: u16 = 1 << 14;
+/// Added to any of them from a call of `ctx.stop()` until the next activity.
+const STOPS_ITSELF: u16 = 1 << 15;
 
 impl Core {
     /// Called when the actor begins to handle a message.
     #[inline]
     pub(crate) fn at_message(&self, kind: impl Kind) {
-        self.place.store(kind.index() as u32, Relaxed);
+        self.place.store(kind.index() as u16, Relaxed);
         self.handled.store(self.handled.load(Relaxed) + 1, Relaxed);
     }
 
     /// Called when the actor begins to handle a batch of `all` messages, of which it has skipped
     /// some.
     pub(crate) fn at_batch(&self, kind: impl Kind, all: u64, skipped: u64) {
-        self.place.store(kind.index() as u32, Relaxed);
+        self.place.store(kind.index() as u16, Relaxed);
         self.handled
             .store(self.handled.load(Relaxed) + all, Relaxed);
         self.measure(|meter| meter.begin_batch(kind.index(), all, skipped));
-        (0..skipped).for_each(|_| self.count_skipped());
+        (0..skipped).for_each(|_| self.count_end(self.place_name(), End::Skipped));
         self.hand_over(all.saturating_sub(skipped));
     }
 
     pub(crate) fn at_ready(&self, kind: impl Kind) {
-        self.place.store(READY + kind.index() as u32, Relaxed);
+        self.place.store(READY + kind.index() as u16, Relaxed);
     }
 
     pub(crate) fn at_timer(&self) {
@@ -68,8 +71,21 @@ impl Core {
         self.place.store(STOP, Relaxed);
     }
 
+    /// Notes that the current handler or hook stops its own actor.
+    pub(crate) fn note_own_stop(&self) {
+        self.place.fetch_or(STOPS_ITSELF, Relaxed);
+    }
+
+    pub(crate) fn stops_itself_now(&self) -> bool {
+        self.place.load(Relaxed) & STOPS_ITSELF != 0
+    }
+
+    fn activity(&self) -> u16 {
+        self.place.load(Relaxed) & !STOPS_ITSELF
+    }
+
     pub(crate) fn place(&self) -> Place {
-        match self.place.load(Relaxed) {
+        match self.activity() {
             START => Place::Start,
             STOP => Place::Stop,
             RESTART => Place::Restart,
@@ -90,10 +106,15 @@ impl Core {
 
     /// Returns the variant that the actor handles, if it handles a message.
     pub(crate) fn variant_in_hand(&self) -> Option<&'static Variant> {
-        self.variants().get(self.place.load(Relaxed) as usize)
+        self.variants().get(usize::from(self.activity()))
     }
 
-    fn variant_name(&self, index: u32) -> &'static str {
+    /// Returns the name of [that variant](Core::variant_in_hand).
+    pub(crate) fn place_name(&self) -> Option<&'static str> {
+        self.variant_in_hand().map(Variant::name)
+    }
+
+    fn variant_name(&self, index: u16) -> &'static str {
         let variant = self.variants().get(index as usize);
         variant.map_or("?", |variant| variant.name())
     }

@@ -12,6 +12,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use crate::cell::Cell;
 #[cfg(feature = "extend")]
 use crate::cell::demand::Entry;
+use crate::cell::ends::End;
 use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
@@ -244,7 +245,7 @@ impl<P: Protocol> Cell<P> {
                 (Ok(was_idle), _) => break was_idle,
                 (Err(Refused::Full), _) if self.make_room(&mut retries) => {}
                 (Err(Refused::Full), Overflow::DropNewest | Overflow::DropOldest) => {
-                    self.count_dropped(None);
+                    self.count_end(None, End::Lost);
                     catch_panic::dispose(value);
                     return Ok(());
                 }
@@ -341,13 +342,13 @@ impl<P: Protocol> Cell<P> {
     /// Like [`discard`](Cell::discard), for an item of a stream that the actor reads no further.
     pub(crate) fn discard_unwanted(&self, envelope: P::Envelope) {
         self.observe_dropped(&envelope, Fault::Stopped);
-        self.record_unwanted(P::kind(&envelope).name(), Fault::Stopped);
+        self.count_end(Some(P::kind(&envelope).name()), End::Unwanted);
         catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));
     }
 
     /// Like [`discard`](Cell::discard), but without the hooks of simulations.
     pub(crate) fn discard_unobserved(&self, envelope: P::Envelope, fault: Fault) {
-        self.record_dropped(P::kind(&envelope).name(), fault);
+        self.count_end(Some(P::kind(&envelope).name()), End::of(fault));
         catch_panic::catch(|| P::refuse(envelope, fault));
     }
 }

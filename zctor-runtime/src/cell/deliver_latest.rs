@@ -9,10 +9,10 @@ use std::hash::Hash;
 
 use crate::cell::Cell;
 use crate::cell::deliver::Counting;
+use crate::cell::ends::End;
 use crate::cell::sim_hooks::hash;
 use crate::executor::message_hooks;
-use crate::lifecycle::event::{DropReason, EventKind};
-use crate::lifecycle::event_kinds::EventKinds;
+
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
@@ -81,7 +81,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Drops and counts the message that was replaced, whose place in the mailbox is free.
-    pub(super) fn replaced(
+    pub(crate) fn replaced(
         &self,
         kind: P::Kind,
         older: Option<P::Envelope>,
@@ -90,12 +90,7 @@ impl<P: Protocol> Cell<P> {
         if let Some(key) = observed {
             self.observe_replaced(kind, key);
         }
-        self.count_replaced(kind.index());
-        self.record(EventKinds::DROPS, || EventKind::Dropped {
-            message: kind.name(),
-            reason: DropReason::Replaced,
-            count: 1,
-        });
+        self.count_end(Some(kind.name()), End::Replaced);
         catch_panic::dispose(older);
         // The sender may have been woken for a place that it did not need.
         self.mailbox.offer_room();
@@ -107,19 +102,7 @@ impl<P: Protocol> Cell<P> {
         if const { !used_options(P::VARIANTS).latest } {
             return envelope;
         }
-        // The key is the user's code. If it panics, the queued message stays.
-        let newer = catch_panic::catch(|| {
-            let key = P::latest(&envelope)?;
-            self.latest().take(&key)
-        });
-        match newer.flatten() {
-            None => envelope,
-            Some(newer) => {
-                // It was counted when it was replaced.
-                catch_panic::dispose(envelope);
-                newer
-            }
-        }
+        self.latest().newest(envelope, P::latest)
     }
 
     /// Drops a message that has left the mailbox unhandled.

@@ -10,6 +10,7 @@ use crate::cell::Cell;
 use crate::cell::deliver::{Counting, Retries, lane_of};
 use crate::cell::deliver_latest::observed;
 use crate::cell::demand::{Demand, Entry, Parked, State};
+use crate::cell::ends::End;
 use crate::cell::flags::SHUTDOWN;
 use crate::executor::{ask_depth, message_hooks};
 use crate::exit::ExitReason;
@@ -325,7 +326,7 @@ impl<P: Protocol> Cell<P> {
             }
         });
         if queued.is_none() {
-            self.count_dropped(Some(kind.name()));
+            self.count_end(Some(kind.name()), End::Lost);
         }
     }
 
@@ -344,7 +345,7 @@ impl<P: Protocol> Cell<P> {
         self.count_evicted(kind.index());
         let envelope = self.newest(envelope);
         self.observe_dropped(&envelope, Fault::Stopped);
-        self.record_dropped(kind.name(), Fault::Stopped);
+        self.count_end(Some(kind.name()), End::Outlived);
         let mut fail = Fail(reason, false);
         catch_panic::catch(|| drop(P::open_with(envelope, &mut fail)));
         // The caller of an ask counts its error itself.

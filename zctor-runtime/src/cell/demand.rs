@@ -65,7 +65,7 @@ pub(crate) struct Demand {
     state: Mutex<State>,
     /// The number of activations that have begun. Written under the lock.
     activations: AtomicU64,
-    /// The deferred replies whose callers still wait: see `messaging/open_replies.rs`.
+    /// The deferred replies whose callers still wait: see `open_reply.rs`. It is not in `Rare`, to save memory.
     pub(crate) open_replies: AtomicU32,
     /// The greatest [depth](ask_depth) of the asks that have waited for the actor since it was idle.
     pub(crate) depth: AtomicU8,

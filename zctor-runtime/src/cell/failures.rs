@@ -5,11 +5,13 @@ use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
+use crate::cell::ends::End;
 use crate::executor::coarse_clock::nanos;
 use crate::exit::crash::truncate;
 use crate::exit::poll_errors::AnyError;
 use crate::exit::{Crash, ExitReason};
 use crate::mailbox::refused::Refused;
+use crate::metrics::actor::ActorMeter;
 use crate::metrics::failures::{FailureKind, LastError, Outcomes};
 use crate::protocol::Variant;
 use crate::util::catch_panic;
@@ -43,8 +45,14 @@ impl Core {
     /// Counts the current ask as answered with its declared `error`.
     #[cold]
     pub(crate) fn count_error(&self, error: &dyn Any) {
-        self.count_failed();
-        if let Some(variant) = self.variant_in_hand()
+        self.measure(ActorMeter::mark_failed);
+        self.count_error_of(self.variant_in_hand(), error);
+    }
+
+    /// Counts an ask of this variant as answered with its declared `error`.
+    pub(crate) fn count_error_of(&self, variant: Option<&'static Variant>, error: &dyn Any) {
+        self.count_end(variant.map(Variant::name), End::Failed);
+        if let Some(variant) = variant
             && let Some(outcomes) = self.outcomes(Some(variant.name()))
         {
             self.keep_text(outcomes, None, &|| {
@@ -57,12 +65,11 @@ impl Core {
         }
     }
 
-    /// Counts a declared error that the caller of an ask has received, if the reply was deferred.
-    /// Such a reply does not know its actor, so the actor's side cannot count it.
-    #[cold]
+    /// Counts a declared error that the caller of a proxy has received, if the reply was deferred.
     pub(crate) fn count_deferred_error(&self, message: &str) {
         let is_deferred = |variant: &Variant| variant.name() == message && variant.is_deferred();
         if let Some(outcomes) = self.outcomes(Some(message))
+            && self.is_proxy()
             && self.variants().iter().any(is_deferred)
         {
             outcomes.errors.fetch_add(1, Relaxed);
@@ -71,7 +78,8 @@ impl Core {
 
     /// Counts the crash of the current handler. The caller of an ask counts that failure itself.
     pub(crate) fn count_crash(&self, crash: &Crash) {
-        self.count_failed();
+        self.measure(ActorMeter::mark_failed);
+        self.count_end(self.place_name(), End::Failed);
         if let Some(tell) = self.variant_in_hand().filter(|variant| !variant.is_ask()) {
             let count = crash.batch().unwrap_or(1) as u64;
             self.count_failures(

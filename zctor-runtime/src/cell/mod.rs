@@ -18,15 +18,19 @@ pub(crate) mod deliver_latest;
 mod deliver_parked;
 #[cfg(feature = "extend")]
 pub(crate) mod demand;
+pub(crate) mod ends;
 pub(crate) mod events;
 #[cfg(feature = "extend")]
 mod exit_report;
 mod failures;
 pub(crate) mod flags;
-pub(crate) mod flow_control;
+pub(crate) mod flow;
+pub(crate) mod guards;
+pub(crate) mod holder;
 pub(crate) mod inspection;
 pub(crate) mod links;
 pub(crate) mod metrics;
+pub(crate) mod open_reply;
 pub(crate) mod parent_link;
 #[cfg(feature = "extend")]
 pub(crate) mod role;
@@ -36,6 +40,8 @@ pub(crate) mod route;
 #[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
 pub(crate) mod route_calls;
 pub(crate) mod sim_hooks;
+pub(crate) mod start;
+mod stop_time;
 pub(crate) mod terminate;
 #[cfg(feature = "tracing")]
 pub(crate) mod traces;

@@ -16,6 +16,7 @@ use crate::cell::watchers::Scope;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::children::queue::ExitReport;
+use crate::children::queue::Queued;
 use crate::children::record::Key;
 use crate::children::wait_node::PlanNode;
 use crate::deadlock::Wait;
@@ -49,6 +50,10 @@ struct Current {
     next: Option<MessageLoop>,
     /// The end of the last incarnation, for `on_restart`.
     previous: Option<Exit>,
+    /// No plan waits for this start, so the child reports it: see `supervision/lone_starts.rs`.
+    starts_alone: bool,
+    /// See [`ExitReport::is_repeated`].
+    is_repeated: bool,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -136,7 +141,7 @@ impl Core {
         // From here on the next incarnation may begin, also before the report is sent.
         self.signal(PAUSED);
         if let Some(report) = report {
-            report.send(&link.supervisor);
+            Queued::Exited(report).send(&link.supervisor);
         }
         true
     }
@@ -184,7 +189,13 @@ impl ParentLink {
 
     /// Begins the start with this number. An actor that is paused comes with its `next` state: its
     /// mailbox is opened again, and its task woken.
-    pub(crate) fn begin(&self, actor: &dyn AnyActor, start: u64, next: Option<MessageLoop>) {
+    pub(crate) fn begin(
+        &self,
+        actor: &dyn AnyActor,
+        start: u64,
+        is_alone: bool,
+        next: Option<MessageLoop>,
+    ) {
         if next.is_some() {
             let over = KILLED | KILLED_BELOW | FAILED | ENDING | SUSPENDED | PAUSED;
             actor.signals.fetch_and(!over, AcqRel);
@@ -200,6 +211,7 @@ impl ParentLink {
             current.start = start;
             current.phase = Phase::Starting;
             current.next = next;
+            (current.starts_alone, current.is_repeated) = (is_alone, false);
             drop(current);
         }
         actor.core().wake();
@@ -229,11 +241,27 @@ impl ParentLink {
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
     pub(crate) fn set_started(&self) {
         let mut current = lock(&self.current);
-        if current.phase == Phase::Starting {
+        let is_starting = current.phase == Phase::Starting;
+        if is_starting {
             current.phase = Phase::Started;
         }
+        let (child, start, is_reported) =
+            (self.key, current.start, is_starting && current.starts_alone);
         drop(current);
-        self.wake_supervisor();
+        match is_reported {
+            true => Queued::Started { child, start }.send(&self.supervisor),
+            false => self.wake_supervisor(),
+        }
+    }
+
+    /// Returns the number of the current start, if it is not over and no plan waits for it.
+    pub(crate) fn lone_start(&self) -> Option<u64> {
+        let current = lock(&self.current);
+        (current.starts_alone && current.phase == Phase::Starting).then_some(current.start)
+    }
+
+    pub(crate) fn set_repeated_crash(&self, is_repeated: bool) {
+        lock(&self.current).is_repeated = is_repeated;
     }
 
     /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
@@ -247,7 +275,7 @@ impl ParentLink {
         {
             siblings.drop_unneeded_origin(self.key, report.start, reason.kind());
         }
-        report.send(&self.supervisor);
+        Queued::Exited(report).send(&self.supervisor);
     }
 
     /// Returns the report of the end, unless it was reported already.
@@ -259,7 +287,7 @@ impl ParentLink {
         }
         let next = current.next.take();
         let previous = std::mem::replace(&mut current.previous, exit);
-        let start = current.start;
+        let (start, is_repeated) = (current.start, current.is_repeated);
         drop(current);
         catch_panic::dispose(previous);
         catch_panic::dispose(next);
@@ -267,6 +295,7 @@ impl ParentLink {
             child: self.key,
             start,
             started: before == Phase::Started,
+            is_repeated,
             reason,
         })
     }

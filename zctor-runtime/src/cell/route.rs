@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Poll, Waker};
 
 use crate::cell::Core;
+use crate::cell::ends::End;
 use crate::cell::role::Role;
 pub(crate) use crate::cell::route_calls::{Caller, Command};
 use crate::lifecycle::event::{DropReason, EventKind};
@@ -181,7 +182,7 @@ impl Core {
             );
         }
         for _ in 0..count {
-            self.count_dropped(Some(message));
+            self.count_end(Some(message), End::Lost);
         }
         self.record(EventKinds::DROPS, || EventKind::Dropped {
             message,

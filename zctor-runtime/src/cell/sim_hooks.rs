@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use super::{Cell, Core};
+use crate::cell::ends::End;
 use crate::executor::background::spawn_background;
 use crate::executor::deadline::Deadline;
 use crate::executor::message_hooks::{self, Addressed, Fate, Handling, MessageHooks, Origin};
@@ -74,7 +75,7 @@ impl<P: Protocol> Cell<P> {
                 return Some(envelope);
             }
             Fate::Lose => {
-                self.count_dropped(Some(message.message));
+                self.count_end(Some(message.message), End::Lost);
                 catch_panic::dispose(envelope);
             }
             Fate::Delay(by, sender) => self.deliver_later(envelope, by, sender),

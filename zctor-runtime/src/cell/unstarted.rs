@@ -1,15 +1,13 @@
 //! `Cell` methods for the asks that are queued for an on-demand actor without a state.
 
-use std::mem::replace;
-
 use crate::cell::Cell;
 use crate::cell::demand::Demand;
+use crate::cell::ends::End;
 use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
-use crate::protocol::any_reply::{AnyPort, PortSlot, PortTaker, caller_waits};
+use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
 use crate::protocol::{Fault, Kind, Protocol};
-use crate::trace::Trace;
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
@@ -18,15 +16,12 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn shed_asks(&self, demand: &Demand, refusal: Option<&str>) -> u64 {
         let mut refused = 0;
         let mut shed = |envelope| {
-            let kind = P::kind(&envelope);
-            let variant = &P::VARIANTS[kind.index()];
-            // A `#[latest]` message may stand for a newer one.
-            if !variant.is_ask() || variant.is_latest() {
-                return Some(envelope);
-            }
-            let (envelope, awaited) = is_awaited::<P>(envelope);
-            match (awaited, refusal) {
-                (Some(false), _) => self.skip_unstarted(demand, envelope),
+            match (P::caller_waits(&envelope), refusal) {
+                (Some(false), _) => {
+                    self.skip(envelope);
+                    demand.discount_message();
+                    self.at_opening();
+                }
                 (Some(true), Some(reason)) => {
                     refused += 1;
                     self.refuse_unstarted(envelope, reason);
@@ -39,21 +34,6 @@ impl<P: Protocol> Cell<P> {
             self.mailbox.shed_front(lane, &mut shed);
         }
         refused
-    }
-
-    /// Counts an ask as the message loop would, if it skipped the ask.
-    fn skip_unstarted(&self, demand: &Demand, envelope: P::Envelope) {
-        let kind = P::kind(&envelope);
-        self.at_message(kind);
-        demand.discount_message();
-        self.measure(|meter| {
-            meter.begin(kind.index(), true);
-            meter.end();
-        });
-        self.count_skipped();
-        self.at_opening();
-        self.observe_dropped(&envelope, Fault::Stopped);
-        catch_panic::dispose(envelope);
     }
 
     fn refuse_unstarted(&self, envelope: P::Envelope, reason: &str) {
@@ -69,29 +49,7 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         self.count_evicted(kind.index());
         self.observe_dropped(&envelope, Fault::Full);
-        self.record_dropped(kind.name(), Fault::Full);
+        self.count_end(Some(kind.name()), End::Overflowed);
         catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(reason))));
-    }
-}
-
-/// Returns the envelope, and whether its caller waits: None if it never had a caller. Generated code
-/// reaches a port only by opening the envelope, so this seals it again, with its hidden fields.
-fn is_awaited<P: Protocol>(mut envelope: P::Envelope) -> (P::Envelope, Option<bool>) {
-    let trace = P::trace(&mut envelope).map(|trace| replace(trace, Trace::NONE));
-    let deadline = P::deadline(&mut envelope).map(Option::take);
-    let attachment = P::attachment(&mut envelope).map(Option::take);
-    let mut slot = PortSlot::default();
-    let message = P::open_with(envelope, &mut slot);
-    let awaited = slot.0.as_deref().and_then(caller_waits);
-    let mut envelope = message.seal_with(&mut slot);
-    restore(P::trace(&mut envelope), trace);
-    restore(P::deadline(&mut envelope), deadline);
-    restore(P::attachment(&mut envelope), attachment);
-    (envelope, awaited)
-}
-
-fn restore<T>(field: Option<&mut T>, value: Option<T>) {
-    if let (Some(field), Some(value)) = (field, value) {
-        *field = value;
     }
 }

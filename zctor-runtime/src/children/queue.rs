@@ -13,6 +13,11 @@ use crate::system::registry::AnyActor;
 
 pub(crate) enum Queued {
     Exited(ExitReport),
+    /// A child for which no plan waits has started.
+    Started {
+        child: Key,
+        start: u64,
+    },
     Command(Command),
 }
 
@@ -24,6 +29,8 @@ pub(crate) struct ExitReport {
     pub(crate) start: u64,
     /// `on_start` had returned.
     pub(crate) started: bool,
+    /// The child has crashed in the retry of an ask whose earlier crash was charged to the restart budget.
+    pub(crate) is_repeated: bool,
     pub(crate) reason: ExitReason,
 }
 

@@ -16,6 +16,7 @@ use crate::children::info::{ChildInfo, ChildState};
 use crate::children::options::Restart;
 use crate::children::spec::ChildSpec;
 use crate::children::stop::Entry;
+use crate::children::stop::ON_THE_CHILD;
 use crate::exit::ExitKind;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -68,9 +69,15 @@ impl Origin {
 impl ChildRecord {
     /// Returns the child as one to be stopped.
     pub(crate) fn entry(&self, keep: bool) -> Entry {
+        let setting = match self.spec {
+            ChildSpec { together: true, .. } => "`.shutdown(…)` on the builder of the pool",
+            ChildSpec { dynamic: false, .. } if self.is_passing => ON_THE_CHILD,
+            _ => "`#[child(shutdown = \"…\")]`",
+        };
         Entry {
             child: Arc::clone(&self.actor),
             limit: self.spec.patience(),
+            setting: self.spec.shutdown.is_none().then_some(setting),
             keep,
             held: false,
             concurrent: false,

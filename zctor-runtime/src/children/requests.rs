@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 
 use crate::child_name::ChildName;
 use crate::children::error::{ChildError, StartArguments};
-use crate::children::queue::{Command, ExitReport, Queued, Request, Stage};
+use crate::children::queue::{Command, Queued, Request, Stage};
 use crate::children::record::{Key, Origin};
 use crate::children::spec::ChildSpec;
 use crate::children::table::ChildTable;
@@ -15,7 +15,7 @@ use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
-impl ExitReport {
+impl Queued {
     /// Queues the report and wakes the supervisor. Drops it if the supervisor reads no more.
     pub(crate) fn send(self, supervisor: &Weak<dyn AnyActor>) {
         if let Some(supervisor) = supervisor.upgrade()
@@ -23,7 +23,7 @@ impl ExitReport {
         {
             let mut queue = lock(&table.queue);
             if queue.has_engine && matches!(queue.stage, Stage::Open | Stage::Restarting) {
-                queue.entries.push_back(Queued::Exited(self));
+                queue.entries.push_back(self);
             }
             drop(queue);
             supervisor.core().wake();

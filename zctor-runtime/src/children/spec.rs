@@ -9,6 +9,7 @@ use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
 use crate::resilience::backoff::Backoff;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
+use crate::system::shutdown_result::DEFAULT_STOP_LIMIT;
 
 /// A supervisor, as `#[supervisor(…)]` declares it.
 #[doc(hidden)]
@@ -126,7 +127,7 @@ pub(crate) struct ChildFunctions {
 }
 
 /// The time that a worker may take to stop, unless it has another limit.
-pub(crate) const LIMIT: Patience = Patience::Within(Duration::from_secs(5));
+pub(crate) const LIMIT: Patience = Patience::Within(DEFAULT_STOP_LIMIT);
 
 impl ChildSpec {
     pub const fn restart(mut self, restart: Restart) -> ChildSpec {

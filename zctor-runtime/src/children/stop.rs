@@ -18,10 +18,15 @@ use crate::util::wait_queue::Ticket;
 /// The number of stopping children that the deadlock search looks at.
 const FEW: usize = 8;
 
+/// The [setting](Entry::setting) of a child that is not declared in the enum of a supervisor.
+pub(crate) const ON_THE_CHILD: &str = "`.shutdown(…)` on the `Child`";
+
 /// A child that is to be stopped.
 pub(crate) struct Entry {
     pub(crate) child: Arc<dyn AnyActor>,
     pub(crate) limit: Patience,
+    /// The setting that would raise `limit`, if the program has left that at its default.
+    pub(crate) setting: Option<&'static str>,
     /// The child keeps its mail for its next incarnation.
     pub(crate) keep: bool,
     /// The entry counts as a handle, so the child lives without others.
@@ -164,6 +169,9 @@ impl StopChildren {
         if self.brutal {
             entry.limit = Patience::Brutal;
         }
+        if let (Patience::Within(limit), false) = (entry.limit, entry.keep) {
+            entry.child.set_stop_limit(limit);
+        }
         entry.child.stop_as_child(entry.keep);
         let killed = entry.limit == Patience::Brutal;
         if killed {
@@ -205,6 +213,11 @@ impl StopChildren {
                     let actor = child.label();
                     format!("actor {actor} did not stop within {limit:?}, and is killed")
                 });
+                if let Some(setting) = stopping.entry.setting
+                    && child.system.is_shutting_down()
+                {
+                    child.system.shutdown.add_overdue(child.label(), setting);
+                }
             }
             stopping.kill(now.checked_add(self.grace));
         }

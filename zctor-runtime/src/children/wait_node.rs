@@ -12,13 +12,33 @@ use crate::system::registry::AnyActor;
 /// search, and stores no waits.
 pub(crate) struct PlanNode {
     supervisor: Weak<dyn AnyActor>,
+    /// The child whose start a command waits for. While it starts alone, the command does not wait for the plan.
+    child: Option<Weak<dyn AnyActor>>,
     waits: Waits,
 }
 
 impl PlanNode {
     pub(crate) fn of(supervisor: Weak<dyn AnyActor>) -> Arc<dyn Waiter> {
+        PlanNode::of_command(supervisor, None)
+    }
+
+    /// Returns the node for which a command waits, which may be to start `child`.
+    pub(crate) fn of_command(
+        supervisor: Weak<dyn AnyActor>,
+        child: Option<Weak<dyn AnyActor>>,
+    ) -> Arc<dyn Waiter> {
         let waits = Waits::default();
-        Arc::new(PlanNode { supervisor, waits })
+        Arc::new(PlanNode {
+            supervisor,
+            child,
+            waits,
+        })
+    }
+
+    fn lone_start(&self) -> Option<(Arc<dyn AnyActor>, u64)> {
+        let child = self.child.as_ref()?.upgrade()?;
+        let start = child.parent_link()?.lone_start()?;
+        Some((child, start))
     }
 }
 
@@ -40,10 +60,18 @@ impl Waiter for PlanNode {
     }
 
     fn key(&self) -> u64 {
-        plan_key(&self.supervisor)
+        match self.lone_start() {
+            // Addresses are even, so no other node has this key.
+            Some((child, _)) => plan_key(&Arc::downgrade(&child)) + 1,
+            None => plan_key(&self.supervisor),
+        }
     }
 
     fn by_state(&self, home: &Arc<dyn Waiter>) -> Vec<Wait> {
+        if let Some((child, start)) = self.lone_start() {
+            let wait = |target| Wait::by_state(start, target, Awaited::Start);
+            return child.starting(start).into_iter().map(wait).collect();
+        }
         let Some(supervisor) = self.supervisor.upgrade() else {
             return Vec::new();
         };

@@ -145,39 +145,15 @@ pub(crate) struct Subtask {
 /// Set when a handler has got a deferred reply: from then on the answer may come from any actor or
 /// thread.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct HandedOver(Arc<Handover>);
-
-#[derive(Debug, Default)]
-struct Handover {
-    is_set: AtomicBool,
-    /// Dropped when the ask is answered, or its caller is done with it.
-    #[cfg(feature = "extend")]
-    kept: std::sync::Mutex<Option<Box<dyn std::any::Any + Send + Sync>>>,
-}
+pub(crate) struct HandedOver(Arc<AtomicBool>);
 
 impl HandedOver {
     pub(crate) fn set(&self) {
-        self.0.is_set.store(true, Release);
+        self.0.store(true, Release);
     }
 
     fn is_set(&self) -> bool {
-        self.0.is_set.load(Acquire)
-    }
-
-    /// Keeps `value` until the caller's side is dropped, or the result is called.
-    #[cfg(feature = "extend")]
-    pub(crate) fn keep(
-        &self,
-        value: Box<dyn std::any::Any + Send + Sync>,
-    ) -> impl FnOnce(()) + Send + Sync + use<> {
-        use crate::util::lock::lock;
-
-        *lock(&self.0.kept) = Some(value);
-        let handover = Arc::downgrade(&self.0);
-        move |()| {
-            let kept = handover.upgrade().and_then(|it| lock(&it.kept).take());
-            drop(kept);
-        }
+        self.0.load(Acquire)
     }
 }
 

@@ -4,8 +4,9 @@ use std::any::Any;
 use std::fmt;
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release, SeqCst};
+use std::sync::atomic::Ordering::{AcqRel, Relaxed, Release, SeqCst};
 use std::task::Poll;
+use std::time::Duration;
 
 use crate::actor::batching::Batched;
 use crate::actor::behavior::{Behavior, HookFuture, Plain};
@@ -15,16 +16,16 @@ use crate::actor::message_loop::boxed;
 use crate::actor::state_source::is_cancelled;
 use crate::actor::task;
 use crate::cell::demand::{ASKED, AWAKE, AnyActivator, IDLE, Parked};
+use crate::cell::holder::Holder;
 use crate::cell::{Cell, Core};
 use crate::executor::ask_depth;
+use crate::executor::deadline::Deadline;
 use crate::exit::{Exit, ExitReason, Place};
 use crate::extend::handler::{Custom, Handler};
 use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 use crate::lifecycle::state::{End, MessageLoop};
 use crate::mailbox::refused::Refused;
-use crate::messaging::open_replies;
 use crate::protocol::Protocol;
-use crate::protocol::variant::used_options;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
@@ -89,13 +90,35 @@ impl<A: Activator> AnyActivator for A {
     }
 
     fn release(&self, core: &Core) {
-        let has_ended = false;
-        let mut unused = Unused { core, has_ended };
+        let (has_ended, kept_for) = (false, Duration::ZERO);
+        let mut unused = Unused {
+            core,
+            has_ended,
+            kept_for,
+        };
         catch_panic::catch(|| Activator::release(self, &mut unused));
-        if let (true, Some(demand)) = (unused.has_ended, core.demand()) {
-            demand.finish_unused(core);
+        match core.demand() {
+            Some(demand) if unused.has_ended => demand.finish_unused(core),
+            Some(demand) if !unused.kept_for.is_zero() => keep(demand.actor(), unused.kept_for),
+            _ => {}
         }
     }
+}
+
+/// Holds an inactive actor for a time. The drop of the holder then releases it again.
+fn keep(actor: Arc<dyn AnyActor>, time: Duration) {
+    let (holder, expired) = (
+        Holder::new(Arc::clone(&actor)),
+        Deadline::after(actor.executor(), time),
+    );
+    let kept = async move {
+        let _holder = holder;
+        expired.await;
+    };
+    actor
+        .system
+        .tasks
+        .spawn(Arc::clone(actor.executor()), Box::pin(kept));
 }
 
 /// Awaits the state, and then runs its message loop.
@@ -118,15 +141,7 @@ async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
         }
     };
     cell.at_start();
-    poll_fn(|cx| {
-        let mut poll = || ask_depth::with(own_depth(), || messages.as_mut().poll(cx));
-        if const { !used_options(A::Protocol::VARIANTS).deferred } {
-            return poll();
-        }
-        let actor = Arc::<Cell<A::Protocol>>::downgrade(cell);
-        open_replies::count_for(actor, poll)
-    })
-    .await
+    poll_fn(|cx| ask_depth::with(own_depth(), || messages.as_mut().poll(cx))).await
 }
 
 fn message_loop<A, B>(actor: OnDemand<A>, state: B) -> MessageLoop
@@ -150,7 +165,7 @@ impl<A: Activator, S> Activated<A, S> {
         let (cell, demand) = (&self.actor.cell, self.actor.demand());
         let is_busy = cell.mailbox.load() > 0
             || cell.collected() > 0
-            || demand.open_replies.load(Acquire) > 0
+            || cell.open_replies() > 0
             || ctx.has_own_work()
             || cell.is_on_hold()
             || cell.mailbox.is_closed();
@@ -204,6 +219,10 @@ where
     #[inline]
     fn ready(&self, next: P::Kind) -> bool {
         self.state.ready(next)
+    }
+
+    fn only_reads(kind: P::Kind) -> bool {
+        S::only_reads(kind)
     }
 
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {

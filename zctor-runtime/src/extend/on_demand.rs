@@ -7,6 +7,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::task::Waker;
+use std::time::Duration;
 
 use crate::cell::demand::{ASKED, Demand, IDLE};
 use crate::cell::{Cell, Core};
@@ -317,13 +318,31 @@ impl fmt::Debug for Idle<'_> {
 pub struct Unused<'a> {
     pub(super) core: &'a Core,
     pub(super) has_ended: bool,
+    /// The time for which the actor must stay, because its guards have a state.
+    pub(super) kept_for: Duration,
 }
 
 impl Unused<'_> {
     /// Ends the actor permanently and returns true, unless it has a new handle by now. It returns
     /// true only once for each actor.
+    ///
+    /// It also returns false while a rate limit of the actor is not refilled, or a circuit breaker has recent
+    /// failures, because a new actor would have new guards. [`Activator::release`] is called again after that.
     pub fn end(&mut self) -> bool {
         let demand = self.core.demand();
+        let executor = self.core.executor();
+        let is_unused = || !self.core.is_held() && demand.is_some_and(|demand| !demand.is_active());
+        if !self.has_ended && !self.core.system.is_shutting_down() && !executor.is_terminated() {
+            let matters_for = self.core.guards_matter_for();
+            if !matters_for.is_zero() {
+                self.kept_for = if is_unused() {
+                    matters_for
+                } else {
+                    Duration::ZERO
+                };
+                return false;
+            }
+        }
         let ends = demand.is_some_and(|demand| demand.end_unused(self.core));
         self.has_ended |= ends;
         ends

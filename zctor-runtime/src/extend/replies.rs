@@ -148,11 +148,12 @@ impl<T, E> PendingReply<T, E> {
                 return self.poll(cx);
             }
             Some(Err(NoReply::Remote(why))) => Err(why.0),
-            Some(Err(NoReply::Fault(Fault::Full))) => Err(Unanswered::Full),
+            // An ask with this port has passed no breaker.
+            Some(Err(NoReply::Fault(Fault::Full | Fault::CircuitOpen))) => Err(Unanswered::Full),
             Some(Err(NoReply::Fault(Fault::Crashed))) => Err(Unanswered::Crashed(None)),
             Some(Err(NoReply::Fault(Fault::Stopped))) => Err(stopped()),
             Some(Err(NoReply::Forwarded(failed))) => Err(match failed.fault {
-                Some(Fault::Full) => Unanswered::Full,
+                Some(Fault::Full | Fault::CircuitOpen) => Unanswered::Full,
                 Some(Fault::Crashed) => Unanswered::Crashed(None),
                 Some(Fault::Stopped) => stopped(),
                 None if actor.is_ending() => stopped(),
@@ -163,8 +164,17 @@ impl<T, E> PendingReply<T, E> {
             }
             Some(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
             None if actor.is_ending() => Err(stopped()),
-            Some(Err(NoReply::EndedWith(_))) | None => Err(Unanswered::NoReply),
+            Some(Err(NoReply::EndedWith(_) | NoReply::GivenUp)) | None => Err(Unanswered::NoReply),
         })
+    }
+}
+
+impl<T, E> Drop for PendingReply<T, E> {
+    fn drop(&mut self) {
+        if !self.awaited.reply.is_done() {
+            self.awaited.reply.close();
+            self.actor.0.caller_left();
+        }
     }
 }
 

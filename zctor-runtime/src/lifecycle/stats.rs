@@ -9,9 +9,7 @@ use std::time::Duration;
 /// No message is lost silently: whenever the actor is idle, or has exited, and no message is being
 /// sent, `sent = handled + dropped + returned + queued`, where `sent` is what its senders count.
 ///
-/// While the actor is busy, the counts are approximate. A message can be counted twice, because
-/// messages that the actor fetched together with the current one still count as queued after they
-/// are handled. A message that the actor is just taking out of a bounded mailbox may not be counted
+/// While the actor is busy, a message that is just moving from one count to the next may be in both, or not counted
 /// at all.
 ///
 /// ```
@@ -92,7 +90,8 @@ impl Stats {
         self.age = self.age.max(other.age);
     }
 
-    /// Returns the number of messages in the mailbox.
+    /// Returns the number of messages that wait: in the mailbox, held by `ready`, in a batch that is being
+    /// collected, for a permit of a rate limit, or as the output of a pipe. The message in a handler is not among them.
     #[must_use]
     pub fn queued(&self) -> u64 {
         self.queued
@@ -107,15 +106,15 @@ impl Stats {
     }
 
     /// Returns the number of handled messages that failed: their handlers panicked or returned
-    /// an error that crashed the actor, or they were asks whose handlers returned the error of
-    /// `#[reply(T, error = E)]`. (The error of a deferred reply is not counted.)
+    /// an error that crashed the actor, or they were asks that got the error of
+    /// `#[reply(T, error = E)]`, even by a deferred, batched or forwarded reply.
     #[must_use]
     pub fn failed(&self) -> u64 {
         self.failed
     }
 
     /// Returns the number of messages that were accepted and then dropped: by an overflow policy,
-    /// or because the actor exited before it handled them.
+    /// or because the actor exited before it handled them. A [`Tell`](crate::Tell) that was never polled counts too.
     #[must_use]
     pub fn dropped(&self) -> u64 {
         self.dropped

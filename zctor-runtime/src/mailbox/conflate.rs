@@ -14,6 +14,7 @@ use std::convert::Infallible;
 use std::hash::Hash;
 use std::sync::Mutex;
 
+use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::util::shrink::is_large;
 
@@ -53,6 +54,19 @@ impl<K: Eq + Hash, M> Latest<K, M> {
                 }
                 Err(refused) => Put::Refused(refused),
             },
+        }
+    }
+
+    /// Returns the message that has replaced `queued`, which leaves its queue, or else `queued`.
+    pub(crate) fn newest(&self, queued: M, key: impl FnOnce(&M) -> Option<K>) -> M {
+        // The key is the user's code. If it panics, the queued message stays.
+        match catch_panic::catch(|| self.take(&key(&queued)?)).flatten() {
+            None => queued,
+            Some(newer) => {
+                // It was counted when it was replaced.
+                catch_panic::dispose(queued);
+                newer
+            }
         }
     }
 

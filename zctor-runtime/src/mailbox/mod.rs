@@ -10,6 +10,7 @@ pub(crate) mod batch_gathered;
 pub(crate) mod batch_settings;
 pub(crate) mod batch_shared;
 pub(crate) mod conflate;
+mod held;
 pub(crate) mod queue;
 pub(crate) mod receiver;
 pub(crate) mod refused;
@@ -20,14 +21,13 @@ pub(crate) mod send_waiters;
 pub(crate) mod stash;
 pub(crate) mod state;
 
-use std::sync::{Mutex, MutexGuard, OnceLock};
+use std::sync::OnceLock;
 
+use crate::mailbox::held::AnyHeld;
 use crate::mailbox::queue::{MailQueue, RareQueue};
 use crate::mailbox::send_waiters::SendWaiters;
-use crate::mailbox::stash::Stash;
 pub(crate) use crate::mailbox::state::Lane;
 use crate::mailbox::state::MailboxState;
-use crate::util::lock::lock;
 
 /// The fields keep their order, so that the counter and the first message share a cache line.
 #[repr(C)]
@@ -48,46 +48,6 @@ struct Rare<T> {
     /// those in the queue.
     returned: RareQueue<T>,
     held: OnceLock<Box<dyn AnyHeld<T>>>,
-}
-
-/// Type-erased, so that [`Stash`] is compiled only for states with the hook `ready`.
-trait AnyHeld<T>: Send + Sync {
-    fn all(&self) -> &Mutex<Held<T>>;
-    fn len(&self) -> usize;
-    fn take_oldest(&self, lane: Lane) -> Option<T>;
-}
-
-impl<T: Send> AnyHeld<T> for Mutex<Held<T>> {
-    fn all(&self) -> &Mutex<Held<T>> {
-        self
-    }
-
-    fn len(&self) -> usize {
-        lock(self).len()
-    }
-
-    fn take_oldest(&self, lane: Lane) -> Option<T> {
-        lock(self).lane(lane).take_oldest()
-    }
-}
-
-/// Messages that were not ready, lane by lane.
-pub(crate) struct Held<T> {
-    high: Stash<T>,
-    ordinary: Stash<T>,
-}
-
-impl<T> Held<T> {
-    pub(crate) fn len(&self) -> usize {
-        self.high.len() + self.ordinary.len()
-    }
-
-    pub(crate) fn lane(&mut self, lane: Lane) -> &mut Stash<T> {
-        match lane {
-            Lane::High => &mut self.high,
-            Lane::Ordinary => &mut self.ordinary,
-        }
-    }
 }
 
 impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
@@ -208,41 +168,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// Takes the next message of high priority, which is still counted in.
     fn pop_high(&self) -> Option<T> {
         self.rare.get()?.high.pop()
-    }
-
-    fn any_held(&self) -> Option<&dyn AnyHeld<T>> {
-        Some(&**self.rare.get()?.held.get()?)
-    }
-
-    /// Locks the held messages, if there have been any.
-    fn lock_held(&self) -> Option<MutexGuard<'_, Held<T>>> {
-        Some(lock(self.any_held()?.all()))
-    }
-
-    /// Returns how many messages are held.
-    fn held(&self) -> usize {
-        match self.any_held() {
-            Some(held) => held.len(),
-            None => 0,
-        }
-    }
-
-    /// Takes the message that has been held longest.
-    fn take_held(&self, lane: Lane) -> Option<T> {
-        self.any_held()?.take_oldest(lane)
-    }
-
-    fn hold(&self, lane: Lane, kind: usize, item: T)
-    where
-        T: Send + 'static,
-    {
-        let held = self.rare().held.get_or_init(|| {
-            Box::new(Mutex::new(Held {
-                high: Stash::new(),
-                ordinary: Stash::new(),
-            }))
-        });
-        lock(held.all()).lane(lane).put(kind, item);
     }
 
     // ---- the end

@@ -1,6 +1,8 @@
 //! The receiving end of a mailbox.
 
 use flume::Drain;
+use std::sync::atomic::AtomicU16;
+use std::sync::atomic::Ordering::Relaxed;
 
 use crate::mailbox::queue::{MailQueue, fill};
 use crate::mailbox::stash::Place;
@@ -21,8 +23,7 @@ const FEW: usize = 4;
 /// few messages, which costs both of them several times the messages themselves.
 const PATIENCE: u8 = 16;
 
-/// The most messages that are handled before they are counted out together. Until then, the length
-/// that others see is too high by as many.
+/// The most messages that are handled before they are counted out together.
 const SIGHT: u8 = 128;
 
 /// The receiving end, for one incarnation at a time. When it is dropped, the
@@ -32,8 +33,9 @@ pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
     mailbox: &'a Mailbox<T, Q>,
     /// Unbounded: the rest of a long queue that was taken with its memory.
     drained: Option<Box<Drain<'a, T>>>,
-    /// Unbounded: received and not yet counted out, the one in hand included.
-    unsettled: usize,
+    /// Unbounded: received and not yet counted out, the one in hand included. Only this end writes it. Other
+    /// threads subtract it from the mailbox's count, which would otherwise stand still while a backlog shrinks.
+    taken: &'a AtomicU16,
     /// Unbounded: how many of the messages that were counted at the last look are to
     /// be received before the next; [`SIGHT`] at most.
     in_sight: u8,
@@ -73,7 +75,7 @@ impl<T> Next<T> {
 }
 
 impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
-    pub(crate) fn new(mailbox: &'a Mailbox<T, Q>) -> Inbox<'a, T, Q> {
+    pub(crate) fn new(mailbox: &'a Mailbox<T, Q>, taken: &'a AtomicU16) -> Inbox<'a, T, Q> {
         let longest = match mailbox.room {
             None => 0,
             Some(_) => mailbox.state.len_of_both(),
@@ -81,7 +83,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         Inbox {
             mailbox,
             drained: None,
-            unsettled: 0,
+            taken,
             seen: 0,
             patience: PATIENCE,
             woke_to_queue: false,
@@ -120,12 +122,13 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         }
         if let Some(drained) = &mut self.drained {
             if fill(place, drained.next()) {
+                self.count_taken();
                 return Next::Item(());
             }
             self.drained = None;
         }
-        if self.unsettled >= usize::from(self.in_sight) {
-            let handled = self.unsettled;
+        let handled = self.taken.load(Relaxed);
+        if handled >= u16::from(self.in_sight) {
             let view = self.look();
             if view.counted == 0 {
                 return nothing(view);
@@ -149,7 +152,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         }
         match self.mailbox.pop_into(place) {
             true => {
-                self.unsettled += 1;
+                self.count_taken();
                 Next::Item(())
             }
             // Some are counted and not pushed yet, or were taken from outside.
@@ -167,7 +170,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         let mailbox = self.mailbox;
         let is_single = mailbox.room.is_none() && mailbox.state.has_one();
         if is_single && mailbox.pop_into(place) {
-            self.unsettled = 1;
+            self.taken.store(1, Relaxed);
         }
         place.is_some()
     }
@@ -176,12 +179,13 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// message came meanwhile or the mailbox was closed.
     #[inline]
     pub(crate) fn rest_after_single(&mut self) -> bool {
-        // With a branch: Rust 1.95 miscompiles `unsettled = usize::from(!rests); rests` if the caller
+        self.taken.store(0, Relaxed);
+        // With a branch: Rust 1.95 miscompiles a store of `!rests` before `rests` is returned, if the caller
         // branches on the result: https://github.com/rust-lang/rust/issues/158206
         if !self.mailbox.state.settle_one() {
+            self.taken.store(1, Relaxed);
             return false;
         }
-        self.unsettled = 0;
         true
     }
 
@@ -193,7 +197,25 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// Like [`next`](Inbox::next), but only for messages that have left the queue already.
     #[inline]
     pub(crate) fn next_drained(&mut self) -> Option<T> {
-        self.drained.as_mut()?.next()
+        let next = self.drained.as_mut()?.next();
+        if next.is_some() {
+            self.count_taken();
+        }
+        next
+    }
+
+    /// Notes that a message has left an unbounded mailbox, which still counts it.
+    #[inline]
+    fn count_taken(&mut self) {
+        let taken = self.taken.load(Relaxed).checked_add(1);
+        self.taken
+            .store(taken.unwrap_or_else(|| self.count_out_earlier()), Relaxed);
+    }
+
+    #[cold]
+    fn count_out_earlier(&mut self) -> u16 {
+        self.look();
+        1
     }
 
     /// Returns the next message of high priority, for a handler.
@@ -201,7 +223,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     pub(crate) fn next_high(&mut self) -> Option<T> {
         let item = self.mailbox.pop_high()?;
         match &self.mailbox.room {
-            None => self.unsettled += 1,
+            None => self.count_taken(),
             Some(_) => self.mailbox.state.take_extra(),
         }
         Some(item)
@@ -216,9 +238,11 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// Counts handled messages out, and returns how many are left.
     fn look(&mut self) -> View {
         self.in_sight = 0;
-        match std::mem::take(&mut self.unsettled) {
+        let taken = self.taken.load(Relaxed);
+        self.taken.store(0, Relaxed);
+        match taken {
             0 => self.mailbox.state.look(),
-            unsettled => self.mailbox.state.settle(unsettled),
+            taken => self.mailbox.state.settle(taken.into()),
         }
     }
 
@@ -234,9 +258,11 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     }
 
     fn receive_all(&mut self, drained: Drain<'a, T>, place: &mut Option<T>) -> Next<()> {
-        self.unsettled += drained.len();
         match fill(place, self.drained.insert(Box::new(drained)).next()) {
-            true => Next::Item(()),
+            true => {
+                self.count_taken();
+                Next::Item(())
+            }
             false => Next::Behind,
         }
     }
@@ -276,7 +302,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             (Lane::High, room) => match self.mailbox.pop_high() {
                 Some(item) => {
                     if room.is_none() {
-                        self.unsettled += 1;
+                        self.count_taken();
                     }
                     Next::Item(item)
                 }
@@ -306,11 +332,12 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         }
     }
 
-    pub(crate) fn hold(&mut self, lane: Lane, kind: usize, item: T)
+    /// Holds a message back. `has_left` tells if it is an ask whose caller has left.
+    pub(crate) fn hold(&mut self, lane: Lane, kind: usize, item: T, has_left: fn(&T) -> bool)
     where
         T: Send + 'static,
     {
-        self.mailbox.hold(lane, kind, item);
+        self.mailbox.hold(lane, kind, item, has_left);
     }
 
     /// Finds the first held message that came after `place` and is the first of its kind. Returns
@@ -413,9 +440,8 @@ fn nothing<T>(view: View) -> Next<T> {
 impl<T, Q: MailQueue<T>> Drop for Inbox<'_, T, Q> {
     fn drop(&mut self) {
         let unhandled = self.drained.take();
-        if self.mailbox.room.is_none() && self.unsettled > 0 {
-            let left = unhandled.as_ref().map_or(0, |drained| drained.len());
-            self.mailbox.state.settle(self.unsettled - left);
+        if self.taken.load(Relaxed) > 0 {
+            self.look();
         }
         if let Some(unhandled) = unhandled {
             self.mailbox.put_back(*unhandled);

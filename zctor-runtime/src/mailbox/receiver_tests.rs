@@ -60,7 +60,8 @@ fn take<Q: MailQueue<usize>>(inbox: &mut Inbox<'_, usize, Q>) -> Option<usize> {
 #[test]
 fn actor_yields_while_the_queue_grows() {
     let mailbox = Mailbox::<_, FlumeQueue<_>>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     let mut left_alone = 0;
     (0..FEW).for_each(|_| drop(mailbox.push(0)));
     let first = loop {
@@ -82,7 +83,8 @@ fn actor_yields_while_the_queue_grows() {
 #[test]
 fn lock_free_queue_is_taken_while_it_grows() {
     let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     for n in 0..1000 {
         (0..2).for_each(|_| drop(mailbox.push(n)));
         assert!(matches!(inbox.next(), Next::Item(_)));
@@ -93,7 +95,8 @@ fn lock_free_queue_is_taken_while_it_grows() {
 #[test]
 fn lock_free_messages_are_counted_out_together() {
     let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     (0..3).for_each(|n| drop(mailbox.push(n)));
     assert!(matches!(inbox.next(), Next::Item(0)));
     assert!(matches!(mailbox.push(3), Ok(false)), "it is at work");
@@ -110,7 +113,8 @@ fn lock_free_messages_are_counted_out_together() {
 #[test]
 fn long_lock_free_queue_is_counted_out_in_parts() {
     let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     (0..10 * usize::from(SIGHT)).for_each(|n| drop(mailbox.push(n)));
     for left in (0..10 * usize::from(SIGHT)).rev() {
         assert!(matches!(inbox.next(), Next::Item(_)));
@@ -124,7 +128,8 @@ fn long_lock_free_queue_is_counted_out_in_parts() {
 #[test]
 fn lock_free_messages_may_be_evicted_after_the_look() {
     let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     (0..9).for_each(|n| drop(mailbox.push(n)));
     assert!(matches!(inbox.next(), Next::Item(0)));
     mailbox.close();
@@ -136,14 +141,16 @@ fn lock_free_messages_may_be_evicted_after_the_look() {
 /// An actor that has a few messages is not made to wait for more.
 fn short_queue_is_taken_at_once<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     (0..FEW - 1).for_each(|n| drop(mailbox.push(n)));
     assert!(matches!(inbox.next(), Next::Item(0)));
 }
 
 fn single_message_is_counted_out_by_its_rest<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     for n in 0..3 {
         let mut place = None;
         assert!(!inbox.next_single(&mut place));
@@ -157,7 +164,8 @@ fn single_message_is_counted_out_by_its_rest<Q: MailQueue<usize>>() {
 
 fn message_behind_a_single_one_prevents_the_rest<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     let _ = mailbox.push(0);
     assert!(inbox.next_single(&mut None));
     assert!(matches!(mailbox.push(1), Ok(false)), "it is at work");
@@ -173,7 +181,8 @@ fn message_behind_a_single_one_prevents_the_rest<Q: MailQueue<usize>>() {
 
 fn withdrawn_message_is_not_waited_for<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     let _ = mailbox.push(1);
     // As it looks while a sender at a closed door is half-way.
     let _ = mailbox.state.enter(Lane::Ordinary, None);
@@ -190,12 +199,14 @@ fn drained_messages_go_back_in_order<Q: MailQueue<usize>>() {
     for n in 0..MANY {
         assert_eq!(mailbox.push(n).ok(), Some(n == 0));
     }
-    let mut first = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut first = Inbox::new(&mailbox, &taken);
     assert_eq!((take(&mut first), take(&mut first)), (Some(0), Some(1)));
     drop(first);
     assert_eq!(mailbox.len(), MANY - 2);
     let _ = mailbox.push(MANY);
-    let mut second = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut second = Inbox::new(&mailbox, &taken);
     let rest: Vec<_> = std::iter::from_fn(|| take(&mut second)).collect();
     assert_eq!(rest, (2..=MANY).collect::<Vec<_>>());
     drop(second);
@@ -207,7 +218,8 @@ fn emptied_mailbox_returns_drained_and_queued_messages<Q: MailQueue<usize>>() {
     for n in 0..=MANY {
         let _ = mailbox.push(n);
     }
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     assert_eq!(take(&mut inbox), Some(0));
     drop(inbox);
     let mut rest = Vec::new();
@@ -224,7 +236,7 @@ fn hold_next<Q: MailQueue<usize>>(inbox: &mut Inbox<'_, usize, Q>) {
             other => panic!("{other:?}"),
         }
     };
-    inbox.hold(Lane::Ordinary, item % 2, item);
+    inbox.hold(Lane::Ordinary, item % 2, item, |_| false);
 }
 
 /// A crash loses nothing: the next incarnation is offered what was held,
@@ -235,12 +247,14 @@ fn held_messages_stay_for_the_next_inbox<Q: MailQueue<usize>>() {
         for n in 0..MANY {
             let _ = mailbox.push(n);
         }
-        let mut first = Inbox::new(&mailbox);
+        let taken = AtomicU16::new(0);
+        let mut first = Inbox::new(&mailbox, &taken);
         (0..10).for_each(|_| hold_next(&mut first));
         assert_eq!(first.release(Lane::Ordinary, 1), Some(1));
         drop(first);
         assert_eq!(mailbox.len(), MANY - 1);
-        let mut second = Inbox::new(&mailbox);
+        let taken = AtomicU16::new(0);
+        let mut second = Inbox::new(&mailbox, &taken);
         let held = |inbox: &Inbox<'_, usize, Q>, after| {
             inbox.held_after(Lane::Ordinary, after, |item| *item)
         };
@@ -264,9 +278,10 @@ fn actor_with_held_messages_goes_idle<Q: MailQueue<usize>>() {
         let mailbox = Mailbox::<_, Q>::new(capacity);
         let _ = mailbox.push(0);
         let _ = mailbox.push_high(1);
-        let mut inbox = Inbox::new(&mailbox);
+        let taken = AtomicU16::new(0);
+        let mut inbox = Inbox::new(&mailbox, &taken);
         match inbox.fetch(Lane::High) {
-            Next::Item(item) => inbox.hold(Lane::High, 1, item),
+            Next::Item(item) => inbox.hold(Lane::High, 1, item, |_| false),
             other => panic!("{other:?}"),
         }
         hold_next(&mut inbox);
@@ -288,7 +303,8 @@ fn actor_with_held_messages_goes_idle<Q: MailQueue<usize>>() {
 fn high_priority_messages_are_counted<Q: MailQueue<usize>>() {
     for capacity in [None, Some(2)] {
         let mailbox = Mailbox::<_, Q>::new(capacity);
-        let mut inbox = Inbox::new(&mailbox);
+        let taken = AtomicU16::new(0);
+        let mut inbox = Inbox::new(&mailbox, &taken);
         for n in 0..4 {
             assert!(mailbox.push_high(n).is_ok());
         }
@@ -309,7 +325,8 @@ fn high_priority_messages_are_counted<Q: MailQueue<usize>>() {
 
 fn taken_message_frees_its_place<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(Some(2));
-    let mut inbox = Inbox::new(&mailbox);
+    let taken = AtomicU16::new(0);
+    let mut inbox = Inbox::new(&mailbox, &taken);
     assert!(
         matches!(mailbox.push(1), Ok(false)),
         "a new actor is scheduled already"

@@ -74,6 +74,31 @@ impl<T> Stash<T> {
         Some(item)
     }
 
+    /// Returns true if `is` returns true for a message.
+    pub(crate) fn any(&self, is: fn(&T) -> bool) -> bool {
+        self.kinds.iter().flatten().any(|(_, item)| is(item))
+    }
+
+    /// Takes all messages for which `is` returns true.
+    pub(crate) fn take_all(&mut self, is: fn(&T) -> bool) -> Vec<T> {
+        let mut taken = Vec::new();
+        self.fronts.clear();
+        for (kind, queue) in self.kinds.iter_mut().enumerate() {
+            for (place, item) in std::mem::take(queue) {
+                match is(&item) {
+                    true => taken.push(item),
+                    false => queue.push_back((place, item)),
+                }
+            }
+            if let Some((place, _)) = queue.front() {
+                let at = self.fronts.partition_point(|(other, _)| other < place);
+                self.fronts.insert(at, (*place, kind));
+            }
+        }
+        self.len -= taken.len();
+        taken
+    }
+
     /// Takes the first message of all.
     pub(crate) fn take_oldest(&mut self) -> Option<T> {
         let (_, kind) = self.fronts.first()?;

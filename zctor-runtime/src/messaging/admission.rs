@@ -1,176 +1,226 @@
-//! The rate limit and the circuit breaker that a message passes before it is queued.
+//! The rate limit and the circuit breaker that an ask passes before it is queued, and the outcome that the
+//! breaker gets.
+//!
+//! The side that knows the outcome first counts it. That is the actor for a reply, because it would otherwise
+//! start further asks before a caller has read the failure that opens the breaker. It is the caller for a
+//! timeout, and for errors that only the caller can build for the predicate `ignore`.
 //!
 //! A circuit breaker ignores results that say nothing about the health of the actor: it has stopped,
 //! its mailbox is full, or the caller has gone. `NoReply` is a failure, since a deferred or batched
 //! ask ends with it when its handler fails.
 
-use std::pin::Pin;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
 
+use crate::executor::deadline::Deadline;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
+use crate::messaging::reply_channel::{self, NoReply};
+use crate::messaging::reply_slot::Inspector;
+use crate::messaging::send::AnyDelivery;
+use crate::messaging::throttle::Throttle;
+use crate::protocol::Fault;
 use crate::resilience::breaker::machine::Outcome;
-use crate::resilience::breaker::{CircuitBreaker, GuardedCall};
-use crate::resilience::rate_limiter::{Acquire, Limited, RateLimiter};
+use crate::resilience::pass::Admission;
+use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
-/// The rate limit of one message.
-pub(crate) struct Throttle {
-    limiter: RateLimiter,
-    state: State,
-}
-
-enum State {
-    /// A message without a permit is refused.
-    Rejects,
-    /// A message without a permit waits for one.
-    Waits,
-    Waiting(Box<Acquire>),
-    Passed,
-}
-
-impl Throttle {
-    pub(crate) fn new(limiter: &RateLimiter, waits: bool) -> Throttle {
-        Throttle {
-            limiter: limiter.clone(),
-            state: if waits { State::Waits } else { State::Rejects },
-        }
-    }
-
-    /// Takes a permit without waiting.
-    pub(crate) fn try_now(&mut self) -> Result<(), Limited> {
-        if let State::Passed = self.state {
-            return Ok(());
-        }
-        // Leaves the line of those that wait for permits.
-        self.state = State::Rejects;
-        self.limiter.try_acquire()?;
-        self.state = State::Passed;
-        Ok(())
-    }
-
-    /// Takes a permit, and waits for one if that is the option.
-    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Limited>> {
-        if let State::Waits = self.state {
-            self.state = State::Waiting(Box::new(self.limiter.acquire()));
-        }
-        let State::Waiting(acquire) = &mut self.state else {
-            return Poll::Ready(self.try_now());
-        };
-        ready!(Pin::new(&mut **acquire).poll(cx))?;
-        self.state = State::Passed;
-        Poll::Ready(Ok(()))
-    }
-}
+/// Returns true for errors that do not count as failures.
+pub(crate) type Ignores<E> = Option<fn(&AskError<E>) -> bool>;
 
 /// The circuit breaker and the rate limit of one ask.
 pub(crate) struct Guard<E> {
-    circuit: Option<Circuit<E>>,
+    call: Call,
+    ignores: Ignores<E>,
+}
+
+/// The part of a [`Guard`] that is compiled once.
+pub(crate) struct Call {
+    actor: Weak<dyn AnyActor>,
+    admission: Arc<Admission>,
     throttle: Option<Throttle>,
-}
-
-struct Circuit<E> {
-    breaker: CircuitBreaker,
-    /// Returns true for errors that do not count as failures.
-    ignores: fn(&AskError<E>) -> bool,
-    call: Option<GuardedCall>,
-}
-
-impl<E> Drop for Circuit<E> {
-    fn drop(&mut self) {
-        // The ask was dropped before its end, which says nothing about the actor.
-        if let Some(call) = self.call.take() {
-            call.ignore();
-        }
-    }
+    has_passed: bool,
 }
 
 impl<E> Guard<E> {
     pub(crate) fn new(
-        breaker: Option<&CircuitBreaker>,
-        ignores: fn(&AskError<E>) -> bool,
+        actor: Weak<dyn AnyActor>,
+        admission: Arc<Admission>,
         throttle: Option<Throttle>,
+        ignores: Ignores<E>,
     ) -> Guard<E> {
-        let circuit = breaker.map(|breaker| Circuit {
-            breaker: breaker.clone(),
-            ignores,
-            call: None,
+        let call = Call {
+            actor,
+            admission,
+            throttle,
+            has_passed: false,
+        };
+        Guard { call, ignores }
+    }
+
+    /// Returns the hook that counts the outcome on the actor's side.
+    pub(crate) fn inspector<T: 'static>(&self) -> Inspector<reply_channel::Outcome<T, E>>
+    where
+        E: 'static,
+    {
+        let (actor, admission) = (
+            Weak::clone(&self.call.actor),
+            Arc::clone(&self.call.admission),
+        );
+        let ignores = self.ignores;
+        Box::new(move |reply, has_left| {
+            let actor = actor.upgrade();
+            if let Some(actor) = actor.as_ref().filter(|actor| actor.is_current()) {
+                admission.share(actor.handled.load(Relaxed));
+            }
+            let is_running = actor.is_some_and(|actor| !actor.is_ending());
+            let is_failure = match reply {
+                Some(Ok(_)) => {
+                    admission.settle(|| Outcome::Success);
+                    return reply;
+                }
+                Some(Err(NoReply::Failed(error))) => {
+                    let error = AskError::Failed(error);
+                    admission.settle(|| outcome_of(&error, ignores));
+                    return error
+                        .into_failed()
+                        .ok()
+                        .map(|error| Err(NoReply::Failed(error)));
+                }
+                Some(Err(NoReply::Crashed(_) | NoReply::Fault(Fault::Crashed))) => true,
+                Some(Err(NoReply::Forwarded(_))) => is_running,
+                // A handler may drop the reply of a caller who has left, as the dispatch does.
+                None => is_running && !has_left,
+                Some(Err(_)) => false,
+            };
+            if is_failure && ignores.is_none() && admission.has_started() {
+                admission.settle(|| Outcome::Failure);
+            }
+            reply
+        })
+    }
+
+    /// Reports the result of the ask to the circuit breaker, unless the actor has done so.
+    pub(crate) fn report<T>(&mut self, result: &mut Result<T, AskError<E>>) {
+        self.call.end_waits();
+        let admission = &self.call.admission;
+        if let (Err(AskError::CircuitOpen { retry_after, .. }), Some(open)) =
+            (&mut *result, admission.refusal())
+        {
+            *retry_after = open.retry_after();
+        }
+        admission.settle(|| match result {
+            Ok(_) => Outcome::Success,
+            Err(error) => outcome_of(error, self.ignores),
         });
-        Guard { circuit, throttle }
     }
 
-    /// Returns true if the message may wait for a permit.
-    pub(crate) fn may_wait(&self) -> bool {
-        let throttle = self.throttle.as_ref();
-        throttle.is_some_and(|throttle| !matches!(throttle.state, State::Rejects))
+    pub(crate) fn call(&mut self) -> &mut Call {
+        &mut self.call
     }
 
-    /// Returns true while the ask waits for a permit.
-    pub(crate) fn is_waiting(&self) -> bool {
-        let throttle = self.throttle.as_ref();
-        throttle.is_some_and(|throttle| matches!(throttle.state, State::Waiting(_)))
+    pub(crate) fn throttle(&self) -> Option<&Throttle> {
+        self.call.throttle.as_ref()
     }
+}
 
+fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {
+    let is_failure = matches!(
+        error,
+        AskError::Failed(_)
+            | AskError::Crashed { .. }
+            | AskError::Timeout { .. }
+            | AskError::Unavailable { .. }
+            | AskError::OutcomeUnknown { .. }
+            | AskError::Rejected { .. }
+            | AskError::NoReply { .. }
+    );
+    // The predicate is the user's code. If it panics, the error counts.
+    let is_ignored =
+        |ignores: fn(&_) -> bool| catch_panic::catch(|| ignores(error)).unwrap_or(false);
+    match is_failure && !ignores.is_some_and(is_ignored) {
+        true => Outcome::Failure,
+        false => Outcome::Ignored,
+    }
+}
+
+impl Call {
     /// Lets the message pass now or not at all.
     pub(crate) fn try_now(&mut self) -> Result<(), Refused> {
-        self.check_breaker()?;
+        if self.has_passed {
+            return Ok(());
+        }
         if let Some(throttle) = &mut self.throttle {
+            self.admission
+                .check_breaker()
+                .map_err(Refused::CircuitOpen)?;
             throttle.try_now().map_err(Refused::Limited)?;
         }
         self.begin()
     }
 
     /// Lets the message pass, and waits for a permit if that is the option.
-    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Refused>> {
-        // No message waits for a permit before an open breaker.
-        self.check_breaker()?;
+    pub(crate) fn poll(
+        &mut self,
+        delivery: &dyn AnyDelivery,
+        cx: &mut Context<'_>,
+    ) -> Poll<Result<(), Refused>> {
+        if self.has_passed {
+            return Poll::Ready(Ok(()));
+        }
         if let Some(throttle) = &mut self.throttle {
-            ready!(throttle.poll(cx)).map_err(Refused::Limited)?;
+            // No message waits for a permit before an open breaker.
+            self.admission
+                .check_breaker()
+                .map_err(Refused::CircuitOpen)?;
+            ready!(throttle.poll(delivery, cx)).map_err(Refused::Limited)?;
         }
         Poll::Ready(self.begin())
     }
 
-    fn check_breaker(&self) -> Result<(), Refused> {
-        match &self.circuit {
-            Some(circuit) if circuit.call.is_none() => circuit
-                .breaker
-                .refuse_if_open()
-                .map_err(Refused::CircuitOpen),
-            _ => Ok(()),
-        }
-    }
-
     fn begin(&mut self) -> Result<(), Refused> {
-        if let Some(circuit) = &mut self.circuit
-            && circuit.call.is_none()
-        {
-            circuit.call = Some(circuit.breaker.begin().map_err(Refused::CircuitOpen)?);
-        }
+        self.admission.begin().map_err(Refused::CircuitOpen)?;
+        self.has_passed = true;
         Ok(())
     }
 
-    /// Reports the result of the ask to the circuit breaker.
-    pub(crate) fn report<T>(&mut self, result: &Result<T, AskError<E>>) {
-        let Some(circuit) = &mut self.circuit else {
-            return;
+    /// Frees the ask's places at the rate limit, because its caller waits no longer.
+    pub(crate) fn end_waits(&mut self) {
+        self.throttle.iter_mut().for_each(Throttle::give_up);
+        self.admission.leave_backlog();
+    }
+
+    /// Counts the call as slow at `at`, unless its handler replies before.
+    fn watch(&self, actor: &dyn AnyActor, at: std::time::Instant) {
+        let (executor, admission) = (actor.executor(), Arc::downgrade(&self.admission));
+        let slow = Deadline::new(Arc::clone(executor), Some(at));
+        let watch = async move {
+            slow.await;
+            if let Some(admission) = admission.upgrade() {
+                admission.settle(|| Outcome::Abandoned);
+            }
         };
-        let Some(call) = circuit.call.take() else {
-            return;
-        };
-        // The predicate is the user's code. If it panics, the error counts.
-        let ignored = |error| catch_panic::catch(|| (circuit.ignores)(error)).unwrap_or(false);
-        call.end(match result {
-            Ok(_) => Outcome::Success,
-            Err(
-                error @ (AskError::Failed(_)
-                | AskError::Crashed { .. }
-                | AskError::Timeout { .. }
-                | AskError::Unavailable { .. }
-                | AskError::OutcomeUnknown { .. }
-                | AskError::Rejected { .. }
-                | AskError::NoReply { .. }),
-            ) if !ignored(error) => Outcome::Failure,
-            Err(_) => Outcome::Ignored,
-        });
+        actor
+            .system
+            .tasks
+            .spawn(Arc::clone(executor), Box::pin(watch));
+    }
+}
+
+impl Drop for Call {
+    fn drop(&mut self) {
+        self.end_waits();
+        if !self.admission.has_started() {
+            return self.admission.settle(|| Outcome::Abandoned);
+        }
+        // The handler continues without its caller, and its reply is the outcome.
+        self.admission.abandon();
+        if let Some((at, actor)) = self.admission.slow_at().zip(self.actor.upgrade()) {
+            match at <= actor.executor().now() {
+                true => self.admission.settle(|| Outcome::Abandoned),
+                false => self.watch(&*actor, at),
+            }
+        }
     }
 }

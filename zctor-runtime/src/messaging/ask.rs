@@ -9,18 +9,22 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
+use crate::cell::Cell;
 use crate::deadlock::tracker;
 use crate::executor::background::spawn_detached;
 use crate::executor::block_on::wait;
 use crate::executor::budget::HeldError;
 use crate::mailbox::refused::Refused;
-use crate::messaging::admission::{Guard, Throttle};
+use crate::messaging::admission::{Guard, Ignores};
 use crate::messaging::ask_error::AskError;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::{AwaitedReply, Reply};
 use crate::messaging::reply_future::Answer;
 use crate::messaging::send::{AnyDelivery, Delivery};
+use crate::messaging::throttle::Throttle;
 use crate::protocol::{Kind, Overflow, Protocol};
+use crate::resilience::pass::Admission;
+use crate::resilience::retry::Request;
 use crate::system::forward_order::Route;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
@@ -96,22 +100,25 @@ pub fn ask<P: Protocol, T, E>(
 /// Returns an ask that first passes the circuit breaker and the rate limit of its variant, and
 /// waits for a permit if `waits`.
 pub fn guard<P: Protocol, T, E>(
-    mut ask: Ask<P, T, E>,
+    ask: Ask<P, T, E>,
     kind: P::Kind,
     waits: bool,
     ignores: fn(&AskError<E>) -> bool,
-) -> Ask<P, T, E> {
-    let cell = ask.delivery.handle().cell();
-    let limiter = cell.limiter(kind);
-    let throttle = limiter.map(|limiter| Throttle::new(limiter, waits));
-    let guard = Guard::new(cell.breaker(kind), ignores, throttle);
-    *ask.guard = Some(Box::new(guard));
-    ask
+) -> Ask<P, T, E>
+where
+    T: 'static,
+    E: 'static,
+{
+    ask.guarded(kind, waits, Some(ignores))
 }
 
-/// Returns false: by default a circuit breaker ignores no error.
-pub fn ignores_none<E>(_: &AskError<E>) -> bool {
-    false
+/// Like [`guard`], for a circuit breaker that ignores no error.
+pub fn guard_strictly<P: Protocol, T: 'static, E: 'static>(
+    ask: Ask<P, T, E>,
+    kind: P::Kind,
+    waits: bool,
+) -> Ask<P, T, E> {
+    ask.guarded(kind, waits, None)
 }
 
 impl<P: Protocol, T, E> Ask<P, T, E> {
@@ -128,6 +135,43 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     #[cfg(feature = "extend")]
     pub(crate) fn envelope(&mut self) -> Option<&mut P::Envelope> {
         self.delivery.envelope()
+    }
+
+    fn guarded(mut self, kind: P::Kind, waits: bool, ignores: Ignores<E>) -> Self
+    where
+        T: 'static,
+        E: 'static,
+    {
+        let has_pass = self.delivery.pass().is_some();
+        let cell = self.delivery.handle().cell();
+        let breaker = cell.breaker(kind);
+        let admission = Admission::new(breaker);
+        let in_backlog = has_pass.then_some(&admission);
+        let throttle = (cell.limiter(kind))
+            .map(|limiter| Throttle::new(limiter, kind.name(), waits, in_backlog));
+        let guard = Guard::new(
+            Arc::<Cell<P>>::downgrade(cell),
+            Arc::clone(&admission),
+            throttle,
+            ignores,
+        );
+        if breaker.is_some() {
+            self.answer.inspect_with(guard.inspector());
+        }
+        if let Some(pass) = self.delivery.pass() {
+            pass.0 = Some(admission);
+        }
+        *self.guard = Some(Box::new(guard));
+        self
+    }
+
+    /// Marks this ask as an attempt of a retried one.
+    pub(crate) fn attempt_of(mut self, request: &Arc<Request>) -> Self {
+        if let Some(pass) = self.delivery.pass() {
+            let admission = pass.0.get_or_insert_default();
+            admission.set_request(Arc::clone(request));
+        }
+        self
     }
 
     /// Limits the time until the reply, unless that has a shorter limit.
@@ -159,6 +203,10 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// fails in any other way, the caller gets [`AskError::NoReply`], or `Stopped` if the
     /// forwarding actor is stopping. The message of the caller's error names the failure of this
     /// ask, and its `source()` is this ask's error, as an [`AskError`] of `Infallible`.
+    ///
+    /// If a handler with `&self` calls this, the ask is withdrawn when the original caller leaves. After a
+    /// handler with `&mut self` it is handled anyway, because it may complete a change of the state, such as
+    /// the second half of a transfer.
     ///
     /// The message is normally queued before this method returns, so the order of messages is kept.
     /// It is delayed only where an awaited ask would wait: by a full mailbox or a rate limit with
@@ -197,7 +245,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         E: Send + 'static,
     {
         let system = Arc::clone(&self.delivery.handle().cell().system);
-        let route = self.route();
+        let (route, caller) = (self.route(), reply.if_only_read());
         let queued = if system.forwarded.is_free(route) {
             self.hand_over()
         } else {
@@ -212,21 +260,31 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         };
         let forwarded = async move {
             let answer = poll_fn(|cx| {
+                if caller
+                    .as_ref()
+                    .is_some_and(|caller| caller.poll_left(cx).is_ready())
+                {
+                    return Poll::Ready(None);
+                }
                 if let Some(turn) = &turn
                     && turn.poll(cx).is_pending()
                 {
-                    return self.answer.poll_late(&mut self.delivery, cx).map(Err);
+                    return self
+                        .answer
+                        .poll_late(&mut self.delivery, cx)
+                        .map(|late| Some(Err(late)));
                 }
                 let polled = Pin::new(&mut self).poll(cx);
                 if !self.delivery.is_pending() {
                     // The next ask in the line may be queued.
                     turn = None;
                 }
-                polled
+                polled.map(Some)
             });
             match answer.await {
-                Ok(value) => reply.send(value),
-                Err(error) => error.pass_to(reply),
+                Some(Ok(value)) => reply.send(value),
+                Some(Err(error)) => error.pass_to(reply),
+                None => {}
             }
         };
         #[cfg(feature = "tracing")]
@@ -255,10 +313,12 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         let guard = self.guard.as_deref_mut();
         let queue = || queue_now(guard, &mut self.delivery, &mut self.answer).err();
         let refused = self.held.take().or_else(queue);
+        let is_queued = refused.is_none();
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
             answer: ManuallyDrop::new(self.answer.take()),
-            guard: ColdOption::new(self.guard.take()),
+            // A refused ask has nothing to report, and must not keep a trial slot until it is read.
+            guard: ColdOption::new(self.guard.take().filter(|_| is_queued)),
             actor,
             refused,
             held: HeldError::NONE,
@@ -267,7 +327,11 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Returns the line that this ask waits in if it is forwarded.
     fn route(&self) -> Route {
-        let limited = self.guard.as_ref().is_some_and(|guard| guard.may_wait());
+        let limited = self
+            .guard
+            .as_deref()
+            .and_then(Guard::throttle)
+            .is_some_and(Throttle::may_wait);
         Route {
             from: tracker::current_actor(),
             to: self.delivery.handle().cell().id,
@@ -300,11 +364,12 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         if let Some(guard) = &mut *self.guard
             && let Err(error) = ready!(pass(guard, &mut self.delivery, &mut self.answer, cx))
         {
+            guard.call().end_waits();
             return self.held.pass(Poll::Ready(Err(error)), cx);
         }
-        let result = ready!(self.poll_answer(cx));
+        let mut result = ready!(self.poll_answer(cx));
         if let Some(guard) = &mut *self.guard {
-            guard.report(&result);
+            guard.report(&mut result);
         }
         self.held.pass(Poll::Ready(result), cx)
     }
@@ -340,7 +405,8 @@ fn pass<T, E>(
         return Poll::Ready(Err(late));
     }
     guard
-        .poll(cx)
+        .call()
+        .poll(delivery, cx)
         .map_err(|refused| answer.refused(refused, delivery))
 }
 
@@ -352,7 +418,7 @@ fn queue_now<T, E>(
 ) -> Result<(), AskError<E>> {
     answer.begin(delivery)?;
     guard
-        .map_or(Ok(()), Guard::try_now)
+        .map_or(Ok(()), |guard| guard.call().try_now())
         .and_then(|()| delivery.queue_now())
         .or_else(|refused| match answer.reroute(refused, delivery, None) {
             Poll::Ready(sent) => sent,
@@ -390,7 +456,10 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
 #[cold]
 #[inline(never)]
 fn abandon<T, E>(guard: Option<&Guard<E>>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
-    let has_begun = delivery.has_begun() || guard.is_some_and(Guard::is_waiting);
+    let has_begun = delivery.has_begun()
+        || guard
+            .and_then(Guard::throttle)
+            .is_some_and(Throttle::is_waiting);
     answer.abandon(delivery.actor(), has_begun);
 }
 
@@ -452,11 +521,11 @@ impl<T, E> Future for Sent<T, E> {
             return this.held.pass(Poll::Ready(Err(error)), cx);
         }
         let actor = &this.actor;
-        let polled = match this.answer.take_value() {
+        let mut polled = match this.answer.take_value() {
             Some(value) => Poll::Ready(Ok(value)),
             None => this.answer.poll(&**actor, &|| Arc::clone(actor), cx),
         };
-        if let (Poll::Ready(result), Some(guard)) = (&polled, &mut *this.guard) {
+        if let (Poll::Ready(result), Some(guard)) = (&mut polled, &mut *this.guard) {
             guard.report(result);
         }
         this.held.pass(polled, cx)
@@ -467,7 +536,7 @@ impl<T, E> Drop for Sent<T, E> {
     #[inline]
     fn drop(&mut self) {
         if !self.answer.is_empty() {
-            self.answer.abandon(&self.actor, true);
+            self.answer.abandon(&*self.actor, true);
         }
     }
 }

@@ -262,14 +262,13 @@ impl<P: Protocol> Handle<P> {
     /// Returns the approximate number of messages in the mailbox, including high-priority messages
     /// and those that the hook `ready` holds back.
     ///
-    /// The number can be too high: it may include the current message, and already handled messages
-    /// that the actor fetched together with the current one (at most 128 with a `lock_free`
-    /// mailbox).
+    /// With an unbounded mailbox, the number includes the current message. [`Stats::queued`] never does, and it
+    /// also counts the messages that wait outside the mailbox.
     #[doc(alias = "len")]
     #[doc(alias = "mailbox_size")]
     #[must_use]
     pub fn queued(&self) -> usize {
-        self.cell.queued()
+        self.cell.any().queued_with(1)
     }
 
     /// Returns the capacity of the mailbox, or `None` if it is unbounded. High-priority messages do

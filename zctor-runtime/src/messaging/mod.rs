@@ -16,8 +16,7 @@ pub(crate) mod callers;
 pub(crate) mod error_text;
 pub(crate) mod flush;
 pub(crate) mod handle;
-#[cfg(feature = "extend")]
-pub(crate) mod open_replies;
+
 pub(crate) mod recipient;
 pub(crate) mod reply_channel;
 pub(crate) mod reply_future;
@@ -27,3 +26,4 @@ pub(crate) mod send;
 pub(crate) mod started_stopped;
 pub(crate) mod tell;
 pub(crate) mod tell_error;
+mod throttle;

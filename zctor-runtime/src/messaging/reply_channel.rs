@@ -5,14 +5,17 @@ use std::any::{Any, TypeId, type_name};
 use std::cell::Cell;
 use std::convert::Infallible;
 use std::fmt;
+use std::sync::Arc;
 use std::task::{self, Poll, Waker};
 
+use crate::cell::open_reply::OpenReply;
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::failure::Failure;
 use crate::id::ActorId;
 use crate::messaging::reply_slot::{self, Receiver, Sender};
+use crate::protocol::ReplyLink;
 use crate::protocol::any_reply::{
     AnyAnswer, AnyPort, FailedForward, Fault, Received, WithoutCaller,
 };
@@ -33,6 +36,8 @@ pub(crate) enum NoReply<E> {
     Crashed(Box<CrashReceiver>),
     /// The reply was in the state of this actor when that was dropped.
     EndedWith(ActorId),
+    /// The actor has stopped after it had waited in vain for the background work that was to reply.
+    GivenUp,
     /// The route of a proxy has no reply. The number is the code of `extend::refuse`.
     #[cfg(feature = "extend")]
     Remote(Box<(Unanswered, u8)>),
@@ -73,6 +78,13 @@ impl<T, E> Port<T, E> {
     /// Returns true if the caller has stopped waiting.
     pub(crate) fn is_withdrawn(&self) -> bool {
         self.0.as_ref().is_some_and(Sender::is_closed)
+    }
+
+    /// Returns whether the caller still waits, or None if the message never had one.
+    #[doc(hidden)]
+    #[inline]
+    pub fn caller_waits(&self) -> Option<bool> {
+        self.0.as_ref().map(|sender| !sender.is_closed())
     }
 
     #[cfg(feature = "extend")]
@@ -154,7 +166,7 @@ impl<T, E> WithoutCaller for Port<T, E> {
 impl<T, E> WithoutCaller for DeferredPort<T, E> {
     #[inline]
     fn without_caller() -> Self {
-        DeferredPort(Port::without_caller(), None)
+        DeferredPort(Port::without_caller(), None, None)
     }
 }
 
@@ -181,7 +193,7 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             Some(Err(NoReply::NotStarted(_))) => Received::Fault(Fault::Stopped),
             #[cfg(feature = "extend")]
             Some(Err(NoReply::Remote(_))) => Received::Never,
-            Some(Err(NoReply::EndedWith(_))) | None => Received::Never,
+            Some(Err(NoReply::EndedWith(_) | NoReply::GivenUp)) | None => Received::Never,
         }
     }
 }
@@ -231,7 +243,7 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
     type Error = E;
 
     fn new(port: Port<T, E>) -> Self {
-        DeferredPort(port, None)
+        DeferredPort(port, None, None)
     }
 
     fn port(&self) -> &Port<T, E> {
@@ -330,7 +342,7 @@ pub fn open<T: 'static, E: 'static>() -> (Port<T, E>, AwaitedReply<T, E>) {
 pub fn open_deferred<T: 'static, E: 'static>() -> (DeferredPort<T, E>, AwaitedReply<T, E>) {
     let (port, mut awaited) = open();
     let handed_over = awaited.handed_over.insert(HandedOver::default());
-    (DeferredPort(port, Some(handed_over.clone())), awaited)
+    (DeferredPort(port, Some(handed_over.clone()), None), awaited)
 }
 
 impl<T, E> fmt::Debug for AwaitedReply<T, E> {
@@ -343,7 +355,20 @@ impl<T, E> fmt::Debug for AwaitedReply<T, E> {
 /// [`Reply`].
 #[doc(hidden)]
 #[derive(Debug)]
-pub struct DeferredPort<T, E = Infallible>(pub(crate) Port<T, E>, Option<HandedOver>);
+pub struct DeferredPort<T, E = Infallible>(pub(crate) Port<T, E>, Option<HandedOver>, ReplyLink);
+
+impl<T, E> DeferredPort<T, E> {
+    /// Like [`Port::caller_waits`].
+    #[inline]
+    pub fn caller_waits(&self) -> Option<bool> {
+        self.0.caller_waits()
+    }
+
+    #[inline]
+    pub fn link(&mut self) -> &mut ReplyLink {
+        &mut self.2
+    }
+}
 
 impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
     /// Returns the reply for the handler of a batch, if the caller still waits.
@@ -352,12 +377,20 @@ impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
     }
 
     /// Returns the reply for the handler.
-    pub fn defer(self) -> Reply<T, E> {
-        #[cfg(feature = "extend")]
-        if let Some(counted) = self.1.as_ref().and_then(super::open_replies::count) {
-            return Reply(Box::new((self.into_port(), counted)));
+    pub fn defer(mut self) -> Reply<T, E> {
+        let open = self
+            .2
+            .take()
+            .and_then(|link| link.downcast::<OpenReply>().ok());
+        let port = self.into_port();
+        let Some(open) = open else {
+            return Reply(Box::new(port));
+        };
+        if let Some(sender) = &port.0 {
+            open.open();
+            sender.wake_on_close(Arc::clone(&open).into());
         }
-        Reply(Box::new(self.into_port()))
+        Reply(Box::new(Linked { port, open }))
     }
 }
 
@@ -405,6 +438,12 @@ pub struct Reply<T, E = Infallible>(Box<dyn BoxedPort<T, E>>);
 trait BoxedPort<T, E>: Send + Sync {
     fn get(&self) -> &Port<T, E>;
     fn unbox(self: Box<Self>) -> Port<T, E>;
+
+    fn open_reply(&self) -> Option<&Arc<OpenReply>> {
+        None
+    }
+
+    fn count_error(&self, _error: &E) {}
 }
 
 impl<T: Send, E: Send> BoxedPort<T, E> for Port<T, E> {
@@ -417,15 +456,40 @@ impl<T: Send, E: Send> BoxedPort<T, E> for Port<T, E> {
     }
 }
 
-/// A port with a value that is dropped with it: see `open_replies.rs`.
-#[cfg(feature = "extend")]
-impl<T: Send, E: Send, C: Send + Sync> BoxedPort<T, E> for (Port<T, E>, C) {
+/// The port of a reply that knows its actor.
+struct Linked<T, E> {
+    port: Port<T, E>,
+    open: Arc<OpenReply>,
+}
+
+impl<T: Send, E: Send + 'static> BoxedPort<T, E> for Linked<T, E> {
     fn get(&self) -> &Port<T, E> {
-        &self.0
+        &self.port
     }
 
-    fn unbox(self: Box<Self>) -> Port<T, E> {
-        self.0
+    fn unbox(mut self: Box<Self>) -> Port<T, E> {
+        Port(self.port.0.take())
+    }
+
+    fn open_reply(&self) -> Option<&Arc<OpenReply>> {
+        Some(&self.open)
+    }
+
+    fn count_error(&self, error: &E) {
+        self.open.count_error(error);
+    }
+}
+
+impl<T, E> Drop for Linked<T, E> {
+    fn drop(&mut self) {
+        let port = Port(self.port.0.take());
+        if port.0.is_some() && self.open.was_given_up() {
+            port.settle(Err(NoReply::GivenUp));
+        } else {
+            // Before the actor may stop, which would change the caller's error.
+            drop(port);
+        }
+        self.open.close();
     }
 }
 
@@ -449,7 +513,17 @@ impl<T, E> Reply<T, E> {
     /// Replies with the error of `#[reply(T, error = E, deferred)]`: the caller gets
     /// [`AskError::Failed`](crate::AskError::Failed).
     pub fn fail(self, error: E) {
+        self.0.count_error(&error);
         self.0.unbox().settle(Err(NoReply::Failed(error)));
+    }
+
+    /// Returns the link to the caller, if an ask that is forwarded now may be withdrawn when that caller leaves.
+    pub(crate) fn if_only_read(&self) -> Option<Arc<OpenReply>> {
+        let has_caller = self.0.get().0.is_some();
+        self.0
+            .open_reply()
+            .filter(|open| has_caller && open.is_only_read())
+            .cloned()
     }
 
     /// Drops the reply, and tells the caller the `error` of the ask that was to answer it.

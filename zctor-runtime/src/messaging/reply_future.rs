@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
-use crate::cell::Core;
+use crate::cell::ends::End;
 use crate::cell::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
@@ -16,6 +16,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::count::count_dropped;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
+use crate::messaging::reply_slot::Inspector;
 use crate::messaging::reply_slot::{PassedOn, Receiver};
 use crate::messaging::send::AnyDelivery;
 use crate::system::registry::AnyActor;
@@ -90,6 +91,11 @@ impl<T, E> Answer<T, E> {
             note: Note::default(),
             handed_over: ColdOption::new(handed_over),
         }
+    }
+
+    /// Lets `inspect` see the outcome when the actor sends it.
+    pub(crate) fn inspect_with(&self, inspect: Inspector<Outcome<T, E>>) {
+        self.reply.inspect_with(inspect);
     }
 
     /// Starts the clock, if it does not run yet.
@@ -175,6 +181,7 @@ impl<T, E> Answer<T, E> {
         let was_open = self.is_open();
         self.finish();
         if was_open {
+            actor.caller_left();
             error.counted(actor)
         } else {
             error
@@ -197,10 +204,12 @@ impl<T, E> Answer<T, E> {
     /// has never been sent and never waited to be.
     #[cold]
     #[inline(never)]
-    pub(crate) fn abandon(&mut self, actor: &Core, has_begun: bool) {
+    pub(crate) fn abandon(&mut self, actor: &dyn AnyActor, has_begun: bool) {
         let has_crashed = matches!(self.rare.as_deref(), Some(Rare::Crashed(_)));
         if self.is_open() && (has_begun || self.rare.is_some()) && !self.reply.is_sent() {
             count_dropped(actor, self.message, has_crashed);
+            self.finish();
+            actor.caller_left();
         }
         self.finish();
         self.handed_over.clear();
@@ -334,10 +343,12 @@ impl<T, E> Answer<T, E> {
             .handled(false),
             Some(Err(NoReply::EndedWith(id))) if id == actor.id => stopped(),
             None if actor.is_ending() => stopped(),
-            Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => AskError::NoReply {
-                actor: actor.label(),
-                message: self.message,
-            },
+            Some(Err(NoReply::EndedWith(_) | NoReply::GivenUp | NoReply::Crashed(_))) | None => {
+                AskError::NoReply {
+                    actor: actor.label(),
+                    message: self.message,
+                }
+            }
         };
         Poll::Ready(Err(error.counted(actor)))
     }
@@ -386,6 +397,7 @@ impl<T, E> Answer<T, E> {
         ready!(deadline.poll_passed(cx));
         // The actor sees the closed channel, and skips the message.
         self.reply.close();
+        actor.caller_left();
         self.rare.clear();
         self.note.clear();
         self.handed_over.clear();
@@ -441,7 +453,7 @@ fn take_back(delivery: &mut dyn AnyDelivery) -> bool {
     let is_pending = delivery.is_pending();
     if is_pending {
         delivery.withdraw();
-        delivery.actor().count_returned();
+        delivery.actor().count_end(None, End::Returned);
     }
     !is_pending
 }

@@ -52,6 +52,25 @@ struct Content<V> {
     value: Option<V>,
     /// Valid only in the state `PASSED_ON`, so that recycling need not clear it.
     passed_on: PassedOn,
+    /// Taken by the sender, so an empty slot has none.
+    hooks: Option<Box<Hooks<V>>>,
+}
+
+/// Gets the value before the receiver does, with whether the receiver has gone, and passes the value on.
+pub(crate) type Inspector<V> = Box<dyn FnOnce(Option<V>, bool) -> Option<V> + Send>;
+
+/// The code that few channels run when one of their ends finishes. It runs without the lock.
+struct Hooks<V> {
+    on_send: Option<Inspector<V>>,
+    on_close: Option<Waker>,
+}
+
+impl<V> Content<V> {
+    fn hooks(&mut self) -> &mut Hooks<V> {
+        let (on_send, on_close) = (None, None);
+        self.hooks
+            .get_or_insert_with(|| Box::new(Hooks { on_send, on_close }))
+    }
 }
 
 /// The actor that is to answer an ask in place of the one that was asked.
@@ -87,6 +106,7 @@ fn allocate<V: 'static>() -> Arc<Slot<V>> {
             waker: None,
             value: None,
             passed_on: PassedOn::default(),
+            hooks: None,
         }),
         listing: OnceLock::new(),
         cache,
@@ -146,6 +166,10 @@ impl<V> Sender<V> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn send(self, value: Option<V>) -> Option<V> {
         let mut content = spin_lock(&self.0.content);
+        if content.hooks.is_some() {
+            drop(content);
+            return self.send_after_hooks(value);
+        }
         if self.is_closed() {
             return value;
         }
@@ -162,6 +186,27 @@ impl<V> Sender<V> {
             catch_panic::wake(waker);
         }
         None
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn send_after_hooks(self, value: Option<V>) -> Option<V> {
+        let hooks = spin_lock(&self.0.content).hooks.take();
+        let value = match hooks.and_then(|hooks| hooks.on_send) {
+            Some(inspect) => inspect(value, self.is_closed()),
+            None => value,
+        };
+        self.send(value)
+    }
+
+    /// Wakes `waker` when the receiver goes before it has a value, or now if it has gone.
+    pub(crate) fn wake_on_close(&self, waker: Waker) {
+        let mut content = spin_lock(&self.0.content);
+        if self.is_closed() {
+            drop(content);
+            return waker.wake();
+        }
+        content.hooks().on_close = Some(waker);
     }
 
     /// Names the actor that is to answer. A receiver that waits is woken, so that it records its
@@ -189,6 +234,13 @@ impl<V> Sender<V> {
 
 impl<V> Receiver<V> {
     pub(crate) const DONE: Receiver<V> = Receiver(None);
+
+    /// Lets `inspect` see the value on the sender's thread. Called before the sender can finish.
+    pub(crate) fn inspect_with(&self, inspect: Inspector<V>) {
+        if let Some(slot) = &self.0 {
+            spin_lock(&slot.content).hooks().on_send = Some(inspect);
+        }
+    }
 
     /// Returns true once the receiver was ready or closed. It then stays pending.
     #[inline]
@@ -321,7 +373,12 @@ impl<V> Slot<V> {
         let mut content = spin_lock(&self.content);
         self.state.store(CLOSED, Release);
         let (waker, value) = (content.waker.take(), content.value.take());
+        let on_close = content
+            .hooks
+            .as_mut()
+            .and_then(|hooks| hooks.on_close.take());
         drop(content);
+        on_close.into_iter().for_each(catch_panic::wake);
         catch_panic::dispose(waker);
         catch_panic::dispose(self.take_listed());
         catch_panic::dispose(value);

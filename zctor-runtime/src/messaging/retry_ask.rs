@@ -16,6 +16,7 @@ use crate::messaging::ask_error::AskError;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::Reply;
 use crate::protocol::Protocol;
+use crate::resilience::retry::Request;
 use crate::resilience::retry::Retry;
 
 /// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to
@@ -183,6 +184,8 @@ pub struct Retrying<P: Protocol, T, E = Infallible> {
     failed: u32,
     /// True if one of the failed tries may have been handled.
     maybe_handled: bool,
+    /// Lets the actor tell that its attempts belong together.
+    request: Arc<Request>,
     state: State<P, T, E>,
 }
 
@@ -213,6 +216,9 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
     /// there is no retry after a permanent exit of the actor, a deadlock, an encoding error, or
     /// `.wait()` in a handler.
     ///
+    /// If the attempts crash a supervised actor, the first attempt and up to three retries are one restart in
+    /// the supervisor's budget.
+    ///
     /// An attempt that timed out may still be handled, and so the message may be handled several
     /// times: `#[idempotent]` promises that this is harmless.
     pub fn retry(self, policy: Retry) -> Retrying<P, T, E> {
@@ -225,6 +231,7 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
             also: Vec::new(),
             began: None,
             failed: 0,
+            request: Arc::default(),
             state: State::Before,
         }
     }
@@ -345,7 +352,7 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     fn try_once(&mut self) -> Box<Ask<P, T, E>> {
         let now = self.executor().now();
         let began = *self.began.get_or_insert(now);
-        let ask = self.ask.make();
+        let ask = self.ask.make().attempt_of(&self.request);
         match self.policy.left(now.saturating_duration_since(began)) {
             Some(left) => Box::new(ask.at_most(left)),
             None => Box::new(ask),
@@ -407,7 +414,10 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                     continue;
                 }
                 State::Trying(ask) => match ready!(Pin::new(&mut **ask).poll(cx)) {
-                    Ok(answer) => return Poll::Ready(Ok(answer)),
+                    Ok(answer) => {
+                        this.request.set_open(false);
+                        return Poll::Ready(Ok(answer));
+                    }
                     Err(error) => error,
                 },
                 State::Failed(_) => match std::mem::replace(&mut this.state, State::Before) {
@@ -415,6 +425,9 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                     _ => continue,
                 },
             };
+            if let AskError::Failed(_) = error {
+                this.request.set_open(false);
+            }
             this.maybe_handled |= error.may_have_been_handled();
             match this.after(&error) {
                 Some(deadline) => this.state = State::Waiting(deadline),

@@ -12,6 +12,7 @@ use crate::mailbox::refused::Refused;
 use crate::mailbox::send_waiters::SendWaiters;
 use crate::messaging::handle::Handle;
 use crate::protocol::{AskDeadline, Kind, Overflow, Protocol};
+use crate::resilience::pass::Pass;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
 use crate::util::wait_queue::Ticket;
@@ -28,6 +29,9 @@ pub(crate) struct Delivery<P: Protocol> {
 /// protocol as well.
 pub(crate) trait AnyDelivery {
     fn actor(&self) -> &dyn AnyActor;
+    /// Returns the actor as the target of a wait.
+    fn waiter(&self) -> Arc<dyn Waiter>;
+
     /// Returns true if the message was not queued yet.
     fn is_pending(&self) -> bool;
     /// Returns true if the message has left, or waits for a slot.
@@ -71,6 +75,11 @@ impl<P: Protocol> Delivery<P> {
         Some(P::kind(self.envelope.as_ref()?).name())
     }
 
+    /// Returns the field for the pass of a message that is not queued yet, if it has one.
+    pub(crate) fn pass(&mut self) -> Option<&mut Pass> {
+        P::pass(self.envelope.as_mut()?)
+    }
+
     #[cfg(feature = "extend")]
     pub(crate) fn envelope(&mut self) -> Option<&mut P::Envelope> {
         self.envelope.as_mut()
@@ -85,6 +94,10 @@ impl<P: Protocol> Delivery<P> {
 impl<P: Protocol> AnyDelivery for Delivery<P> {
     fn actor(&self) -> &dyn AnyActor {
         &**self.handle.cell()
+    }
+
+    fn waiter(&self) -> Arc<dyn Waiter> {
+        Arc::clone(self.handle.cell()) as _
     }
 
     fn is_pending(&self) -> bool {

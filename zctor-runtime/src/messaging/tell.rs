@@ -2,17 +2,22 @@
 
 use std::fmt;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
+use crate::cell::Core;
+use crate::cell::ends::End;
 use crate::cell::route::Caller;
 use crate::executor::block_on::wait;
 use crate::executor::budget::HeldError;
 use crate::mailbox::refused::Refused;
-use crate::messaging::admission::Throttle;
 use crate::messaging::handle::{Handle, tell, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
+use crate::messaging::throttle::Throttle;
+use crate::protocol::Kind;
 use crate::protocol::Protocol;
+use crate::resilience::pass::Admission;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::util::cold_option::ColdOption;
 
@@ -27,7 +32,10 @@ use crate::util::cold_option::ColdOption;
 /// the message.
 ///
 /// # Cancel safety
-/// If the future is dropped before it completes, the message is dropped and not delivered.
+/// If the future is dropped before it completes, the message is dropped and not delivered. If it was never
+/// polled, that is most likely a mistake, such as `let _ = log.line(…)`. So the actor counts the message as
+/// dropped, and the first such tell of each variant is reported. Use [`or_drop`](OrDrop::or_drop) to ignore
+/// the result.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -53,6 +61,7 @@ pub struct Tell<P: Protocol> {
     /// Its rate limit, which it passes first.
     throttle: ColdOption<Box<Throttle>>,
     held: HeldError<TellError<P>>,
+    was_polled: bool,
 }
 
 // Nothing in it is pinned.
@@ -80,14 +89,21 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
         delivery: Delivery::new(handle, envelope),
         throttle: ColdOption::NONE,
         held: HeldError::NONE,
+        was_polled: false,
     }
 }
 
 /// Returns a tell that first passes the rate limit of its variant, and waits for a permit if
 /// `waits`.
 pub fn limit<P: Protocol>(mut tell: Tell<P>, kind: P::Kind, waits: bool) -> Tell<P> {
+    let admission = tell
+        .delivery
+        .pass()
+        .map(|pass| Arc::clone(pass.0.insert(Admission::new(None))));
     let limiter = tell.delivery.handle().cell().limiter(kind);
-    *tell.throttle = limiter.map(|limiter| Box::new(Throttle::new(limiter, waits)));
+    let throttle =
+        limiter.map(|limiter| Throttle::new(limiter, kind.name(), waits, admission.as_ref()));
+    *tell.throttle = throttle.map(Box::new);
     tell
 }
 
@@ -149,8 +165,10 @@ impl<P: Protocol> Future for Tell<P> {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.held.take().map_or(Ok(()), Err)?;
-        let permitted = match &mut *self.throttle {
-            Some(throttle) => ready!(throttle.poll(cx)).map_err(Refused::Limited),
+        let this = &mut *self;
+        this.was_polled = true;
+        let permitted = match &mut *this.throttle {
+            Some(throttle) => ready!(throttle.poll(&this.delivery, cx)).map_err(Refused::Limited),
             None => Ok(()),
         };
         let told = match permitted {
@@ -165,6 +183,22 @@ impl<P: Protocol> Future for Tell<P> {
             }
         }
     }
+}
+
+impl<P: Protocol> Drop for Tell<P> {
+    fn drop(&mut self) {
+        if !self.was_polled
+            && let Some(message) = self.delivery.message()
+        {
+            count_ignored(self.delivery.handle().cell(), message);
+        }
+    }
+}
+
+#[cold]
+fn count_ignored(actor: &Core, message: &'static str) {
+    actor.count_end(Some(message), End::Lost);
+    actor.system.report_ignored_tell(&actor.label(), message);
 }
 
 impl<P: Protocol> fmt::Debug for Tell<P> {

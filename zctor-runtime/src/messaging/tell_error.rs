@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{ExitReason, Fate};
 use crate::id::ActorLabel;
@@ -207,11 +208,11 @@ impl Refusal {
         refused: Refused,
         message: Option<&'static str>,
     ) -> Refusal {
-        cell.core().count_returned();
+        cell.core().count_end(message, End::Returned);
         Refusal {
             actor: cell.core().label(),
             ended: match refused {
-                Refused::Closed => cell.core().end_reason(),
+                Refused::Closed => cell.core().refused_as_stopped(),
                 _ => None,
             },
             refused,

@@ -337,11 +337,13 @@ impl ActorMeter {
         self.protocol.restarts.fetch_add(1, Relaxed);
     }
 
-    /// Counts the message that began last, which is of this variant, as failed.
+    /// Counts a message of this variant as failed.
     pub(crate) fn failed(&self, variant: usize) {
-        if let Some(variant) = self.protocol.variants.get(variant) {
-            variant.failed.fetch_add(1, Relaxed);
-        }
+        self.protocol.variants[variant].failed.fetch_add(1, Relaxed);
+    }
+
+    /// Marks the message that began last as failed, in the log of a watched actor.
+    pub(crate) fn mark_failed(&self) {
         let in_hand = self.began.load(Relaxed) != NONE;
         self.log(|log| match log.watched.recent.last_mut() {
             _ if in_hand => log.failed = true,

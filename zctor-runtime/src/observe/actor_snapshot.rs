@@ -37,6 +37,15 @@ pub struct ActorSnapshot {
     /// The number of messages that have left its mailbox, and wait in or behind an open batch.
     /// `stats` counts them as queued, but `metrics` does not.
     pub collected: u64,
+    /// The number of queued messages that wait for a permit of a rate limit, or are the outputs of pipes.
+    #[doc(hidden)]
+    pub outside: u64,
+    /// The time for which the oldest of those messages has waited.
+    #[doc(hidden)]
+    pub oldest_outside: Duration,
+    /// True if the actor has a message of an unbounded mailbox in hand, which shows without metrics too.
+    #[doc(hidden)]
+    pub has_taken: bool,
     /// The number of states that the actor has had under this ID. A child that was replaced by a
     /// new actor starts counting again.
     pub incarnation: u64,

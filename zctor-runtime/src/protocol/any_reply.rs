@@ -19,6 +19,8 @@ pub enum Fault {
     Stopped,
     Crashed,
     Full,
+    /// The circuit breaker has opened while the ask was queued.
+    CircuitOpen,
 }
 
 /// The failure of an ask that its actor has passed on to another actor.

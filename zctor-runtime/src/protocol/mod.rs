@@ -27,6 +27,7 @@ pub use crate::protocol::actor_options::{Mailbox, Overflow, Thread};
 pub use crate::protocol::any_reply::Fault;
 use crate::protocol::any_reply::{Discarded, PortMaker, PortTaker};
 pub use crate::protocol::variant::{Style, Variant};
+use crate::resilience::pass::Pass;
 use crate::trace::Trace;
 
 /// The deadline of an ask, which waits with it in the mailbox of a remote child.
@@ -34,6 +35,9 @@ pub type AskDeadline = Option<std::time::Instant>;
 
 /// A value that travels with a message, but is none of its fields.
 pub type Attachment = Option<Box<dyn std::any::Any + Send>>;
+
+/// The `OpenReply` of a deferred reply, whose type belongs to a higher layer.
+pub type ReplyLink = Option<std::sync::Arc<dyn std::any::Any + Send + Sync>>;
 
 /// A message enum, as `#[actor]` describes it. Do not implement this trait by hand.
 ///
@@ -142,6 +146,24 @@ pub trait Protocol: Sized + Send + 'static {
     fn attachment(_envelope: &mut Self::Envelope) -> Option<&mut Attachment> {
         None
     }
+    /// Returns the field for what a message takes along from its guards. None if its variant needs none.
+    #[doc(hidden)]
+    fn pass(_envelope: &mut Self::Envelope) -> Option<&mut Pass> {
+        None
+    }
+
+    /// Returns whether the caller of an ask still waits. None if the message never had a caller.
+    #[doc(hidden)]
+    fn caller_waits(_envelope: &Self::Envelope) -> Option<bool> {
+        None
+    }
+
+    /// Returns the field that links a deferred reply to its actor. None for other messages.
+    #[doc(hidden)]
+    fn reply_link(_envelope: &mut Self::Envelope) -> Option<&mut ReplyLink> {
+        None
+    }
+
     /// Returns the key of a message with `#[latest]`.
     #[doc(hidden)]
     fn latest(_envelope: &Self::Envelope) -> Option<Self::Latest> {

@@ -305,7 +305,9 @@ pub(crate) struct UsedOptions {
     pub(crate) high: bool,
     pub(crate) latest: bool,
     pub(crate) batch: bool,
-    pub(crate) deferred: bool,
+    pub(crate) breaker: bool,
+    /// True if a message may have a pass or a deferred reply, which `cell/start.rs` looks at.
+    pub(crate) start: bool,
 }
 
 /// Returns the options that the variants have, for `const` blocks.
@@ -314,14 +316,17 @@ pub(crate) const fn used_options(variants: &[Variant]) -> UsedOptions {
         high: false,
         latest: false,
         batch: false,
-        deferred: false,
+        breaker: false,
+        start: false,
     };
     let mut row = 0;
     while row < variants.len() {
         used.high |= variants[row].high;
         used.latest |= variants[row].latest;
         used.batch |= variants[row].batch.is_some();
-        used.deferred |= variants[row].deferred;
+        used.breaker |= variants[row].breaker.is_some();
+        used.start |= used.breaker || variants[row].limit.is_some();
+        used.start |= variants[row].deferred || variants[row].idempotent;
         row += 1;
     }
     used

@@ -4,8 +4,10 @@
 //! time and random numbers. `breaker` and `rate_limiter` add a lock and the clock of the
 //! executor, which with `util` is all that this folder uses. Begin with those two.
 
+pub(crate) mod backlog;
 pub(crate) mod backoff;
 pub(crate) mod breaker;
+pub(crate) mod pass;
 pub(crate) mod rate;
 pub(crate) mod rate_limiter;
 pub(crate) mod retry;

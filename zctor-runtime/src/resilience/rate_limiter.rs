@@ -7,10 +7,11 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
+use crate::resilience::backlog::Backlog;
 use crate::resilience::rate::Rate;
 use crate::resilience::token_bucket::Bucket;
 use crate::util::lock::lock;
@@ -46,7 +47,11 @@ struct Shared {
 }
 
 struct State {
+    /// Runs on the clock of `backlog`.
     bucket: Bucket,
+    backlog: Backlog,
+    /// Futures that wait until the backlog has a free slot. They are in `waiters` too.
+    stalled: WaitQueue,
     /// Futures that wait for the time of their permits. They are woken at the end.
     waiters: WaitQueue,
     ended: bool,
@@ -60,6 +65,8 @@ impl RateLimiter {
             executor: Arc::clone(executor),
             state: Mutex::new(State {
                 bucket: Bucket::new(rate),
+                backlog: Backlog::new(rate.burst, rate.interval()),
+                stalled: WaitQueue::default(),
                 waiters: WaitQueue::default(),
                 ended: false,
             }),
@@ -85,12 +92,36 @@ impl RateLimiter {
     /// # Errors
     /// [`Limited`], if no permit is free.
     pub fn try_acquire(&self) -> Result<(), Limited> {
+        self.try_take(false).map(drop)
+    }
+
+    /// Takes a permit if one is free. With `enters`, a slot in the backlog must be free too.
+    pub(crate) fn try_take(&self, enters: bool) -> Result<Option<Unstarted>, Limited> {
+        let now = self.0.executor.now();
         let mut state = lock(&self.0.state);
         if state.ended {
-            return Ok(());
+            return Ok(None);
         }
-        let taken = state.bucket.take(self.0.executor.now());
-        taken.map_err(|retry_after| Limited { retry_after })
+        let clock = state.backlog.clock(now);
+        let taken = match enters && state.backlog.is_full() {
+            true => Err(self.0.rate.interval()),
+            false => state.bucket.take(clock),
+        };
+        taken.map_err(|retry_after| Limited { retry_after })?;
+        Ok(enters.then(|| self.enter(&mut state, now)))
+    }
+
+    fn enter(&self, state: &mut State, now: Instant) -> Unstarted {
+        state.backlog.enter(now);
+        Unstarted(self.clone())
+    }
+
+    /// Returns the time until this limiter is like a new one.
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
+    pub(crate) fn refills_in(&self) -> Duration {
+        let now = self.0.executor.now();
+        let state = lock(&self.0.state);
+        state.bucket.refills_in(state.backlog.clock(now))
     }
 
     /// Takes the next free permit, and waits until it may be used.
@@ -107,9 +138,27 @@ impl RateLimiter {
     pub fn acquire(&self) -> Acquire {
         Acquire {
             limiter: self.clone(),
+            permit: None,
             deadline: None,
             ticket: None,
+            stalled: None,
+            ignores_stalls: false,
         }
+    }
+}
+
+/// A slot in the backlog of a limiter, which an admitted message has until its handler starts.
+pub(crate) struct Unstarted(RateLimiter);
+
+impl Drop for Unstarted {
+    fn drop(&mut self) {
+        let shared = &self.0.0;
+        let now = shared.executor.now();
+        let mut state = lock(&shared.state);
+        state.backlog.leave(now);
+        let stalled = state.stalled.take_all();
+        drop(state);
+        stalled.wake();
     }
 }
 
@@ -123,50 +172,99 @@ impl fmt::Debug for RateLimiter {
 #[must_use = "nothing is acquired unless it is awaited"]
 pub struct Acquire {
     limiter: RateLimiter,
-    /// The time of its permit, once it has one.
+    /// The time of its permit on the limiter's clock, once it has one.
+    permit: Option<Instant>,
+    /// The time at which the permit is due, unless the limiter's clock stops before.
     deadline: Option<Deadline>,
     ticket: Option<Ticket>,
+    /// Set while it waits for the end of a stall.
+    stalled: Option<Ticket>,
+    ignores_stalls: bool,
 }
 
 impl Future for Acquire {
     type Output = Result<(), Limited>;
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let this = self.get_mut();
-        let shared = &this.limiter.0;
-        // Wakers are foreign code, so they are cloned and dropped without the lock.
-        let waker = cx.waker().clone();
-        let mut state = lock(&shared.state);
-        if state.ended {
-            drop(state);
-            this.leave();
-            return Poll::Ready(Ok(()));
-        }
-        let deadline = this.deadline.get_or_insert_with(|| {
-            let at = state.bucket.reserve(shared.executor.now());
-            Deadline::new(Arc::clone(&shared.executor), Some(at))
-        });
-        let old = state.waiters.register(&mut this.ticket, waker);
-        drop(state);
-        drop(old);
-        ready!(deadline.poll_passed(cx));
-        let there = deadline.at().is_none_or(|at| at <= shared.executor.now());
-        if !there && shared.executor.is_terminated() {
-            let retry_after = shared.rate.interval();
-            return Poll::Ready(Err(Limited { retry_after }));
-        }
-        // The permit is used, so the drop must not give it back.
-        this.deadline = None;
-        this.leave();
-        Poll::Ready(Ok(()))
+        self.get_mut().poll_take(false, cx).map_ok(drop)
     }
 }
 
 impl Acquire {
+    /// Waits for the permit. With `enters`, it also waits for a slot in the backlog.
+    pub(crate) fn poll_take(
+        &mut self,
+        enters: bool,
+        cx: &mut Context<'_>,
+    ) -> Poll<Result<Option<Unstarted>, Limited>> {
+        let enters = enters && !self.ignores_stalls;
+        let executor = Arc::clone(&self.limiter.0.executor);
+        loop {
+            // Wakers are foreign code, so they are cloned and dropped without the lock.
+            let (waker, mut second) = (cx.waker().clone(), Some(cx.waker().clone()));
+            let now = executor.now();
+            let mut state = lock(&self.limiter.0.state);
+            let clock = state.backlog.clock(now);
+            let permit = *self
+                .permit
+                .get_or_insert_with(|| state.bucket.reserve(clock));
+            let due = match self.deadline.as_ref().and_then(Deadline::at) {
+                Some(due) if self.ignores_stalls => due,
+                _ => now + permit.saturating_duration_since(clock),
+            };
+            let lacks_slot = enters && state.backlog.is_full();
+            if state.ended || due <= now && !lacks_slot {
+                let slot = (enters && !state.ended).then(|| self.limiter.enter(&mut state, now));
+                drop(state);
+                // The permit is used, so the drop must not give it back.
+                (self.permit, self.deadline) = (None, None);
+                self.leave();
+                return Poll::Ready(Ok(slot));
+            }
+            if due <= now {
+                state.backlog.stall(now);
+            }
+            let is_stalled = state.backlog.is_stalled(now) && !self.ignores_stalls;
+            let old = state.waiters.register(&mut self.ticket, waker);
+            let older = match (second.take_if(|_| is_stalled), self.stalled) {
+                (Some(waker), _) => state.stalled.register(&mut self.stalled, waker),
+                (None, ticket) => ticket.and_then(|ticket| state.stalled.leave(ticket)),
+            };
+            drop(state);
+            drop((old, older));
+            if executor.is_terminated() {
+                let retry_after = self.limiter.0.rate.interval();
+                return Poll::Ready(Err(Limited { retry_after }));
+            }
+            if is_stalled {
+                self.deadline = None;
+                return Poll::Pending;
+            }
+            self.stalled = None;
+            let earlier = self.deadline.take().filter(|it| it.at() == Some(due));
+            let deadline =
+                earlier.unwrap_or_else(|| Deadline::new(Arc::clone(&executor), Some(due)));
+            ready!(self.deadline.insert(deadline).poll_passed(cx));
+        }
+    }
+
+    /// Returns true if it waits for the actor to start an earlier message, and not only for a time.
+    pub(crate) fn is_stalled(&self) -> bool {
+        self.stalled.is_some()
+    }
+
+    /// Lets it wait only for the time of its permit, because the actor cannot start a message before.
+    pub(crate) fn ignore_stalls(&mut self) {
+        self.ignores_stalls = true;
+    }
+
     fn leave(&mut self) {
         if let Some(ticket) = self.ticket.take() {
-            let waker = lock(&self.limiter.0.state).waiters.leave(ticket);
-            drop(waker);
+            let mut state = lock(&self.limiter.0.state);
+            let stalled = self.stalled.take().and_then(|it| state.stalled.leave(it));
+            let waker = state.waiters.leave(ticket);
+            drop(state);
+            drop((waker, stalled));
         }
     }
 }
@@ -174,10 +272,11 @@ impl Acquire {
 impl Drop for Acquire {
     fn drop(&mut self) {
         self.leave();
-        if let Some(at) = self.deadline.take().and_then(|deadline| deadline.at()) {
-            let shared = &self.limiter.0;
-            let now = shared.executor.now();
-            lock(&shared.state).bucket.give_back(now, at);
+        if let Some(permit) = self.permit {
+            let now = self.limiter.0.executor.now();
+            let mut state = lock(&self.limiter.0.state);
+            let clock = state.backlog.clock(now);
+            state.bucket.give_back(clock, permit);
         }
     }
 }

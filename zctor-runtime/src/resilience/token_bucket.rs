@@ -78,6 +78,12 @@ impl Bucket {
         }
     }
 
+    /// Returns the time until the bucket is full.
+    pub(crate) fn refills_in(&self, now: Instant) -> Duration {
+        self.full
+            .map_or(Duration::ZERO, |full| full.saturating_duration_since(now))
+    }
+
     fn latest(&mut self, now: Instant) -> Instant {
         *self
             .now

@@ -15,6 +15,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Wake, Waker};
 
+use crate::cell::ends::End;
+use crate::cell::holder::Holder;
 use crate::cell::watchers::{Monitor, Scope, Ticket, Watcher};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
@@ -71,15 +73,27 @@ impl<T: 'static> Subscribers<T> {
         slow: Slow,
     ) -> Subscription {
         let number = self.next.fetch_add(1, Relaxed);
+        let to = recipient.downgrade();
+        // An activation that subscribes itself does so again after its next start, so that ends with it.
+        let key = to.actor().filter(|actor| actor.is_on_demand());
+        let is_own = key.as_ref().is_some_and(|actor| actor.is_current());
         let subscriber = Arc::new(Subscriber {
             topic: Arc::downgrade(self),
             number,
-            to: Contained::new(recipient.downgrade()),
+            to: Contained::new(to),
             slow,
             subscribed: AtomicBool::new(true),
             monitor: OnceLock::new(),
+            _key: key.filter(|_| !is_own).map(Holder::new),
         });
-        subscriber.monitor_actor(recipient);
+        subscriber.monitor_actor(
+            recipient,
+            if is_own {
+                Scope::Incarnation
+            } else {
+                Scope::Actor
+            },
+        );
         let weak = Arc::downgrade(&subscriber);
         let mut list = lock(&self.list);
         if subscriber.is_subscribed() {
@@ -110,10 +124,12 @@ pub(crate) struct Subscriber<T: 'static> {
     subscribed: AtomicBool,
     /// The monitor that tells it of its actor's end.
     monitor: OnceLock<Ticket>,
+    /// Keeps an on-demand actor known while it is inactive. Otherwise its idle stop would end the subscription.
+    _key: Option<Holder>,
 }
 
 impl<T: 'static> Subscriber<T> {
-    fn monitor_actor(self: &Arc<Self>, recipient: &Recipient<T>) {
+    fn monitor_actor(self: &Arc<Self>, recipient: &Recipient<T>, scope: Scope) {
         let actor = self.to.actor();
         let is_remote = actor.as_ref().is_some_and(|actor| actor.is_proxy());
         let at_end = Waker::from(Arc::new(UnsubscribeAtEnd {
@@ -122,7 +138,7 @@ impl<T: 'static> Subscriber<T> {
         }));
         let monitor = Monitor {
             watcher: Watcher::Topic(at_end),
-            scope: Scope::Actor,
+            scope,
         };
         let ticket = actor.and_then(|actor| actor.watch(monitor).ok());
         match ticket {
@@ -188,7 +204,7 @@ impl<T: 'static> Subscriber<T> {
 
     fn count_dropped(&self) {
         if let Some(actor) = self.to.actor() {
-            actor.core().count_dropped(None);
+            actor.core().count_end(None, End::Lost);
         }
     }
 }
@@ -242,6 +258,9 @@ pub(crate) trait AnySubscriber: Send + Sync {
 /// Keep the subscription in the subscriber's state. It then ends with that state, and a restarted
 /// actor can subscribe again. A subscription keeps neither the topic nor the subscriber alive,
 /// except for a subscriber on another node.
+///
+/// The subscription of a keyed actor outlasts its idle stops, and a published value starts it again. But a
+/// subscription that the actor makes for itself ends with that activation, even if it is detached.
 ///
 /// Values that are published after the subscription is dropped do not arrive. Queued values still
 /// do, and so may a value that another thread publishes at the same time.

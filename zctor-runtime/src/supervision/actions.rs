@@ -74,9 +74,14 @@ impl Engine {
     ) -> Result<(), ExitReason> {
         let child = self.table.record(key, |child| {
             let actor = Arc::clone(&child.actor);
-            (child.origin.take(), child.spec.name, actor)
+            (
+                child.origin.take(),
+                child.spec.name,
+                actor,
+                child.is_passing,
+            )
         });
-        let (origin, declaration, mut actor) = child.ok_or(ExitReason::Shutdown)?;
+        let (origin, declaration, mut actor, is_passing) = child.ok_or(ExitReason::Shutdown)?;
         let Some(mut origin) = origin else {
             if !actor.has_ended() {
                 return Err(ExitReason::Shutdown);
@@ -121,8 +126,12 @@ impl Engine {
         if actor.has_ended() || !actor.is_settled() {
             actor = self.table.replace(key).ok_or(ExitReason::Shutdown)?;
         }
-        begin(&actor, declaration, settings, state, start)?;
-        self.step = Step::Start { child: key, start };
+        let is_alone = is_passing && self.planner.starts_one_child();
+        begin(&actor, declaration, settings, state, start, is_alone)?;
+        match is_alone {
+            true => self.leave_alone(key, start),
+            false => self.step = Step::Start { child: key, start },
+        }
         Ok(())
     }
 
@@ -167,6 +176,7 @@ impl Engine {
             child.state = ChildState::Stopped;
             (!child.actor.has_ended()).then(|| child.entry(false))
         });
+        self.answer_stopped(child);
         if let Some(entry) = entry.flatten() {
             // A supervisor that ends after this turn would not find a forgotten child.
             self.step = Step::Stop(StopChildren::begin_one(entry, &self.table.system));
@@ -280,6 +290,7 @@ fn begin(
     settings: ChildSettings,
     state: State,
     start: u64,
+    is_alone: bool,
 ) -> Result<(), ExitReason> {
     let crashed = |place, text| {
         let cause = Cause::Error(Failure::msg(text));
@@ -306,7 +317,7 @@ fn begin(
         && !actor.has_ended()
         && actor.is_paused()
     {
-        link.begin(&**actor, start, Some(first));
+        link.begin(&**actor, start, is_alone, Some(first));
         return Ok(());
     }
     let Some(link) = actor.parent_link().filter(|_| actor.claim()) else {
@@ -317,7 +328,7 @@ fn begin(
         // The first name stays.
         let _ = actor.rare().name.set(name);
     }
-    link.begin(&**actor, start, None);
+    link.begin(&**actor, start, is_alone, None);
     if let Err(refusal) = actor.prepare() {
         catch_panic::dispose(first);
         actor.end_unstarted(ExitReason::Shutdown);

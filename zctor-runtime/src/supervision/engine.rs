@@ -57,6 +57,8 @@ pub(crate) struct Engine {
     alarm: Option<Deadline>,
     /// The command that the plan answers.
     pub(crate) command: Option<Command>,
+    /// The children that start alone, each with the number of its start and the command that has added it.
+    pub(super) lone_starts: OrderedMap<Key, (u64, Option<Command>)>,
     /// The child that ended last, or did not start.
     pub(crate) last: Option<Last>,
     /// The end of the supervisor, if the engine ends it.
@@ -73,6 +75,12 @@ pub(crate) enum Step {
 
 pub(crate) enum Input {
     Exited {
+        child: Key,
+        start: u64,
+        last: Last,
+        is_repeated: bool,
+    },
+    LoneStartFailed {
         child: Key,
         start: u64,
         last: Last,
@@ -191,6 +199,7 @@ impl Engine {
             retries: OrderedMap::new(),
             alarm: None,
             command: None,
+            lone_starts: OrderedMap::new(),
             last: None,
             end: None,
             table: Arc::clone(table),
@@ -223,6 +232,10 @@ impl Engine {
                 match queued {
                     Queued::Command(command) => self.inputs.push_back(Input::Command(command)),
                     Queued::Exited(report) => self.take_report(report, supervisor),
+                    Queued::Started { child, start } if self.starts_alone(child, start) => {
+                        self.note_started(child, supervisor, |_| true);
+                    }
+                    Queued::Started { .. } => {}
                 }
             }
             self.take_retries(&mut left, cx);
@@ -278,6 +291,22 @@ impl Engine {
         supervisor: &Core,
         has_started: impl FnOnce(&ChildRecord) -> bool,
     ) -> bool {
+        let has_started = self.note_started(key, supervisor, has_started);
+        if has_started {
+            // The workers of a pool start in the order of their keys.
+            self.table.list_below(key + 1);
+            self.step = Step::Next;
+        }
+        has_started
+    }
+
+    /// Records the start of a child, if it `has_started`. Returns false otherwise.
+    fn note_started(
+        &mut self,
+        key: Key,
+        supervisor: &Core,
+        has_started: impl FnOnce(&ChildRecord) -> bool,
+    ) -> bool {
         let started = self.table.record(key, |child| {
             has_started(child).then(|| {
                 let sets = EventKinds::of_child_start(child.restarts);
@@ -287,10 +316,8 @@ impl Engine {
         let Some((sets, child, actor)) = started.flatten() else {
             return false;
         };
-        // The workers of a pool start in the order of their keys.
-        self.table.list_below(key + 1);
-        self.step = Step::Next;
         supervisor.record(sets, || EventKind::ChildStarted { child, actor });
+        self.answer_started(key);
         true
     }
 
@@ -317,9 +344,17 @@ impl Engine {
         if starting {
             self.last = Some(last);
             self.start_failed(child);
+        } else if !report.started && self.starts_alone(child, start) {
+            self.inputs
+                .push_back(Input::LoneStartFailed { child, start, last });
         } else if self.planner.runs(child, start) {
             // No plan has stopped the child, so its end needs a plan of its own.
-            self.inputs.push_back(Input::Exited { child, start, last });
+            self.inputs.push_back(Input::Exited {
+                child,
+                start,
+                last,
+                is_repeated: report.is_repeated,
+            });
         }
     }
 
@@ -345,10 +380,20 @@ impl Engine {
 
     fn begin_plan(&mut self, input: Input, supervisor: &Core) {
         match input {
-            Input::Exited { child, start, last } => {
+            Input::LoneStartFailed { child, start, last } => {
+                self.lone_start_failed(child, start, last)
+            }
+            Input::Exited {
+                child,
+                start,
+                last,
+                is_repeated,
+            } => {
                 let kind = last.reason.kind();
                 self.last = Some(last);
+                self.planner.is_repeated = is_repeated;
                 self.plan(Event::Exited { child, start, kind });
+                self.planner.is_repeated = false;
                 self.report_kill(supervisor);
             }
             Input::Due { child, token, last } => {
@@ -444,6 +489,8 @@ impl Drop for Engine {
             }
         }
         commands.extend(self.command.take().filter(Command::is_start));
+        let lone_starts = self.lone_starts.take_all().into_iter().rev();
+        commands.extend(lone_starts.filter_map(|(_, (_, command))| command));
         commands.reverse();
         self.table.detach_engine(commands);
         let executor = &self.table.system.executor;

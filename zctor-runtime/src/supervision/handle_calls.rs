@@ -34,6 +34,8 @@ pub(crate) struct Call {
     child_table: Option<Arc<ChildTable>>,
     /// The supervisor that has the command, and the text of the request.
     sent: Option<(Weak<dyn AnyActor>, &'static str)>,
+    /// The child that the command starts.
+    child: Option<Weak<dyn AnyActor>>,
     note: Note,
     supervisor: ActorLabel,
     begin: Option<Begin>,
@@ -49,6 +51,7 @@ impl<P: Protocol> Handle<P> {
         Call {
             child_table: self.cell().child_table().cloned(),
             sent: None,
+            child: None,
             note: Note::default(),
             supervisor: self.label(),
             begin: Some(Box::new(begin)),
@@ -78,6 +81,9 @@ impl Call {
         let child_table = self.child_table.take().ok_or_else(|| self.stopped())?;
         let (request, child) = begin(&child_table, self.supervisor.clone())?;
         self.sent = Some((Weak::clone(&child_table.supervisor), request.text()));
+        if let Request::Start(key) = request {
+            self.child = child_table.record(key, |child| Arc::downgrade(&child.actor));
+        }
         let (sender, receiver) = oneshot::async_channel();
         self.answer = Some(receiver);
         let command = Command {
@@ -118,7 +124,7 @@ impl Call {
                 return Poll::Ready(Err(ChildError::Deadlock { supervisor, cycle }));
             }
             if let Some((supervisor, request)) = &self.sent {
-                let plan = || PlanNode::of(Weak::clone(supervisor));
+                let plan = || PlanNode::of_command(Weak::clone(supervisor), self.child.clone());
                 self.note
                     .pending(cx, &plan, request, Awaited::Command, None);
             }

@@ -13,6 +13,11 @@ pub(crate) enum Event {
     Start,
     /// This child did not start. The rest of the plan is dropped.
     StartFailed(Key),
+    /// A child for which no plan has waited did not start. With `was_added`, that was its first start.
+    LoneStartFailed {
+        child: Key,
+        was_added: bool,
+    },
     /// A child has ended by itself.
     Exited {
         child: Key,

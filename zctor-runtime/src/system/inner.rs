@@ -3,7 +3,6 @@
 #[cfg(feature = "extend")]
 use std::collections::BTreeSet;
 use std::sync::Arc;
-#[cfg(feature = "extend")]
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
@@ -66,6 +65,8 @@ pub(crate) struct SystemInner {
     pub(crate) follows: Arc<crate::trace::follow_logs::FollowLogs>,
     pub(crate) log: Arc<Log>,
     pub(crate) stacks: Stacks,
+    /// The protocols and variants for which an ignored tell was reported.
+    pub(super) ignored_tells: Mutex<Vec<(&'static str, &'static str)>>,
     /// The number of the latest actor. The nodes of a simulation share it.
     pub(crate) spawned: Arc<AtomicU64>,
 }
@@ -79,6 +80,7 @@ impl SystemInner {
     ) -> SystemInner {
         SystemInner {
             name: name.into(),
+            ignored_tells: Mutex::default(),
             events: Arc::new(EventLog::new(Arc::clone(&executor))),
             log: Log::new(name, &executor, quiet),
             services: executor

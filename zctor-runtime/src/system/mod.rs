@@ -407,7 +407,8 @@ impl System {
     ///
     /// # Errors
     /// [`ShutdownError`](crate::ShutdownError), in a [`Failure`](crate::Failure), names the
-    /// actors that had to be killed.
+    /// actors that had to be killed. That includes the children that a supervisor or pool has killed after
+    /// their default timeout of 5 s.
     pub fn shutdown(&self) -> Shutdown {
         Shutdown::new(Arc::clone(&self.inner))
     }

@@ -36,6 +36,9 @@ pub(crate) trait AnyActor: Waiter {
     fn drop_mail(&self);
     /// Closes the mailbox and drops all messages.
     fn drop_all_mail(&self);
+
+    /// Called after the caller of a queued ask has left, so that the actor skips the ask if it holds it back.
+    fn caller_left(&self);
     fn into_any(self: Arc<Self>) -> Arc<dyn Any + Send + Sync>;
 }
 

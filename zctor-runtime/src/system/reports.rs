@@ -12,6 +12,7 @@ use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::util::backports::LazyText;
 use crate::util::catch_panic;
+use crate::util::lock::lock;
 
 impl SystemInner {
     pub(crate) fn report(&self, entry: LogEntry<'_>, text: fmt::Arguments<'_>) {
@@ -53,6 +54,31 @@ impl SystemInner {
             self.report(entry, format_args!("each message of `{name}` {problem}"));
             self.log.flush();
         }
+    }
+
+    /// Reports a lazy tell that was dropped without a poll, once for each variant.
+    pub(crate) fn report_ignored_tell(&self, actor: &ActorLabel, message: &'static str) {
+        let (mut reported, variant) = (lock(&self.ignored_tells), (actor.protocol(), message));
+        if reported.contains(&variant) {
+            return;
+        }
+        reported.push(variant);
+        drop(reported);
+        self.report(
+            LogEntry::warn("ignored_tell").actor(actor),
+            format_args!(
+                "`{message}` was not sent to {actor}, because its `Tell` was dropped unused; await it, or call \
+                 `.or_drop()` to send it only if that needs no wait"
+            ),
+        );
+    }
+
+    /// Reports work that an actor leaves undone because it stops.
+    pub(crate) fn report_cut_short(&self, actor: &ActorLabel, text: fmt::Arguments<'_>) {
+        self.report(
+            LogEntry::warn("stop").actor(actor),
+            format_args!("actor {actor} {text}"),
+        );
     }
 
     /// Reports a child that was killed, or did not start or stop.

@@ -168,6 +168,10 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
 /// Stops the users' actors. Returns false if some have not ended within the limit.
 async fn stop_actors(system: &Arc<SystemInner>) -> bool {
     system.registry.close();
+    let now = system.events.since_start();
+    system
+        .shutdown
+        .begin(now.checked_add(system.shutdown_limit));
     let mut has_own_threads = false;
     #[cfg(feature = "extend")]
     {

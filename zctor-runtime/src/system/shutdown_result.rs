@@ -10,6 +10,9 @@ use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
+/// The time that a parent gives a child to stop, unless the program sets another.
+pub(crate) const DEFAULT_STOP_LIMIT: Duration = Duration::from_secs(5);
+
 /// The progress and the result of a shutdown, which is the same for all callers.
 ///
 /// Callers do not wait for one another, since any of them may be a future that is not polled
@@ -22,12 +25,30 @@ pub(crate) struct ShutdownState(Mutex<Progress>);
 struct Progress {
     /// The actors that did not stop within the limit, by number.
     killed: OrderedMap<u64, Arc<dyn AnyActor>>,
+    /// The children that their parents have killed after the default timeout, with the setting that raises it.
+    overdue: Vec<(ActorLabel, &'static str)>,
+    /// The time since the start of the system at which the shutdown kills the remaining actors.
+    deadline: Option<Duration>,
     result: Option<Result<(), ShutdownError>>,
 }
 
 impl ShutdownState {
     pub(crate) fn result(&self) -> Option<Result<(), ShutdownError>> {
         lock(&self.0).result.clone()
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        lock(&self.0).deadline
+    }
+
+    /// Sets the deadline, unless an earlier caller has done so.
+    pub(crate) fn begin(&self, deadline: Option<Duration>) {
+        let mut progress = lock(&self.0);
+        progress.deadline = progress.deadline.or(deadline);
+    }
+
+    pub(crate) fn add_overdue(&self, child: ActorLabel, setting: &'static str) {
+        lock(&self.0).overdue.push((child, setting));
     }
 
     pub(crate) fn add_killed(&self, actors: &[Arc<dyn AnyActor>]) {
@@ -56,12 +77,20 @@ impl ShutdownState {
                 stuck.push(actor.core().label());
             }
         }
+        let (timed_out, overdue) = (killed.len(), std::mem::take(&mut progress.overdue));
+        let (overdue, settings): (Vec<_>, _) = overdue.into_iter().unzip();
+        killed.extend(overdue);
         let result = match killed.is_empty() {
             true => Ok(()),
             false => Err(ShutdownError {
                 system: system.into(),
-                limit,
+                limit: if timed_out > 0 {
+                    limit
+                } else {
+                    DEFAULT_STOP_LIMIT
+                },
                 killed,
+                settings,
                 stuck,
             }),
         };
@@ -102,11 +131,15 @@ pub struct ShutdownError {
     pub(crate) system: Box<str>,
     pub(crate) limit: Duration,
     pub(crate) killed: Vec<ActorLabel>,
+    /// The setting that would have saved each of the last actors in `killed`, which their parents have killed.
+    settings: Vec<&'static str>,
     pub(crate) stuck: Vec<ActorLabel>,
 }
 
 impl ShutdownError {
-    /// Returns the actors that had not stopped within the timeout, and were killed.
+    /// Returns the actors that were killed: by the shutdown when its timeout expired, or by a parent because they
+    /// had not stopped within the default of 5 s. A kill by `brutal` or by a timeout that you have set for the
+    /// child is only reported.
     #[must_use]
     pub fn killed(&self) -> &[ActorLabel] {
         &self.killed
@@ -123,7 +156,33 @@ impl ShutdownError {
 impl fmt::Display for ShutdownError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the system `{}`", self.system)?;
-        write_overdue(f, self.limit, &self.killed, &self.stuck)
+        let (late, overdue) = self
+            .killed
+            .split_at(self.killed.len() - self.settings.len());
+        match late {
+            [] => f.write_str(" did not shut down gracefully")?,
+            late => write_overdue(f, self.limit, late, &self.stuck)?,
+        }
+        let mut settings = self.settings.clone();
+        settings.sort_unstable();
+        settings.dedup();
+        for setting in settings {
+            let mut separator = format!(
+                "; killed after the default timeout of {DEFAULT_STOP_LIMIT:?}, which {setting} raises:"
+            );
+            for (child, _) in overdue
+                .iter()
+                .zip(&self.settings)
+                .filter(|it| *it.1 == setting)
+            {
+                write!(
+                    f,
+                    "{} {child}",
+                    std::mem::replace(&mut separator, ",".into())
+                )?;
+            }
+        }
+        Ok(())
     }
 }
 

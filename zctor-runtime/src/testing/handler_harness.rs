@@ -90,7 +90,7 @@ impl<P: Protocol> HandlerHarness<P> {
                 sent.push(P::open(envelope));
             }
         }
-        let mut inbox = Inbox::new(&self.handle.cell().mailbox);
+        let mut inbox = Inbox::new(&self.handle.cell().mailbox, &self.handle.cell().taken);
         loop {
             match inbox.next_high().map_or_else(|| inbox.next(), Next::Item) {
                 Next::Item(envelope) => sent.push(P::open(envelope)),

@@ -32,7 +32,7 @@ pub fn ready_with<T>(body: impl FnOnce() -> T) -> Ready<T> {
 /// Tells if a state may implement the hook `ready`, how it is inspected, and which of its handlers
 /// can await. Generated code also gets the unchanged state from it.
 #[derive(Debug)]
-pub struct Holds<S>(bool, Option<Inspect<S>>, Awaiting);
+pub struct Holds<S>(bool, Option<Inspect<S>>, Awaiting, &'static [&'static str]);
 
 /// The handlers that can await, by their names.
 #[derive(Debug, Clone, Copy)]
@@ -56,9 +56,9 @@ pub fn inspect_by_debug<S: fmt::Debug>(state: &S, out: &mut dyn fmt::Write) -> f
 
 impl<S> Holds<S> {
     /// The hook has to be called, and each handler can await.
-    pub const MAYBE: Holds<S> = Holds(true, None, Awaiting::Except(&[]));
+    pub const MAYBE: Holds<S> = Holds(true, None, Awaiting::Except(&[]), &[]);
     /// The state has the default hook, which takes all messages, and no handler can await.
-    pub const NEVER: Holds<S> = Holds(false, None, Awaiting::Only(&[]));
+    pub const NEVER: Holds<S> = Holds(false, None, Awaiting::Only(&[]), &[]);
 
     /// Returns true if the state may postpone messages.
     #[must_use]
@@ -69,13 +69,24 @@ impl<S> Holds<S> {
     /// Sets the function of `#[handlers(inspect)]`.
     #[must_use]
     pub const fn inspect(self, function: Inspect<S>) -> Holds<S> {
-        Holds(self.0, Some(function), self.2)
+        Holds(self.0, Some(function), self.2, self.3)
     }
 
     /// Sets the handlers that can await.
     #[must_use]
     pub const fn awaiting(self, handlers: Awaiting) -> Holds<S> {
-        Holds(self.0, self.1, handlers)
+        Holds(self.0, self.1, handlers, self.3)
+    }
+
+    /// Names the handlers that take `&self` and a `Reply`.
+    #[must_use]
+    pub const fn reading(self, handlers: &'static [&'static str]) -> Holds<S> {
+        Holds(self.0, self.1, self.2, handlers)
+    }
+
+    /// Returns true if [`reading`](Holds::reading) has named this handler.
+    pub(crate) fn only_reads(self, handler: &str) -> bool {
+        self.3.contains(&handler)
     }
 
     /// Returns true if the handler with this name can await.

@@ -33,6 +33,15 @@ impl<P: Protocol> Turn<'_, P> {
         next
     }
 
+    /// Skips the held asks whose callers have left. Called when the mailbox has nothing that is ready.
+    pub(super) fn skip_withdrawn(ctx: &mut Context<P>) {
+        let withdrawn = ctx.cell().mailbox.take_withdrawn(has_left::<P>);
+        if !withdrawn.is_empty() {
+            ctx.count_mail(withdrawn.len() as u64);
+            withdrawn.into_iter().for_each(|ask| ctx.cell().skip(ask));
+        }
+    }
+
     /// A message is about to be handled, which may change what is ready.
     pub(super) fn handling<S>(&mut self)
     where
@@ -42,6 +51,10 @@ impl<P: Protocol> Turn<'_, P> {
             self.refusals.forget();
         }
     }
+}
+
+fn has_left<P: Protocol>(envelope: &P::Envelope) -> bool {
+    P::caller_waits(envelope) == Some(false)
 }
 
 /// A lane of the mailbox, as `offer` sees it.
@@ -69,7 +82,8 @@ impl<P: Protocol> Source<P::Kind, P::Envelope> for Mail<'_, '_, P> {
         self.left -= 1;
         self.inbox.fetch(self.lane).and_then(|envelope| {
             let kind = P::kind(&envelope);
-            self.inbox.hold(self.lane, kind.index(), envelope);
+            self.inbox
+                .hold(self.lane, kind.index(), envelope, has_left::<P>);
             Next::Item(kind)
         })
     }

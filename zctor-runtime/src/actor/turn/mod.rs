@@ -20,6 +20,7 @@ use std::task::{Poll, ready};
 use crate::actor::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::cell::start::Start;
 use crate::cell::{Cell, Core};
 use crate::executor::{budget, message_hooks};
 use crate::mailbox::receiver::Inbox;
@@ -76,7 +77,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
     #[inline]
     pub(super) fn new<S: Behavior<P>>(cell: &'a Arc<Cell<P>>) -> Turn<'a, P> {
         Turn {
-            inbox: Inbox::new(&cell.mailbox),
+            inbox: Inbox::new(&cell.mailbox, &cell.taken),
             meter: cell.meter.as_deref(),
             refusals: Refusals::new(),
             batches: if const { collects::<P, S>() } {
@@ -97,6 +98,36 @@ impl<'a, P: Protocol> Turn<'a, P> {
     /// and has handled everything. Pending when the task is to wait until it is woken.
     #[inline]
     pub(super) fn next<S>(
+        &mut self,
+        state: &mut S,
+        ctx: &mut Context<P>,
+        message: &mut Option<P::Envelope>,
+    ) -> Poll<Option<Batched<P>>>
+    where
+        S: Behavior<P>,
+    {
+        if const { !used_options(P::VARIANTS).start } {
+            return self.take(state, ctx, message);
+        }
+        loop {
+            let batch = ready!(self.take(state, ctx, message));
+            let Some(envelope) = message.take() else {
+                return Poll::Ready(batch);
+            };
+            let start = Start::Alone {
+                only_reads: S::only_reads(P::kind(&envelope)),
+                is_queued: self.from != Origin::Local && !const { collects::<P, S>() },
+            };
+            *message = ctx.cell().start(envelope, start);
+            if message.is_some() {
+                return Poll::Ready(None);
+            }
+        }
+    }
+
+    /// Like [`next`](Turn::next), before the guards of a message are asked.
+    #[inline]
+    fn take<S>(
         &mut self,
         state: &mut S,
         ctx: &mut Context<P>,

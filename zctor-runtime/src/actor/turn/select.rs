@@ -8,6 +8,8 @@ use super::{TURN, Turn, ask, collects, must_end, takes_mail_in_order};
 use crate::actor::batching::Origin;
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::local_events::Signals;
+use crate::cell::Cell;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::fill;
 use crate::mailbox::receiver::Next;
@@ -81,6 +83,7 @@ impl<P: Protocol> Turn<'_, P> {
                     }
                     return self.yield_now(ctx);
                 }
+                Next::Nothing if const { S::HOLDS } => Self::skip_withdrawn(ctx),
                 Next::Nothing => {}
             }
             if ctx.has_own() && fill(message, self.own(state, ctx, true)) {
@@ -132,9 +135,25 @@ impl<P: Protocol> Turn<'_, P> {
         } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
             state.poll_stalled(ctx.cell())
         } else {
-            fill(message, self.own(state, ctx, true));
-            Poll::Ready(())
+            let may_wait =
+                ctx.has_own() && Self::is_awaited::<S>(ctx.cell()) && ctx.may_wait_for_work();
+            // An open batch is handed over first.
+            match !fill(message, self.own(state, ctx, true))
+                && may_wait
+                && !self.collecting
+                && ctx.has_futures()
+            {
+                true => Poll::Pending,
+                false => Poll::Ready(()),
+            }
         }
+    }
+
+    /// Returns true if a caller waits for a deferred reply, or for an ask that `ready` holds back. Background
+    /// work may answer the one, and release the other.
+    fn is_awaited<S: Behavior<P>>(cell: &Cell<P>) -> bool {
+        let waits = |ask: &P::Envelope| P::caller_waits(ask) == Some(true);
+        cell.open_replies() > 0 || const { S::HOLDS && !S::RELAYS } && cell.mailbox.holds_any(waits)
     }
 
     /// Returns the next message that does not come from the mailbox. `no_mail`: the mailbox has none
@@ -158,8 +177,11 @@ impl<P: Protocol> Turn<'_, P> {
     where
         S: Behavior<P>,
     {
-        // What comes after a stop is refused, also from outside.
-        let outside = !ctx.cell().mailbox.is_closed();
+        let outside = match ctx.cell().mailbox.is_closed() {
+            false => Signals::All,
+            true if Self::is_awaited::<S>(ctx.cell()) => Signals::OfFutures,
+            true => Signals::None,
+        };
         let envelope = if S::HOLDS {
             let cell = Arc::clone(ctx.cell());
             let refusals = &mut self.refusals;

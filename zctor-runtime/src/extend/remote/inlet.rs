@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::cell::route::{Caller, Command};
 use crate::extend::envelope::Envelope;
 use crate::mailbox::batch_settings::BatchPlan;
@@ -52,7 +53,7 @@ impl<P: Protocol> Inlet<P> {
         let Err(refused) = self.0.send_remote_now(refused, &mut slot, caller) else {
             return Ok(());
         };
-        self.0.count_returned();
+        self.0.count_end(None, End::Returned);
         let why = Unanswered::refused(refused, &self.0);
         refuse::<P>(slot, &why);
         Err(why)

@@ -11,7 +11,7 @@ impl<E> AskError<E> {
     #[cold]
     pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
         let reason = match refused {
-            Refused::Closed => actor.end_reason(),
+            Refused::Closed => actor.refused_as_stopped(),
             _ => None,
         };
         let actor = actor.label();
@@ -52,6 +52,12 @@ impl<E> AskError<E> {
         match fault {
             Fault::Stopped => AskError::refused(Refused::Closed, actor, message).handled(false),
             Fault::Full => AskError::refused(Refused::Full, actor, message),
+            // The guard of the ask adds the time.
+            Fault::CircuitOpen => AskError::CircuitOpen {
+                actor: actor.label(),
+                message,
+                retry_after: None,
+            },
             // By a panic outside of actors.
             Fault::Crashed => AskError::Crashed {
                 crash: None,

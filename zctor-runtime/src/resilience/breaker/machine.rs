@@ -17,7 +17,7 @@
 //! it. Its own outcome still counts, however late: otherwise calls that always take longer than the
 //! recovery time would never close the breaker.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::resilience::breaker::settings::{BreakerSettings, Window};
 use crate::resilience::breaker::state::{BreakerMetrics, CircuitChange, CircuitOpen, CircuitState};
@@ -28,8 +28,10 @@ use crate::resilience::breaker::window::{CallWindow, Tally};
 pub(crate) enum Outcome {
     Success,
     Failure,
-    /// Neither: the call was cancelled, or its error says nothing of the called service.
+    /// Neither: its error says nothing of the called service.
     Ignored,
+    /// The caller has left. That is ignored too, unless the call is slow by now.
+    Abandoned,
 }
 
 /// A call that was let through.
@@ -38,6 +40,8 @@ pub(crate) enum Outcome {
 pub(crate) struct Admitted {
     term: u64,
     began: Instant,
+    /// It was counted as ignored when its caller left.
+    is_abandoned: bool,
 }
 
 #[derive(Debug)]
@@ -49,6 +53,10 @@ pub(crate) struct BreakerMachine {
     counts: BreakerMetrics,
     /// The change of the last step, until the listeners are told.
     changed: Option<CircuitChange>,
+    /// The last [run](Self::settle_shared) that had a good outcome, and the last that had a bad one.
+    last_runs: [Option<u64>; 2],
+    /// The time of the last failed or slow call that still counts.
+    failed_at: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -79,6 +87,8 @@ impl BreakerMachine {
             term: 0,
             counts: BreakerMetrics::NONE,
             changed: None,
+            last_runs: [None; 2],
+            failed_at: None,
         }
     }
 
@@ -91,22 +101,18 @@ impl BreakerMachine {
                 succeeded: 0,
             });
         }
-        let settings = &self.settings;
-        if let State::HalfOpen { trying, succeeded } = &mut self.state {
-            // The successes are fewer than those that close it.
-            let places = settings.trials.min(settings.successes - *succeeded) as usize;
-            if trying.len() >= places {
-                trying.retain(|began| now.saturating_duration_since(*began) < settings.recovery);
-            }
-            if trying.len() >= places {
-                self.counts.rejected += 1;
-                return Err(CircuitOpen { retry_after: None });
-            }
+        if !self.would_admit(now) {
+            self.counts.rejected += 1;
+            return Err(CircuitOpen { retry_after: None });
+        }
+        if let State::HalfOpen { trying, .. } = &mut self.state {
+            trying.retain(|began| now.saturating_duration_since(*began) < self.settings.recovery);
             trying.push(now);
         }
         Ok(Admitted {
             term: self.term,
             began: now,
+            is_abandoned: false,
         })
     }
 
@@ -123,21 +129,128 @@ impl BreakerMachine {
         }
     }
 
-    /// Counts the outcome of a call that was let through.
-    pub(crate) fn settle(&mut self, call: Admitted, outcome: Outcome, now: Instant) {
-        let took = now.saturating_duration_since(call.began);
-        let slow =
-            outcome != Outcome::Ignored && self.settings.slow.is_some_and(|limit| took >= limit);
+    /// Confirms a call that has waited since it was let through. If the state has changed meanwhile, the
+    /// call needs a new admission.
+    pub(crate) fn confirm(
+        &mut self,
+        call: Admitted,
+        now: Instant,
+    ) -> Result<Admitted, CircuitOpen> {
+        match call.term == self.term {
+            true => Ok(call),
+            false => self.admit(now),
+        }
+    }
+
+    /// Counts a running call as ignored, and frees its trial slot, because its caller has left. Its outcome can
+    /// still change the state, so [`settle`](Self::settle) the returned call.
+    pub(crate) fn abandon(&mut self, mut call: Admitted) -> Admitted {
+        self.count(call, Outcome::Abandoned);
+        call.is_abandoned = true;
+        call
+    }
+
+    /// Counts a call once, and frees its trial slot.
+    fn count(&mut self, call: Admitted, outcome: Outcome) {
+        if call.is_abandoned {
+            return;
+        }
         match outcome {
             Outcome::Success => self.counts.succeeded += 1,
             Outcome::Failure => self.counts.failed += 1,
-            Outcome::Ignored => self.counts.ignored += 1,
+            Outcome::Ignored | Outcome::Abandoned => self.counts.ignored += 1,
         }
+        // A trial that took too long has lost its slot to another call.
+        if let State::HalfOpen { trying, .. } = &mut self.state
+            && call.term == self.term
+            && let Some(slot) = trying.iter().position(|began| *began == call.began)
+        {
+            trying.swap_remove(slot);
+        }
+    }
+
+    /// Returns true if [`admit`](Self::admit) would let a call through.
+    pub(crate) fn would_admit(&self, now: Instant) -> bool {
+        match &self.state {
+            State::Closed(_) => true,
+            State::Open(until) => until.is_some_and(|until| until <= now),
+            State::HalfOpen { trying, succeeded } => {
+                let is_recent = |began: &&Instant| {
+                    now.saturating_duration_since(**began) < self.settings.recovery
+                };
+                trying.iter().filter(is_recent).count() < self.trial_slots(*succeeded)
+            }
+        }
+    }
+
+    fn trial_slots(&self, succeeded: u32) -> usize {
+        // The successes are fewer than those that close it.
+        self.settings
+            .trials
+            .min(self.settings.successes - succeeded) as usize
+    }
+
+    /// Returns the time from which a call is slow.
+    pub(crate) fn slow_at(&self, call: Admitted) -> Option<Instant> {
+        call.began.checked_add(self.settings.slow?)
+    }
+
+    /// Returns how much longer this breaker must be kept, because a new one would act differently. Failures
+    /// are kept for the recovery time or the window, and an open state for a recovery time beyond its end.
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
+    pub(crate) fn matters_for(&self, now: Instant) -> Duration {
+        let recovery = self.settings.recovery;
+        let (since, lasts) = match (&self.state, self.settings.window) {
+            (State::Open(until), _) => (Some(until.unwrap_or(now)), recovery),
+            (State::HalfOpen { .. }, _) => (self.failed_at, recovery.saturating_mul(2)),
+            (State::Closed(_), Some(Window::Time(window))) => (self.failed_at, window),
+            (State::Closed(_), _) => (self.failed_at, recovery),
+        };
+        let Some(since) = since else {
+            return Duration::ZERO;
+        };
+        let lasts = lasts.saturating_add(since.saturating_duration_since(now));
+        lasts.saturating_sub(now.saturating_duration_since(since))
+    }
+
+    /// Like [`settle`](Self::settle), for a call that may share one `run` of the guarded work with others,
+    /// as the asks of a batch do. A run counts as one good call at most, and as one bad call at most.
+    pub(crate) fn settle_shared(
+        &mut self,
+        call: Admitted,
+        mut outcome: Outcome,
+        run: Option<u64>,
+        now: Instant,
+    ) {
+        let is_bad = outcome == Outcome::Failure || self.is_slow(call, outcome, now);
+        if run.is_some()
+            && (is_bad || outcome == Outcome::Success)
+            && std::mem::replace(&mut self.last_runs[usize::from(is_bad)], run) == run
+        {
+            outcome = Outcome::Ignored;
+        }
+        self.settle(call, outcome, now);
+    }
+
+    fn is_slow(&self, call: Admitted, outcome: Outcome, now: Instant) -> bool {
+        outcome != Outcome::Ignored && self.slow_at(call).is_some_and(|at| now >= at)
+    }
+
+    /// Counts the outcome of a call that was let through.
+    pub(crate) fn settle(&mut self, call: Admitted, mut outcome: Outcome, now: Instant) {
+        let slow = self.is_slow(call, outcome, now);
+        self.count(call, outcome);
         self.counts.slow += u64::from(slow);
         if call.term != self.term {
             return;
         }
+        if outcome == Outcome::Abandoned && !slow {
+            outcome = Outcome::Ignored;
+        }
         let failed = outcome == Outcome::Failure;
+        if failed || slow {
+            self.failed_at = Some(now);
+        }
         match &mut self.state {
             State::Closed(_) if outcome == Outcome::Ignored => {}
             State::Closed(Closed::Row(row)) => {
@@ -153,22 +266,16 @@ impl BreakerMachine {
                     self.open(now);
                 }
             }
-            State::HalfOpen { trying, succeeded } => {
-                // A trial that took too long has lost its place to another call.
-                if let Some(place) = trying.iter().position(|began| *began == call.began) {
-                    trying.swap_remove(place);
-                }
-                match outcome {
-                    Outcome::Ignored => {}
-                    _ if failed || slow => self.open(now),
-                    _ => {
-                        *succeeded += 1;
-                        if *succeeded >= self.settings.successes {
-                            self.enter(closed(&self.settings));
-                        }
+            State::HalfOpen { succeeded, .. } => match outcome {
+                Outcome::Ignored => {}
+                _ if failed || slow => self.open(now),
+                _ => {
+                    *succeeded += 1;
+                    if *succeeded >= self.settings.successes {
+                        self.enter(closed(&self.settings));
                     }
                 }
-            }
+            },
             // No call is let through in this term.
             State::Open(_) => {}
         }
@@ -194,6 +301,7 @@ impl BreakerMachine {
         self.state = state;
         self.term += 1;
         let to = self.state();
+        self.failed_at = self.failed_at.filter(|_| to != CircuitState::Closed);
         if from != to {
             self.counts.opened += u64::from(to == CircuitState::Open);
             self.changed = Some(CircuitChange { from, to });

@@ -36,7 +36,8 @@ use crate::util::lock::lock;
 ///   next call. Its outcome still counts when it finishes.
 ///
 /// The outcome of a call counts only for the state in which the call was let through. A cancelled
-/// call counts neither as a success nor as a failure, and frees its trial slot.
+/// call counts neither as a success nor as a failure, and frees its trial slot. But if it has lasted for
+/// the time of [`slow`](BreakerSettings::slow), it counts as slow.
 ///
 /// # Comparison with other libraries
 ///
@@ -163,7 +164,7 @@ impl CircuitBreaker {
     ///
     /// # Cancel safety
     /// If the future is dropped before it completes, the call counts neither as a success nor as a
-    /// failure.
+    /// failure. It counts as slow if it has lasted that long.
     pub async fn call_async<T, E>(
         &self,
         call: impl Future<Output = Result<T, E>>,
@@ -237,7 +238,8 @@ impl CircuitBreaker {
         self.step(BreakerMachine::refuse_if_open)
     }
 
-    fn step<T>(&self, step: impl FnOnce(&mut BreakerMachine, Instant) -> T) -> T {
+    /// Runs one step of the machine at the current time, and reports a change of its state.
+    pub(crate) fn step<T>(&self, step: impl FnOnce(&mut BreakerMachine, Instant) -> T) -> T {
         let now = (self.0.clock)();
         let mut state = lock(&self.0.state);
         let result = step(&mut state.machine, now);
@@ -274,8 +276,8 @@ impl CircuitBreaker {
 /// A call that a circuit breaker has let through: see
 /// [`CircuitBreaker::begin`].
 ///
-/// If it is dropped without an outcome, the call counts neither as a success nor as a failure. If it
-/// is dropped by a panic, the call counts as a failure.
+/// If it is dropped without an outcome, the call counts neither as a success nor as a failure, but as slow
+/// if it has lasted that long. If it is dropped by a panic, the call counts as a failure.
 #[derive(Debug)]
 #[must_use = "it is to be told what the call came to"]
 pub struct GuardedCall {
@@ -301,7 +303,7 @@ impl GuardedCall {
         self.end(Outcome::Ignored);
     }
 
-    pub(crate) fn end(mut self, outcome: Outcome) {
+    fn end(mut self, outcome: Outcome) {
         self.settle(outcome);
     }
 
@@ -326,7 +328,7 @@ impl Drop for GuardedCall {
         self.settle(if std::thread::panicking() {
             Outcome::Failure
         } else {
-            Outcome::Ignored
+            Outcome::Abandoned
         });
     }
 }

@@ -1,6 +1,7 @@
 //! The handle of a pool.
 
 pub(crate) mod builder;
+mod choices;
 pub(crate) mod resize;
 pub(crate) mod routing;
 pub(crate) mod selection;
@@ -66,9 +67,11 @@ use crate::routing::pool::selection::PoolWorkers;
 ///
 /// # Unavailable workers
 ///
-/// The pool skips a worker that has exited permanently, or that was stopped and is waiting for its
-/// restart, and spreads that worker's share over the others. (But [`by_key`](ActorPool::by_key)
-/// still chooses a restarting worker, because the key belongs to it.) If no worker accepts
+/// The pool skips a worker that has exited permanently, waits for its restart, or has an open circuit
+/// breaker, and spreads that worker's share over the others. A worker that is starting is not skipped, nor
+/// is one whose breaker admits a trial call. [`by_key`](ActorPool::by_key) skips only a worker that has
+/// exited, because the key belongs to its worker. If no worker can serve, you get one that will queue the
+/// message or fail fast. If no worker accepts
 /// messages, because the pool has exited, you get the handle of a dead worker, whose methods return
 /// the usual error. A worker can also exit between the choice and the send, so any worker can
 /// return that error. [`tell`](ActorPool::tell) then tries the other workers.

@@ -37,9 +37,8 @@ impl<P: Spawn> ActorPool<P> {
     /// with the same number take turns.
     ///
     /// This method reads the counts of all workers, so use it if your messages take much longer
-    /// than that, and vary in duration. Otherwise round robin is as good. The counts are
-    /// approximate, as with [`queued`](crate::Handle::queued): messages that a worker has fetched
-    /// together (at most 128 in a lock-free mailbox) all count until it has handled the last one.
+    /// than that, and vary in duration. Otherwise round robin is as good. An ask counts from the
+    /// choice of its worker, even if it is sent later, so the asks of a `join_all` are spread too.
     ///
     /// ```
     /// # use zctor::prelude::*;

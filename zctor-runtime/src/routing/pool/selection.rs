@@ -2,6 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::AtomicUsize;
+
 use std::sync::{Arc, PoisonError, RwLock};
 
 use crate::cell::Cell;
@@ -9,6 +10,8 @@ use crate::children::table::{ChildTable, Listing};
 use crate::children::turns::drop_in_turns;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
+use crate::protocol::variant::used_options;
+use crate::routing::pool::choices;
 
 /// A copy of the worker list in the supervisor's table of children, shared by all handles of the
 /// pool. It is updated after a change, so a choice usually reads only this.
@@ -91,47 +94,71 @@ fn is_open<P: Protocol>(worker: &Handle<P>) -> bool {
     !worker.cell().mailbox.is_closed()
 }
 
-/// Returns the worker whose turn it is. The turns of workers that take no messages are shared by
-/// the others.
+/// Returns true if a worker can serve a message now: it takes messages, does not wait for its restart, and has
+/// no breaker that would refuse a call. A worker that is starting can serve in a moment.
+fn can_serve<P: Protocol>(worker: &Handle<P>) -> bool {
+    let admits = || !const { used_options(P::VARIANTS).breaker } || worker.cell().breakers_admit();
+    is_open(worker) && !worker.cell().is_paused() && admits()
+}
+
+/// Returns the worker whose turn it is. The turns of workers that cannot serve are shared by the others.
 pub(crate) fn in_turn<P: Protocol>(workers: &[Handle<P>], turn: usize) -> Option<&Handle<P>> {
     let place = turn.checked_rem(workers.len())?;
     let round = turn / workers.len();
-    open_at(workers, place, |open| round % open)
+    serving_at(workers, place, |open| round % open)
 }
 
-/// Returns a random worker. Those that take messages have the same probability.
+/// Returns a random worker. Those that can serve have the same probability.
 pub(crate) fn at_random<P: Protocol>(workers: &[Handle<P>], random: u64) -> Option<&Handle<P>> {
     let (place, rest) = draw(random, workers.len());
-    open_at(workers, place, |open| draw(rest, open).0)
+    serving_at(workers, place, |open| draw(rest, open).0)
 }
 
-/// Returns the worker at `place`. If it takes no messages, returns another that does: `other` gets
-/// their number, and returns the place among them. If no worker takes messages, returns the one at
-/// `place`, whose methods return the error.
-fn open_at<P: Protocol>(
+/// Returns the worker at `place`, or another one if it cannot serve. If none can, a worker that takes messages
+/// is next best. Otherwise the methods of the worker at `place` return the error.
+fn serving_at<P: Protocol>(
     workers: &[Handle<P>],
     place: usize,
-    other: impl FnOnce(usize) -> usize,
+    other: impl Fn(usize) -> usize,
 ) -> Option<&Handle<P>> {
-    let own = workers.get(place)?;
-    if is_open(own) {
-        return Some(own);
-    }
-    let open = || workers.iter().filter(|worker| is_open(worker));
-    let chosen = match open().count() {
-        0 => None,
-        count => open().nth(other(count)),
-    };
-    // One of them may have stopped since they were counted.
-    Some(chosen.or_else(|| open().next()).unwrap_or(own))
+    let serving = fit_at(workers, place, can_serve, &other);
+    serving
+        .or_else(|| fit_at(workers, place, is_open, &other))
+        .or(workers.get(place))
 }
 
-/// Returns the worker with the fewest messages, including the one that it handles. Of several, it
-/// is the first from `place` on.
+/// Returns the worker at `place` if it `fits`, and else another that does: `other` gets their number, and
+/// returns the place among them.
+fn fit_at<P: Protocol>(
+    workers: &[Handle<P>],
+    place: usize,
+    fits: impl Fn(&Handle<P>) -> bool,
+    other: impl FnOnce(usize) -> usize,
+) -> Option<&Handle<P>> {
+    if let Some(own) = workers.get(place).filter(|own| fits(own)) {
+        return Some(own);
+    }
+    let fitting = || workers.iter().filter(|worker| fits(worker));
+    let count = Some(fitting().count()).filter(|count| *count > 0)?;
+    // One of them may have stopped since they were counted.
+    fitting().nth(other(count)).or_else(|| fitting().next())
+}
+
+/// Returns the worker with the fewest messages, including the one that it handles and those for which it was
+/// chosen. Of several, it is the first from `place` on.
 pub(crate) fn least_loaded<P: Protocol>(workers: &[Handle<P>], place: usize) -> Option<&Handle<P>> {
     let place = place.checked_rem(workers.len())?;
     let in_turn = workers[place..].iter().chain(&workers[..place]);
-    in_turn.min_by_key(|worker| (!is_open(worker), worker.cell().mailbox.load()))
+    let least = in_turn.min_by_key(|worker| {
+        let cell = worker.cell();
+        (
+            !is_open(worker),
+            !can_serve(worker),
+            cell.load() + choices::unsent(&**cell) as usize,
+        )
+    })?;
+    choices::note(&**least.cell());
+    Some(least)
 }
 
 /// Returns the worker of a key. If it has ended for good, another worker replaces it, always the
@@ -142,7 +169,10 @@ pub(crate) fn of_key<P: Protocol>(workers: &[Handle<P>], key: u64) -> Option<&Ha
     match is_open(own) || own.is_alive() {
         true => Some(own),
         // Other bits of the key choose it, as these have chosen the place.
-        false => open_at(workers, place, |open| bucket(key.rotate_left(32), open)),
+        false => fit_at(workers, place, is_open, |open| {
+            bucket(key.rotate_left(32), open)
+        })
+        .or(Some(own)),
     }
 }
 

@@ -45,6 +45,8 @@ pub(crate) struct Planner {
     /// The number of retries that there have been.
     tokens: u64,
     down: bool,
+    /// True while the next exit only repeats a crash that was charged, so that its restart is free.
+    pub(crate) is_repeated: bool,
     /// The time of the last event.
     pub(crate) now: Duration,
     /// The rest of the plan.
@@ -101,6 +103,7 @@ impl Planner {
             starts: Vec::new(),
             tokens: 0,
             down: false,
+            is_repeated: false,
             now: Duration::ZERO,
             parts: VecDeque::new(),
             piece_steps: TURN,
@@ -143,6 +146,15 @@ impl Planner {
                 self.push(Action::Up);
             }
             Event::StartFailed(child) => self.start_failed(child),
+            Event::LoneStartFailed { child, was_added } => {
+                self.purpose = if was_added {
+                    Purpose::Add { to: child + 1 }
+                } else {
+                    Purpose::Restarts
+                };
+                self.starts.clear();
+                self.start_failed(child);
+            }
             Event::Exited { child, start, kind } => self.exited(child, start, kind),
             Event::Due { child, token } => self.due(child, token),
             Event::Add { child, rules } => self.command_add(child..child + 1, rules),
@@ -205,7 +217,7 @@ impl Planner {
 
     /// Restarts a child that has ended, with its group: at once, or after a delay.
     fn restart(&mut self, key: Key) {
-        if !self.charge(key) {
+        if !self.is_repeated && !self.charge(key) {
             return self.give_up(key);
         }
         self.stop_group(key);
@@ -339,6 +351,16 @@ impl Planner {
         }
         if let Some(budgets) = &mut self.worker_budgets {
             budgets.remove(&key);
+        }
+    }
+
+    /// Returns true if the current plan starts one child that no other is ordered after: a new one, or one that
+    /// is restarted without a group.
+    pub(crate) fn starts_one_child(&self) -> bool {
+        match self.purpose {
+            Purpose::Add { .. } => true,
+            Purpose::Restarts => self.rules.strategy == Strategy::OneForOne,
+            Purpose::First | Purpose::Command => false,
         }
     }
 

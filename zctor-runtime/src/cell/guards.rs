@@ -13,20 +13,17 @@ use crate::resilience::breaker::state::CircuitState;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::registry::AnyActor;
 
-/// One for each variant.
-pub(crate) type Flow = Vec<Row>;
-
 #[derive(Default)]
-pub(crate) struct Row {
+pub(crate) struct Guards {
     breaker: OnceLock<CircuitBreaker>,
     limiter: OnceLock<RateLimiter>,
 }
 
 impl Core {
-    fn row(&self, kind: usize) -> Option<(&Row, &'static Variant)> {
+    fn row(&self, kind: usize) -> Option<(&Guards, &'static Variant)> {
         let variants = self.profile.variants;
-        let make = || variants.iter().map(|_| Row::default()).collect();
-        let rows = self.rare().flow.get_or_init(make);
+        let make = || variants.iter().map(|_| Guards::default()).collect();
+        let rows = self.flow().guards.get_or_init(make);
         Some((rows.get(kind)?, variants.get(kind)?))
     }
 
@@ -49,13 +46,36 @@ impl Core {
         }))
     }
 
+    /// Returns the guards of each variant, or none if no guard was used.
+    fn used_guards(&self) -> &[Guards] {
+        let guards = self.flow_if_any().and_then(|flow| flow.guards.get());
+        guards.map_or(&[], |guards| guards)
+    }
+
+    /// Returns true if each breaker would let a call through now.
+    pub(crate) fn breakers_admit(&self) -> bool {
+        let mut breakers = self.used_guards().iter().filter_map(|it| it.breaker.get());
+        breakers.all(|breaker| breaker.step(|machine, now| machine.would_admit(now)))
+    }
+
+    /// Returns how much longer a guard is in a state that a new one would not have.
+    #[cfg(feature = "extend")]
+    pub(crate) fn guards_matter_for(&self) -> std::time::Duration {
+        let times = self.used_guards().iter().flat_map(|guards| {
+            let breaker = guards.breaker.get();
+            let breaker = breaker.map(|it| it.step(|machine, now| machine.matters_for(now)));
+            [breaker, guards.limiter.get().map(RateLimiter::refills_in)]
+        });
+        times.flatten().max().unwrap_or_default()
+    }
+
     /// Returns the states of all breakers without making one: an unused breaker is closed.
     pub(crate) fn breaker_states(&self) -> Vec<(&'static str, CircuitState)> {
-        let rows = self.rare.get().and_then(|rare| rare.flow.get());
+        let rows = self.used_guards();
         let mut states = Vec::new();
         for (index, variant) in self.profile.variants.iter().enumerate() {
             if variant.breaker().is_some() {
-                let breaker = rows.and_then(|rows| rows.get(index)?.breaker.get());
+                let breaker = rows.get(index).and_then(|row| row.breaker.get());
                 let state = breaker.map_or(CircuitState::Closed, CircuitBreaker::state_for_call);
                 states.push((variant.name(), state));
             }
@@ -77,10 +97,11 @@ impl Core {
 
     /// Wakes all senders that wait for permits: they find the mailbox closed.
     pub(crate) fn end_limits(&self) {
-        let Some(rows) = self.rare.get().and_then(|rare| rare.flow.get()) else {
-            return;
-        };
-        for limiter in rows.iter().filter_map(|row| row.limiter.get()) {
+        for limiter in self
+            .used_guards()
+            .iter()
+            .filter_map(|row| row.limiter.get())
+        {
             limiter.end();
         }
     }

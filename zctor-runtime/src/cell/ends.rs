@@ -1,0 +1,106 @@
+//! The ends of messages. [`Core::count_end`] writes each to the actor's `Stats`, the metrics and the event
+//! log, so that these agree.
+//!
+//! A message is counted as *handled* when its turn comes (`current_activity.rs`), so `Failed` and `Skipped`
+//! are parts of that count. A message with another end has had no turn. What the caller has seen is counted
+//! separately, in `failures.rs`.
+
+use std::sync::atomic::Ordering::Relaxed;
+
+use crate::cell::core::Core;
+use crate::lifecycle::event::{DropReason, EventKind};
+use crate::lifecycle::event_kinds::EventKinds;
+use crate::metrics::actor::ActorMeter;
+use crate::protocol::Fault;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum End {
+    /// The handler has crashed, or the reply is the declared error.
+    Failed,
+    /// The caller of an ask had left when its turn came.
+    Skipped,
+    /// The sender has got an error in place of a handler's work.
+    Returned,
+    /// The mailbox was full, and its policy drops messages.
+    Overflowed,
+    /// The actor has exited.
+    Outlived,
+    /// A newer message with `#[latest]` has taken its place.
+    Replaced,
+    /// It is an item of a stream that the actor reads no further, which is no loss for the metrics.
+    Unwanted,
+    /// It has not reached the mailbox, and its sender does not learn that.
+    Lost,
+}
+
+impl End {
+    /// Returns the end of a message that the runtime has refused with `fault`.
+    pub(crate) fn of(fault: Fault) -> End {
+        match fault {
+            Fault::Full => End::Overflowed,
+            Fault::Stopped | Fault::Crashed => End::Outlived,
+            Fault::CircuitOpen => End::Returned,
+        }
+    }
+}
+
+impl Core {
+    /// Counts the end of a message. Without a name it is a value that was to become a message.
+    pub(crate) fn count_end(&self, message: Option<&'static str>, end: End) {
+        let tally = &self.rare().tally;
+        let count = match end {
+            End::Failed => &tally.failed,
+            End::Skipped => &tally.skipped,
+            End::Returned => &tally.returned,
+            _ => &tally.dropped,
+        };
+        count.fetch_add(1, Relaxed);
+        self.measure(|meter| self.measure_end(meter, message, end));
+
+        let reason = match end {
+            End::Failed | End::Returned | End::Lost => return,
+            End::Skipped => None,
+            End::Overflowed => Some(DropReason::Overflow),
+            End::Outlived | End::Unwanted => Some(DropReason::Ended),
+            End::Replaced => Some(DropReason::Replaced),
+        };
+        let (message, count) = (message.unwrap_or("?"), 1);
+        self.record(EventKinds::DROPS, || match reason {
+            Some(reason) => EventKind::Dropped {
+                message,
+                reason,
+                count,
+            },
+            None => EventKind::Skipped { message, count },
+        });
+    }
+
+    fn measure_end(&self, meter: &ActorMeter, message: Option<&str>, end: End) {
+        let variant = || {
+            self.variants()
+                .iter()
+                .position(|it| Some(it.name()) == message)
+        };
+        let outcomes = || meter.protocol().outcomes(message);
+        match end {
+            End::Failed => variant().into_iter().for_each(|it| meter.failed(it)),
+            End::Skipped => _ = outcomes().skipped.fetch_add(1, Relaxed),
+            End::Returned => meter.returned(),
+            End::Overflowed => {
+                meter.dropped(message);
+                outcomes().overflowed.fetch_add(1, Relaxed);
+            }
+            End::Outlived | End::Lost => meter.dropped(message),
+            End::Replaced => variant().into_iter().for_each(|it| meter.replaced(it)),
+            End::Unwanted => {}
+        }
+    }
+
+    /// Counts a returned message as dropped instead: its sender ignores the error. In the metrics
+    /// it stays returned, as it was never accepted.
+    pub(crate) fn count_returned_as_dropped(&self) {
+        let tally = &self.rare().tally;
+        tally.dropped.fetch_add(1, Relaxed);
+        tally.returned.fetch_sub(1, Relaxed);
+    }
+}

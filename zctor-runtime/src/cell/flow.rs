@@ -1,0 +1,96 @@
+//! [`Flow`]: what an actor knows of messages that are outside its mailbox, because they wait elsewhere or
+//! are still being answered. It is made when an actor first needs it.
+
+use std::sync::atomic::{AtomicU32, AtomicU64};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use crate::cell::core::Core;
+use crate::cell::guards::Guards;
+use crate::resilience::retry::Request;
+use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
+
+#[derive(Default)]
+pub(crate) struct Flow {
+    /// The circuit breaker and the rate limit of each variant.
+    pub(super) guards: OnceLock<Box<[Guards]>>,
+    outside: Mutex<Outside>,
+    /// See `open_reply.rs`.
+    pub(super) open_replies: AtomicU32,
+    /// The last incarnation that has stopped with open replies, after it had waited for them in vain.
+    pub(super) gave_up: AtomicU64,
+    /// The retried asks whose attempts have started since the last crash.
+    requests: Mutex<Vec<Arc<Request>>>,
+}
+
+/// The messages that wait for a permit, or are the results of pipes.
+#[derive(Default)]
+struct Outside {
+    /// The time since which each waits, in the order of their arrival.
+    since: OrderedMap<u64, Duration>,
+    arrived: u64,
+}
+
+/// Counts one message as waiting outside the mailbox, until this is dropped.
+pub(crate) struct Waiting(Arc<Flow>, u64);
+
+impl Drop for Waiting {
+    fn drop(&mut self) {
+        lock(&self.0.outside).since.remove(&self.1);
+    }
+}
+
+impl Core {
+    pub(crate) fn flow(&self) -> &Arc<Flow> {
+        self.rare().flow.get_or_init(Arc::default)
+    }
+
+    pub(super) fn flow_if_any(&self) -> Option<&Flow> {
+        Some(self.rare.get()?.flow.get()?)
+    }
+
+    pub(crate) fn wait_outside(&self) -> Waiting {
+        let (flow, now) = (self.flow(), self.system.events.since_start());
+        let mut outside = lock(&flow.outside);
+        outside.arrived += 1;
+        let number = outside.arrived;
+        outside.since.insert(number, now);
+        Waiting(Arc::clone(flow), number)
+    }
+
+    /// Returns the number of messages that wait outside the mailbox.
+    pub(crate) fn waiting_outside(&self) -> usize {
+        self.flow_if_any()
+            .map_or(0, |flow| lock(&flow.outside).since.len())
+    }
+
+    /// Returns how long the oldest of them has waited.
+    pub(crate) fn oldest_outside(&self) -> Option<Duration> {
+        let outside = lock(&self.flow_if_any()?.outside);
+        let since = *outside.since.get(&outside.since.first_key()?)?;
+        Some(self.system.events.since_start().saturating_sub(since))
+    }
+
+    /// Notes that the handler for an attempt of a retried ask starts.
+    pub(super) fn attempt_starts(&self, request: Arc<Request>) {
+        request.set_open(true);
+        let mut requests = lock(&self.flow().requests);
+        if requests.len() == requests.capacity() {
+            // The caller has the other reference.
+            requests.retain(|it| it.is_open() && Arc::strong_count(it) > 1);
+            let kept = requests.len();
+            requests.shrink_to(2 * kept + 4);
+            requests.reserve(kept);
+        }
+        requests.push(request);
+    }
+
+    /// Called for a crash after the start. Returns true if it only repeats the crash of an earlier attempt.
+    pub(crate) fn crash_is_repeated(&self) -> bool {
+        let requests = self
+            .flow_if_any()
+            .map(|it| std::mem::take(&mut *lock(&it.requests)));
+        requests.iter().flatten().filter(|it| it.crash()).count() > 0
+    }
+}

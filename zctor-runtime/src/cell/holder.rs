@@ -1,0 +1,20 @@
+//! [`Holder`]: keeps an actor of any protocol alive, as a handle does.
+
+use std::sync::Arc;
+
+use crate::system::registry::AnyActor;
+
+pub(crate) struct Holder(Arc<dyn AnyActor>);
+
+impl Holder {
+    pub(crate) fn new(actor: Arc<dyn AnyActor>) -> Holder {
+        actor.hold();
+        Holder(actor)
+    }
+}
+
+impl Drop for Holder {
+    fn drop(&mut self) {
+        self.0.release();
+    }
+}

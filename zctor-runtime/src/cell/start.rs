@@ -1,0 +1,89 @@
+//! The last step before a handler starts. Each message of an actor with guards or deferred replies comes
+//! through [`Cell::start`], whether it is handled alone or in a batch, and wherever it has waited.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use crate::cell::Cell;
+use crate::cell::ends::End;
+use crate::cell::open_reply::OpenReply;
+use crate::protocol::{Fault, Kind, Protocol};
+use crate::resilience::pass::Pass;
+use crate::util::catch_panic;
+
+/// The way in which a handler gets its message.
+#[derive(Clone, Copy)]
+pub(crate) enum Start {
+    Alone {
+        /// The handler takes `&self`.
+        only_reads: bool,
+        /// The metrics still have the message as one in the mailbox.
+        is_queued: bool,
+    },
+    InBatch,
+}
+
+impl<P: Protocol> Cell<P> {
+    /// Asks the guards of a message again, because they may have changed while it waited. Returns the message
+    /// for its handler, or refuses it.
+    pub(crate) fn start(
+        self: &Arc<Self>,
+        mut envelope: P::Envelope,
+        start: Start,
+    ) -> Option<P::Envelope> {
+        let pass = P::pass(&mut envelope).map(|pass| std::mem::replace(pass, Pass::NONE));
+        if P::caller_waits(&envelope) == Some(false) {
+            // The dispatch skips it.
+            return Some(envelope);
+        }
+        let kind = P::kind(&envelope);
+        // Each run of a handler has the number of its first message.
+        let run = self.handled.load(Relaxed) + 1;
+        if let Some(admission) = pass.as_ref().and_then(|pass| pass.0.as_ref()) {
+            match admission.start(matches!(start, Start::InBatch).then_some(run)) {
+                Ok(Some(request)) if self.parent_link().is_some() => self.attempt_starts(request),
+                Ok(_) => {}
+                Err(_) => {
+                    if let Start::Alone {
+                        is_queued: true, ..
+                    } = start
+                    {
+                        self.count_evicted(kind.index());
+                    }
+                    self.discard(envelope, Fault::CircuitOpen);
+                    return None;
+                }
+            }
+        }
+        if let Some(link) = P::reply_link(&mut envelope) {
+            let only_reads = matches!(
+                start,
+                Start::Alone {
+                    only_reads: true,
+                    ..
+                }
+            );
+            let actor = Arc::<Self>::downgrade(self);
+            *link = Some(OpenReply::new(
+                actor,
+                kind.index(),
+                self.incarnation(),
+                only_reads.then_some(run),
+            ));
+        }
+        Some(envelope)
+    }
+
+    /// Skips an ask whose caller has left, and which has left the mailbox before its turn.
+    pub(crate) fn skip(&self, envelope: P::Envelope) {
+        let kind = P::kind(&envelope);
+        self.at_message(kind);
+        self.measure(|meter| {
+            meter.begin(kind.index(), true);
+            meter.end();
+        });
+        self.count_end(Some(kind.name()), End::Skipped);
+        self.observe_dropped(&envelope, Fault::Stopped);
+        catch_panic::dispose(envelope);
+    }
+}

@@ -1,0 +1,48 @@
+//! The time for which a stopping actor waits for its background work. The wait ends well before any kill, so
+//! that `on_stop` still runs.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use crate::cell::core::Core;
+use crate::protocol::Variant;
+
+/// The wait of an actor that nothing will kill, as after `stop()`.
+const WITHOUT_KILL: Duration = Duration::from_secs(5);
+
+impl Core {
+    /// Notes that the parent kills the actor unless it stops within `limit`.
+    pub(crate) fn set_stop_limit(&self, limit: Duration) {
+        let at = self.system.events.since_start().saturating_add(limit);
+        // An actor without both has no background work that a caller could wait for.
+        if self.rare.get().is_some() || self.variants().iter().any(Variant::is_deferred) {
+            let nanos = u64::try_from(at.as_nanos()).unwrap_or(0);
+            self.rare().killed_at.store(nanos, Relaxed);
+        }
+    }
+
+    /// Returns the end of a wait that has begun at `since`. Both are times since the start of the system.
+    pub(crate) fn waits_for_work_until(&self, since: Duration) -> Duration {
+        // A shutdown leaves more, because other actors and the services stop after this one.
+        let in_shutdown = self
+            .system
+            .shutdown
+            .deadline()
+            .map(|at| at.saturating_sub(since) / 2);
+        let by_parent = self.killed_at().map(|at| at.saturating_sub(since) / 5 * 4);
+        let wait = in_shutdown.into_iter().chain(by_parent).min();
+        since.saturating_add(wait.unwrap_or(WITHOUT_KILL))
+    }
+
+    /// Returns the first time at which the actor or one of its supervisors is killed.
+    fn killed_at(&self) -> Option<Duration> {
+        let nanos = self.rare.get()?.killed_at.load(Relaxed);
+        let own = (nanos > 0).then(|| Duration::from_nanos(nanos));
+        let supervisor = self
+            .parent_link()
+            .and_then(|link| link.supervisor.upgrade());
+        own.into_iter()
+            .chain(supervisor.and_then(|it| it.killed_at()))
+            .min()
+    }
+}

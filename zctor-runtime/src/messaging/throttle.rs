@@ -1,0 +1,127 @@
+//! [`Throttle`]: the rate limit that a sender passes before it queues its message.
+
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use crate::cell::flow::Waiting;
+use crate::deadlock::cycle::Awaited;
+use crate::deadlock::tracker::Note;
+use crate::messaging::send::AnyDelivery;
+use crate::resilience::pass::Admission;
+use crate::resilience::rate_limiter::{Acquire, Limited, RateLimiter, Unstarted};
+
+/// The rate limit of one message.
+pub(crate) struct Throttle {
+    limiter: RateLimiter,
+    message: &'static str,
+    /// Takes the message's slot in the limiter's backlog, if it needs one.
+    admission: Option<Arc<Admission>>,
+    state: State,
+}
+
+enum State {
+    /// A message without a permit is refused.
+    Rejects,
+    /// A message without a permit waits for one.
+    Waits,
+    Waiting(Box<Wait>),
+    Passed,
+}
+
+struct Wait {
+    acquire: Acquire,
+    counted: Option<Waiting>,
+    note: Note,
+}
+
+impl Throttle {
+    /// Only a limit that `waits` has a backlog, because it is the one that paces calls.
+    pub(crate) fn new(
+        limiter: &RateLimiter,
+        message: &'static str,
+        waits: bool,
+        admission: Option<&Arc<Admission>>,
+    ) -> Throttle {
+        Throttle {
+            limiter: limiter.clone(),
+            message,
+            admission: admission.filter(|_| waits).cloned(),
+            state: if waits { State::Waits } else { State::Rejects },
+        }
+    }
+
+    /// Returns true if the message may wait for a permit.
+    pub(crate) fn may_wait(&self) -> bool {
+        !matches!(self.state, State::Rejects)
+    }
+
+    /// Returns true while the message waits for a permit.
+    pub(crate) fn is_waiting(&self) -> bool {
+        matches!(self.state, State::Waiting(_))
+    }
+
+    /// Stops waiting, and leaves the permit to the next sender.
+    pub(crate) fn give_up(&mut self) {
+        if self.is_waiting() {
+            self.state = State::Waits;
+        }
+    }
+
+    /// Takes a permit without waiting.
+    pub(crate) fn try_now(&mut self) -> Result<(), Limited> {
+        if let State::Passed = self.state {
+            return Ok(());
+        }
+        // Leaves the line of those that wait for permits.
+        self.state = State::Rejects;
+        let slot = self.limiter.try_take(self.admission.is_some())?;
+        self.pass(slot);
+        Ok(())
+    }
+
+    /// Takes a permit, and waits for one if that is the option.
+    pub(crate) fn poll(
+        &mut self,
+        delivery: &dyn AnyDelivery,
+        cx: &mut Context<'_>,
+    ) -> Poll<Result<(), Limited>> {
+        if let State::Waits = self.state {
+            let (acquire, counted, note) = (self.limiter.acquire(), None, Note::default());
+            self.state = State::Waiting(Box::new(Wait {
+                acquire,
+                counted,
+                note,
+            }));
+        }
+        let State::Waiting(wait) = &mut self.state else {
+            return Poll::Ready(self.try_now());
+        };
+        // The actor can start no message while it waits for this sender, so only the rate applies.
+        if delivery.actor().is_current() || wait.note.verdict().is_some() {
+            wait.acquire.ignore_stalls();
+        }
+        if let Poll::Ready(slot) = wait.acquire.poll_take(self.admission.is_some(), cx) {
+            self.give_up();
+            self.pass(slot?);
+            return Poll::Ready(Ok(()));
+        }
+        wait.counted
+            .get_or_insert_with(|| delivery.actor().wait_outside());
+        // A handler that forwards an ask polls it without a waker, and does not wait for it.
+        if wait.acquire.is_stalled() && !cx.waker().data().is_null() {
+            let actor = || delivery.waiter();
+            wait.note
+                .pending(cx, &actor, self.message, Awaited::Capacity, None);
+        } else {
+            wait.note.clear();
+        }
+        Poll::Pending
+    }
+
+    fn pass(&mut self, slot: Option<Unstarted>) {
+        self.state = State::Passed;
+        if let Some((admission, slot)) = self.admission.take().zip(slot) {
+            admission.enter_backlog(slot);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! [`Pass`]: what a message takes along from its guards to its handler.
+//!
+//! A sender passes the breaker and the limit of its message before it queues it (`messaging/admission.rs`).
+//! The message may then wait for long, so the actor looks at the pass again before it starts the handler
+//! (`cell/start.rs`). Sender and actor share the [`Admission`] behind the pass, because either of them may
+//! be the first to know how the call has ended.
+
+use std::fmt;
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
+
+use crate::resilience::breaker::CircuitBreaker;
+use crate::resilience::breaker::machine::{Admitted, BreakerMachine, Outcome};
+use crate::resilience::breaker::state::CircuitOpen;
+use crate::resilience::rate_limiter::Unstarted;
+use crate::resilience::retry::Request;
+use crate::util::lock::lock;
+
+/// The hidden field of a message with `#[breaker]`, `#[idempotent]` or a `#[limit]` that waits. It is empty
+/// if the message has bypassed its guards.
+#[doc(hidden)]
+pub struct Pass(pub(crate) Option<Arc<Admission>>);
+
+impl Pass {
+    pub const NONE: Pass = Pass(None);
+
+    /// Frees the message's slot in the backlog of its rate limit.
+    pub(crate) fn leave_backlog(&self) {
+        if let Some(admission) = &self.0 {
+            admission.leave_backlog();
+        }
+    }
+}
+
+impl Drop for Pass {
+    fn drop(&mut self) {
+        self.leave_backlog();
+    }
+}
+
+impl fmt::Debug for Pass {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Pass")
+    }
+}
+
+/// The state of one message at its guards.
+#[derive(Default)]
+pub(crate) struct Admission {
+    breaker: Option<CircuitBreaker>,
+    /// The breaker is never called under this lock, because it may call its listeners.
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The breaker's admission, until an outcome is counted.
+    call: Option<Admitted>,
+    has_started: bool,
+    /// The run of a handler whose outcome the call shares with others.
+    run: Option<u64>,
+    /// The breaker's answer, if it has refused the ask in the queue.
+    refusal: Option<CircuitOpen>,
+    slot: Option<Unstarted>,
+    request: Option<Arc<Request>>,
+}
+
+impl Admission {
+    pub(crate) fn new(breaker: Option<&CircuitBreaker>) -> Arc<Admission> {
+        let (breaker, state) = (breaker.cloned(), Mutex::default());
+        Arc::new(Admission { breaker, state })
+    }
+
+    /// Fails if the breaker is open, and does not begin the call.
+    pub(crate) fn check_breaker(&self) -> Result<(), CircuitOpen> {
+        self.breaker
+            .as_ref()
+            .map_or(Ok(()), CircuitBreaker::refuse_if_open)
+    }
+
+    /// Begins the call at the breaker.
+    pub(crate) fn begin(&self) -> Result<(), CircuitOpen> {
+        if let Some(breaker) = &self.breaker {
+            let call = breaker.step(BreakerMachine::admit)?;
+            lock(&self.state).call = Some(call);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn enter_backlog(&self, slot: Unstarted) {
+        lock(&self.state).slot = Some(slot);
+    }
+
+    pub(crate) fn leave_backlog(&self) {
+        let slot = lock(&self.state).slot.take();
+        drop(slot);
+    }
+
+    /// Marks the message as an attempt of a retried ask.
+    pub(crate) fn set_request(&self, request: Arc<Request>) {
+        lock(&self.state).request = Some(request);
+    }
+
+    /// Asks the breaker again, because the handler is about to start. `batch` is the run of a batch.
+    /// Returns the retried ask of which the message is an attempt.
+    pub(crate) fn start(&self, batch: Option<u64>) -> Result<Option<Arc<Request>>, CircuitOpen> {
+        let call = lock(&self.state).call;
+        let confirmed = match self.breaker.as_ref().zip(call) {
+            Some((breaker, call)) => Some(breaker.step(|machine, now| machine.confirm(call, now))),
+            None => None,
+        };
+        let mut state = lock(&self.state);
+        match confirmed {
+            Some(Err(open)) => {
+                (state.call, state.refusal) = (None, Some(open));
+                return Err(open);
+            }
+            // If the caller has counted an outcome meanwhile, a trial slot expires by itself.
+            Some(Ok(call)) => state.call = state.call.and(Some(call)),
+            None => {}
+        }
+        (state.has_started, state.run) = (true, batch);
+        Ok(state.request.take())
+    }
+
+    pub(crate) fn has_started(&self) -> bool {
+        lock(&self.state).has_started
+    }
+
+    pub(crate) fn refusal(&self) -> Option<CircuitOpen> {
+        lock(&self.state).refusal
+    }
+
+    /// Notes the run of the handler that has replied, unless the call has the run of its batch.
+    pub(crate) fn share(&self, run: u64) {
+        lock(&self.state).run.get_or_insert(run);
+    }
+
+    /// Tells the breaker that the caller of a started call has left.
+    pub(crate) fn abandon(&self) {
+        if let Some(breaker) = &self.breaker {
+            // Under the breaker's lock, so that the actor does not count the call as well.
+            breaker.step(|machine, _| {
+                let call = &mut lock(&self.state).call;
+                *call = call.map(|call| machine.abandon(call));
+            });
+        }
+    }
+
+    /// Returns the time at which the call becomes slow, if it is still open.
+    pub(crate) fn slow_at(&self) -> Option<Instant> {
+        let call = lock(&self.state).call?;
+        self.breaker
+            .as_ref()?
+            .step(|machine, _| machine.slow_at(call))
+    }
+
+    /// Counts the result of `outcome`, unless the call has ended before.
+    pub(crate) fn settle(&self, outcome: impl FnOnce() -> Outcome) {
+        let mut state = lock(&self.state);
+        let (call, run) = (state.call.take(), state.run);
+        drop(state);
+        if let Some((breaker, call)) = self.breaker.as_ref().zip(call) {
+            let outcome = outcome();
+            breaker.step(|machine, now| machine.settle_shared(call, outcome, run, now));
+        }
+    }
+}
+
+impl Drop for Admission {
+    fn drop(&mut self) {
+        self.settle(|| Outcome::Abandoned);
+    }
+}
