@@ -1,0 +1,476 @@
+//! Compares a record with the rules of `docs/promises.md`. It knows nothing of how zctor keeps them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+use std::time::Duration;
+
+use zctor::{ActorId, AskError};
+
+use crate::history::{History, Step};
+use crate::ledger::{Call, Run, Seen, Verdict};
+use crate::places::Where;
+use crate::programs::{BURST, CAPACITY, FAILURES, INTERVAL, Message, RECOVERY, SLOW};
+use crate::run::Record;
+
+#[derive(Debug)]
+pub struct Fault {
+    pub rule: &'static str,
+    pub seen: String,
+}
+
+impl Fault {
+    pub fn new(rule: &'static str, seen: impl Debug) -> Fault {
+        let seen = format!("{seen:?}");
+        Fault { rule, seen }
+    }
+}
+
+struct Judge<'a> {
+    history: &'a History,
+    record: &'a Record,
+    calls: &'a [Call],
+    faults: Vec<Fault>,
+}
+
+/// Returns the faults by the rules that need no exact times.
+pub fn at_any_speed(history: &History, record: &Record) -> Vec<Fault> {
+    let mut judge = Judge::new(history, record);
+    judge.ends();
+    judge.counts();
+    judge.stop();
+    judge.faults
+}
+
+pub fn in_virtual_time(history: &History, record: &Record) -> Vec<Fault> {
+    let mut judge = Judge::new(history, record);
+    judge.faults = at_any_speed(history, record);
+    judge.waiting();
+    judge.callers_who_left();
+    judge.progress();
+    judge.breakers();
+    judge.limits();
+    judge.places();
+    judge.faults
+}
+
+impl Call {
+    fn seen(&self) -> &Seen {
+        &self.end.as_ref().expect("each caller has ended").1
+    }
+
+    /// Returns the time at which the caller of an ask has stopped waiting.
+    fn left(&self) -> Option<Duration> {
+        let has_left = matches!(
+            self.seen(),
+            Seen::Left | Seen::Answered(Err(AskError::Timeout { .. }))
+        );
+        let (at, _) = self.end.as_ref()?;
+        (has_left && self.message.is_ask()).then_some(*at)
+    }
+}
+
+impl<'a> Judge<'a> {
+    fn new(history: &'a History, record: &'a Record) -> Judge<'a> {
+        Judge {
+            history,
+            record,
+            calls: &record.entries.calls,
+            faults: Vec::new(),
+        }
+    }
+
+    fn expect(&mut self, holds: bool, rule: &'static str, seen: impl Debug) {
+        if !holds && !self.faults.iter().any(|fault| fault.rule == rule) {
+            self.faults.push(Fault::new(rule, seen));
+        }
+    }
+
+    fn count(&self, is: impl Fn(&Call) -> bool) -> u64 {
+        self.calls.iter().filter(|call| is(call)).count() as u64
+    }
+
+    fn has(&self, message: Message) -> bool {
+        self.count(|call| call.message == message) > 0
+    }
+
+    /// Returns true if no actor was killed or has crashed, and the shutdown has reported no loss.
+    fn is_peaceful(&self) -> bool {
+        let kills = self.history.count(|step| matches!(step, Step::Kill(_)));
+        kills + self.record.entries.panics == 0
+            && !self.record.shutdown_failed
+            && !self.record.has_given_up
+    }
+
+    /// Returns the starts of handlers for a message, by actor and in order. A batch is there once.
+    fn runs(&self, message: Message) -> Vec<Vec<(Run, &'a Call)>> {
+        let mut actors: BTreeMap<(Option<ActorId>, u8), BTreeMap<usize, _>> = BTreeMap::new();
+        for call in self.calls.iter().filter(|call| call.message == message) {
+            for run in &call.runs {
+                let runs =
+                    actors.entry((run.key.is_none().then_some(run.actor), run.key.unwrap_or(0)));
+                runs.or_default().entry(run.number).or_insert((*run, call));
+            }
+        }
+        actors
+            .into_values()
+            .map(|runs| runs.into_values().collect())
+            .collect()
+    }
+
+    fn ends(&mut self) {
+        for call in self.calls {
+            self.expect(
+                call.runs.len() <= call.attempts,
+                "1: a message is handled at most once",
+                call,
+            );
+            let is_true = match call.seen() {
+                Seen::Answered(Ok(id) | Err(AskError::Failed(id))) => {
+                    *id == call.job.id && !call.runs.is_empty()
+                }
+                Seen::Answered(Err(error)) => error.may_have_been_handled() || call.runs.is_empty(),
+                Seen::Refused | Seen::Ignored => call.runs.is_empty(),
+                Seen::Queued | Seen::Left => true,
+            };
+            self.expect(is_true, "1: a caller gets the true cause", call);
+        }
+    }
+
+    fn counts(&mut self) {
+        let (entries, Some(metrics)) = (&self.record.entries, &self.record.metrics) else {
+            return;
+        };
+        let sum = |of: fn(&zctor::observe::MessageMetrics) -> u64| {
+            metrics.messages.iter().map(of).sum::<u64>()
+        };
+        let (handled, skipped, failed) = (
+            sum(|it| it.handled),
+            sum(|it| it.skipped),
+            sum(|it| it.failed),
+        );
+        let dropped = metrics.dropped + sum(|it| it.replaced);
+        let runs =
+            self.calls.iter().map(|call| call.runs.len()).sum::<usize>() + entries.own_messages;
+        self.expect(
+            handled - skipped == runs as u64,
+            "1: each start of a handler is counted",
+            (handled, skipped, runs),
+        );
+
+        // A panic in background work fails no message, and a forwarded reply may have lost its caller.
+        let (errors, panics) = (entries.errors as u64, entries.panics as u64);
+        let least = if self.has(Message::Forwarded) || self.has(Message::Transferred) {
+            0
+        } else {
+            errors
+        };
+        let most = errors
+            + panics
+            + self.record.crashes as u64
+            + self.count(|it| it.message == Message::Steps);
+        self.expect(
+            (least..=most).contains(&failed),
+            "1: each error is counted, however it is replied",
+            (failed, errors),
+        );
+
+        let ends = handled + dropped + metrics.returned;
+        let least =
+            self.count(|call| !matches!(call.seen(), Seen::Left)) + entries.own_messages as u64;
+        self.expect(ends >= least, "1: each message has an end", (ends, least));
+        let attempts = self
+            .calls
+            .iter()
+            .map(|call| call.attempts as u64)
+            .sum::<u64>();
+        let has_own = [Message::Steps, Message::Feed, Message::Piped]
+            .iter()
+            .any(|it| self.has(*it));
+        let most = attempts + entries.own_messages as u64;
+        self.expect(
+            has_own || ends <= most,
+            "1: each message has one end",
+            (ends, most),
+        );
+
+        if let Some(stats) = self
+            .record
+            .stats
+            .filter(|_| self.history.place != Where::Dynamic)
+        {
+            // The metrics leave out the items of a stream that is read no further.
+            let dropped = if self.has(Message::Feed) {
+                stats.dropped()
+            } else {
+                dropped
+            };
+            let by_stats = [
+                stats.handled(),
+                stats.skipped(),
+                stats.failed(),
+                stats.dropped(),
+                stats.returned(),
+                stats.queued(),
+            ];
+            let by_metrics = [handled, skipped, failed, dropped, metrics.returned, 0];
+            self.expect(
+                by_stats == by_metrics,
+                "1: `stats` and the metrics agree",
+                (by_stats, by_metrics),
+            );
+        }
+    }
+
+    /// Checks the counts while messages wait.
+    fn waiting(&mut self) {
+        let simple = |call: &Call| {
+            use Message::*;
+            call.attempts == 1 && !matches!(call.message, Steps | Feed | Piped)
+        };
+        for (stats, at, made) in &self.record.samples {
+            let calls = &self.calls[..*made];
+            if !calls.iter().all(simple) {
+                continue;
+            }
+            let ticks = at.as_millis() as u64 / 100;
+            self.expect(
+                stats.sent() <= *made as u64 + ticks,
+                "1: a waiting message is counted once",
+                (stats, at),
+            );
+            let stayed = calls
+                .iter()
+                .filter(|call| !matches!(call.seen(), Seen::Left))
+                .count();
+            // A sender that waits for capacity has not sent its message yet.
+            let holds = stats.sent() >= stayed as u64 || self.history.program().is_bounded();
+            self.expect(
+                holds,
+                "1: a message is counted wherever it waits",
+                (stats, at),
+            );
+        }
+        let stale = self.record.entries.stale_items;
+        self.expect(stale == 0, "`#[latest]` applies to streams", stale);
+    }
+
+    fn callers_who_left(&mut self) {
+        for call in self.calls {
+            let Some(left) = call.left() else {
+                continue;
+            };
+            let is_late = call.runs.iter().any(|run| run.began > left);
+            self.expect(
+                !is_late,
+                "2: the ask of a caller who has left is not handled",
+                call,
+            );
+            if call.message == Message::Forwarded {
+                let is_late = call.forwarded.iter().any(|began| *began > left);
+                self.expect(
+                    !is_late,
+                    "2: nor is it after a handler with `&self` has forwarded it",
+                    call,
+                );
+            }
+            let is_due = call
+                .runs
+                .iter()
+                .any(|run| run.began < self.record.shutdown_began);
+            if call.message == Message::Transferred && is_due && !self.record.shutdown_failed {
+                self.expect(
+                    !call.forwarded.is_empty(),
+                    "2: what a handler with `&mut self` forwards runs",
+                    call,
+                );
+            }
+        }
+    }
+
+    /// Checks that the note after the history is handled, unless its actor may have exited or is full.
+    fn progress(&mut self) {
+        let Some((probe, open_calls)) = self.record.probe else {
+            return;
+        };
+        let stops = self.history.count(|step| matches!(step, Step::Stop(_)));
+        let kills = self.history.count(|step| matches!(step, Step::Kill(_)));
+        let may_be_gone = match self.history.place {
+            Where::Alone => !self.is_peaceful() || stops > 0,
+            // A key has a backoff after a crash.
+            Where::Keyed => self.record.entries.panics > 0,
+            // The supervisor may be about to give up.
+            _ => self.record.has_given_up || self.record.entries.panics + kills + stops > 3,
+        };
+        if !may_be_gone && open_calls < CAPACITY {
+            let call = &self.calls[probe];
+            let is_served = call
+                .runs
+                .iter()
+                .any(|run| run.began < call.sent + 10 * INTERVAL);
+            let rule = match self.is_peaceful() && stops == 0 {
+                true => "2: a caller who has left frees its slot",
+                false => "6: a slow start holds up no restart",
+            };
+            self.expect(is_served, rule, call);
+        }
+    }
+
+    fn stop(&mut self) {
+        if !self.is_peaceful() {
+            return;
+        }
+        let entries = &self.record.entries;
+        self.expect(
+            self.record.crashes == 0,
+            "3: a stop is no crash",
+            self.record.crashes,
+        );
+        self.expect(
+            entries.starts == entries.stops,
+            "3: `on_stop` runs",
+            (entries.starts, entries.stops),
+        );
+        for call in self.calls {
+            let may_drop = self.history.program().drops() || call.message.has("latest");
+            if matches!(call.seen(), Seen::Queued) && !may_drop {
+                self.expect(
+                    call.runs.len() == 1,
+                    "3: a stop handles the accepted tells",
+                    call,
+                );
+            }
+            if matches!(call.message, Message::Spawned | Message::Piped)
+                && call.attempts == 1
+                && !call.runs.is_empty()
+            {
+                let is_cut = matches!(call.seen(), Seen::Answered(Err(AskError::Stopped { .. })));
+                self.expect(!is_cut, "3: background work answers its callers", call);
+            }
+        }
+    }
+
+    fn breakers(&mut self) {
+        for message in [Message::Guarded, Message::Urgent, Message::Paced] {
+            for runs in self.runs(message) {
+                for row in runs.windows(FAILURES + 1) {
+                    let (failures, [(next, call)]) = row.split_at(FAILURES) else {
+                        continue;
+                    };
+                    // A key forgets failures that are longer ago than the recovery time.
+                    let is_open = failures
+                        .iter()
+                        .all(|(_, call)| call.job.result == Verdict::Fails)
+                        && next.began < failures[0].0.began + RECOVERY
+                        && self.is_peaceful();
+                    self.expect(
+                        !is_open,
+                        "4: an open breaker lets no queued ask through",
+                        call,
+                    );
+                }
+            }
+        }
+        if !matches!(self.history.place, Where::Alone | Where::Supervised) {
+            return;
+        }
+        for (message, metrics) in &self.record.breakers {
+            let calls = || self.calls.iter().filter(|call| call.message == *message);
+            if *message == Message::Gathered && calls().all(|call| call.attempts == 1) {
+                let numbers =
+                    BTreeSet::from_iter(calls().flat_map(|call| &call.runs).map(|run| run.number));
+                let unstarted = calls().filter(|call| call.runs.is_empty()).count();
+                let most = (numbers.len() + unstarted) as u64;
+                self.expect(
+                    metrics.failed <= most,
+                    "4: one failure of a batch counts once",
+                    (metrics, most),
+                );
+            }
+            if *message == Message::Guarded && metrics.opened == 0 && self.is_peaceful() {
+                let is_slow = |call: &&Call| {
+                    let outlasts = call
+                        .runs
+                        .iter()
+                        .any(|run| run.began + call.job.takes > call.sent + SLOW);
+                    call.left().is_some_and(|left| {
+                        outlasts || call.runs.is_empty() && left > call.sent + SLOW
+                    })
+                };
+                let slow = calls().filter(is_slow).count() as u64;
+                self.expect(
+                    metrics.slow >= slow,
+                    "4: a slow call is slow without its caller",
+                    (metrics, slow),
+                );
+            }
+        }
+    }
+
+    fn limits(&mut self) {
+        for message in Message::ALL
+            .into_iter()
+            .filter(|it| it.has("burst=2") && !it.has("batch"))
+        {
+            // One limit refills more slowly than its key becomes idle.
+            let interval = if message.has("limit(2,") {
+                50 * INTERVAL
+            } else {
+                INTERVAL
+            };
+            let permits = |time: Duration| (time.as_micros() / interval.as_micros()) as usize;
+            for runs in self.runs(message) {
+                for (index, (last, call)) in runs.iter().enumerate() {
+                    let holds = index < BURST + permits(last.began);
+                    self.expect(
+                        holds,
+                        "4: a limit lasts, whatever happens to the actor",
+                        call,
+                    );
+                    for (from, (first, _)) in runs[..index].iter().enumerate() {
+                        // After a stall, a burst that was admitted meets a full bucket.
+                        let holds = index - from <= 2 * BURST + permits(last.began - first.began);
+                        self.expect(
+                            holds || !message.has("overflow=wait"),
+                            "4: a stall saves up no permits",
+                            call,
+                        );
+                    }
+                }
+            }
+        }
+    }
+
+    fn places(&mut self) {
+        let record = self.record;
+        self.expect(
+            record.bad_choices.is_empty(),
+            "5: a pool chooses a worker that can serve",
+            &record.bad_choices,
+        );
+        self.expect(
+            record.uneven_choices.is_empty(),
+            "5: a choice sees those before it",
+            &record.uneven_choices,
+        );
+
+        let ends = self
+            .history
+            .count(|step| matches!(step, Step::Kill(_) | Step::Stop(_)));
+        let faults = ends as u64
+            + self.count(|call| call.job.result == Verdict::Panics && !call.runs.is_empty());
+        self.expect(
+            !record.has_given_up || faults > 3,
+            "6: the retries of an ask are one fault",
+            faults,
+        );
+
+        if self.history.place == Where::Keyed {
+            let is_kept = record.published.iter().all(|(_, is_active)| *is_active);
+            self.expect(
+                is_kept,
+                "7: a subscription outlasts the idle stop of its key",
+                &record.published,
+            );
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! The places in which an enum runs. All have the default options of their kind, but for a pool's backoff.
+
+use std::time::Duration;
+
+use futures_util::future::{BoxFuture, FutureExt};
+use zctor::prelude::*;
+use zctor::{ActorPool, ExitReason, HandledBy, ShutdownReason, Spawn, Stats};
+use zctor_keyed::prelude::*;
+use zctor_keyed::{Keyed, KeyedActor};
+
+use crate::programs::{MS, State, Target};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Where {
+    Alone,
+    Supervised,
+    /// A dynamic child, beside a sibling whose start takes long.
+    Dynamic,
+    Pool,
+    Keyed,
+}
+
+impl Where {
+    pub const ALL: [Where; 5] = [
+        Where::Alone,
+        Where::Supervised,
+        Where::Dynamic,
+        Where::Pool,
+        Where::Keyed,
+    ];
+}
+
+pub const SLOW_START: Duration = Duration::from_secs(2);
+pub const KEYS: u8 = 2;
+
+pub trait Place: Send + Sync {
+    /// Returns the actor for a call. `way` selects the key, or the method of the pool.
+    fn choose(&self, way: u8) -> Box<dyn Target>;
+    /// Returns the workers of a pool.
+    fn workers(&self) -> Vec<Box<dyn Target>> {
+        Vec::new()
+    }
+    fn resize(&self, _size: usize) -> BoxFuture<'static, ()> {
+        async {}.boxed()
+    }
+    /// Returns the counts of all actors of the enum, if the place keeps them.
+    fn stats(&self) -> Option<Stats> {
+        Some(self.choose(0).stats())
+    }
+    fn has_given_up(&self) -> bool {
+        false
+    }
+}
+
+/// The way to choose `least_loaded`.
+pub const LEAST_LOADED: u8 = 1;
+/// The way to choose `by_key`.
+pub const BY_KEY: u8 = 3;
+
+#[supervisor]
+enum Parent<P: Spawn>
+where
+    P: HandledBy<State>,
+{
+    #[child]
+    Declared(P),
+    #[child(dynamic, restart = permanent)]
+    Visit(P, Duration),
+}
+
+struct ParentState(State);
+
+impl<P: Spawn + HandledBy<State>> ParentChildren<P> for ParentState {
+    fn declared(&mut self, _: &ParentHandle<P>) -> Child<P> {
+        <P as Spawn>::child(self.0.clone())
+    }
+
+    fn visit(&mut self, _: &ParentHandle<P>, starts_after: Duration) -> Child<P> {
+        <P as Spawn>::child(State {
+            starts_after,
+            ..self.0.clone()
+        })
+    }
+}
+
+struct Single<P: Spawn + HandledBy<State>>(P::Handle, Option<ParentHandle<P>>);
+
+impl<P: Spawn<Handle: Target> + HandledBy<State>> Place for Single<P> {
+    fn choose(&self, _: u8) -> Box<dyn Target> {
+        Box::new(self.0.clone())
+    }
+
+    fn has_given_up(&self) -> bool {
+        let exit = self.1.as_ref().and_then(|it| it.stopped().now_or_never());
+        is_given_up(exit)
+    }
+}
+
+fn is_given_up(exit: Option<ExitReason>) -> bool {
+    matches!(exit, Some(ExitReason::ShutdownFor(why)) if matches!(*why, ShutdownReason::GaveUp { .. }))
+}
+
+impl<P: Spawn<Handle: Target>> Place for ActorPool<P> {
+    fn choose(&self, way: u8) -> Box<dyn Target> {
+        Box::new(match way {
+            LEAST_LOADED => self.least_loaded(),
+            2 => self.random(),
+            BY_KEY => self.by_key(&7),
+            _ => self.next(),
+        })
+    }
+
+    fn workers(&self) -> Vec<Box<dyn Target>> {
+        ActorPool::workers(self)
+            .map(|it| Box::new(it) as _)
+            .collect()
+    }
+
+    fn resize(&self, size: usize) -> BoxFuture<'static, ()> {
+        ActorPool::resize(self, size).map(drop).boxed()
+    }
+
+    fn stats(&self) -> Option<Stats> {
+        None
+    }
+
+    fn has_given_up(&self) -> bool {
+        is_given_up(self.stopped().now_or_never())
+    }
+}
+
+impl<P: KeyedActor<Key = u8, Handle: Target>> Place for Keyed<P> {
+    fn choose(&self, way: u8) -> Box<dyn Target> {
+        Box::new(self.get(way % KEYS))
+    }
+
+    fn stats(&self) -> Option<Stats> {
+        None
+    }
+}
+
+pub async fn start<P>(place: Where, state: State) -> Box<dyn Place>
+where
+    P: Spawn<Handle: Target> + HandledBy<State> + KeyedActor<Key = u8>,
+{
+    let system = state.ledger.system.clone();
+    match place {
+        Where::Alone => Box::new(Single::<P>(P::spawn(&system, state), None)),
+        Where::Supervised => {
+            let parent = Parent::<P>::start(&system, ParentState(state))
+                .await
+                .unwrap();
+            Box::new(Single::<P>(parent.declared(), Some(parent)))
+        }
+        Where::Dynamic => {
+            let parent = Parent::<P>::start(&system, ParentState(state))
+                .await
+                .unwrap();
+            let child = parent.start_visit(Duration::ZERO).await.unwrap();
+            // The first poll sends the command, which then needs no caller.
+            parent.start_visit(SLOW_START).now_or_never();
+            Box::new(Single::<P>(child, Some(parent)))
+        }
+        Where::Pool => {
+            let builder = P::pool_builder(move |_| state.clone()).size(3);
+            let pool = builder.backoff(20 * MS, 40 * MS).spawn(&system).unwrap();
+            pool.started().await.unwrap();
+            Box::new(pool)
+        }
+        Where::Keyed => Box::new(P::keyed(&system, move |key: u8| {
+            let mut state = state.clone();
+            state.ledger.key = Some(key);
+            state
+        })),
+    }
+}

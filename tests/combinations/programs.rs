@@ -1,0 +1,516 @@
+//! The enums under test. They share their variants, and differ in the options of `#[actor]` and in `ready`.
+
+use std::time::Duration;
+
+use futures_util::future::{BoxFuture, FutureExt};
+use futures_util::stream::{self, StreamExt};
+use zctor::prelude::*;
+use zctor::{ActorId, Batch, CircuitBreaker, Recipient, Retry, Stats, Tell, TellError};
+
+use crate::ledger::{Job, Ledger, Seen, Verdict};
+use crate::places::{self, Place, Where};
+
+// Attributes take durations only as strings, so the variants below repeat these.
+pub const INTERVAL: Duration = Duration::from_millis(10);
+pub const RECOVERY: Duration = Duration::from_millis(200);
+pub const SLOW: Duration = Duration::from_millis(30);
+pub const BURST: usize = 2;
+pub const FAILURES: usize = 3;
+pub const CAPACITY: usize = 4;
+
+/// The variants that callers send. `Open` and `Close` decide what the hook `ready` holds back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Message {
+    Ask,
+    Guarded,
+    Urgent,
+    Paced,
+    Retried,
+    Spawned,
+    Piped,
+    Forwarded,
+    Transferred,
+    Gathered,
+    Rationed,
+    Note,
+    Alarm,
+    Metered,
+    Price,
+    Quote,
+    Reading,
+    Entry,
+    Steps,
+    Feed,
+    Open,
+    Close,
+}
+
+impl Message {
+    pub const ALL: [Message; 22] = {
+        use Message::*;
+        [
+            Ask,
+            Guarded,
+            Urgent,
+            Paced,
+            Retried,
+            Spawned,
+            Piped,
+            Forwarded,
+            Transferred,
+            Gathered,
+            Rationed,
+            Note,
+            Alarm,
+            Metered,
+            Price,
+            Quote,
+            Reading,
+            Entry,
+            Steps,
+            Feed,
+            Open,
+            Close,
+        ]
+    };
+
+    pub fn is_ask(self) -> bool {
+        self < Message::Note
+    }
+
+    /// Returns true if the declaration of the variant has this attribute or option.
+    pub fn has(self, option: &str) -> bool {
+        let declared = PROGRAMS[0].variants.iter();
+        let mut own = declared.filter(|(name, _)| *name == format!("{self:?}"));
+        own.any(|(_, attributes)| attributes.replace(' ', "").contains(option))
+    }
+}
+
+/// The handle of any of the enums.
+pub trait Target: Send + Sync {
+    /// Makes a call, which is lazy if its method is. With `attempts` above 1 it is retried.
+    fn call(&self, message: Message, job: Job, attempts: usize) -> Made;
+    fn breaker(&self, message: Message) -> Option<CircuitBreaker>;
+    fn notes(&self) -> Recipient<Job>;
+    fn id(&self) -> ActorId;
+    fn stats(&self) -> Stats;
+    fn stop(&self);
+    fn kill(&self);
+}
+
+pub enum Made {
+    Done(Seen),
+    Lazy(BoxFuture<'static, Seen>),
+}
+
+impl<P> From<Result<(), TellError<P>>> for Made {
+    fn from(told: Result<(), TellError<P>>) -> Made {
+        Made::Done(told.map_or(Seen::Refused, |()| Seen::Queued))
+    }
+}
+
+impl<P: Protocol> From<Tell<P>> for Made {
+    fn from(tell: Tell<P>) -> Made {
+        Made::Lazy(
+            tell.map(|told| told.map_or(Seen::Refused, |()| Seen::Queued))
+                .boxed(),
+        )
+    }
+}
+
+fn asked(ask: impl Future<Output = Result<usize, AskError<usize>>> + Send + 'static) -> Made {
+    Made::Lazy(ask.map(Seen::Answered).boxed())
+}
+
+/// The actor to which the enums forward.
+#[actor]
+pub enum Provider {
+    #[reply(usize, error = usize)]
+    Serve(Job),
+}
+
+pub struct ProviderState(pub Ledger);
+
+#[handlers]
+impl ProviderActor for ProviderState {
+    async fn serve(&mut self, mut job: Job) -> Result<usize, usize> {
+        let now = self.0.now();
+        self.0.entries().calls[job.id].forwarded.push(now);
+        if job.result == Verdict::Panics {
+            job.result = Verdict::Succeeds;
+        }
+        self.0.replying(self.0.work(job).await)
+    }
+}
+
+#[derive(Clone)]
+pub struct State {
+    pub ledger: Ledger,
+    pub provider: ProviderHandle,
+    pub starts_after: Duration,
+    pub is_closed: bool,
+}
+
+type Answer = Reply<usize, usize>;
+
+fn answer(ledger: &Ledger, reply: Answer, result: Result<usize, usize>) {
+    match ledger.replying(result) {
+        Ok(id) => reply.send(id),
+        Err(id) => reply.fail(id),
+    }
+}
+
+impl State {
+    async fn serve(&self, actor: ActorId, job: Job) -> Result<usize, usize> {
+        self.ledger.begin(actor, &[job]);
+        self.ledger.replying(self.ledger.work(job).await)
+    }
+
+    async fn tell(&self, actor: ActorId, jobs: Vec<Job>) {
+        self.ledger.begin(actor, &jobs);
+        let _ = self.ledger.work(jobs[0]).await;
+    }
+
+    /// Handles a batch with one call of a provider, so the first job decides for all.
+    async fn gather(&self, actor: ActorId, batch: Batch<(Job, Answer)>) {
+        let (jobs, replies): (Vec<_>, Vec<_>) = batch.unzip();
+        self.ledger.begin(actor, &jobs);
+        let result = self.ledger.work(jobs[0]).await;
+        for (job, reply) in jobs.iter().zip(replies) {
+            answer(
+                &self.ledger,
+                reply,
+                result.map(|_| job.id).map_err(|_| job.id),
+            );
+        }
+    }
+}
+
+pub struct Program {
+    pub options: &'static str,
+    /// Each variant with its attributes.
+    pub variants: &'static [(&'static str, &'static str)],
+    pub holds: bool,
+    pub place: fn(Where, State) -> BoxFuture<'static, Box<dyn Place>>,
+}
+
+impl Program {
+    pub fn drops(&self) -> bool {
+        self.options.contains("drop_")
+    }
+
+    pub fn is_bounded(&self) -> bool {
+        self.options.contains("CAPACITY")
+    }
+}
+
+macro_rules! declare {
+    ([$($options:tt)*] $($(#[$($attribute:tt)*])* $name:ident $(($($field:ty),*))?,)*) => {
+        #[actor(key = u8, idle = "50ms", max_active = 2, $($options)*)]
+        pub enum Subject { $($(#[$($attribute)*])* $name $(($($field),*))?,)* }
+
+        const VARIANTS: &[(&str, &str)] = &[$((stringify!($name), stringify!($($($attribute)*;)*))),*];
+    };
+}
+
+macro_rules! program {
+    ($module:ident, [$($options:tt)*] $(, $ready:ident)?) => { mod $module {
+        use super::*;
+
+        declare! { [$($options)*]
+            #[reply(usize, error = usize)]
+            Ask(Job),
+            #[reply(usize, error = usize)] #[breaker(failures = 3, recovery = "200ms", slow = "30ms")]
+            Guarded(Job),
+            #[reply(usize, error = usize)] #[priority(high)] #[idempotent] #[timeout("40ms")]
+            #[breaker(failures = 3, recovery = "200ms")] #[limit(100, per = "1s", burst = 2, overflow = reject)]
+            Urgent(Job),
+            #[reply(usize, error = usize)] #[idempotent] #[timeout("300ms")]
+            #[breaker(failures = 3, recovery = "200ms")] #[limit(100, per = "1s", burst = 2, overflow = wait)]
+            Paced(Job),
+            #[reply(usize, error = usize)] #[idempotent]
+            Retried(Job),
+            #[reply(usize, error = usize, deferred)] #[priority(high)] #[idempotent] #[timeout("300ms")]
+            #[breaker(failures = 3, recovery = "200ms")] #[limit(100, per = "1s", burst = 2, overflow = wait)]
+            Spawned(Job),
+            #[reply(usize, error = usize, deferred)]
+            #[breaker(failures = 3, recovery = "200ms")] #[limit(2, per = "1s", burst = 2, overflow = reject)]
+            Piped(Job),
+            #[reply(usize, error = usize, deferred)]
+            Forwarded(Job),
+            #[reply(usize, error = usize, deferred)] #[breaker(failures = 3, recovery = "200ms")]
+            Transferred(Job),
+            #[reply(usize, error = usize)] #[batch(max = 8, within = "5ms")] #[idempotent] #[timeout("300ms")]
+            #[breaker(failures = 3, recovery = "200ms")] #[limit(1000, per = "1s", burst = 8, overflow = wait)]
+            Gathered(Job),
+            #[reply(usize, error = usize)] #[batch(max = 8, within = "5ms")]
+            #[limit(100, per = "1s", burst = 2, overflow = reject)]
+            Rationed(Job),
+            Note(Job),
+            #[priority(high)] #[limit(100, per = "1s", burst = 2, overflow = wait)]
+            Alarm(Job),
+            #[limit(100, per = "1s", burst = 2, overflow = wait)]
+            Metered(Job),
+            #[latest] #[priority(high)] #[limit(100, per = "1s", burst = 2, overflow = reject)]
+            Price(Job),
+            #[latest(by = 0)] #[priority(high)] #[limit(100, per = "1s", burst = 2, overflow = wait)]
+            Quote(bool, Job),
+            #[latest] #[batch(max = 8, within = "5ms")] #[limit(100, per = "1s", burst = 2, overflow = reject)]
+            Reading(Job),
+            #[batch(max = 8, within = "5ms")] #[limit(1000, per = "1s", burst = 8, overflow = wait)]
+            Entry(Job),
+            Steps(Job),
+            Feed(Job),
+            #[priority(high)]
+            Open(Job),
+            Close(Job),
+            #[internal]
+            Step(u8),
+            #[internal]
+            Fetched(Answer, Result<usize, usize>),
+            #[latest(by = 0)]
+            Item(usize, Duration),
+            #[every("100ms")] #[internal]
+            Tick,
+        }
+
+        #[handlers]
+        impl SubjectActor for State {
+            async fn on_start(&mut self) {
+                if !self.starts_after.is_zero() {
+                    self.ledger.system.sleep(self.starts_after).await;
+                }
+                self.ledger.entries().starts += 1;
+            }
+            fn on_stop(&mut self) {
+                self.ledger.entries().stops += 1;
+            }
+            $(fn $ready(&self, next: SubjectKind) -> bool {
+                use SubjectKind::*;
+                !self.is_closed || !matches!(next, Ask | Guarded | Paced | Forwarded | Gathered)
+            })?
+
+            async fn ask(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
+                self.serve(ctx.id(), job).await
+            }
+            async fn guarded(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
+                self.serve(ctx.id(), job).await
+            }
+            async fn urgent(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
+                self.serve(ctx.id(), job).await
+            }
+            async fn paced(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
+                self.serve(ctx.id(), job).await
+            }
+            async fn retried(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
+                self.serve(ctx.id(), job).await
+            }
+            fn spawned(&mut self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                let ledger = self.ledger.clone();
+                ctx.spawn(async move { answer(&ledger, reply, ledger.work(job).await) });
+            }
+            fn piped(&mut self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                let ledger = self.ledger.clone();
+                ctx.pipe(async move { ledger.work(job).await }, |result| Subject::Fetched(reply, result));
+            }
+            fn fetched(&mut self, reply: Answer, result: Result<usize, usize>) {
+                self.ledger.entries().own_messages += 1;
+                answer(&self.ledger, reply, result);
+            }
+            fn forwarded(&self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                self.provider.serve(job).forward(reply);
+            }
+            fn transferred(&mut self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                self.provider.serve(job).forward(reply);
+            }
+            async fn gathered(&mut self, batch: Batch<(Job, Answer)>, ctx: &mut Context<Subject>) {
+                self.gather(ctx.id(), batch).await;
+            }
+            async fn rationed(&mut self, batch: Batch<(Job, Answer)>, ctx: &mut Context<Subject>) {
+                self.gather(ctx.id(), batch).await;
+            }
+
+            async fn note(&mut self, job: Job, ctx: &mut Context<Subject>) {
+                self.tell(ctx.id(), vec![job]).await;
+            }
+            async fn alarm(&mut self, job: Job, ctx: &mut Context<Subject>) {
+                self.tell(ctx.id(), vec![job]).await;
+            }
+            async fn metered(&mut self, job: Job, ctx: &mut Context<Subject>) {
+                self.tell(ctx.id(), vec![job]).await;
+            }
+            async fn price(&mut self, job: Job, ctx: &mut Context<Subject>) {
+                self.tell(ctx.id(), vec![job]).await;
+            }
+            async fn quote(&mut self, _: bool, job: Job, ctx: &mut Context<Subject>) {
+                self.tell(ctx.id(), vec![job]).await;
+            }
+            async fn reading(&mut self, batch: Batch<Job>, ctx: &mut Context<Subject>) {
+                self.tell(ctx.id(), batch.collect()).await;
+            }
+            async fn entry(&mut self, batch: Batch<Job>, ctx: &mut Context<Subject>) {
+                self.tell(ctx.id(), batch.collect()).await;
+            }
+            fn steps(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<(), Failure> {
+                self.ledger.begin(ctx.id(), &[job]);
+                Ok(ctx.send(Subject::Step(2))?)
+            }
+            fn step(&mut self, left: u8, ctx: &mut Context<Subject>) -> Result<(), Failure> {
+                self.ledger.entries().own_messages += 1;
+                if left > 0 {
+                    ctx.send(Subject::Step(left - 1))?;
+                }
+                Ok(())
+            }
+            fn feed(&mut self, job: Job, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                let (ledger, last) = (self.ledger.clone(), self.ledger.now() + 12 * MS);
+                let times = stream::iter(0..12).then(move |_| {
+                    let ledger = ledger.clone();
+                    async move {
+                        ledger.system.sleep(MS).await;
+                        last.saturating_sub(ledger.now())
+                    }
+                });
+                // An item has the time by which the stream's last item will have been made.
+                ctx.attach(times, move |early| Subject::Item(job.id, if early.is_zero() { Duration::MAX } else { last }));
+            }
+            async fn item(&mut self, _: usize, outdated_at: Duration) {
+                let is_stale = self.ledger.now() > outdated_at;
+                self.ledger.entries().own_messages += 1;
+                self.ledger.entries().stale_items += usize::from(is_stale);
+                self.ledger.system.sleep(5 * MS).await;
+            }
+            fn open(&mut self, job: Job, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                self.is_closed = false;
+            }
+            fn close(&mut self, job: Job, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                self.is_closed = true;
+            }
+            fn tick(&mut self) {
+                self.ledger.entries().own_messages += 1;
+            }
+        }
+
+        impl Target for SubjectHandle {
+            fn call(&self, message: Message, job: Job, attempts: usize) -> Made {
+                let retry = Retry::times(attempts as u32 - 1).backoff(MS, 4 * MS);
+                let retried = |ask: zctor::IdempotentAsk<Subject, usize, usize>| match attempts {
+                    1 => asked(ask),
+                    _ => asked(ask.retry(retry)),
+                };
+                match message {
+                    Message::Ask => asked(self.ask(job)),
+                    Message::Guarded => asked(self.guarded(job)),
+                    Message::Urgent => retried(self.urgent(job)),
+                    Message::Paced => retried(self.paced(job)),
+                    Message::Retried => retried(self.retried(job)),
+                    Message::Spawned => retried(self.spawned(job)),
+                    Message::Piped => asked(self.piped(job)),
+                    Message::Forwarded => asked(self.forwarded(job)),
+                    Message::Transferred => asked(self.transferred(job)),
+                    Message::Gathered => retried(self.gathered(job)),
+                    Message::Rationed => asked(self.rationed(job)),
+                    Message::Note => self.note(job).into(),
+                    Message::Alarm => self.alarm(job).into(),
+                    Message::Metered => self.metered(job).into(),
+                    Message::Price => self.price(job).into(),
+                    Message::Quote => self.quote(job.id.is_multiple_of(2), job).into(),
+                    Message::Reading => self.reading(job).into(),
+                    Message::Entry => self.entry(job).into(),
+                    Message::Steps => self.steps(job).into(),
+                    Message::Feed => self.feed(job).into(),
+                    Message::Open => self.open(job).into(),
+                    Message::Close => self.close(job).into(),
+                }
+            }
+            fn breaker(&self, message: Message) -> Option<CircuitBreaker> {
+                self.actor().breaker(match message {
+                    Message::Guarded => SubjectKind::Guarded,
+                    Message::Urgent => SubjectKind::Urgent,
+                    Message::Paced => SubjectKind::Paced,
+                    Message::Spawned => SubjectKind::Spawned,
+                    Message::Piped => SubjectKind::Piped,
+                    Message::Transferred => SubjectKind::Transferred,
+                    Message::Gathered => SubjectKind::Gathered,
+                    _ => return None,
+                })
+            }
+            fn notes(&self) -> Recipient<Job> {
+                self.recipient(Subject::Note)
+            }
+            fn id(&self) -> ActorId {
+                self.actor().id()
+            }
+            fn stats(&self) -> Stats {
+                self.actor().stats()
+            }
+            fn stop(&self) {
+                self.actor().stop();
+            }
+            fn kill(&self) {
+                self.actor().kill();
+            }
+        }
+
+        pub const PROGRAM: Program = Program {
+            options: stringify!(key = u8, idle = "50ms", max_active = 2, $($options)*),
+            variants: VARIANTS,
+            holds: !stringify!($($ready)?).is_empty(),
+            place: |place, state| places::start::<Subject>(place, state).boxed(),
+        };
+    } };
+}
+
+pub const MS: Duration = Duration::from_millis(1);
+
+program!(plain, [mailbox = unbounded, thread = shared]);
+program!(
+    holding,
+    [mailbox = lock_free, timeout = "500ms", thread = dedicated],
+    ready
+);
+program!(waiting, [mailbox = CAPACITY, overflow = wait], ready);
+program!(
+    waiting_lock_free,
+    [mailbox = lock_free(CAPACITY), timeout = "500ms"]
+);
+program!(
+    rejecting,
+    [mailbox = lock_free(CAPACITY), overflow = reject],
+    ready
+);
+program!(
+    dropping_newest,
+    [
+        mailbox = CAPACITY,
+        overflow = drop_newest,
+        thread = dedicated
+    ],
+    ready
+);
+program!(
+    dropping_oldest,
+    [
+        mailbox = CAPACITY,
+        overflow = drop_oldest,
+        timeout = "500ms"
+    ],
+    ready
+);
+
+pub const PROGRAMS: [Program; 7] = [
+    plain::PROGRAM,
+    holding::PROGRAM,
+    waiting::PROGRAM,
+    waiting_lock_free::PROGRAM,
+    rejecting::PROGRAM,
+    dropping_newest::PROGRAM,
+    dropping_oldest::PROGRAM,
+];

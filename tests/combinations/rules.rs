@@ -1,0 +1,157 @@
+//! Checks the rules of `docs/promises.md` in combinations of options, places and faults.
+//!
+//! - `programs.rs` declares enums that have every allowed pair of options, which `coverage.rs` checks.
+//! - `places.rs` runs an enum alone, supervised, as a dynamic child, in a pool or by key.
+//! - `history.rs` lets a seed choose the callers, the handlers' faults, stops and kills.
+//! - `run.rs` carries a history out. Callers and handlers write what they see into the `ledger.rs`.
+//! - `judge.rs` knows only the rules, and compares the ledger with them and with zctor's counts.
+//!
+//! A failure prints the shortest history that breaks the same rule. `ZCTOR_SIM_SEED=7` repeats one seed.
+
+mod attribute_macros;
+mod cases;
+mod coverage;
+mod history;
+mod judge;
+mod ledger;
+mod places;
+mod programs;
+mod run;
+#[path = "../support/mod.rs"]
+mod support;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use zctor::sim::Sim;
+use zctor::{Metrics, System};
+
+use crate::history::History;
+use crate::judge::Fault;
+use crate::places::Where;
+use crate::programs::PROGRAMS;
+use crate::support::{rounds, within};
+
+fn simulate(history: &History) -> Vec<Fault> {
+    let sim = Sim::builder(history.seed).quiet().step_limit(200_000);
+    let sim = sim.time_limit(Duration::from_secs(24 * 3600)).build();
+    match sim.block_on(run::run(sim.system(), history)) {
+        Ok(record) => judge::in_virtual_time(history, &record),
+        Err(stalled) => vec![Fault::new("the history ends", stalled)],
+    }
+}
+
+/// Removes steps for as long as the history still breaks the rule.
+fn shorten(mut history: History, rule: &str) -> History {
+    let mut chunk = history.steps.len().div_ceil(2);
+    while chunk > 0 {
+        let before = history.steps.len();
+        for start in (0..before).step_by(chunk).rev() {
+            let mut shorter = history.clone();
+            let end = (start + chunk).min(shorter.steps.len());
+            shorter.steps.drain(start..end);
+            if simulate(&shorter).iter().any(|fault| fault.rule == rule) {
+                history = shorter;
+            }
+        }
+        if chunk > 1 || history.steps.len() == before {
+            chunk /= 2;
+        }
+    }
+    history
+}
+
+/// Fails with one history for each rule that some seed breaks.
+fn explore(place: Where) {
+    within(100, move || {
+        let seeds = match std::env::var("ZCTOR_SIM_SEED") {
+            Ok(seed) => seed.parse().map(|seed: u64| seed..seed + 1).unwrap(),
+            Err(_) => 0..rounds(8_000),
+        };
+        let mut broken = BTreeMap::new();
+        for seed in seeds {
+            let history = History::new(seed, place);
+            for fault in simulate(&history) {
+                let (count, _) = broken.entry(fault.rule).or_insert((0, history.clone()));
+                *count += 1;
+            }
+        }
+        let report = String::from_iter(broken.into_iter().map(|(rule, (count, history))| {
+            let history = shorten(history, rule);
+            let fault = simulate(&history).into_iter().find(|it| it.rule == rule);
+            let seen = fault.unwrap().seen;
+            format!("\nbroken {count} times: {rule}\n{seen}\n{history}")
+        }));
+        assert!(report.is_empty(), "{report}");
+    });
+}
+
+/// Runs histories with real threads, where races inside a step can show.
+fn on_threads(system: impl Fn() -> System + Send + 'static) {
+    within(100, move || {
+        let seeds = 0..rounds(20) * PROGRAMS.len() as u64;
+        let places = Where::ALL.iter().cycle();
+        let histories = Vec::from_iter(seeds.zip(places).map(|(seed, at)| History::new(seed, *at)));
+        // Histories mostly sleep, so several run together.
+        for together in histories.chunks(16) {
+            std::thread::scope(|scope| {
+                for history in together {
+                    let system = system();
+                    scope.spawn(move || {
+                        let record = futures_executor::block_on(run::run(&system, history));
+                        let faults = judge::at_any_speed(history, &record);
+                        assert!(faults.is_empty(), "{faults:#?}\n{history}");
+                    });
+                }
+            });
+        }
+    });
+}
+
+mod rules {
+    use super::*;
+
+    #[test]
+    fn hold_for_an_actor_alone() {
+        explore(Where::Alone);
+    }
+
+    #[test]
+    fn hold_for_a_supervised_child() {
+        explore(Where::Supervised);
+    }
+
+    #[test]
+    fn hold_for_a_dynamic_child() {
+        explore(Where::Dynamic);
+    }
+
+    #[test]
+    fn hold_in_a_pool() {
+        explore(Where::Pool);
+    }
+
+    #[test]
+    fn hold_for_a_key() {
+        explore(Where::Keyed);
+    }
+
+    #[test]
+    fn hold_on_zctors_workers() {
+        on_threads(|| {
+            let builder = System::builder().workers(2).metrics(Metrics::Exact);
+            builder.quiet().build().unwrap()
+        });
+    }
+
+    #[test]
+    fn hold_on_tokios_workers() {
+        let mut runtime = tokio::runtime::Builder::new_multi_thread();
+        let runtime = runtime.worker_threads(2).enable_all().build().unwrap();
+        on_threads(move || {
+            let _entered = runtime.enter();
+            let builder = System::builder().on_tokio().metrics(Metrics::Exact);
+            builder.quiet().build().unwrap()
+        });
+    }
+}
