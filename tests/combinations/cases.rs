@@ -29,11 +29,27 @@ enum Desk {
     #[latest]
     Price(u32),
     Closed,
+    /// Asks the first desk to ask the others.
+    #[reply(())]
+    Relay(Vec<DeskHandle>),
+    #[limit(10, per = "1s", burst = 1, overflow = wait)]
+    Paced,
+    /// Sends so many `Paced` to a desk.
+    #[reply(())]
+    Feed {
+        to: DeskHandle,
+        count: u32,
+    },
+    #[reply(())]
+    WaitFor(DeskHandle),
+    #[reply(())]
+    TakePermit,
 }
 
 #[derive(Clone, Default)]
 struct DeskState {
     start: Duration,
+    fails: bool,
     notes: Arc<Mutex<Vec<String>>>,
     yielded: Arc<AtomicU32>,
 }
@@ -53,6 +69,9 @@ impl DeskActor for DeskState {
     async fn on_start(&mut self, ctx: &mut Context<Desk>) {
         assert!(ctx.stop_reason().is_none() || self.start.is_zero());
         ctx.system().sleep(self.start).await;
+        if self.fails {
+            ctx.fail(Failure::msg("no greeting"));
+        }
     }
     fn poll(&mut self, value: Duration, reply: Reply<()>, ctx: &mut Context<Desk>) {
         let later = ctx.system().sleep(value);
@@ -78,11 +97,61 @@ impl DeskActor for DeskState {
     fn price(&mut self, value: u32) {
         self.note(value);
     }
+    async fn relay(
+        &mut self,
+        mut value: Vec<DeskHandle>,
+        ctx: &mut Context<Desk>,
+    ) -> Result<(), Failure> {
+        let next = value.remove(0);
+        let asked = next.relay(value).send();
+        ctx.system().sleep(SECOND).await;
+        let result = asked.await;
+        ctx.system().sleep(SECOND).await;
+        Ok(result?)
+    }
+    async fn wait_for(&mut self, value: DeskHandle) -> Result<(), AskError> {
+        value.work(Duration::ZERO).await
+    }
+    fn paced(&mut self) {}
+    async fn feed(&mut self, to: DeskHandle, count: u32) {
+        for _ in 0..count {
+            to.paced().await.unwrap();
+        }
+    }
+    async fn take_permit(&mut self, ctx: &mut Context<Desk>) {
+        ctx.system().sleep(SECOND).await;
+        let limiter = ctx.handle().limiter(DeskKind::Paced).unwrap();
+        for _ in 0..5 {
+            limiter.acquire().await.unwrap();
+        }
+    }
+
     fn closed(&mut self) {
         self.note("closed");
     }
     fn on_stop(&mut self, ctx: &mut Context<Desk>) {
         self.note(format!("{:?}", ctx.stop_reason().unwrap()));
+    }
+}
+
+#[supervisor(strategy = one_for_all)]
+enum Team {
+    #[child]
+    Front(Desk),
+    #[child(dynamic, restart = permanent)]
+    Visit(Desk),
+}
+
+impl TeamChildren for DeskState {
+    fn front(&mut self, _: &TeamHandle) -> Child<Desk> {
+        Desk::child(self.clone())
+    }
+    fn visit(&mut self, _: &TeamHandle) -> Child<Desk> {
+        Desk::child(DeskState {
+            start: 2 * SECOND,
+            fails: true,
+            ..self.clone()
+        })
     }
 }
 
@@ -106,10 +175,7 @@ impl OfficeChildren for DeskState {
     }
 }
 
-fn simulate<F: Future<Output = ()>>(test: fn(System, DeskState) -> F)
-where
-    F: 'static,
-{
+fn simulate<F: Future<Output = ()> + 'static>(test: fn(System, DeskState) -> F) {
     within(30, move || {
         for seed in 0..10 {
             let sim = Sim::builder(seed).quiet().build();
@@ -268,5 +334,61 @@ fn stop_of_the_supervisor_answers_a_pending_start() {
         };
         let start = async { office.start_visit(600 * SECOND).await };
         assert!(future::join(start, stop).await.0.is_err());
+    });
+}
+
+#[test]
+fn failed_first_start_during_a_group_restart_is_an_answer() {
+    simulate(|system, state| async move {
+        let team = Team::start(&system, state).await.unwrap();
+        let crash = async {
+            system.sleep(SECOND).await;
+            team.front().poison().await.unwrap_err();
+        };
+        let start = async { team.start_visit().await };
+        assert!(future::join(start, crash).await.0.is_err());
+        system.sleep(60 * SECOND).await;
+        team.front().work(Duration::ZERO).await.unwrap();
+    });
+}
+
+#[test]
+fn refusal_behind_another_actor_is_no_crash_in_a_stop() {
+    simulate(|system, state| async move {
+        let [a, b, c] = [(); 3].map(|()| Desk::spawn(&system, state.clone()));
+        c.stop();
+        let relayed = a.relay(vec![b.clone(), c]).send();
+        system.sleep(SECOND / 2).await;
+        for desk in [&a, &b] {
+            desk.stop();
+        }
+        relayed.await.unwrap_err();
+        for desk in [a, b] {
+            assert!(matches!(desk.stopped().await, ExitReason::Normal));
+        }
+    });
+}
+
+#[test]
+fn actor_that_feeds_its_own_limit_keeps_the_rate() {
+    simulate(|system, state| async move {
+        let desk = Desk::spawn(&system, state);
+        let (permits, began) = (desk.take_permit().send(), system.now());
+        desk.paced().await.unwrap();
+        permits.await.unwrap();
+        assert!(system.now() - began < 2 * SECOND);
+        let began = system.now();
+        desk.feed(desk.clone(), 100).await.unwrap();
+        assert!((9..=11).contains(&(system.now() - began).as_secs()));
+    });
+}
+
+#[test]
+fn cycle_through_a_stalled_limit_is_no_deadlock() {
+    simulate(|system, state| async move {
+        let [a, b] = [(); 2].map(|()| Desk::spawn(&system, state.clone()));
+        let fed = b.feed(a.clone(), 30).send();
+        a.wait_for(b).await.unwrap();
+        fed.await.unwrap();
     });
 }

@@ -250,6 +250,22 @@ fn leaked_trial_does_not_keep_the_breaker_half_open() {
 }
 
 #[test]
+fn reply_after_the_timeout_is_a_failure_before_the_caller_reads_it() {
+    within(20, || {
+        let sim = Sim::new(1);
+        let server = Server::default();
+        let stores = Arc::clone(&server.stores);
+        let upstream = Upstream::spawn(sim.system(), server);
+        let sent = upstream.store().timeout(SECOND).send();
+        sim.advance(2 * SECOND);
+        stores.lock().unwrap().pop().unwrap().send(());
+        assert!(sim.block_on(sent).unwrap().unwrap_err().is_timeout());
+        let metrics = upstream.breaker(UpstreamKind::Store).unwrap().metrics();
+        assert_eq!((metrics.succeeded, metrics.failed), (0, 1));
+    });
+}
+
+#[test]
 fn leaked_trial_of_a_standalone_breaker_expires() {
     within(20, || {
         let sim = Sim::new(1);

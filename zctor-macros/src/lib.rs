@@ -245,7 +245,8 @@ use proc_macro::TokenStream;
 ///
 /// With `overflow = wait`, at most `burst` admitted messages wait for their handlers. While that many do, no
 /// permit is granted, and the bucket stops refilling. After a stall, these messages and the permits that were
-/// left in the bucket can pass together, so at most twice `burst`.
+/// left in the bucket can pass together, so at most twice `burst`. A message leaves that number when a batch
+/// collects it, or when it is sent to another node. Only the rate applies to a sender that the actor waits for.
 ///
 /// A circuit breaker is checked before the rate limit, so no ask waits for a permit while the
 /// breaker is open.

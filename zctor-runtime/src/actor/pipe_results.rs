@@ -5,10 +5,11 @@
 //! also paused after many items in a row, until the actor has handled one.
 
 use std::collections::VecDeque;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Waker};
 
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::cell::flow::Waiting;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::protocol::variant::used_options;
@@ -29,11 +30,11 @@ pub(super) struct Results<P: Protocol> {
     latest: Latest<P::Latest, P::Envelope>,
 }
 
-struct Queue<P> {
+struct Queue<P: Protocol> {
     messages: VecDeque<(u64, P)>,
     next: u64,
-    /// Counts the output of a future as waiting.
-    counted: Option<Waiting>,
+    /// Counts the output of a future as waiting for this actor.
+    counted: Option<(Waiting, Weak<Cell<P>>)>,
     /// Set while the stream is paused: it continues when at most so many items are left.
     resumes_at: Option<usize>,
     waker: Option<Waker>,
@@ -58,7 +59,7 @@ impl<P: Protocol> Results<P> {
     }
 
     /// Returns the number of the message, or the message if the pipe was aborted.
-    fn push(&self, message: P, counted: Option<Waiting>) -> Result<u64, P> {
+    fn push(&self, message: P, counted: Option<(Waiting, Weak<Cell<P>>)>) -> Result<u64, P> {
         let mut queue = lock(&self.queue);
         if queue.closed {
             return Err(message);
@@ -71,8 +72,8 @@ impl<P: Protocol> Results<P> {
     }
 
     /// Stores the output of a future. Returns false, and drops it, if the pipe was aborted.
-    pub(super) fn put_output(&self, actor: &Cell<P>, message: P) -> bool {
-        let pushed = self.push(message, Some(actor.wait_outside()));
+    pub(super) fn put_output(&self, actor: &Arc<Cell<P>>, message: P) -> bool {
+        let pushed = self.push(message, Some((actor.wait_outside(), Arc::downgrade(actor))));
         pushed.map_err(catch_panic::dispose).is_ok()
     }
 
@@ -169,12 +170,14 @@ impl<P: Protocol> Results<P> {
         queue.closed = true;
         let (messages, counted) = (std::mem::take(&mut queue.messages), queue.counted.take());
         drop(queue);
-        drop(counted);
+        if let Some(actor) = counted.and_then(|(_, actor)| actor.upgrade()) {
+            actor.count_end(None, End::Unwanted);
+        }
         catch_panic::drop_each(messages);
     }
 }
 
-impl<P> Queue<P> {
+impl<P: Protocol> Queue<P> {
     fn place(&self, number: u64) -> Option<usize> {
         self.messages.iter().position(|(other, _)| *other == number)
     }

@@ -31,6 +31,7 @@ fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = Next> {
     let mut follows_concurrent = false;
     std::iter::from_fn(move || {
         let entry = lock(&parent.links().children).take_last()?;
+        parent.share_stop_limit(entry.child.core());
         // The list keeps exited children for a while, and they must not split a concurrent stop.
         if follows_concurrent && (entry.concurrent || entry.child.has_ended()) {
             return Some(Next::Together(entry));

@@ -27,7 +27,7 @@ pub(crate) enum End {
     Outlived,
     /// A newer message with `#[latest]` has taken its place.
     Replaced,
-    /// It is an item of a stream that the actor reads no further, which is no loss for the metrics.
+    /// It comes from a stream or a pipe that the actor has ended, which is no loss for the metrics.
     Unwanted,
     /// It has not reached the mailbox, and its sender does not learn that.
     Lost,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crate::cell::core::Core;
 use crate::cell::guards::Guards;
-use crate::resilience::retry::Request;
+use crate::resilience::retried::{Request, Retried};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
@@ -20,8 +20,7 @@ pub(crate) struct Flow {
     pub(super) open_replies: AtomicU32,
     /// The last incarnation that has stopped with open replies, after it had waited for them in vain.
     pub(super) gave_up: AtomicU64,
-    /// The retried asks whose attempts have started since the last crash.
-    requests: Mutex<Vec<Arc<Request>>>,
+    retried: Mutex<Retried>,
 }
 
 /// The messages that wait for a permit, or are the results of pipes.
@@ -74,23 +73,12 @@ impl Core {
 
     /// Notes that the handler for an attempt of a retried ask starts.
     pub(super) fn attempt_starts(&self, request: Arc<Request>) {
-        request.set_open(true);
-        let mut requests = lock(&self.flow().requests);
-        if requests.len() == requests.capacity() {
-            // The caller has the other reference.
-            requests.retain(|it| it.is_open() && Arc::strong_count(it) > 1);
-            let kept = requests.len();
-            requests.shrink_to(2 * kept + 4);
-            requests.reserve(kept);
-        }
-        requests.push(request);
+        lock(&self.flow().retried).attempt_starts(request);
     }
 
     /// Called for a crash after the start. Returns true if it only repeats the crash of an earlier attempt.
     pub(crate) fn crash_is_repeated(&self) -> bool {
-        let requests = self
-            .flow_if_any()
-            .map(|it| std::mem::take(&mut *lock(&it.requests)));
-        requests.iter().flatten().filter(|it| it.crash()).count() > 0
+        self.flow_if_any()
+            .is_some_and(|flow| lock(&flow.retried).crash())
     }
 }

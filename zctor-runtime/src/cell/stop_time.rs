@@ -13,9 +13,20 @@ const WITHOUT_KILL: Duration = Duration::from_secs(5);
 impl Core {
     /// Notes that the parent kills the actor unless it stops within `limit`.
     pub(crate) fn set_stop_limit(&self, limit: Duration) {
-        let at = self.system.events.since_start().saturating_add(limit);
-        // An actor without both has no background work that a caller could wait for.
+        self.set_killed_at(self.system.events.since_start().saturating_add(limit));
+    }
+
+    /// Notes that a child of `spawn_child` is killed with its parent.
+    pub(crate) fn share_stop_limit(&self, child: &Core) {
+        self.killed_at()
+            .into_iter()
+            .for_each(|at| child.set_killed_at(at));
+    }
+
+    fn set_killed_at(&self, at: Duration) {
+        // An actor without both has no background work that a caller could wait for, and no children.
         if self.rare.get().is_some() || self.variants().iter().any(Variant::is_deferred) {
+            let at = self.killed_at().map_or(at, |earlier| earlier.min(at));
             let nanos = u64::try_from(at.as_nanos()).unwrap_or(0);
             self.rare().killed_at.store(nanos, Relaxed);
         }

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::AcqRel;
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
 use crate::cell::watchers::Scope;
-use crate::deadlock::tracker;
+
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
@@ -56,13 +56,6 @@ impl Core {
             return Some(ExitReason::ShutdownFor(Box::new(why)));
         }
         reason.map(ExitReason::truncated)
-    }
-
-    /// Returns the [reason](Core::end_reason) for the error of a message that the closed mailbox has refused.
-    /// The current handler may fail by that error, so this notes it for `actor/stopping.rs`.
-    pub(crate) fn refused_as_stopped(&self) -> Option<ExitReason> {
-        tracker::met_stopped(|| self.label());
-        self.end_reason()
     }
 
     /// Returns the reason of a kill: by a link, or by a call.

@@ -52,6 +52,8 @@ pub(crate) enum Awaited {
     Answer,
     /// Room in a mailbox.
     Capacity,
+    /// A permit of a rate limit whose actor has not started the admitted messages. In a cycle it is granted.
+    Permit,
     /// The end of an actor's start.
     Start,
     /// The end of an actor.
@@ -74,7 +76,7 @@ impl Step {
         write!(f, "{who} waits for {target} ")?;
         match what {
             Awaited::Answer => write!(f, "to answer `{message}`"),
-            Awaited::Capacity => write!(f, "to have room for `{message}`"),
+            Awaited::Capacity | Awaited::Permit => write!(f, "to have room for `{message}`"),
             Awaited::Start => f.write_str("to start"),
             Awaited::End => f.write_str("to stop"),
             Awaited::Command => write!(f, "to {message}"),

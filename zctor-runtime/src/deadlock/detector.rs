@@ -200,9 +200,13 @@ fn is_first_report(path: &[(Arc<dyn Waiter>, Wait)]) -> bool {
 fn report(suspicion: &Suspicion) {
     let path = &suspicion.path;
     let by_kill = path.iter().any(|(_, wait)| wait.ends_by_kill());
+    // A verdict ends the wait for a permit without an error, so such a cycle is no deadlock.
+    let permit = path
+        .iter()
+        .position(|(_, wait)| wait.what == Awaited::Permit);
     let first = path.iter().position(|(_, wait)| wait.can_fail());
     // If a kill is to come, only the actor that is killed waits in vain.
-    let Some(first) = first.filter(|place| *place == 0 || !by_kill) else {
+    let Some(first) = permit.or(first.filter(|place| *place == 0 || !by_kill)) else {
         return;
     };
     let mut steps = Vec::new();
@@ -217,11 +221,11 @@ fn report(suspicion: &Suspicion) {
         }
     }
     let cycle = WaitCycle::new(steps);
-    if is_first_report(path) {
+    if permit.is_none() && is_first_report(path) {
         path[first].0.record_deadlock(&cycle);
     }
     for (place, (waiter, wait)) in path.iter().enumerate() {
-        if place != first && (by_kill || wait.what != Awaited::Capacity) {
+        if place != first && (by_kill || permit.is_some() || wait.what != Awaited::Capacity) {
             continue;
         }
         let verdict = Verdict {

@@ -267,7 +267,12 @@ impl Waiting {
             _ => waits.extend(&self.waits),
         }
         if self.limited {
-            waits.retain(|wait| matches!(wait.what, Awaited::Answer | Awaited::Capacity));
+            waits.retain(|wait| {
+                matches!(
+                    wait.what,
+                    Awaited::Answer | Awaited::Capacity | Awaited::Permit
+                )
+            });
         }
         waits
     }

@@ -11,8 +11,6 @@ use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::detector::examine;
 use crate::deadlock::{HandedOver, Subtask, Subtasks, Verdict, Wait, Waiter, Waits};
 use crate::exit::poll_errors::{CrashReceiver, FailedAsk, PollErrors};
-use crate::failure::Failure;
-use crate::id::ActorLabel;
 
 thread_local! {
     /// The address of the waker that the current actor is polled with; 0 outside of actors.
@@ -231,25 +229,9 @@ pub(crate) fn ask_failed(ask: impl FnOnce() -> Option<FailedAsk>) {
     }
 }
 
-/// Records that a message of the current actor was refused, because its receiver stops.
-pub(crate) fn met_stopped(receiver: impl FnOnce() -> ActorLabel) {
-    if current_actor() != 0 {
-        let receiver = receiver();
-        update(|records| records.errors.set_stopped(receiver));
-    }
-}
-
-/// Takes the errors of the current poll, if `failure` is the refusal that [`met_stopped`] has recorded.
-pub(crate) fn take_if_refused(failure: &Failure) -> Option<PollErrors> {
-    let errors = update(|records| std::mem::take(&mut records.errors))?;
-    // This formats the failure, which is the user's code.
-    if errors.is_refusal(failure) {
-        return Some(errors);
-    }
-    drop(update(|records| {
-        std::mem::replace(&mut records.errors, errors)
-    }));
-    None
+/// Takes the errors of the current poll, for a handler whose failure does not end the poll.
+pub(crate) fn take_errors() -> PollErrors {
+    update(|records| std::mem::take(&mut records.errors)).unwrap_or_default()
 }
 
 /// Returns a number that no other actor has while this one is polled; 0 outside of actors.

@@ -251,6 +251,11 @@ impl Error for ExitReason {
 /// there is none.
 pub(crate) struct Fate<'a>(pub(crate) Option<&'a ExitReason>);
 
+impl Fate<'_> {
+    /// The words for an actor that a stop or a shutdown has ended.
+    pub(crate) const STOPS: [&'static str; 3] = [" has stopped", " was shut down", " was killed"];
+}
+
 impl fmt::Display for Fate<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {

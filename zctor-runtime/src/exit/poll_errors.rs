@@ -52,8 +52,6 @@ pub(crate) struct PollErrors {
     /// The latest last.
     failed_asks: Vec<FailedAsk>,
     callers: Vec<oneshot::Sender<Crash>>,
-    /// The last receiver that has refused a message because it stops.
-    stopped: Option<ActorLabel>,
 }
 
 impl PollErrors {
@@ -61,25 +59,11 @@ impl PollErrors {
         PollErrors {
             failed_asks: Vec::new(),
             callers: Vec::new(),
-            stopped: None,
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.failed_asks.is_empty() && self.callers.is_empty() && self.stopped.is_none()
-    }
-
-    pub(crate) fn set_stopped(&mut self, receiver: ActorLabel) {
-        self.stopped = Some(receiver);
-    }
-
-    /// Returns true if `failure` or one of its causes is the refusal by that receiver. The errors of tells and
-    /// asks are generic, and handlers wrap them in their own, so only their text can be recognized.
-    pub(crate) fn is_refusal(&self, failure: &Failure) -> bool {
-        self.stopped.as_ref().is_some_and(|receiver| {
-            let text = catch_panic::catch(|| WithCauses(failure).text(&mut |_| None));
-            text.is_some_and(|text| text.contains(&format!("the actor {receiver} ")))
-        })
+        self.failed_asks.is_empty() && self.callers.is_empty()
     }
 
     pub(crate) fn add_failed_ask(&mut self, ask: FailedAsk) {

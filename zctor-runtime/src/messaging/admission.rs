@@ -12,6 +12,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
+use std::time::Instant;
 
 use crate::executor::deadline::Deadline;
 use crate::mailbox::refused::Refused;
@@ -74,8 +75,12 @@ impl<E> Guard<E> {
             if let Some(actor) = actor.as_ref().filter(|actor| actor.is_current()) {
                 admission.share(actor.handled.load(Relaxed));
             }
+            let deadline = admission.deadline().zip(actor.as_ref());
+            let is_late = deadline.is_some_and(|(at, actor)| at <= actor.executor().now());
             let is_running = actor.is_some_and(|actor| !actor.is_ending());
             let is_failure = match reply {
+                // The caller gets `Timeout`, even if its timer has not fired yet.
+                Some(Ok(_) | Err(NoReply::Failed(_))) if is_late => true,
                 Some(Ok(_)) => {
                     admission.settle(|| Outcome::Success);
                     return reply;
@@ -146,6 +151,13 @@ fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {
 }
 
 impl Call {
+    pub(crate) fn until(&mut self, deadline: Option<Instant>) -> &mut Call {
+        deadline
+            .into_iter()
+            .for_each(|at| self.admission.set_deadline(at));
+        self
+    }
+
     /// Lets the message pass now or not at all.
     pub(crate) fn try_now(&mut self) -> Result<(), Refused> {
         if self.has_passed {
@@ -192,7 +204,7 @@ impl Call {
     }
 
     /// Counts the call as slow at `at`, unless its handler replies before.
-    fn watch(&self, actor: &dyn AnyActor, at: std::time::Instant) {
+    fn watch(&self, actor: &dyn AnyActor, at: Instant) {
         let (executor, admission) = (actor.executor(), Arc::downgrade(&self.admission));
         let slow = Deadline::new(Arc::clone(executor), Some(at));
         let watch = async move {

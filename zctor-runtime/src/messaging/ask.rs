@@ -24,7 +24,7 @@ use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::throttle::Throttle;
 use crate::protocol::{Kind, Overflow, Protocol};
 use crate::resilience::pass::Admission;
-use crate::resilience::retry::Request;
+use crate::resilience::retried::Request;
 use crate::system::forward_order::Route;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
@@ -406,6 +406,7 @@ fn pass<T, E>(
     }
     guard
         .call()
+        .until(answer.deadline())
         .poll(delivery, cx)
         .map_err(|refused| answer.refused(refused, delivery))
 }
@@ -418,7 +419,9 @@ fn queue_now<T, E>(
 ) -> Result<(), AskError<E>> {
     answer.begin(delivery)?;
     guard
-        .map_or(Ok(()), |guard| guard.call().try_now())
+        .map_or(Ok(()), |guard| {
+            guard.call().until(answer.deadline()).try_now()
+        })
         .and_then(|()| delivery.queue_now())
         .or_else(|refused| match answer.reroute(refused, delivery, None) {
             Poll::Ready(sent) => sent,

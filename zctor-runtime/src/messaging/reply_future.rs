@@ -188,6 +188,10 @@ impl<T, E> Answer<T, E> {
         }
     }
 
+    pub(crate) fn deadline(&self) -> Option<std::time::Instant> {
+        self.deadline.as_ref()?.at()
+    }
+
     /// Returns true until the ask has ended with a reply or an error.
     fn is_open(&self) -> bool {
         !self.reply.is_done() || self.rare.is_some()

@@ -16,7 +16,7 @@ use crate::messaging::ask_error::AskError;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::Reply;
 use crate::protocol::Protocol;
-use crate::resilience::retry::Request;
+use crate::resilience::retried::Request;
 use crate::resilience::retry::Retry;
 
 /// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to
@@ -415,7 +415,7 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                 }
                 State::Trying(ask) => match ready!(Pin::new(&mut **ask).poll(cx)) {
                     Ok(answer) => {
-                        this.request.set_open(false);
+                        this.request.close();
                         return Poll::Ready(Ok(answer));
                     }
                     Err(error) => error,
@@ -426,7 +426,7 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                 },
             };
             if let AskError::Failed(_) = error {
-                this.request.set_open(false);
+                this.request.close();
             }
             this.maybe_handled |= error.may_have_been_handled();
             match this.after(&error) {

@@ -212,7 +212,7 @@ impl Refusal {
         Refusal {
             actor: cell.core().label(),
             ended: match refused {
-                Refused::Closed => cell.core().refused_as_stopped(),
+                Refused::Closed => cell.core().end_reason(),
                 _ => None,
             },
             refused,

@@ -86,7 +86,7 @@ impl Throttle {
         cx: &mut Context<'_>,
     ) -> Poll<Result<(), Limited>> {
         if let State::Waits = self.state {
-            let (acquire, counted, note) = (self.limiter.acquire(), None, Note::default());
+            let (acquire, counted, note) = (self.limiter.acquire_paced(), None, Note::default());
             self.state = State::Waiting(Box::new(Wait {
                 acquire,
                 counted,
@@ -111,7 +111,7 @@ impl Throttle {
         if wait.acquire.is_stalled() && !cx.waker().data().is_null() {
             let actor = || delivery.waiter();
             wait.note
-                .pending(cx, &actor, self.message, Awaited::Capacity, None);
+                .pending(cx, &actor, self.message, Awaited::Permit, None);
         } else {
             wait.note.clear();
         }

@@ -178,7 +178,7 @@ fn waits(actor: &Arc<dyn AnyActor>) -> Vec<WaitsFor> {
     for wait in &waits {
         let kind = match wait.what {
             Awaited::Answer => WaitKind::Answer,
-            Awaited::Capacity => WaitKind::Capacity,
+            Awaited::Capacity | Awaited::Permit => WaitKind::Capacity,
             Awaited::Start => WaitKind::Start,
             Awaited::End => WaitKind::End,
             Awaited::Command => WaitKind::Command,

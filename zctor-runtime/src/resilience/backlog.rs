@@ -18,6 +18,8 @@ pub(crate) struct Backlog {
     stops_at: Option<Instant>,
     /// The total time for which the clock has stood still.
     lost: Duration,
+    /// The last permit that was used in spite of the current stall, and the time of its use.
+    bypass: Option<(Instant, Instant)>,
 }
 
 impl Backlog {
@@ -27,6 +29,7 @@ impl Backlog {
             grace,
             stops_at: None,
             lost: Duration::ZERO,
+            bypass: None,
         }
     }
 
@@ -51,6 +54,19 @@ impl Backlog {
         self.stops_at = self.stops_at.map(|stop| stop.min(now));
     }
 
+    /// Returns the time at which a permit is due for a sender that does not wait for the end of a stall. Such
+    /// senders keep their distance from one another, while the clock falls further behind their permits.
+    pub(crate) fn due_despite_stall(&self, permit: Instant, now: Instant) -> Instant {
+        let (from, at) = self.bypass.unwrap_or((self.clock(now), now));
+        at + permit.saturating_duration_since(from)
+    }
+
+    pub(crate) fn note_bypass(&mut self, permit: Instant, now: Instant) {
+        if self.is_stalled(now) {
+            self.bypass = Some((permit, now));
+        }
+    }
+
     /// Takes a slot, which must be free.
     pub(crate) fn enter(&mut self, now: Instant) {
         self.free_slots -= 1;
@@ -61,6 +77,7 @@ impl Backlog {
 
     pub(crate) fn leave(&mut self, now: Instant) {
         self.free_slots += 1;
+        self.bypass = None;
         if let Some(stop) = self.stops_at.take() {
             self.lost += now.saturating_duration_since(stop);
         }

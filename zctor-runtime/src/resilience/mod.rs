@@ -10,5 +10,6 @@ pub(crate) mod breaker;
 pub(crate) mod pass;
 pub(crate) mod rate;
 pub(crate) mod rate_limiter;
+pub(crate) mod retried;
 pub(crate) mod retry;
 pub(crate) mod token_bucket;

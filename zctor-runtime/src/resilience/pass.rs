@@ -13,7 +13,7 @@ use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::breaker::machine::{Admitted, BreakerMachine, Outcome};
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Unstarted;
-use crate::resilience::retry::Request;
+use crate::resilience::retried::Request;
 use crate::util::lock::lock;
 
 /// The hidden field of a message with `#[breaker]`, `#[idempotent]` or a `#[limit]` that waits. It is empty
@@ -57,6 +57,8 @@ struct State {
     /// The breaker's admission, until an outcome is counted.
     call: Option<Admitted>,
     has_started: bool,
+    /// The time at which the caller times out.
+    deadline: Option<Instant>,
     /// The run of a handler whose outcome the call shares with others.
     run: Option<u64>,
     /// The breaker's answer, if it has refused the ask in the queue.
@@ -105,10 +107,8 @@ impl Admission {
     /// Returns the retried ask of which the message is an attempt.
     pub(crate) fn start(&self, batch: Option<u64>) -> Result<Option<Arc<Request>>, CircuitOpen> {
         let call = lock(&self.state).call;
-        let confirmed = match self.breaker.as_ref().zip(call) {
-            Some((breaker, call)) => Some(breaker.step(|machine, now| machine.confirm(call, now))),
-            None => None,
-        };
+        let confirmed = (self.breaker.as_ref().zip(call))
+            .map(|(breaker, call)| breaker.step(|machine, now| machine.confirm(call, now)));
         let mut state = lock(&self.state);
         match confirmed {
             Some(Err(open)) => {
@@ -121,6 +121,14 @@ impl Admission {
         }
         (state.has_started, state.run) = (true, batch);
         Ok(state.request.take())
+    }
+
+    pub(crate) fn set_deadline(&self, deadline: Instant) {
+        lock(&self.state).deadline = Some(deadline);
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Instant> {
+        lock(&self.state).deadline
     }
 
     pub(crate) fn has_started(&self) -> bool {

@@ -142,8 +142,16 @@ impl RateLimiter {
             deadline: None,
             ticket: None,
             stalled: None,
-            ignores_stalls: false,
+            // Its owner may be the actor whose backlog is full.
+            ignores_stalls: true,
         }
+    }
+
+    /// Like [`acquire`](Self::acquire), for a message that will enter the backlog.
+    pub(crate) fn acquire_paced(&self) -> Acquire {
+        let mut acquire = self.acquire();
+        acquire.ignores_stalls = false;
+        acquire
     }
 }
 
@@ -210,10 +218,14 @@ impl Acquire {
                 .get_or_insert_with(|| state.bucket.reserve(clock));
             let due = match self.deadline.as_ref().and_then(Deadline::at) {
                 Some(due) if self.ignores_stalls => due,
+                _ if self.ignores_stalls => state.backlog.due_despite_stall(permit, now),
                 _ => now + permit.saturating_duration_since(clock),
             };
             let lacks_slot = enters && state.backlog.is_full();
             if state.ended || due <= now && !lacks_slot {
+                if self.ignores_stalls {
+                    state.backlog.note_bypass(permit, now);
+                }
                 let slot = (enters && !state.ended).then(|| self.limiter.enter(&mut state, now));
                 drop(state);
                 // The permit is used, so the drop must not give it back.

@@ -1,6 +1,5 @@
 //! Retry policies of asks. They are pure: callers pass the time and a random number.
 
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
 use std::time::Duration;
 
 use crate::resilience::backoff::{Backoff, delay};
@@ -86,36 +85,6 @@ impl Retry {
             Some(left) if wait >= left => None,
             _ => Some(wait),
         }
-    }
-}
-
-/// One retried ask, whose attempts may each crash the actor. Its supervisor considers the first crash and the
-/// next three as one fault, or one bad request would use up the default restart budget.
-#[derive(Default)]
-pub(crate) struct Request {
-    /// True from the start of an attempt's handler until its reply or its crash.
-    is_open: AtomicBool,
-    crashes: AtomicU32,
-}
-
-impl Request {
-    const CRASHES_PER_FAULT: u32 = 4;
-
-    pub(crate) fn set_open(&self, is_open: bool) {
-        self.is_open.store(is_open, Relaxed);
-    }
-
-    pub(crate) fn is_open(&self) -> bool {
-        self.is_open.load(Relaxed)
-    }
-
-    /// Counts a crash of the actor if an attempt is open. Returns true if an earlier crash stands for it.
-    pub(crate) fn crash(&self) -> bool {
-        self.is_open.swap(false, Relaxed)
-            && !self
-                .crashes
-                .fetch_add(1, Relaxed)
-                .is_multiple_of(Self::CRASHES_PER_FAULT)
     }
 }
 

@@ -126,7 +126,8 @@ impl Engine {
         if actor.has_ended() || !actor.is_settled() {
             actor = self.table.replace(key).ok_or(ExitReason::Shutdown)?;
         }
-        let is_alone = is_passing && self.planner.starts_one_child();
+        // A child that has never started has no dependants, and its failure is an answer to its command.
+        let is_alone = is_passing && (self.planner.starts_one_child() || self.is_being_added(key));
         begin(&actor, declaration, settings, state, start, is_alone)?;
         match is_alone {
             true => self.leave_alone(key, start),

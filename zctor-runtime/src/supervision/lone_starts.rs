@@ -2,7 +2,8 @@
 //!
 //! A plan waits for the start of each child before it continues, which keeps the declared order. But a child
 //! that was added at run time, say for a connection, may wait for its client in `on_start`. So the engine
-//! goes on to its next event, and the child reports its start. A restart of a group still waits for each child.
+//! continues with its next event, and the child reports its start. A restart of a group still waits for each
+//! child that had started before.
 
 use std::sync::Arc;
 
@@ -27,6 +28,12 @@ impl Engine {
         self.lone_starts
             .get(&child)
             .is_some_and(|(number, _)| *number == start)
+    }
+
+    pub(super) fn is_being_added(&self, child: Key) -> bool {
+        self.lone_starts
+            .get(&child)
+            .is_some_and(|(_, command)| command.is_some())
     }
 
     fn take_command(&mut self, child: Key) -> Option<Command> {

@@ -122,6 +122,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
             if message.is_some() {
                 return Poll::Ready(None);
             }
+            // The mailbox still counts the refused message, so the next one is no single message.
+            self.rested = false;
         }
     }
 

@@ -11,7 +11,7 @@ impl<E> AskError<E> {
     #[cold]
     pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
         let reason = match refused {
-            Refused::Closed => actor.refused_as_stopped(),
+            Refused::Closed => actor.end_reason(),
             _ => None,
         };
         let actor = actor.label();

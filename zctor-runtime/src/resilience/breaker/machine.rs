@@ -214,7 +214,7 @@ impl BreakerMachine {
     }
 
     /// Like [`settle`](Self::settle), for a call that may share one `run` of the guarded work with others,
-    /// as the asks of a batch do. A run counts as one good call at most, and as one bad call at most.
+    /// as the asks of a batch do. A run counts as one bad call at most, and as one successful trial at most.
     pub(crate) fn settle_shared(
         &mut self,
         call: Admitted,
@@ -224,7 +224,7 @@ impl BreakerMachine {
     ) {
         let is_bad = outcome == Outcome::Failure || self.is_slow(call, outcome, now);
         if run.is_some()
-            && (is_bad || outcome == Outcome::Success)
+            && (is_bad || outcome == Outcome::Success && self.state() == CircuitState::HalfOpen)
             && std::mem::replace(&mut self.last_runs[usize::from(is_bad)], run) == run
         {
             outcome = Outcome::Ignored;

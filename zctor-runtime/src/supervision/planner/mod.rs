@@ -45,6 +45,8 @@ pub(crate) struct Planner {
     /// The number of retries that there have been.
     tokens: u64,
     down: bool,
+    /// A significant child has exited, and the supervisor has continued for the others. Those may only be starting.
+    has_continued: bool,
     /// True while the next exit only repeats a crash that was charged, so that its restart is free.
     pub(crate) is_repeated: bool,
     /// The time of the last event.
@@ -103,6 +105,7 @@ impl Planner {
             starts: Vec::new(),
             tokens: 0,
             down: false,
+            has_continued: false,
             is_repeated: false,
             now: Duration::ZERO,
             parts: VecDeque::new(),
@@ -139,6 +142,7 @@ impl Planner {
             return Vec::new();
         }
         self.now = now;
+        self.has_continued &= self.significant > 0;
         match event {
             Event::Start => {
                 self.purpose = Purpose::First;
@@ -153,7 +157,11 @@ impl Planner {
                     Purpose::Restarts
                 };
                 self.starts.clear();
+                let significant = self.significant;
                 self.start_failed(child);
+                if was_added && self.has_continued && self.significant < significant {
+                    self.auto_shutdown(child);
+                }
             }
             Event::Exited { child, start, kind } => self.exited(child, start, kind),
             Event::Due { child, token } => self.due(child, token),
@@ -208,6 +216,7 @@ impl Planner {
             AutoShutdown::AnySignificant => true,
             AutoShutdown::AllSignificant => self.significant == 0,
         };
+        self.has_continued = !ends;
         if ends {
             self.push(Action::Down(Down::AutoShutdown(ended)));
         }

@@ -85,8 +85,12 @@ impl Stalled {
     /// Returns the waits of handlers for other actors: the actor that waits, the
     /// actor that it waits for, and the message.
     pub fn waits(&self) -> impl Iterator<Item = (&ActorLabel, &ActorLabel, &'static str)> {
-        let by_message =
-            |wait: &&Pending| matches!(wait.step.what, Awaited::Answer | Awaited::Capacity);
+        let by_message = |wait: &&Pending| {
+            matches!(
+                wait.step.what,
+                Awaited::Answer | Awaited::Capacity | Awaited::Permit
+            )
+        };
         let waits = self.waits.iter().filter(by_message);
         waits.map(|wait| (&wait.step.who, &wait.awaited, wait.step.message))
     }
