@@ -7,7 +7,8 @@ rust_is_the_pinned_one() {
 }
 
 version_is_above_the_last_release() {
-  # Otherwise one number would name two programs. The changelog has each release's number, and its manifests may not.
+  # Otherwise one number would name two programs. The number comes from the changelog, because a release's manifests
+  # may have another.
   local commit released current
   commit=$(<.ci/last-release)
   read -r released < <(sed -n "/^## [0-9]/ { s/^## \(.*\), commit \`$commit\`$/\1/p; q }" CHANGELOG.md) ||

@@ -31,8 +31,19 @@ fn column(node: &Node, path: &str, pointer: &str) -> Value {
 #[test]
 #[ignore = "needs the Git history"]
 fn statement_on_released_sqlite_file_has_each_later_change_once() {
+    check_statement(first_release(), 101);
+}
+
+#[test]
+#[ignore = "slow"]
+fn statement_has_each_change_once() {
+    check_statement(current(), 100);
+}
+
+/// Lets `founder` deposit 100 cents, and expects a statement whose oldest balance is `oldest`.
+fn check_statement(founder: &Path, oldest: u64) {
     let mut node = Node::new("bank");
-    node.start(first_release(), "bank.db");
+    node.start(founder, "bank.db");
     node.answer(&deposit("ann", 100));
     node.terminate();
     node.start(current(), "bank.db");
@@ -47,7 +58,7 @@ fn statement_on_released_sqlite_file_has_each_later_change_once() {
     wait_until("bob has the money", || {
         node.answer(&balance("bob")).number() == Some(30)
     });
-    let balances = Value::from_iter((101..=125).chain([95]).rev());
+    let balances = Value::from_iter((oldest..=125).chain([95]).rev());
     assert_eq!(
         column(&node, "/accounts/ann/statement", "/row/balance"),
         balances

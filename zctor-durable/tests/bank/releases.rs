@@ -154,6 +154,25 @@ fn role_without_right_to_upgrade_starts_after_administrator_has() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
+fn role_without_right_to_create_tables_starts_after_administrator_has() {
+    let server = Server::start();
+    let mut schema = Command::new(env!("CARGO_BIN_EXE_zctor-durable"));
+    server.sql(&zctor_rig::succeeds(schema.arg("schema")));
+    let (url, mut node) = (service_role(&server), Node::linked("bank"));
+    let refusal = node.try_start(current(), &url);
+    let refusal = refusal.expect_err("the node has started without its table");
+    assert!(refusal.contains("tables_sql"), "{refusal}");
+
+    server.sql(&zctor_rig::succeeds(
+        Command::new(current()).arg("--print-sql"),
+    ));
+    node.start(current(), &url);
+    let deposit = Request::post("/accounts/ann/deposit/1").id("a");
+    assert_eq!(node.answer(&deposit).status(), Some(200));
+}
+
+#[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn reused_id_is_recognized_between_last_release_and_current() {
     reuse_ids_beside(last_release());

@@ -11,7 +11,7 @@ use zctor_rig::http::Request;
 
 /// The first release with durable actors. It has no asks, jobs, watches or rows.
 const FIRST_RELEASE: &str = "66d0c4b";
-/// The last release whose nodes have no keys, and ignore the claims of jobs.
+/// Nodes of this release have no keys, and ignore the claims of jobs.
 pub const RELEASE_0_1_3: &str = "db44560";
 pub const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 

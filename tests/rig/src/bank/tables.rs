@@ -31,7 +31,7 @@ pub trait Tables {
         assert!(wrong.is_empty(), "statements are wrong: {wrong:?}");
     }
 
-    /// Checks what remains true beside the last release, which appends nothing: a meter has each balance once.
+    /// Checks what remains true beside 0.1.2, which appends nothing: a meter has each balance once.
     fn audit_entries_with_gaps(&self) {
         assert!(!self.rows("SELECT key FROM entries LIMIT 1").is_empty());
         let wrong = self.rows(
