@@ -298,8 +298,12 @@ impl<'a> Judge<'a> {
             Where::Alone => !self.is_peaceful() || stops > 0,
             // A key has a backoff after a crash.
             Where::Keyed => self.record.entries.panics > 0,
-            // The supervisor may be about to give up.
-            _ => self.record.has_given_up || self.record.entries.panics + kills + stops > 3,
+            // A supervisor that is giving up refuses the note before it has exited.
+            _ => {
+                let is_refused = matches!(self.calls[probe].seen(), Seen::Refused);
+                let faults = self.record.entries.panics + kills + stops;
+                self.record.has_given_up || is_refused && faults > 3
+            }
         };
         if !may_be_gone && open_calls < CAPACITY {
             let call = &self.calls[probe];

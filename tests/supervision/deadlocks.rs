@@ -411,6 +411,11 @@ fn start_hook_of_an_added_child_can_await_a_later_restart() {
         });
         shop.start_child("late", late).await.unwrap();
         assert_eq!(log.take().concat(), "done");
+        assert_eq!(
+            shop.first().count().await.unwrap(),
+            1,
+            "and it is restarted"
+        );
     });
 }
 
