@@ -1,6 +1,8 @@
 //! Attribute macros on handlers see the function that the user has written.
 
+use std::cell::Cell;
 use std::fmt::Debug;
+use std::marker::PhantomData;
 use std::sync::{Arc, Mutex};
 
 use tracing::field::Field;
@@ -19,9 +21,12 @@ enum Table {
     Remove { rows: u32 },
     #[reply(u32)]
     Reload,
+    #[reply(u32)]
+    Estimate { by: u32 },
 }
 
-struct TableState(u32);
+/// It is not `Sync`, which an async handler with `&self` must not need.
+struct TableState(u32, PhantomData<Cell<()>>);
 
 #[handlers]
 impl TableActor for TableState {
@@ -37,6 +42,13 @@ impl TableActor for TableState {
     #[tracing::instrument(skip_all, ret)]
     async fn reload(&mut self) -> u32 {
         8
+    }
+
+    #[tracing::instrument(skip(self), ret)]
+    async fn estimate(&self, mut by: u32) -> u32 {
+        std::future::ready(()).await;
+        by += self.0;
+        by
     }
 }
 
@@ -57,11 +69,12 @@ fn instrument_logs_the_result_of_the_handler() {
         let subscriber = tracing_subscriber::registry().with(Fields(Arc::clone(&fields)));
         tracing::subscriber::set_global_default(subscriber).unwrap();
         let sim = Sim::new(1);
-        let table = Table::spawn(sim.system(), TableState(7));
+        let table = Table::spawn(sim.system(), TableState(7, PhantomData));
         assert_eq!(table.count().wait().unwrap(), 7);
         table.remove(9).wait().unwrap_err();
         table.reload().wait().unwrap();
-        let expected = ["return=7", "error=too many", "return=8"];
+        table.estimate(2).wait().unwrap();
+        let expected = ["return=7", "error=too many", "return=8", "return=9"];
         assert_eq!(*fields.lock().unwrap(), expected);
     });
 }

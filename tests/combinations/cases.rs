@@ -11,10 +11,10 @@ use zctor::{ExitReason, Patience, Retry};
 
 use crate::support::within;
 
-const SECOND: Duration = Duration::from_secs(1);
+pub const SECOND: Duration = Duration::from_secs(1);
 
 #[actor]
-enum Desk {
+pub enum Desk {
     /// Answers from the background after this time.
     #[reply((), deferred)]
     Poll(Duration),
@@ -44,14 +44,18 @@ enum Desk {
     WaitFor(DeskHandle),
     #[reply(())]
     TakePermit,
+    /// Makes a long poll on a desk, and fails with its error.
+    PollOn(DeskHandle),
+    #[reply(DeskHandle)]
+    SpawnChild,
 }
 
 #[derive(Clone, Default)]
-struct DeskState {
-    start: Duration,
-    fails: bool,
-    notes: Arc<Mutex<Vec<String>>>,
-    yielded: Arc<AtomicU32>,
+pub struct DeskState {
+    pub start: Duration,
+    pub fails: bool,
+    pub notes: Arc<Mutex<Vec<String>>>,
+    pub yielded: Arc<AtomicU32>,
 }
 
 impl DeskState {
@@ -112,6 +116,14 @@ impl DeskActor for DeskState {
     async fn wait_for(&mut self, value: DeskHandle) -> Result<(), AskError> {
         value.work(Duration::ZERO).await
     }
+    async fn poll_on(&mut self, value: DeskHandle) -> Result<(), AskError> {
+        value.poll(600 * SECOND).await
+    }
+
+    fn spawn_child(&mut self, ctx: &mut Context<Desk>) -> Result<DeskHandle, Failure> {
+        Ok(ctx.spawn_child(Desk::child(self.clone()))?)
+    }
+
     fn paced(&mut self) {}
     async fn feed(&mut self, to: DeskHandle, count: u32) {
         for _ in 0..count {
@@ -156,7 +168,7 @@ impl TeamChildren for DeskState {
 }
 
 #[supervisor]
-enum Office {
+pub enum Office {
     #[child]
     Front(Desk),
     #[child(dynamic)]
@@ -175,7 +187,7 @@ impl OfficeChildren for DeskState {
     }
 }
 
-fn simulate<F: Future<Output = ()> + 'static>(test: fn(System, DeskState) -> F) {
+pub fn simulate<F: Future<Output = ()> + 'static>(test: fn(System, DeskState) -> F) {
     within(30, move || {
         for seed in 0..10 {
             let sim = Sim::builder(seed).quiet().build();
@@ -203,6 +215,31 @@ fn stop_waits_for_background_work_and_gives_a_long_poll_no_reply() {
             assert_eq!(system.now() - began, waits * SECOND);
         }
         assert_eq!(state.notes(), ["Normal", "Shutdown"]);
+    });
+}
+
+#[test]
+fn no_reply_of_a_long_poll_is_no_crash_in_a_shutdown() {
+    simulate(|system, state| async move {
+        let [a, b] = [(); 2].map(|()| Desk::spawn(&system, state.clone()));
+        a.poll_on(b).unwrap();
+        system.sleep(SECOND).await;
+        system.shutdown().await.unwrap();
+        assert_eq!(state.notes(), ["Shutdown", "Shutdown"]);
+    });
+}
+
+#[test]
+fn spawned_child_ends_its_wait_before_its_parent_is_killed() {
+    simulate(|system, state| async move {
+        let office = Office::start(&system, state.clone()).await.unwrap();
+        let child = office.front().spawn_child().await.unwrap();
+        let _work = office.front().work(3 * SECOND).send();
+        let long = child.poll(60 * SECOND).send();
+        office.stop();
+        assert!(matches!(long.await, Err(AskError::NoReply { .. })));
+        assert!(child.stopped().await.is_orderly());
+        assert_eq!(state.notes().len(), 2);
     });
 }
 

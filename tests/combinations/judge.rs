@@ -49,6 +49,7 @@ pub fn in_virtual_time(history: &History, record: &Record) -> Vec<Fault> {
     judge.progress();
     judge.breakers();
     judge.limits();
+    judge.backlogs();
     judge.places();
     judge.faults
 }
@@ -158,20 +159,14 @@ impl<'a> Judge<'a> {
         );
 
         // A panic in background work fails no message, and a forwarded reply may have lost its caller.
-        let (errors, panics) = (entries.errors as u64, entries.panics as u64);
-        let least = if self.has(Message::Forwarded) || self.has(Message::Transferred) {
-            0
-        } else {
-            errors
-        };
-        let most = errors
-            + panics
-            + self.record.crashes as u64
-            + self.count(|it| it.message == Message::Steps);
+        let (errors, crashed) = (entries.errors as u64, entries.crashed as u64);
+        let forwards = self.has(Message::Forwarded) || self.has(Message::Transferred);
+        let least = crashed + if forwards { 0 } else { errors };
+        let most = errors + crashed + self.count(|it| it.message == Message::Steps);
         self.expect(
             (least..=most).contains(&failed),
             "1: each error is counted, however it is replied",
-            (failed, errors),
+            (failed, errors, crashed),
         );
 
         let ends = handled + dropped + metrics.returned;
@@ -439,6 +434,27 @@ impl<'a> Judge<'a> {
                             call,
                         );
                     }
+                }
+            }
+        }
+    }
+
+    /// Checks the tells that a waiting limit has admitted. The ledger does not know when an ask is admitted.
+    fn backlogs(&mut self) {
+        for message in [Message::Alarm, Message::Metered] {
+            for runs in self.runs(message) {
+                let admitted = |call: &Call| call.end.as_ref().map(|(at, _)| *at);
+                for (_, call) in &runs {
+                    let at = admitted(call);
+                    let waits = |(run, other): &&(Run, &Call)| {
+                        admitted(other) <= at && at < Some(run.began)
+                    };
+                    let unstarted = runs.iter().filter(waits).count();
+                    self.expect(
+                        unstarted <= BURST,
+                        "4: at most `burst` admitted messages are unstarted",
+                        call,
+                    );
                 }
             }
         }

@@ -1,8 +1,10 @@
 //! The ledger of what callers and handlers have seen. zctor's own counts never enter it.
 
+use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
+use futures_util::FutureExt;
 use zctor::{ActorId, AskError, System};
 
 use crate::programs::Message;
@@ -67,6 +69,8 @@ pub struct Entries {
     /// The replies with a declared error.
     pub errors: usize,
     pub panics: usize,
+    /// The messages whose handlers have panicked.
+    pub crashed: usize,
     pub starts: usize,
     pub stops: usize,
     /// The number of messages of a stream that were handled after a newer one had been waiting for long.
@@ -150,6 +154,16 @@ impl Ledger {
                 std::panic::resume_unwind(Box::new("the job panics"))
             }
         }
+    }
+
+    /// Like `work`, in the handler of these jobs. The first job decides for all.
+    pub async fn handle(&self, actor: ActorId, jobs: &[Job]) -> Result<usize, usize> {
+        self.begin(actor, jobs);
+        let worked = AssertUnwindSafe(self.work(jobs[0])).catch_unwind().await;
+        worked.unwrap_or_else(|panic| {
+            self.entries().crashed += jobs.len();
+            std::panic::resume_unwind(panic)
+        })
     }
 
     /// Counts a reply that is about to be sent.

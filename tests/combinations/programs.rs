@@ -162,20 +162,18 @@ fn answer(ledger: &Ledger, reply: Answer, result: Result<usize, usize>) {
 
 impl State {
     async fn serve(&self, actor: ActorId, job: Job) -> Result<usize, usize> {
-        self.ledger.begin(actor, &[job]);
-        self.ledger.replying(self.ledger.work(job).await)
+        self.ledger
+            .replying(self.ledger.handle(actor, &[job]).await)
     }
 
     async fn tell(&self, actor: ActorId, jobs: Vec<Job>) {
-        self.ledger.begin(actor, &jobs);
-        let _ = self.ledger.work(jobs[0]).await;
+        let _ = self.ledger.handle(actor, &jobs).await;
     }
 
     /// Handles a batch with one call of a provider, so the first job decides for all.
     async fn gather(&self, actor: ActorId, batch: Batch<(Job, Answer)>) {
         let (jobs, replies): (Vec<_>, Vec<_>) = batch.unzip();
-        self.ledger.begin(actor, &jobs);
-        let result = self.ledger.work(jobs[0]).await;
+        let result = self.ledger.handle(actor, &jobs).await;
         for (job, reply) in jobs.iter().zip(replies) {
             answer(
                 &self.ledger,

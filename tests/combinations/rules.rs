@@ -1,15 +1,19 @@
 //! Checks the rules of `docs/promises.md` in combinations of options, places and faults.
 //!
-//! - `programs.rs` declares enums that have every allowed pair of options, which `coverage.rs` checks.
+//! - `programs.rs` declares enums that have each option, and every allowed pair of options on a variant, which `coverage.rs` checks.
 //! - `places.rs` runs an enum alone, supervised, as a dynamic child, in a pool or by key.
 //! - `history.rs` lets a seed choose the callers, the handlers' faults, stops and kills.
 //! - `run.rs` carries a history out. Callers and handlers write what they see into the `ledger.rs`.
 //! - `judge.rs` knows only the rules, and compares the ledger with them and with zctor's counts.
 //!
+//! `cases.rs`, `commands.rs` and `counts.rs` check exact times, texts and counts.
+//!
 //! A failure prints the shortest history that breaks the same rule. `ZCTOR_SIM_SEED=7` repeats one seed.
 
 mod attribute_macros;
 mod cases;
+mod commands;
+mod counts;
 mod coverage;
 mod history;
 mod judge;

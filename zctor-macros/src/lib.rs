@@ -38,20 +38,7 @@ mod row;
 mod syntax;
 #[cfg(test)]
 mod tests;
-#[cfg(test)]
-mod tests_catalogue;
-#[cfg(test)]
-mod tests_durable;
-#[cfg(test)]
-mod tests_editor;
-#[cfg(test)]
-mod tests_keyed;
-#[cfg(test)]
-mod tests_remote;
-#[cfg(test)]
-mod tests_robust;
-#[cfg(test)]
-mod tests_supervisor;
+
 mod tokens;
 mod validate;
 mod wording;
@@ -213,8 +200,8 @@ use proc_macro::TokenStream;
 /// All handles of an actor share the breaker, and the breaker keeps its state across restarts.
 /// `handle.breaker(CounterKind::Get)` returns it, and each change of its state is a system event.
 /// Messages that are sent with `handle.tell(…)` or through a recipient bypass the breaker. A
-/// timeout counts only when the caller reads it, so await each ask that you send with `.send()`. With
-/// `ignore`, the same holds for `Crashed` and `NoReply`.
+/// timeout counts when the caller reads it or the late reply is sent, so await each ask that you send with
+/// `.send()`. With `ignore`, `Crashed` and `NoReply` count only when the caller reads them.
 ///
 /// | option | meaning |
 /// |---|---|
@@ -268,7 +255,8 @@ use proc_macro::TokenStream;
 /// - the actor is notified of another actor's exit, because that notification is handled after the
 ///   messages that were queued before it.
 ///
-/// `handle.configure_…(max, within)` changes both settings while the actor runs.
+/// `handle.configure_…(max, within)` changes both settings while the actor runs. A key keeps them
+/// for as long as it is active or you hold a handle of it.
 ///
 /// Messages in an unfinished batch count as queued, but not toward the mailbox's capacity. The hook
 /// `ready` is called when a message is received, and again before the batch is handled, but not
@@ -459,6 +447,7 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// - A supervisor handles its messages while children start, stop and are restarted.
 /// - A supervisor does not wait for the start of a dynamic child, or of a child of `start_child`, unless it
 ///   restarts a group. The caller that has added the child does wait.
+/// - Under `one_for_one`, a supervisor restarts other children while `terminate_child` or `restart_child` waits.
 /// - The crashes of an ask and of three of its retries count as one restart.
 /// - Dynamic children have the position of their declaration among the other children. The dynamic
 ///   children of one declaration are told to stop together, the last one first, and each has its

@@ -12,6 +12,8 @@ use crate::failure::Failure;
 pub(crate) struct AskNote {
     /// Replaces the variant's answer to `may_have_been_handled`.
     pub(crate) may_have_been_handled: Option<bool>,
+    /// The actor has stopped after it had waited in vain for the work that was to reply.
+    pub(crate) was_given_up: bool,
     /// The code of `extend::refuse`, or 0.
     #[cfg(feature = "extend")]
     pub(crate) code: u8,

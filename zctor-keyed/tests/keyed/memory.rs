@@ -11,7 +11,7 @@ use zctor_keyed::prelude::*;
 
 use crate::max_active::at_most;
 use crate::room::{IDLE, rooms, simulate};
-use crate::support::{alone, eventually, within};
+use crate::support::{alone, eventually, rounds, within};
 use crate::{MS, executors};
 
 #[global_allocator]
@@ -96,6 +96,24 @@ fn limited_keys_are_kept_until_their_buckets_are_full() {
         let after = (1..4).map(|round| pass(round * 1_000..(round + 1) * 1_000));
         let after = after.max().unwrap();
         assert!(after < before + 3_000 * 8, "{before} -> {after} bytes");
+    });
+}
+
+#[test]
+fn many_limited_keys_at_one_time_leave_nothing_behind() {
+    alone(100, || {
+        // A million in a long run.
+        let keys = rounds(100).pow(2) as u32 * 100;
+        let sim = Sim::builder(1).trace(false).step_limit(u64::MAX).build();
+        let accounts = Account::keyed(sim.system(), |_| AccountState);
+        let before = heap();
+        for key in 0..keys {
+            accounts.get(key).login().wait().unwrap();
+        }
+        assert!(accounts.get(0).login().wait().is_err());
+        sim.advance(Duration::from_secs(3_602));
+        let left = heap().saturating_sub(before);
+        assert!(left < 200_000 + keys as usize, "{left} bytes");
     });
 }
 

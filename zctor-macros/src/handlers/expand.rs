@@ -122,7 +122,7 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
     let vis = &function.vis;
     let (attrs, reading) = reading(handlers, handler);
     let handed_on = match &reading {
-        Some(reading) if sig.asyncness.is_none() => &reading.inputs,
+        Some(reading) if reading.call.is_some() => &reading.inputs,
         _ => &sig.inputs,
     };
     let inputs = inputs(handlers, handler, handed_on);
@@ -150,7 +150,10 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
             checks.extend(async_check(handlers, handler, asyncness.span));
         }
         let output = &sig.output;
-        let body = prepend(inside, body);
+        let body = match reading.and_then(|reading| reading.call) {
+            Some(call) => quote_spanned!(at=> { #inside #call.await }),
+            None => prepend(inside, body).into(),
+        };
         // The method promises more than the trait, which the compiler would report in the user's
         // code.
         // This is a lint group. A crate with async handlers can deny it, but not forbid it: the
@@ -165,7 +168,7 @@ fn method(handlers: &Handlers, handler: &Handler, checks: &mut TokenStream) -> T
         ReturnType::Type(_, ty) => (ty.to_token_stream(), call_site_at(ty.span())),
     };
     let future = ready_future(zp, &output, spot);
-    let ready = match reading.map(|reading| reading.call) {
+    let ready = match reading.and_then(|reading| reading.call) {
         Some(call) => quote_spanned!(at=> { #inside #zp::ready(#call) }),
         // The condition keeps the call of `ready` reachable after a body that diverges.
         None if !needs_closure(function) => {

@@ -5,8 +5,9 @@
 //! body is in both methods, and the separate one is never called: its future would be `Send` only
 //! for a state that is `Sync`.
 //!
-//! In the trait, a handler without `async` returns a future too. An attribute macro such as
-//! `#[instrument(ret)]` would take that for its result, so it goes to a separate method with the user's signature.
+//! In the trait, each handler has a context parameter, and one without `async` returns a future too. An attribute
+//! macro such as `#[instrument(ret)]` would see both, so it goes to a separate method with the user's signature.
+//! Only an async handler has `&mut self` there in place of `&self`, so that its future stays `Send`.
 
 use proc_macro2::{Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote};
@@ -26,8 +27,8 @@ pub(super) struct Reading {
     pub(super) items: TokenStream,
     /// The parameters of the handler, with names by which it can pass them on.
     pub(super) inputs: Punctuated<FnArg, Token![,]>,
-    /// The call of the method, for a body that is not async.
-    pub(super) call: TokenStream,
+    /// The call of the method, unless the method is only there to be checked.
+    pub(super) call: Option<TokenStream>,
 }
 
 /// Returns true if an attribute is certainly no macro.
@@ -64,11 +65,14 @@ pub(super) fn is_inert(attr: &Attribute) -> bool {
 /// Returns the attributes of the trait's method, and the separate method if the handler needs one. In
 /// rust-analyzer it has none, because the user's tokens would be found in two places.
 pub(super) fn reading(handlers: &Handlers, handler: &Handler) -> (TokenStream, Option<Reading>) {
-    let (attrs, sig) = (&handler.function.attrs, &handler.function.sig);
+    let attrs = &handler.function.attrs;
     let (mut kept, mut macros) = (TokenStream::new(), TokenStream::new());
     for attr in attrs {
-        let stays = is_inert(attr) || sig.asyncness.is_some();
-        attr.to_tokens(if stays { &mut kept } else { &mut macros });
+        attr.to_tokens(if is_inert(attr) {
+            &mut kept
+        } else {
+            &mut macros
+        });
     }
     let is_needed =
         (handler.reads.is_some() || !macros.is_empty()) && !rust_analyzer::is_expanding();
@@ -83,17 +87,38 @@ pub(super) fn reading(handlers: &Handlers, handler: &Handler) -> (TokenStream, O
 
 fn separated(handlers: &Handlers, handler: &Handler, macros: &TokenStream) -> Option<Reading> {
     let sig = &handler.function.sig;
+    let (is_async, plain_name) = (sig.asyncness.is_some(), ident("__zctor_read"));
+    let only_checks = is_async && macros.is_empty();
     // A macro such as `instrument` shows the name.
     let of = if macros.is_empty() {
-        ident("__zctor_read")
+        &plain_name
     } else {
-        sig.ident.clone()
+        &sig.ident
     };
-    let (items, path) = separate(handlers, handler, &of, macros, sig.asyncness.is_some())?;
+    let role = match is_async {
+        true if only_checks => Role::Checked,
+        true => Role::CalledMutably,
+        false => Role::Called,
+    };
+    let (mut items, path) = separate(handlers, handler, of, macros, role)?;
+    if role == Role::CalledMutably && handler.reads.is_some() {
+        let (checked, _) = separate(
+            handlers,
+            handler,
+            &plain_name,
+            &TokenStream::new(),
+            Role::Checked,
+        )?;
+        // In a block, because both traits have one name.
+        items = quote!(const _: () = { #checked }; #items);
+    }
     let (mut inputs, mut values) = (Punctuated::new(), TokenStream::new());
     for (at, input) in sig.inputs.iter().enumerate() {
         let typed = match input {
             FnArg::Receiver(receiver) => {
+                // The user's token, because `self` is hygienic.
+                let this = receiver.self_token;
+                values.extend(quote!(#this,));
                 inputs.push(FnArg::Receiver(receiver.clone()));
                 continue;
             }
@@ -111,8 +136,18 @@ fn separated(handlers: &Handlers, handler: &Handler, macros: &TokenStream) -> Op
     Some(Reading {
         items,
         inputs,
-        call: quote!(#path(self, #values)),
+        call: (!only_checks).then(|| quote!(#path(#values))),
     })
+}
+
+/// The use of a separate method.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    Called,
+    /// It takes `&mut self`, even if the handler takes `&self`.
+    CalledMutably,
+    /// It is never called.
+    Checked,
 }
 
 /// Returns a trait whose one method `of` has the handler's receiver and body, and the path of that method.
@@ -121,10 +156,14 @@ pub(super) fn separate(
     handler: &Handler,
     of: &Ident,
     attrs: &TokenStream,
-    is_unused: bool,
+    role: Role,
 ) -> Option<(TokenStream, TokenStream)> {
     let (function, state) = (&handler.function, &handlers.head.self_ty);
-    let receiver = match (&handler.reads, function.sig.inputs.first()) {
+    let reads = handler
+        .reads
+        .as_ref()
+        .filter(|_| role != Role::CalledMutably);
+    let receiver = match (reads, function.sig.inputs.first()) {
         (Some(receiver), _) | (None, Some(FnArg::Receiver(receiver))) => receiver,
         _ => return None,
     };
@@ -148,7 +187,7 @@ pub(super) fn separate(
     let (parameters, arguments, clause) = generics.split_for_impl();
     let asyncness = &sig.asyncness;
     let mut lifetimes = sig.generics.clone();
-    if is_unused {
+    if role == Role::Checked {
         // A generic function that is never called is not compiled to machine code.
         lifetimes.params.push(syn::parse_quote!(__ZctorNobody));
     }

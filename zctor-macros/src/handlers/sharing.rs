@@ -10,7 +10,7 @@ use syn::Type;
 use super::check::conditions;
 use super::hooks::HOOKS;
 use super::model::{Handler, Handlers, Item};
-use super::reading::{is_inert, separate};
+use super::reading::{Role, is_inert, separate};
 use crate::editor::rust_analyzer;
 use crate::expand::{HAS_WORKERS, shared_method};
 use crate::model::names::unraw;
@@ -49,7 +49,7 @@ fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
         true => format_ident!("__zctor_read"),
         false => sig.ident.clone(),
     };
-    let (items, path) = separate(handlers, handler, &of, &attrs, false)?;
+    let (items, path) = separate(handlers, handler, &of, &attrs, Role::Called)?;
     let mut fields = sig.typed();
     fields.truncate(fields.len() - usize::from(handler.takes_context));
     let (mut takes, mut values) = (TokenStream::new(), TokenStream::new());

@@ -318,6 +318,7 @@ impl<P: Protocol> Context<P> {
             .stamp_own(&mut envelope, scope::current_trace().linked());
         let (cell, own) = self.parts();
         own.sent.push(cell, envelope);
+        cell.set_own_waiting(own.sent.len());
         Ok(())
     }
 

@@ -128,6 +128,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             }
         }
         let next = next.or_else(|| self.sent.next(&mut ready))?;
+        cell.set_own_waiting(self.sent.len());
         (self.active, self.handles_own) = (true, !self.signal_last);
         Some(next)
     }
@@ -161,6 +162,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         while let Some(envelope) = self.sent.next(&mut None) {
             cell.discard(envelope, Fault::Stopped);
         }
+        cell.set_own_waiting(0);
         catch_panic::dispose(self);
     }
 }

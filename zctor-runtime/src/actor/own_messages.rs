@@ -52,8 +52,12 @@ impl<P: Protocol> OwnMessages<P> {
         self.sent.push_back(envelope);
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.sent.len() + self.stash.len()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
-        self.sent.is_empty() && self.stash.len() == 0
+        self.len() == 0
     }
 
     /// Adds a message to the stash.

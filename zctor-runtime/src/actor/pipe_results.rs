@@ -9,7 +9,6 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Waker};
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
 use crate::cell::flow::Waiting;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::protocol::variant::used_options;
@@ -168,10 +167,12 @@ impl<P: Protocol> Results<P> {
     pub(super) fn close(&self) {
         let mut queue = lock(&self.queue);
         queue.closed = true;
-        let (messages, counted) = (std::mem::take(&mut queue.messages), queue.counted.take());
+        let (mut messages, counted) = (std::mem::take(&mut queue.messages), queue.counted.take());
         drop(queue);
-        if let Some(actor) = counted.and_then(|(_, actor)| actor.upgrade()) {
-            actor.count_end(None, End::Unwanted);
+        if let Some(actor) = counted.and_then(|(_, actor)| actor.upgrade())
+            && let Some((_, output)) = messages.pop_front()
+        {
+            actor.discard_unwanted(output.seal());
         }
         catch_panic::drop_each(messages);
     }

@@ -298,7 +298,7 @@ fn reason_of(core: &Core, end: std::thread::Result<End>) -> ExitReason {
         core.count_crash(&crash);
     }
     if let Some(link) = core.parent_link().filter(|link| link.is_started()) {
-        link.set_repeated_crash(core.crash_is_repeated());
+        link.set_free_exit(core.crash_is_repeated());
     }
     core.system.report_crash(&crash);
     core.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));

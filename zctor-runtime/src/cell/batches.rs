@@ -1,6 +1,7 @@
 //! `Cell` methods for the batches of messages with `#[batch]`.
 
 use std::any::Any;
+use std::sync::atomic::AtomicU64;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -17,6 +18,11 @@ pub(crate) struct AnyBatches {
     collected: AtomicUsize,
     /// How many messages a handler got last.
     handed_over: AtomicUsize,
+    /// The numbers of the first and the last message of that batch, by the count `handled`.
+    first: AtomicU64,
+    last: AtomicU64,
+    /// How many of its asks the handler has answered with an error.
+    failed: AtomicUsize,
     /// A [`Batches`].
     shared: Box<dyn Any + Send + Sync>,
 }
@@ -38,18 +44,56 @@ impl Core {
         }
     }
 
-    /// Stores the number of messages that a handler gets at once.
-    pub(crate) fn hand_over(&self, messages: u64) {
+    /// Notes that a handler gets the last `all` messages that were counted as handled, but for the `skipped` ones.
+    pub(crate) fn hand_over(&self, all: u64, skipped: u64) {
         if let Some(batches) = self.any_batches() {
-            let messages = usize::try_from(messages).unwrap_or(usize::MAX);
+            let messages = usize::try_from(all.saturating_sub(skipped)).unwrap_or(usize::MAX);
+            let last = self.handled.load(Relaxed);
             batches.handed_over.store(messages, Relaxed);
+            batches.first.store(last + 1 - all, Relaxed);
+            batches.last.store(last, Relaxed);
+            batches.failed.store(0, Relaxed);
         }
     }
 
-    /// Returns the number of messages that the current handler got, if it is that of a batch.
+    fn running_batch(&self) -> Option<&AnyBatches> {
+        let is_running = |it: &&AnyBatches| it.last.load(Relaxed) == self.handled.load(Relaxed);
+        self.any_batches().filter(is_running)
+    }
+
+    /// Returns the number of messages that the current handler got, if it is the handler of a batch.
     pub(crate) fn batch_in_hand(&self) -> Option<usize> {
         self.variant_in_hand()?.batch()?;
-        Some(self.any_batches()?.handed_over.load(Relaxed))
+        // A message that overtakes a batch is handled alone.
+        Some(
+            self.running_batch()
+                .map_or(1, |it| it.handed_over.load(Relaxed)),
+        )
+    }
+
+    /// Notes the failure of a message, if its handler is the current one. `run` is the number of that handler's
+    /// first message.
+    pub(super) fn note_failed(&self, run: u64) {
+        match self.running_batch() {
+            Some(it) if it.first.load(Relaxed) == run => _ = it.failed.fetch_add(1, Relaxed),
+            None if self.handled.load(Relaxed) == run => {
+                self.rare().failed_at.store(run as u32, Relaxed)
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the number of the current handler's messages that are not counted as failed yet.
+    pub(super) fn unfailed_in_hand(&self) -> usize {
+        match self.running_batch() {
+            Some(it) => it
+                .handed_over
+                .load(Relaxed)
+                .saturating_sub(it.failed.load(Relaxed)),
+            None => usize::from(
+                self.rare().failed_at.load(Relaxed) != self.handled.load(Relaxed) as u32,
+            ),
+        }
     }
 }
 
@@ -72,6 +116,9 @@ impl<P: Protocol> Cell<P> {
             Box::new(AnyBatches {
                 collected: AtomicUsize::new(0),
                 handed_over: AtomicUsize::new(0),
+                first: AtomicU64::new(0),
+                last: AtomicU64::new(0),
+                failed: AtomicUsize::new(0),
                 shared: Box::new(Batches::<P>::new(P::VARIANTS.iter().map(Variant::batch))),
             })
         };

@@ -1,6 +1,7 @@
 //! The part of an actor that does not depend on its protocol, so it is compiled once.
 
 use std::any::{Any, TypeId};
+use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -92,6 +93,10 @@ pub(crate) struct Rare {
     /// Set only for supervisors: see `root.rs`.
     pub(super) is_spawned_child: AtomicBool,
     pub(super) gave_up: AtomicBool,
+    /// The low bits of `handled` when a message last failed in its own handler: see `batches.rs`.
+    pub(super) failed_at: AtomicU32,
+    /// The messages that wait, are not in the mailbox, and have no age: see `flow.rs`.
+    pub(super) own_waiting: AtomicUsize,
     pub(crate) links: Links,
     pub(crate) waits: Waits,
     pub(crate) inspection: Mutex<Option<Box<Inspection>>>,

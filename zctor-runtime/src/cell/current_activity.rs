@@ -36,7 +36,7 @@ impl Core {
             .store(self.handled.load(Relaxed) + all, Relaxed);
         self.measure(|meter| meter.begin_batch(kind.index(), all, skipped));
         (0..skipped).for_each(|_| self.count_end(self.place_name(), End::Skipped));
-        self.hand_over(all.saturating_sub(skipped));
+        self.hand_over(all, skipped);
     }
 
     pub(crate) fn at_ready(&self, kind: impl Kind) {

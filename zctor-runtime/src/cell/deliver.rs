@@ -339,7 +339,7 @@ impl<P: Protocol> Cell<P> {
         self.discard_unobserved(envelope, fault);
     }
 
-    /// Like [`discard`](Cell::discard), for an item of a stream that the actor reads no further.
+    /// Like [`discard`](Cell::discard), for an item of a stream or the output of a pipe that the actor has ended.
     pub(crate) fn discard_unwanted(&self, envelope: P::Envelope) {
         self.observe_dropped(&envelope, Fault::Stopped);
         self.count_end(Some(P::kind(&envelope).name()), End::Unwanted);

@@ -12,7 +12,6 @@ use crate::cell::deliver::Counting;
 use crate::cell::ends::End;
 use crate::cell::sim_hooks::hash;
 use crate::executor::message_hooks;
-
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
@@ -32,7 +31,7 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn push_latest(
         &self,
         key: P::Latest,
-        envelope: P::Envelope,
+        mut envelope: P::Envelope,
     ) -> Result<bool, (Refused, P::Envelope)> {
         // A stopped actor takes no replacement either.
         if self.mailbox.is_closed() {
@@ -41,6 +40,7 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         let observed = observed(&key);
         let push = |envelope| self.enqueue(envelope, Counting::ByMeter);
+        let admission = P::pass(&mut envelope).and_then(|pass| pass.0.clone());
         let mut oldest = None;
         // Room is made under the lock of the keys: of two senders with the same key, the second only
         // replaces the message of the first, and needs no room.
@@ -60,6 +60,8 @@ impl<P: Protocol> Cell<P> {
             Put::Queued(was_idle) => Ok(was_idle),
             Put::Refused(refused) => Err(refused),
             Put::Replaced(older) => {
+                // The queued message has a slot in the backlog of the limit already.
+                admission.iter().for_each(|it| it.leave_backlog());
                 self.replaced(kind, older, observed);
                 Ok(false)
             }

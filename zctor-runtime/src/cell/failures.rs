@@ -46,6 +46,7 @@ impl Core {
     #[cold]
     pub(crate) fn count_error(&self, error: &dyn Any) {
         self.measure(ActorMeter::mark_failed);
+        self.note_failed(self.handled.load(Relaxed));
         self.count_error_of(self.variant_in_hand(), error);
     }
 
@@ -79,7 +80,9 @@ impl Core {
     /// Counts the crash of the current handler. The caller of an ask counts that failure itself.
     pub(crate) fn count_crash(&self, crash: &Crash) {
         self.measure(ActorMeter::mark_failed);
-        self.count_end(self.place_name(), End::Failed);
+        for _ in 0..self.unfailed_in_hand() {
+            self.count_end(self.place_name(), End::Failed);
+        }
         if let Some(tell) = self.variant_in_hand().filter(|variant| !variant.is_ask()) {
             let count = crash.batch().unwrap_or(1) as u64;
             self.count_failures(

@@ -1,6 +1,7 @@
 //! [`Flow`]: what an actor knows of messages that are outside its mailbox, because they wait elsewhere or
 //! are still being answered. It is made when an actor first needs it.
 
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
@@ -58,9 +59,20 @@ impl Core {
         Waiting(Arc::clone(flow), number)
     }
 
+    /// Stores the number of messages that the actor has sent to itself and not handled. They come and go too
+    /// often for a [`Waiting`] each.
+    pub(crate) fn set_own_waiting(&self, messages: usize) {
+        self.rare().own_waiting.store(messages, Relaxed);
+    }
+
     /// Returns the number of messages that wait outside the mailbox.
     pub(crate) fn waiting_outside(&self) -> usize {
-        self.flow_if_any()
+        let own = self
+            .rare
+            .get()
+            .map_or(0, |rare| rare.own_waiting.load(Relaxed));
+        own + self
+            .flow_if_any()
             .map_or(0, |flow| lock(&flow.outside).since.len())
     }
 

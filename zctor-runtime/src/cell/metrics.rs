@@ -4,7 +4,6 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
-
 use crate::exit::poll_errors::FailedAsk;
 
 use crate::lifecycle::stats::{Stats, Tally};

@@ -2,7 +2,7 @@
 //!
 //! The actor counts the replies whose callers still wait. With such a reply, a stopping actor waits for its
 //! background work, and an on-demand actor is not idle. The count falls when the `Reply` is used or dropped,
-//! and also when the caller leaves while the actor keeps the `Reply`.
+//! and when the caller leaves while the actor keeps the `Reply`.
 
 use std::any::Any;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
@@ -19,8 +19,10 @@ pub(crate) struct OpenReply {
     actor: Weak<dyn AnyActor>,
     variant: usize,
     incarnation: u64,
-    /// The run of the handler, if it takes `&self`.
-    reading_run: Option<u64>,
+    /// The run of the handler: the number of its first message.
+    run: u64,
+    /// The handler takes `&self`.
+    only_reads: bool,
     is_counted: AtomicBool,
     /// The task that waits for the reply to a forwarded ask.
     forwarder: Mutex<Option<Waker>>,
@@ -31,13 +33,15 @@ impl OpenReply {
         actor: Weak<dyn AnyActor>,
         variant: usize,
         incarnation: u64,
-        reading_run: Option<u64>,
+        run: u64,
+        only_reads: bool,
     ) -> Arc<OpenReply> {
         Arc::new(OpenReply {
             actor,
             variant,
             incarnation,
-            reading_run,
+            run,
+            only_reads,
             is_counted: AtomicBool::new(false),
             forwarder: Mutex::new(None),
         })
@@ -66,6 +70,7 @@ impl OpenReply {
     /// Counts the ask as failed, because its reply is this declared error.
     pub(crate) fn count_error(&self, error: &dyn Any) {
         if let Some(actor) = self.actor.upgrade() {
+            actor.note_failed(self.run);
             actor.count_error_of(actor.variants().get(self.variant), error);
         }
     }
@@ -80,10 +85,8 @@ impl OpenReply {
     /// Returns true inside the handler that has got the reply, if it takes `&self`. That handler has changed
     /// nothing, so an ask that it forwards can be withdrawn with its caller.
     pub(crate) fn is_only_read(&self) -> bool {
-        let is_running =
-            |run, actor: &Core| actor.is_current() && actor.handled.load(Relaxed) == run;
-        let reading = self.reading_run.zip(self.actor.upgrade());
-        reading.is_some_and(|(run, actor)| is_running(run, &actor))
+        let actor = self.actor.upgrade().filter(|_| self.only_reads);
+        actor.is_some_and(|actor| actor.is_current() && actor.handled.load(Relaxed) == self.run)
     }
 
     /// Ready when the caller has left.

@@ -52,8 +52,8 @@ struct Current {
     previous: Option<Exit>,
     /// No plan waits for this start, so the child reports it: see `supervision/lone_starts.rs`.
     starts_alone: bool,
-    /// See [`ExitReport::is_repeated`].
-    is_repeated: bool,
+    /// See [`ExitReport::is_free`].
+    is_free: bool,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -211,7 +211,7 @@ impl ParentLink {
             current.start = start;
             current.phase = Phase::Starting;
             current.next = next;
-            (current.starts_alone, current.is_repeated) = (is_alone, false);
+            (current.starts_alone, current.is_free) = (is_alone, false);
             drop(current);
         }
         actor.core().wake();
@@ -260,8 +260,8 @@ impl ParentLink {
         (current.starts_alone && current.phase == Phase::Starting).then_some(current.start)
     }
 
-    pub(crate) fn set_repeated_crash(&self, is_repeated: bool) {
-        lock(&self.current).is_repeated = is_repeated;
+    pub(crate) fn set_free_exit(&self, is_free: bool) {
+        lock(&self.current).is_free = is_free;
     }
 
     /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
@@ -287,7 +287,7 @@ impl ParentLink {
         }
         let next = current.next.take();
         let previous = std::mem::replace(&mut current.previous, exit);
-        let (start, is_repeated) = (current.start, current.is_repeated);
+        let (start, is_free) = (current.start, current.is_free);
         drop(current);
         catch_panic::dispose(previous);
         catch_panic::dispose(next);
@@ -295,7 +295,7 @@ impl ParentLink {
             child: self.key,
             start,
             started: before == Phase::Started,
-            is_repeated,
+            is_free,
             reason,
         })
     }

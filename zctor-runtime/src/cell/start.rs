@@ -68,7 +68,8 @@ impl<P: Protocol> Cell<P> {
                 actor,
                 kind.index(),
                 self.incarnation(),
-                only_reads.then_some(run),
+                run,
+                only_reads,
             ));
         }
         Some(envelope)

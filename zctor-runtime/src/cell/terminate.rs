@@ -6,7 +6,6 @@ use std::sync::atomic::Ordering::AcqRel;
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
 use crate::cell::watchers::Scope;
-
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::metrics::actor::ActorMeter;

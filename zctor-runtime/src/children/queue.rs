@@ -29,8 +29,8 @@ pub(crate) struct ExitReport {
     pub(crate) start: u64,
     /// `on_start` had returned.
     pub(crate) started: bool,
-    /// The child has crashed in the retry of an ask whose earlier crash was charged to the restart budget.
-    pub(crate) is_repeated: bool,
+    /// The exit is not charged to the restart budget, because it only repeats the crash of a retried ask.
+    pub(crate) is_free: bool,
     pub(crate) reason: ExitReason,
 }
 

@@ -54,8 +54,8 @@ pub(crate) struct ChildTable {
 /// The engine of a supervisor, for the deadlock search. It is a trait as the engine is defined
 /// further up, in `supervision`.
 pub(crate) trait AnyEngine: Any + Send {
-    /// Returns the waits of the plan that is carried out.
-    fn waits(&self, home: &Arc<dyn Waiter>) -> Vec<Wait>;
+    /// Returns the waits of the plan that is carried out, as far as they delay a command, or else a restart.
+    fn waits(&self, home: &Arc<dyn Waiter>, of_command: bool) -> Vec<Wait>;
 }
 
 #[derive(Default)]
@@ -361,9 +361,9 @@ impl ChildTable {
     }
 
     /// Returns the waits of the plan that the supervisor carries out.
-    pub(crate) fn plan_waits(&self, home: &Arc<dyn Waiter>) -> Vec<Wait> {
+    pub(crate) fn plan_waits(&self, home: &Arc<dyn Waiter>, of_command: bool) -> Vec<Wait> {
         let engine = lock(&self.engine);
-        let waits = engine.as_ref().map(|engine| engine.waits(home));
+        let waits = engine.as_ref().map(|engine| engine.waits(home, of_command));
         waits.unwrap_or_default()
     }
 }

@@ -14,12 +14,14 @@ pub(crate) struct PlanNode {
     supervisor: Weak<dyn AnyActor>,
     /// The child whose start a command waits for. While it starts alone, the command does not wait for the plan.
     child: Option<Weak<dyn AnyActor>>,
+    /// True for a command that waits behind all earlier ones. A restart or a start may interrupt those.
+    is_in_line: bool,
     waits: Waits,
 }
 
 impl PlanNode {
     pub(crate) fn of(supervisor: Weak<dyn AnyActor>) -> Arc<dyn Waiter> {
-        PlanNode::of_command(supervisor, None)
+        PlanNode::node(supervisor, None, false)
     }
 
     /// Returns the node for which a command waits, which may be to start `child`.
@@ -27,10 +29,20 @@ impl PlanNode {
         supervisor: Weak<dyn AnyActor>,
         child: Option<Weak<dyn AnyActor>>,
     ) -> Arc<dyn Waiter> {
+        let is_in_line = child.is_none();
+        PlanNode::node(supervisor, child, is_in_line)
+    }
+
+    fn node(
+        supervisor: Weak<dyn AnyActor>,
+        child: Option<Weak<dyn AnyActor>>,
+        is_in_line: bool,
+    ) -> Arc<dyn Waiter> {
         let waits = Waits::default();
         Arc::new(PlanNode {
             supervisor,
             child,
+            is_in_line,
             waits,
         })
     }
@@ -61,9 +73,9 @@ impl Waiter for PlanNode {
 
     fn key(&self) -> u64 {
         match self.lone_start() {
-            // Addresses are even, so no other node has this key.
+            // Addresses are multiples of 4, so no other node has these keys.
             Some((child, _)) => plan_key(&Arc::downgrade(&child)) + 1,
-            None => plan_key(&self.supervisor),
+            None => plan_key(&self.supervisor) + 2 * u64::from(self.is_in_line),
         }
     }
 
@@ -76,7 +88,8 @@ impl Waiter for PlanNode {
             return Vec::new();
         };
         let table = supervisor.child_table();
-        let mut waits = table.map_or_else(Vec::new, |table| table.plan_waits(home));
+        let mut waits =
+            table.map_or_else(Vec::new, |table| table.plan_waits(home, self.is_in_line));
         if waits.is_empty() {
             waits.push(Wait::by_state(0, supervisor, Awaited::Turn));
         }

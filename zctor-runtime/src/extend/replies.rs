@@ -17,7 +17,7 @@ use crate::messaging::ask_error::AskError;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 use crate::messaging::reply_future::CRASH_REASON_LIMIT;
 use crate::protocol::Fault;
-use crate::protocol::any_reply::{AnyPort, WithoutCaller, caller_waits};
+use crate::protocol::any_reply::{AnyPort, WithoutCaller};
 use crate::protocol::exit_report::{ExitReport, Unanswered};
 
 /// The result of an ask: the reply or the declared error, or the reason why there is neither.
@@ -32,7 +32,7 @@ pub fn no_caller<T: TypedPort>() -> T {
 /// Returns `Some(true)` if the caller waits, `Some(false)` if the caller has stopped waiting, and
 /// `None` if the message never had a caller.
 pub fn is_awaited<T: TypedPort>(port: &T) -> Option<bool> {
-    caller_waits(port)
+    port.port().caller_waits()
 }
 
 /// Answers an ask in place of its handler, and wakes the caller. The outcome is dropped if no

@@ -91,7 +91,8 @@ impl Stats {
     }
 
     /// Returns the number of messages that wait: in the mailbox, held by `ready`, in a batch that is being
-    /// collected, for a permit of a rate limit, or as the output of a pipe. The message in a handler is not among them.
+    /// collected, for a permit of a rate limit, as the output of a pipe, or after `ctx.send`. The message in a
+    /// handler is not among them.
     #[must_use]
     pub fn queued(&self) -> u64 {
         self.queued
@@ -107,14 +108,16 @@ impl Stats {
 
     /// Returns the number of handled messages that failed: their handlers panicked or returned
     /// an error that crashed the actor, or they were asks that got the error of
-    /// `#[reply(T, error = E)]`, even by a deferred, batched or forwarded reply.
+    /// `#[reply(T, error = E)]`, even by a deferred, batched or forwarded reply. Each message of a
+    /// crashed batch counts.
     #[must_use]
     pub fn failed(&self) -> u64 {
         self.failed
     }
 
     /// Returns the number of messages that were accepted and then dropped: by an overflow policy,
-    /// or because the actor exited before it handled them. A [`Tell`](crate::Tell) that was never polled counts too.
+    /// or because the actor exited before it handled them. A [`Tell`](crate::Tell) counts too if it is
+    /// dropped before its first poll, or while it waits for a permit.
     #[must_use]
     pub fn dropped(&self) -> u64 {
         self.dropped
@@ -129,8 +132,8 @@ impl Stats {
 
     /// Returns the number of messages that were refused and returned to their senders: because the
     /// mailbox was full, the actor was stopped, an ask timed out while waiting for a free slot, or
-    /// a rate limit or a circuit breaker refused them. A message that is dropped before it is
-    /// queued does not count, for example the message of a cancelled tell.
+    /// a rate limit or a circuit breaker refused them. An ask whose caller leaves while it waits for a permit counts
+    /// too. A message that is dropped while it waits for a free slot was never sent, and does not count.
     #[must_use]
     pub fn returned(&self) -> u64 {
         self.returned

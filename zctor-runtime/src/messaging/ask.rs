@@ -10,6 +10,7 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::deadlock::tracker;
 use crate::executor::background::spawn_detached;
 use crate::executor::block_on::wait;
@@ -459,10 +460,14 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
 #[cold]
 #[inline(never)]
 fn abandon<T, E>(guard: Option<&Guard<E>>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
-    let has_begun = delivery.has_begun()
-        || guard
-            .and_then(Guard::throttle)
-            .is_some_and(Throttle::is_waiting);
+    let waits_for_permit = guard
+        .and_then(Guard::throttle)
+        .is_some_and(Throttle::is_waiting);
+    if waits_for_permit && delivery.is_pending() {
+        // It was counted as queued, and ends as it would after its own timeout.
+        delivery.actor().count_end(None, End::Returned);
+    }
+    let has_begun = delivery.has_begun() || waits_for_permit;
     answer.abandon(delivery.actor(), has_begun);
 }
 

@@ -16,7 +16,6 @@ pub(crate) mod callers;
 pub(crate) mod error_text;
 pub(crate) mod flush;
 pub(crate) mod handle;
-
 pub(crate) mod recipient;
 pub(crate) mod reply_channel;
 pub(crate) mod reply_future;

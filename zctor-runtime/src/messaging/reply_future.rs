@@ -347,12 +347,11 @@ impl<T, E> Answer<T, E> {
             .handled(false),
             Some(Err(NoReply::EndedWith(id))) if id == actor.id => stopped(),
             None if actor.is_ending() => stopped(),
-            Some(Err(NoReply::EndedWith(_) | NoReply::GivenUp | NoReply::Crashed(_))) | None => {
-                AskError::NoReply {
-                    actor: actor.label(),
-                    message: self.message,
-                }
-            }
+            Some(Err(NoReply::GivenUp)) => AskError::given_up(actor, self.message),
+            Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => AskError::NoReply {
+                actor: actor.label(),
+                message: self.message,
+            },
         };
         Poll::Ready(Err(error.counted(actor)))
     }

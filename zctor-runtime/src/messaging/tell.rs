@@ -187,10 +187,15 @@ impl<P: Protocol> Future for Tell<P> {
 
 impl<P: Protocol> Drop for Tell<P> {
     fn drop(&mut self) {
-        if !self.was_polled
-            && let Some(message) = self.delivery.message()
-        {
-            count_ignored(self.delivery.handle().cell(), message);
+        let Some(message) = self.delivery.message() else {
+            return;
+        };
+        let actor = self.delivery.handle().cell();
+        if !self.was_polled {
+            count_ignored(actor, message);
+        } else if self.throttle.as_deref().is_some_and(Throttle::is_waiting) {
+            // It was counted as queued.
+            actor.count_end(Some(message), End::Lost);
         }
     }
 }

@@ -172,7 +172,7 @@ fn waits(actor: &Arc<dyn AnyActor>) -> Vec<WaitsFor> {
     let mut waits = rare.waits.first(MAX_WAITS);
     waits.append(&mut waiter.by_state(&waiter));
     if let Some(table) = rare.child_table.get() {
-        waits.append(&mut table.plan_waits(&waiter));
+        waits.append(&mut table.plan_waits(&waiter, true));
     }
     let mut listed = Vec::new();
     for wait in &waits {

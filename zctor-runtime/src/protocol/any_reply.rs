@@ -146,15 +146,6 @@ impl PortTaker for Option<Fault> {
     }
 }
 
-/// Returns whether the caller still waits, or None if the message never had a caller.
-#[cfg(feature = "extend")]
-pub(crate) fn caller_waits(port: &(impl AnyPort + ?Sized)) -> Option<bool> {
-    match port.is_awaited() {
-        true => Some(true),
-        false => port.is_withdrawn().then_some(false),
-    }
-}
-
 /// Keeps the port of a message that is taken out of its envelope, and puts it back later.
 #[derive(Default)]
 #[cfg_attr(not(any(feature = "test", feature = "extend")), allow(dead_code))]

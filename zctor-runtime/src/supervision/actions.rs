@@ -78,10 +78,11 @@ impl Engine {
                 child.origin.take(),
                 child.spec.name,
                 actor,
-                child.is_passing,
+                (child.is_passing, child.spec.together),
             )
         });
-        let (origin, declaration, mut actor, is_passing) = child.ok_or(ExitReason::Shutdown)?;
+        let (origin, declaration, mut actor, (is_passing, is_worker)) =
+            child.ok_or(ExitReason::Shutdown)?;
         let Some(mut origin) = origin else {
             if !actor.has_ended() {
                 return Err(ExitReason::Shutdown);
@@ -127,7 +128,9 @@ impl Engine {
             actor = self.table.replace(key).ok_or(ExitReason::Shutdown)?;
         }
         // A child that has never started has no dependants, and its failure is an answer to its command.
-        let is_alone = is_passing && (self.planner.starts_one_child() || self.is_being_added(key));
+        let is_independent = is_passing || is_worker && self.planner.is_restarting();
+        let is_alone =
+            is_independent && (self.planner.starts_one_child() || self.is_being_added(key));
         begin(&actor, declaration, settings, state, start, is_alone)?;
         match is_alone {
             true => self.leave_alone(key, start),
@@ -151,7 +154,9 @@ impl Engine {
     }
 
     pub(crate) fn start_failed(&mut self, child: Key) {
-        self.table.set_grows_to(None);
+        if self.interrupted.is_none() {
+            self.table.set_grows_to(None);
+        }
         self.plan(Event::StartFailed(child));
     }
 

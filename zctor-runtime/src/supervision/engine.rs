@@ -4,7 +4,8 @@
 //! The message loop of the supervisor polls it before each message. It carries out one plan at a
 //! time, action by action ([`actions`](crate::supervision::actions)), and looks at the next event
 //! after the last action. The supervisor handles its own messages meanwhile: a child that asks it
-//! in `on_start` would wait for itself otherwise. (In OTP the supervisor waits.)
+//! in `on_start` would wait for itself otherwise. (In OTP the supervisor waits.) `lone_starts.rs` and
+//! `interruptions.rs` have the cases in which the next event does not wait for a child.
 //!
 //! A child that was started by a command keeps its actor and its mail when its group is restarted,
 //! but not when the supervisor is. From the end of one state of the supervisor to the beginning of
@@ -21,12 +22,13 @@ use crate::cell::Core;
 use crate::cell::parent_link::Phase;
 use crate::child_name::ChildName;
 use crate::children::factory::Factories;
+use crate::children::options::Strategy;
 use crate::children::queue::{Command, ExitReport, Queued, Request};
 use crate::children::record::{ALL_KEYS, ChildRecord, Key};
 use crate::children::stop::StopChildren;
 use crate::children::table::{AnyEngine, ChildTable};
 use crate::children::turns::{TURN, drop_in_turns};
-use crate::children::wait_node::plan_key;
+use crate::children::wait_node::{PlanNode, plan_key};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::detector::search;
 use crate::deadlock::{Wait, Waiter};
@@ -37,6 +39,7 @@ use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::End;
+use crate::supervision::interruptions::Interrupted;
 use crate::supervision::plan::{Action, Event};
 use crate::supervision::planner::Planner;
 use crate::supervision::preparation::Preparation;
@@ -47,8 +50,13 @@ pub(crate) struct Engine {
     pub(crate) table: Arc<ChildTable>,
     pub(crate) planner: Planner,
     /// The rest of the current piece of the plan.
-    plan: vec::IntoIter<Action>,
+    pub(super) plan: vec::IntoIter<Action>,
     pub(crate) step: Step,
+    /// True if the plan is for a command, and no restart depends on it.
+    pub(super) may_be_interrupted: bool,
+    pub(super) interrupted: Option<Box<Interrupted>>,
+    /// The commands that an interruption has overtaken. They come before `inputs`.
+    pub(super) postponed: VecDeque<Command>,
     /// Events that wait for the end of the plan.
     pub(crate) inputs: VecDeque<Input>,
     /// Restarts that wait for their time, which is the first part of the key.
@@ -78,7 +86,7 @@ pub(crate) enum Input {
         child: Key,
         start: u64,
         last: Last,
-        is_repeated: bool,
+        is_free: bool,
     },
     LoneStartFailed {
         child: Key,
@@ -113,10 +121,11 @@ impl Last {
 }
 
 impl AnyEngine for Engine {
-    fn waits(&self, home: &Arc<dyn Waiter>) -> Vec<Wait> {
+    fn waits(&self, home: &Arc<dyn Waiter>, of_command: bool) -> Vec<Wait> {
         const STOP: u64 = 1 << 62;
         match &self.step {
             Step::Next | Step::Prepare(_) => Vec::new(),
+            _ if self.may_be_interrupted && !of_command => Vec::new(),
             Step::Start { child, start } => {
                 // The low half of a key tells the children of a supervisor apart.
                 let number = (child << 24 | start & 0xff_ffff) & (STOP - 1);
@@ -163,9 +172,15 @@ impl Engine {
         }
         let waits = matches!(engine.step, Step::Start { .. } | Step::Stop(_));
         let ends = engine.end.is_some();
+        let has_commands = engine.command.is_some()
+            || !(engine.inputs.is_empty() && engine.postponed.is_empty())
+            || engine.interrupted.is_some();
         engine.put();
-        if waits && let Some(plan) = supervisor.plan() {
-            search(plan);
+        if waits && let Some(table) = supervisor.child_table() {
+            search(PlanNode::of(table.supervisor.clone()));
+            if has_commands {
+                search(PlanNode::of_command(table.supervisor.clone(), None));
+            }
         }
         if ends { Poll::Ready(()) } else { Poll::Pending }
     }
@@ -195,6 +210,9 @@ impl Engine {
             },
             plan: Vec::new().into_iter(),
             step: Step::Next,
+            may_be_interrupted: false,
+            interrupted: None,
+            postponed: VecDeque::new(),
             inputs: VecDeque::new(),
             retries: OrderedMap::new(),
             alarm: None,
@@ -239,12 +257,13 @@ impl Engine {
                 }
             }
             self.take_retries(&mut left, cx);
+            self.enforce_timeouts(&mut left, cx);
             if left == 0 {
                 return false;
             }
             left -= 1;
-            match &mut self.step {
-                Step::Next => {}
+            let waits = match &mut self.step {
+                Step::Next => false,
                 Step::Prepare(preparation) => {
                     if let Some(event) = preparation.advance(&self.table, &mut self.planner) {
                         self.plan(event);
@@ -256,18 +275,22 @@ impl Engine {
                         let link = child.actor.parent_link();
                         link.and_then(|link| link.phase(start)) == Some(Phase::Started)
                     };
-                    if !self.end_start(child, supervisor, has_started) {
-                        return true;
-                    }
+                    !self.end_start(child, supervisor, has_started)
                 }
                 Step::Stop(children) => loop {
                     match children.poll_step(cx) {
-                        Poll::Pending => return true,
-                        Poll::Ready(true) => break,
+                        Poll::Pending => break true,
+                        Poll::Ready(true) => break false,
                         Poll::Ready(false) if left == 0 => return false,
                         Poll::Ready(false) => left -= 1,
                     }
                 },
+            };
+            if waits {
+                match self.interrupt(supervisor) {
+                    true => continue,
+                    false => return true,
+                }
             }
             self.step = Step::Next;
             if let Some(action) = self.plan.next() {
@@ -275,13 +298,20 @@ impl Engine {
             } else if self.planner.has_more() {
                 self.plan = self.planner.next_piece().into_iter();
                 return false;
-            } else if let Some(input) = self.inputs.pop_front() {
+            } else if self.resume(supervisor) {
+                continue;
+            } else if let Some(input) = self.next_input() {
                 self.begin_plan(input, supervisor);
             } else {
                 break;
             }
         }
         true
+    }
+
+    fn next_input(&mut self) -> Option<Input> {
+        let postponed = self.postponed.pop_front().map(Input::Command);
+        postponed.or_else(|| self.inputs.pop_front())
     }
 
     /// Ends the step that starts a child, if the child `has_started`. Returns false otherwise.
@@ -321,7 +351,10 @@ impl Engine {
         true
     }
 
-    fn take_report(&mut self, report: ExitReport, supervisor: &Core) {
+    pub(super) fn take_report(&mut self, report: ExitReport, supervisor: &Core) {
+        let Some(report) = self.unless_awaited(report) else {
+            return;
+        };
         let (child, start) = (report.child, report.start);
         let last = self.table.record(child, |child| {
             (child.start == start).then(|| Last::new(child, report.reason))
@@ -353,7 +386,7 @@ impl Engine {
                 child,
                 start,
                 last,
-                is_repeated: report.is_repeated,
+                is_free: report.is_free,
             });
         }
     }
@@ -378,7 +411,9 @@ impl Engine {
         }
     }
 
-    fn begin_plan(&mut self, input: Input, supervisor: &Core) {
+    pub(super) fn begin_plan(&mut self, input: Input, supervisor: &Core) {
+        self.may_be_interrupted = matches!(&input, Input::Command(it) if !it.is_start())
+            && self.table.supervision().rules.strategy == Strategy::OneForOne;
         match input {
             Input::LoneStartFailed { child, start, last } => {
                 self.lone_start_failed(child, start, last)
@@ -387,13 +422,16 @@ impl Engine {
                 child,
                 start,
                 last,
-                is_repeated,
+                is_free,
             } => {
                 let kind = last.reason.kind();
                 self.last = Some(last);
-                self.planner.is_repeated = is_repeated;
-                self.plan(Event::Exited { child, start, kind });
-                self.planner.is_repeated = false;
+                self.plan(Event::Exited {
+                    child,
+                    start,
+                    kind,
+                    is_free,
+                });
                 self.report_kill(supervisor);
             }
             Input::Due { child, token, last } => {
@@ -419,8 +457,10 @@ impl Engine {
         self.plan = self.planner.handle(event, now).into_iter();
         let mut copy = lock(&self.table.restart_times);
         copy.update(None, self.planner.restart_times());
-        if let Event::Exited { child, .. } | Event::Due { child, .. } | Event::StartFailed(child) =
-            event
+        if let Event::Exited { child, .. }
+        | Event::Due { child, .. }
+        | Event::StartFailed(child)
+        | Event::LoneStartFailed { child, .. } = event
             && let Some(times) = self.planner.worker_restart_times(child)
         {
             copy.update(Some(child), times);
@@ -488,6 +528,7 @@ impl Drop for Engine {
                 commands.push(command);
             }
         }
+        commands.extend(self.postponed.drain(..).rev());
         commands.extend(self.command.take().filter(Command::is_start));
         let lone_starts = self.lone_starts.take_all().into_iter().rev();
         commands.extend(lone_starts.filter_map(|(_, (_, command))| command));

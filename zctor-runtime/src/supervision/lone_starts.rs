@@ -3,7 +3,7 @@
 //! A plan waits for the start of each child before it continues, which keeps the declared order. But a child
 //! that was added at run time, say for a connection, may wait for its client in `on_start`. So the engine
 //! continues with its next event, and the child reports its start. A restart of a group still waits for each
-//! child that had started before.
+//! child that had started before. The workers of a pool do not depend on one another, so they restart alone too.
 
 use std::sync::Arc;
 

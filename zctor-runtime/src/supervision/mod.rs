@@ -10,6 +10,7 @@ pub(crate) mod engine;
 pub(crate) mod generated;
 pub(crate) mod handle;
 pub(crate) mod handle_calls;
+mod interruptions;
 mod lone_starts;
 pub(crate) mod plan;
 pub(crate) mod planner;

@@ -24,6 +24,8 @@ pub(crate) enum Event {
         /// The number of the start that is over.
         start: u64,
         kind: ExitKind,
+        /// The restart is not charged to the budget.
+        is_free: bool,
     },
     /// The time of an [`Action::Retry`] has come.
     Due {

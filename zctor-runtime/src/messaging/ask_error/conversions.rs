@@ -67,6 +67,13 @@ impl<E> AskError<E> {
         }
     }
 
+    /// Returns the error of an ask whose reply a stopping actor has waited for in vain.
+    pub(crate) fn given_up(actor: &dyn AnyActor, message: &'static str) -> Self {
+        let mut actor = actor.label();
+        actor.edit_note(&mut |note| note.was_given_up = true);
+        AskError::NoReply { actor, message }
+    }
+
     /// Converts the failure of an ask that `actor` has passed on.
     #[cold]
     pub(crate) fn of_forward(

@@ -34,6 +34,14 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             } => write!(f, "the actor {} crashed {crash}", crash.actor()),
             AskError::Crashed { actor, .. } => write!(f, "the actor {actor} crashed"),
             AskError::Full { actor, .. } => write!(f, "the mailbox of {actor} is full"),
+            AskError::NoReply { actor, .. }
+                if actor.note().is_some_and(|note| note.was_given_up) =>
+            {
+                write!(
+                    f,
+                    "the actor {actor} has stopped before its background work had a reply"
+                )
+            }
             AskError::NoReply { actor, .. } => write!(f, "{actor} dropped it without a reply"),
             AskError::Deadlock { cycle, .. } => write!(f, "deadlock: {cycle}"),
             &AskError::CircuitOpen { retry_after, .. } => CircuitOpen { retry_after }.fmt(f),

@@ -33,7 +33,7 @@ impl<P: Spawn> ActorPool<P> {
     /// with `Stopped`.
     ///
     /// A worker that awaits a resize that removes it would wait for itself, so it gets
-    /// [`ResizeError::Deadlock`]. Restarts wait until a resize is done.
+    /// [`ResizeError::Deadlock`]. Other workers are restarted during a resize as usual.
     ///
     /// # Errors
     /// If `size` is zero, the pool has exited, or a new worker does not start. In the last case the

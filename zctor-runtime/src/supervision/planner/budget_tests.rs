@@ -34,7 +34,15 @@ fn pool(size: Key, max_restarts: u32, backoff: Option<Backoff>) -> Planner {
 fn crash(planner: &mut Planner, child: Key, second: u32) -> Vec<Action> {
     let start = planner.children.get(&child).unwrap().start;
     let kind = ExitKind::Error;
-    planner.handle(Event::Exited { child, start, kind }, second * SECOND)
+    planner.handle(
+        Event::Exited {
+            child,
+            start,
+            kind,
+            is_free: false,
+        },
+        second * SECOND,
+    )
 }
 
 /// Returns the plan when the retry that `plan` asks for is due.

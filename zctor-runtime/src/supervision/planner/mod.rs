@@ -47,14 +47,19 @@ pub(crate) struct Planner {
     down: bool,
     /// A significant child has exited, and the supervisor has continued for the others. Those may only be starting.
     has_continued: bool,
-    /// True while the next exit only repeats a crash that was charged, so that its restart is free.
-    pub(crate) is_repeated: bool,
     /// The time of the last event.
     pub(crate) now: Duration,
     /// The rest of the plan.
     pub(crate) parts: VecDeque<Part>,
     /// The number of steps that make a piece. A step is about one child.
     pub(crate) piece_steps: usize,
+}
+
+/// The fields of the planner that belong to an interrupted plan.
+pub(crate) struct Unfinished {
+    purpose: Purpose,
+    starts: Vec<Key>,
+    parts: VecDeque<Part>,
 }
 
 pub(crate) struct Child {
@@ -106,7 +111,7 @@ impl Planner {
             tokens: 0,
             down: false,
             has_continued: false,
-            is_repeated: false,
+
             now: Duration::ZERO,
             parts: VecDeque::new(),
             piece_steps: TURN,
@@ -163,7 +168,12 @@ impl Planner {
                     self.auto_shutdown(child);
                 }
             }
-            Event::Exited { child, start, kind } => self.exited(child, start, kind),
+            Event::Exited {
+                child,
+                start,
+                kind,
+                is_free,
+            } => self.exited(child, start, kind, is_free),
             Event::Due { child, token } => self.due(child, token),
             Event::Add { child, rules } => self.command_add(child..child + 1, rules),
             Event::AddAll { from, to, rules } => self.command_add(from..to, rules),
@@ -183,7 +193,7 @@ impl Planner {
 
     // ---- ends
 
-    fn exited(&mut self, key: Key, start: u64, kind: ExitKind) {
+    fn exited(&mut self, key: Key, start: u64, kind: ExitKind, is_free: bool) {
         let Some(child) = self.children.get_mut(&key) else {
             return;
         };
@@ -193,7 +203,7 @@ impl Planner {
         }
         let rules = child.rules;
         if rules.restart.is_after(kind) {
-            return self.restart(key);
+            return self.restart(key, is_free);
         }
         // A transient child can be started by a command. A dynamic one is forgotten, as that of a
         // `simple_one_for_one` supervisor is.
@@ -225,8 +235,8 @@ impl Planner {
     // ---- restarts
 
     /// Restarts a child that has ended, with its group: at once, or after a delay.
-    fn restart(&mut self, key: Key) {
-        if !self.is_repeated && !self.charge(key) {
+    fn restart(&mut self, key: Key, is_free: bool) {
+        if !is_free && !self.charge(key) {
             return self.give_up(key);
         }
         self.stop_group(key);
@@ -348,7 +358,7 @@ impl Planner {
                 self.push(Action::Answer(Err(Refused::StartFailed)));
             }
             Purpose::Restarts => match self.rules.backoff {
-                Some(_) => self.restart(key),
+                Some(_) => self.restart(key, false),
                 None => self.retry(key, None),
             },
         }
@@ -371,6 +381,23 @@ impl Planner {
             Purpose::Restarts => self.rules.strategy == Strategy::OneForOne,
             Purpose::First | Purpose::Command => false,
         }
+    }
+
+    pub(crate) fn is_restarting(&self) -> bool {
+        matches!(self.purpose, Purpose::Restarts)
+    }
+
+    /// Takes the rest of the plan out, so that another event can be handled before it.
+    pub(crate) fn take_unfinished(&mut self) -> Unfinished {
+        Unfinished {
+            purpose: self.purpose,
+            starts: std::mem::take(&mut self.starts),
+            parts: std::mem::take(&mut self.parts),
+        }
+    }
+
+    pub(crate) fn restore(&mut self, plan: Unfinished) {
+        (self.purpose, self.starts, self.parts) = (plan.purpose, plan.starts, plan.parts);
     }
 
     /// Returns true if a child runs with this start. Once that start is over, it never does again.

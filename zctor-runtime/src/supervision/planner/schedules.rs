@@ -189,7 +189,12 @@ impl World<'_> {
             Step::Exit(child, kind) => {
                 let child = child as Key;
                 if let Some(start) = self.running.remove(&child) {
-                    self.waiting.push_back(Event::Exited { child, start, kind });
+                    self.waiting.push_back(Event::Exited {
+                        child,
+                        start,
+                        kind,
+                        is_free: false,
+                    });
                 }
             }
             Step::Fail(child, times) => self.fails[child] = times,

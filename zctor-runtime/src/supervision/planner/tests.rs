@@ -60,7 +60,12 @@ fn stop_kept(child: Key) -> Action {
 }
 
 fn exited(child: Key, start: u64, kind: ExitKind) -> Event {
-    Event::Exited { child, start, kind }
+    Event::Exited {
+        child,
+        start,
+        kind,
+        is_free: false,
+    }
 }
 
 fn crash(planner: &mut Planner, child: Key, start: u64) -> Vec<Action> {

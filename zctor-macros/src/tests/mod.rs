@@ -1,5 +1,13 @@
 //! Tests of `#[actor]` and `#[handlers]` as functions: their output and their errors.
 
+mod catalogue;
+mod durable;
+mod editor;
+mod keyed;
+mod remote;
+mod robust;
+mod supervisor;
+
 use proc_macro2::TokenStream;
 use quote::quote;
 
