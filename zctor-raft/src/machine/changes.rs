@@ -22,6 +22,8 @@ pub struct Changes {
 #[derive(Debug, Default)]
 struct Shared {
     index: AtomicU64,
+    /// The number of changes of the index, which falls when a replica restarts.
+    changes: AtomicU64,
     is_closed: AtomicBool,
     notify: Notify,
 }
@@ -35,7 +37,7 @@ impl Changes {
     fn of(shared: &Arc<Shared>) -> Changes {
         Changes {
             shared: Arc::clone(shared),
-            seen: shared.index.load(SeqCst),
+            seen: shared.changes.load(SeqCst),
         }
     }
 
@@ -49,10 +51,10 @@ impl Changes {
         loop {
             let notified = self.shared.notify.notified();
             let is_closed = self.shared.is_closed.load(SeqCst);
-            let index = self.shared.index.load(SeqCst);
-            if index > self.seen {
-                self.seen = index;
-                return Some(index);
+            let changes = self.shared.changes.load(SeqCst);
+            if changes != self.seen {
+                self.seen = changes;
+                return Some(self.shared.index.load(SeqCst));
             }
             if is_closed {
                 return None;
@@ -76,7 +78,9 @@ impl Publisher {
     }
 
     pub(super) fn publish(&self, index: u64) {
-        self.0.index.store(index, SeqCst);
+        if self.0.index.swap(index, SeqCst) != index {
+            self.0.changes.fetch_add(1, SeqCst);
+        }
         self.wake();
     }
 

@@ -205,7 +205,8 @@ pub(crate) struct Identity {
     pub(crate) backup: Option<u32>,
     /// The digest of the initial state, on a first voter that has started without a group.
     pub(crate) initial: Option<u64>,
-    /// The committed members, and the index of their entry.
+    /// The committed members, and the index of their entry. Without a group, they are the founders of an earlier
+    /// group that this voter has seen.
     pub(crate) members: BTreeMap<MemberId, String>,
     pub(crate) members_index: u64,
 }

@@ -92,7 +92,7 @@ impl fmt::Display for ReplicaError {
             Self::Timeout { limit, reason } => write!(f, "no result after {limit:?}: {reason}"),
             Self::Stopped => f.write_str("the replica or its node has stopped"),
             Self::Internal(problem) => {
-                write!(f, "openraft has failed, restart the replica: {problem}")
+                write!(f, "openraft has failed: {problem}")
             }
             Self::WaitInHandler(error) => error.fmt(f),
         }

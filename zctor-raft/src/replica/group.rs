@@ -2,7 +2,8 @@
 //!
 //! The first voters exchange the random ids of their storage, and each derives the same group from
 //! them. A node whose disk was wiped has another id, so it neither votes a second time nor founds a
-//! second group while it is connected to a member.
+//! second group while it is connected to a member. A voter that has seen the group stays a *witness* of it for
+//! as long as it runs, and makes the other voters witnesses. So a rolling restart of wiped nodes founds no group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering::Relaxed;
@@ -15,10 +16,12 @@ use super::status::index_of;
 use crate::network::wire::{Group, Identity, Request, Response, encode};
 use crate::runtime::sleep;
 use crate::storage::Store;
+use crate::types::MemberId;
 
 const FORMAT: u8 = 1;
 
 type Identities = BTreeMap<String, Identity>;
+pub(super) type Founders = BTreeMap<MemberId, String>;
 
 pub(super) fn stored(store: &Store) -> Result<Option<Group>, ReplicaError> {
     match store.group().map(|bytes| postcard::from_bytes(&bytes)) {
@@ -30,30 +33,58 @@ pub(super) fn stored(store: &Store) -> Result<Option<Group>, ReplicaError> {
     }
 }
 
+/// Returns a node that has the group which `own` would found, that group, and the call that adds `node` to it.
+fn existing<'a>(
+    node: &str,
+    own: &Identity,
+    others: &'a Identities,
+) -> Option<(&'a str, &'a Group, String)> {
+    others.iter().find_map(|(name, other)| {
+        let group = other.group.as_ref()?;
+        let mut nodes = group.founders.values().chain([name]);
+        let remedy = if other.members.values().any(|it| it == node) {
+            format!("replace({node:?}, {node:?})")
+        } else if nodes.any(|it| own.first_voters.contains(it)) {
+            format!("add_learner({node:?})")
+        } else {
+            return None;
+        };
+        Some((name.as_str(), group, remedy))
+    })
+}
+
+/// Returns the founders of an earlier group that `own` must not replace, as one of `others` has or has seen it.
+/// A voter that restores another backup is meant to replace the group.
+fn witnessed(node: &str, own: &Identity, others: &Identities) -> Option<Founders> {
+    let replaces = |backup| own.backup.is_some() && own.backup != backup;
+    if let Some((_, group, _)) = existing(node, own, others) {
+        let is_earlier = !group.founders.contains_key(&own.member) && !replaces(group.backup);
+        return is_earlier.then(|| group.founders.clone());
+    }
+    let mut voters = others
+        .iter()
+        .filter(|(name, _)| own.first_voters.contains(*name));
+    let (_, witness) = voters
+        .find(|(_, it)| it.group.is_none() && !it.members.is_empty() && !replaces(it.backup))?;
+    Some(witness.members.clone())
+}
+
 /// Returns the group of a first voter, or the reason why it has to wait.
 fn derive(node: &str, own: &Identity, others: &Identities) -> Result<Group, String> {
     let groups = || others.values().filter_map(|it| it.group.as_ref());
     if let Some(group) = groups().find(|it| it.founders.contains_key(&own.member)) {
         return Ok(group.clone());
     }
-    for (name, other) in others {
-        let Some(group) = &other.group else { continue };
-        let remedy = if other.members.values().any(|it| it == node) {
-            format!("replace({node:?}, {node:?})")
-        } else if group
-            .founders
-            .values()
-            .chain([name])
-            .any(|it| own.first_voters.contains(it))
-        {
-            format!("add_learner({node:?})")
-        } else {
-            continue;
-        };
+    if let Some((name, _, remedy)) = existing(node, own, others) {
         return Err(format!(
             "the storage is empty, and {name:?} has a group already: call `{remedy}` on a member, or, if \
              a majority is lost for good, `backup_unconfirmed` and restore"
         ));
+    }
+    if !own.members.is_empty() {
+        return Err("the storage is empty, but this group has existed, so no new one is founded: check that the \
+                    directory is on a persistent volume. Start a member that has the data, or restore a backup. For \
+                    an empty group, stop all replicas together".to_owned());
     }
     let mut founders = BTreeMap::from([(own.member, node.to_owned())]);
     for voter in own.first_voters.iter().filter(|it| *it != node) {
@@ -62,6 +93,11 @@ fn derive(node: &str, own: &Identity, others: &Identities) -> Result<Group, Stri
                 "the first start needs all voters, and waits for {voter:?}"
             ));
         };
+        if other.first_voters.is_empty() && other.group.is_none() && !other.members.is_empty() {
+            return Err(format!(
+                "{voter:?} has seen an earlier group: restart it with the same backup as this node"
+            ));
+        }
         if other.first_voters != own.first_voters {
             return Err(format!(
                 "the first voters are {:?} here and {:?} on {voter:?}: give all the same list",
@@ -116,7 +152,7 @@ fn check_not_foreign(
 impl Member {
     pub(super) fn identity(&self) -> Identity {
         let members = self.metrics().committed_membership_config;
-        Identity {
+        let mut identity = Identity {
             member: self.store.id(),
             group: self.group.get().cloned(),
             first_voters: self.config.first_voters(),
@@ -127,7 +163,13 @@ impl Member {
                 .map(|(id, node)| (*id, node.clone()))
                 .collect(),
             members_index: index_of(*members.log_id()),
+        };
+        if let Some(founders) = self.witnessed.get().filter(|_| identity.group.is_none()) {
+            // A voter of version 0.1.4 knows no witness, but founds no group with one whose list differs.
+            identity.first_voters.clear();
+            identity.members.clone_from(founders);
         }
+        identity
     }
 
     /// Returns the identities of those other nodes that answer in time.
@@ -179,7 +221,7 @@ impl Member {
     /// Waits until the replica has founded a group, or a leader has enlisted it.
     pub(super) async fn find_group(&self) -> Result<&Group, ReplicaError> {
         let warn_at = self.system().now() + self.config.election_timeout * 2;
-        let own = self.identity();
+        let mut own = self.identity();
         loop {
             if let Some(group) = self.group.get() {
                 self.warn(Topic::Group, None);
@@ -200,8 +242,12 @@ impl Member {
             }
             let mut others = self.identify(own.first_voters.clone()).await;
             // The group may have grown beyond its first voters.
-            if derive(self.node(), &own, &others).is_ok() {
+            if !own.members.is_empty() || derive(self.node(), &own, &others).is_ok() {
                 others.extend(self.identify_rest(&own.first_voters).await);
+            }
+            if let Some(founders) = witnessed(self.node(), &own, &others) {
+                own.members
+                    .clone_from(self.witnessed.get_or_init(|| founders));
             }
             match derive(self.node(), &own, &others) {
                 Ok(group) => self.adopt(group).await?,

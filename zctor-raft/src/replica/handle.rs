@@ -10,8 +10,8 @@ use openraft_rt::WatchReceiver;
 use tokio::sync::oneshot;
 use zctor_cluster::Cluster;
 
-use super::lifecycle::{Running, launch};
 use super::member::Member;
+use super::restarts::{Running, launch};
 use super::{Config, Pending, ReplicaError, Status};
 use crate::machine::{Changes, Machine};
 use crate::network::Peers;
@@ -20,7 +20,7 @@ use crate::typed::Replicated;
 
 /// This node's replica of a replicated actor.
 ///
-/// Cloning is cheap. The replica runs until you call [`stop`](Replica::stop), it fails, or its node
+/// Cloning is cheap. The replica runs until you call [`stop`](Replica::stop), it fails permanently, or its node
 /// leaves, even if you drop every `Replica`. A shutdown of the system stops the replica after the
 /// actors, in the same way as `stop`. The [guide](crate::guide::replication_operations) explains
 /// how to operate a group.
@@ -315,8 +315,8 @@ impl<P: Replicated> Replica<P> {
         self.control.stop()
     }
 
-    /// Waits until this replica has stopped. Await this future in a task, because nothing restarts
-    /// a replica that has failed.
+    /// Waits until this replica has stopped permanently. After an I/O error it is instead restarted with
+    /// a backoff of 1 to 30 seconds, and has the role [`Stopped`](crate::Role::Stopped) meanwhile.
     ///
     /// # Errors
     ///
@@ -347,9 +347,8 @@ impl Control {
     }
 
     fn status(&self) -> Status {
-        let member = self.running.member.upgrade();
-        let end = self.running.end.borrow_watched().clone();
-        match (end, member) {
+        let life = self.running.life.borrow_watched().clone();
+        match (life.end, life.member.upgrade()) {
             (Some(end), _) => end.status,
             (None, Some(member)) => member.status(),
             (None, None) => Status {
@@ -379,24 +378,21 @@ impl Control {
     }
 
     fn stop(&self) -> Pending<()> {
-        let (member, stopped) = (self.running.member.clone(), self.stopped());
+        let (stop, stopped) = (Arc::clone(&self.running.stop), self.stopped());
         Pending::new(self.cluster.system(), async move {
-            if let Some(member) = member.upgrade() {
-                member.hand_over_and_stop();
-            }
+            stop.notify_one();
             stopped.await
         })
     }
 
     fn stopped(&self) -> Pending<()> {
-        let mut end = self.running.end.clone();
+        let mut life = self.running.life.clone();
         Pending::new(self.cluster.system(), async move {
             // Waits for the sender to be dropped, not for its value: the caller may reopen the
             // storage as soon as this returns.
-            while end.changed().await.is_ok() {}
-            end.borrow_watched()
-                .clone()
-                .map_or(Ok(()), |end| end.reason)
+            while life.changed().await.is_ok() {}
+            let end = life.borrow_watched().end.clone();
+            end.map_or(Ok(()), |end| end.reason)
         })
     }
 
@@ -406,9 +402,10 @@ impl Control {
         T: Send + 'static,
         F: Future<Output = Result<T, ReplicaError>> + Send,
     {
-        let member = self.running.member.clone();
+        let life = self.running.life.clone();
         Pending::new(self.cluster.system(), async move {
-            let member = member.upgrade().ok_or(ReplicaError::Stopped)?;
+            let member = life.borrow_watched().member.upgrade();
+            let member = member.ok_or(ReplicaError::Stopped)?;
             let (mut sender, result) = oneshot::channel();
             member.scope.clone().spawn(async move {
                 let result = match select(pin!(work(member)), pin!(sender.closed())).await {

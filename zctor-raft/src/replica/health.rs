@@ -64,6 +64,8 @@ struct Facts {
     laggards: Vec<Laggard>,
     /// The error by which the replica has stopped.
     failure: Option<String>,
+    /// True if it will be restarted after that error.
+    restarts: bool,
 }
 
 impl Member {
@@ -80,9 +82,9 @@ impl Member {
 
     /// Reports the failure of this replica until another one starts in its place, or the node
     /// leaves. Call it while this replica still has its name, so that no other can have started.
-    pub(super) fn register_failure(&self, error: &ReplicaError) {
+    pub(super) fn register_failure(&self, error: &ReplicaError, restarts: bool) {
         let mut facts = self.facts();
-        facts.failure = Some(plain(error));
+        (facts.failure, facts.restarts) = (Some(plain(error)), restarts);
         let status = &mut facts.status;
         (status.role, status.leader, status.has_majority) = (Role::Stopped, None, false);
         status.matched.clear();
@@ -106,6 +108,7 @@ impl Member {
             is_unrepaired: self.is_unrepaired.load(Relaxed),
             laggards: progress.laggards.clone(),
             failure: None,
+            restarts: false,
         }
     }
 }
@@ -158,7 +161,10 @@ impl Facts {
         if let Some(error) = &self.failure {
             let problem = Problem::critical(format!("{} has stopped: {error}", self.replica()))
                 .plural("replicas have stopped with an error")
-                .detail("Nothing restarts a replica. Remove the cause, and start it again.");
+                .detail(match self.restarts {
+                    true => "It is restarted at least every 30 s, until it works. Check its disk.",
+                    false => "It is not restarted. Remove the cause, and start it again.",
+                });
             return vec![(DISK, problem.explains(self.protocol))];
         }
         let mut problems = Vec::from_iter(self.disk().map(|problem| (DISK, problem)));

@@ -1,15 +1,15 @@
-//! The task that opens, runs and closes a replica.
+//! Opens, runs and closes a replica once. `restarts.rs` has the task that does so.
 
 use std::pin::pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use futures_util::future::{Either, select};
-use openraft_rt::{WatchReceiver, WatchSender};
-use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore, mpsc, oneshot};
-use zctor::extend::{LogEntry, ShutdownHook, ShutdownPhase, spawn_service};
-use zctor_cluster::{Cluster, ClusterError};
+use openraft_rt::WatchReceiver;
+use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore, mpsc};
+use zctor::extend::spawn_service;
+use zctor_cluster::ClusterError;
 
 use super::endpoint::Endpoint;
 use super::group;
@@ -18,11 +18,11 @@ use super::seed::{self, Backup};
 use super::state::{State, Stopper};
 use super::status::voters_warning;
 use super::versions::Versions;
-use super::{Config, ReplicaError, Role, Status};
+use super::{Config, ReplicaError};
 use crate::machine::Machine;
 use crate::network::wire::{RaftEndpoint, RaftEndpointHandle};
 use crate::network::{Controls, Network, Peers};
-use crate::runtime::{Scope, sleep, watch};
+use crate::runtime::{Scope, sleep};
 use crate::storage::Store;
 
 /// The size of the entries of one append, unless one alone is larger.
@@ -30,136 +30,96 @@ const APPEND_BYTES: usize = 256 << 10;
 /// The size of the requests that may wait for openraft, which a vote on a stuck disk blocks.
 const WAITING_BYTES: usize = 64 << 20;
 
-/// A replica that has started. It holds nothing that a stop has to free.
-#[derive(Clone)]
-pub(super) struct Running {
-    pub(super) member: Weak<Member>,
-    /// Closed when the replica has ended; without a value if its system has dropped it.
-    pub(super) end: watch::Receiver<Option<End>>,
+/// The settings and the state with which a replica starts once.
+pub(super) struct Launch {
+    pub(super) name: String,
+    pub(super) protocol: &'static str,
+    pub(super) config: Config,
+    pub(super) peers: Peers,
+    pub(super) scope: Scope,
+    /// The closed storage of the earlier start, if this is a restart. Only a snapshot can reset the state then.
+    pub(super) earlier: Option<Store>,
 }
 
-/// A replica on its way to the caller of [`launch`]. It stops if that has dropped the future.
-struct Unclaimed(Option<Running>);
+/// A replica that runs.
+pub(super) struct Started {
+    pub(super) member: Arc<Member>,
+    endpoint: RaftEndpointHandle,
+    stop: mpsc::Receiver<Result<(), ReplicaError>>,
+}
 
-impl Drop for Unclaimed {
-    fn drop(&mut self) {
-        if let Some(member) = self.0.take().and_then(|it| it.member.upgrade()) {
-            member.stop(Ok(()));
-        }
+impl Started {
+    /// Waits until the replica stops. It hands over and stops when `stop` is ready.
+    pub(super) async fn stopped(
+        &mut self,
+        stop: impl Future<Output = ()>,
+    ) -> Result<(), ReplicaError> {
+        let mut stopped = pin!(self.stop.recv());
+        let reason = match select(stopped.as_mut(), pin!(stop)).await {
+            Either::Left((reason, _)) => reason,
+            Either::Right(_) => {
+                self.member.hand_over_and_stop();
+                stopped.await
+            }
+        };
+        reason.unwrap_or(Ok(()))
     }
-}
 
-#[derive(Clone)]
-pub(super) struct End {
-    pub(super) status: Status,
-    pub(super) reason: Result<(), ReplicaError>,
-}
-
-struct Launch {
-    name: String,
-    protocol: &'static str,
-    config: Config,
-    machine: Machine,
-    peers: Peers,
-    scope: Scope,
-}
-
-pub(super) async fn launch(
-    cluster: &Cluster,
-    name: &str,
-    protocol: &'static str,
-    config: Config,
-    machine: Machine,
-) -> Result<Running, ReplicaError> {
-    config.check(cluster, name)?;
-    let system = cluster.system().for_services();
-    let hook = system.shutdown_hook(
-        ShutdownPhase::Replicas,
-        format!("the replica {name:?} to stop"),
-    );
-    let scope = Scope::new(&system, config.election_timeout / 2);
-    let launch = Launch {
-        name: name.to_owned(),
-        protocol,
-        config,
-        machine,
-        peers: Peers::new(cluster, name),
-        scope: scope.clone(),
-    };
-    let (started, result) = oneshot::channel();
-    system.spawn(scope.run(launch.run(started, hook)));
-    let mut unclaimed = result.await.unwrap_or(Err(ReplicaError::Stopped))?;
-    unclaimed.0.take().ok_or(ReplicaError::Stopped)
+    /// Frees the name, the tasks and the files, and returns the state unless it is unusable. To the group this is
+    /// a crash.
+    pub(super) async fn close(self) -> Option<Machine> {
+        let Started {
+            member, endpoint, ..
+        } = self;
+        endpoint.stop();
+        let _ = endpoint.stopped().await;
+        member.scope.close().await;
+        member.incoming.lock().await.take();
+        let machine = member.state.applied.lock().await.machine.take();
+        member.store.close().await;
+        machine
+    }
 }
 
 impl Launch {
-    async fn run(
+    /// Starts the replica with the state in `machine`. After an error the state is there again, if it is usable.
+    pub(super) async fn start(
         self,
-        started: oneshot::Sender<Result<Unclaimed, ReplicaError>>,
-        mut hook: ShutdownHook,
-    ) {
-        let (stopper, mut stop) = mpsc::channel(1);
-        let (member, backup) = match self.open(stopper).await {
-            Ok(opened) => opened,
-            Err(error) => return drop(started.send(Err(error))),
+        machine: &mut Option<Machine>,
+    ) -> Result<Started, ReplicaError> {
+        let (stopper, stop) = mpsc::channel(1);
+        let (member, backup) = self.open(machine, stopper).await?;
+        let endpoint = spawn_service(member.system(), Endpoint(Arc::clone(&member))).into();
+        let mut started = Started {
+            member,
+            endpoint,
+            stop,
         };
-        let endpoint = RaftEndpointHandle::from(spawn_service(
-            member.system(),
-            Endpoint(Arc::clone(&member)),
-        ));
-        if let Err(error) = member.start(&endpoint, backup).await {
-            let error = stop.try_recv().ok().and_then(Result::err).unwrap_or(error);
-            member.close(endpoint).await;
-            return drop(started.send(Err(error)));
-        }
-        let registration = member.register_health();
-        let (ended, end) = watch::channel(None);
-        let running = Running {
-            member: Arc::downgrade(&member),
-            end,
+        let Err(error) = started.member.start(&started.endpoint, backup).await else {
+            return Ok(started);
         };
-        drop(started.send(Ok(Unclaimed(Some(running)))));
-        let reason = {
-            let mut stopped = pin!(stop.recv());
-            match select(stopped.as_mut(), pin!(hook.due())).await {
-                Either::Left((reason, _)) => reason,
-                Either::Right(_) => {
-                    member.hand_over_and_stop();
-                    stopped.await
-                }
-            }
-        };
-        let reason = reason.unwrap_or(Ok(()));
-        drop(registration);
-        if let Err(error) = &reason {
-            member.register_failure(error);
-            member.report(
-                LogEntry::error("replica_stopped"),
-                &format!("stopped: {error}"),
-            );
-        }
-        let mut status = Status {
-            role: Role::Stopped,
-            leader: None,
-            has_majority: false,
-            ..member.status()
-        };
-        let failure = reason.as_ref().err();
-        status
-            .warnings
-            .extend(failure.map(|it| format!("stopped: {it}")));
-        ended.send(Some(End { status, reason })).ok();
-        member.close(endpoint).await;
+        let error = started
+            .stop
+            .try_recv()
+            .ok()
+            .and_then(Result::err)
+            .unwrap_or(error);
+        *machine = started.close().await;
+        Err(error)
     }
 
-    async fn open(self, stopper: Stopper) -> Result<(Arc<Member>, Option<Backup>), ReplicaError> {
+    async fn open(
+        self,
+        machine: &mut Option<Machine>,
+        stopper: Stopper,
+    ) -> Result<(Arc<Member>, Option<Backup>), ReplicaError> {
         let Launch {
             name,
             protocol,
             config,
-            machine,
             peers,
             scope,
+            earlier,
         } = self;
         let cluster = peers.cluster();
         let store = Store::open(&config.storage, scope.system(), &name, cluster.name()).await?;
@@ -173,8 +133,17 @@ impl Launch {
             Some(path) => store.read_backup(path).await.map(Some),
             None => Ok(None),
         };
-        let (group, backup) = match group.and_then(|group| Ok((group, backup?))) {
-            Ok(both) => both,
+        let lacks_snapshot =
+            earlier.is_some() && store.snapshot().is_none() && store.last_log_id().is_some();
+        let opened = group.and_then(|group| {
+            earlier
+                .iter()
+                .try_for_each(|it| store.check_continues(it))?;
+            let (backup, machine) = (backup?, machine.take().filter(|_| !lacks_snapshot));
+            Ok((group, backup, machine.ok_or(ReplicaError::Stopped)?))
+        });
+        let (group, backup, machine) = match opened {
+            Ok(all) => all,
             Err(error) => {
                 store.close().await;
                 return Err(error);
@@ -194,6 +163,7 @@ impl Launch {
             stopper,
             backup: backup.as_ref().map(seed::checksum),
             initial: OnceLock::new(),
+            witnessed: OnceLock::new(),
             is_checked: AtomicBool::new(false),
             client_budget: Semaphore::new(WAITING_BYTES),
             member_budget: Semaphore::new(WAITING_BYTES),
@@ -360,22 +330,11 @@ impl Member {
     }
 
     /// Stops the replica. A leader first tries to hand over.
-    pub(super) fn hand_over_and_stop(self: &Arc<Self>) {
+    fn hand_over_and_stop(self: &Arc<Self>) {
         let member = Arc::clone(self);
         self.scope.spawn(async move {
             member.transfer_to_best().await;
             member.stop(Ok(()));
         });
-    }
-
-    /// Frees the name, the tasks, the state and the files. To the group this is a crash.
-    async fn close(self: Arc<Self>, endpoint: RaftEndpointHandle) {
-        endpoint.stop();
-        let _ = endpoint.stopped().await;
-        self.scope.close().await;
-        self.incoming.lock().await.take();
-        let machine = self.state.applied.lock().await.machine.take();
-        self.store.close().await;
-        drop(machine);
     }
 }

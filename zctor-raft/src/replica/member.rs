@@ -43,6 +43,8 @@ pub(super) struct Member {
     pub(super) backup: Option<u32>,
     /// The digest of the initial state, if this replica may found a group with it.
     pub(super) initial: OnceLock<u64>,
+    /// The founders of a group that this replica has seen while its storage was empty: see `group.rs`.
+    pub(super) witnessed: OnceLock<super::group::Founders>,
     /// Set after the first check for foreign data. Clients are refused until then.
     pub(super) is_checked: AtomicBool,
     /// The bytes left for requests that wait for openraft: of clients, and of members.

@@ -1,6 +1,6 @@
 //! One member of a group: openraft with its storage, network and state machine.
 //!
-//! Begin with `lifecycle`, the task that opens, runs and closes a `Member`. `group` decides to
+//! Begin with `lifecycle`, which opens, runs and closes a `Member`, in the task of `restarts`. `group` decides to
 //! which group it belongs, `seed` gives it its first state, `endpoint` answers requests,
 //! `heartbeats` limits those during a sync, `state` applies entries, `snapshots` takes and receives
 //! snapshots, and `membership` changes the members. Four tasks keep a sick member from stopping the
@@ -25,6 +25,7 @@ mod membership;
 mod pending;
 mod progress;
 mod rescue;
+mod restarts;
 mod seed;
 mod snapshots;
 mod state;

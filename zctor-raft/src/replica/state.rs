@@ -64,9 +64,15 @@ impl State {
         let mut applied = self.applied.lock().await;
         let mut machine = applied.machine.take().ok_or(ReplicaError::Stopped)?;
         let data = data.clone();
-        let work = move || machine.restore(&mut data.reader()).map(|()| machine);
-        let machine = Runtime::spawn_blocking(work).await.flatten();
-        let machine = machine.map_err(|error| snapshot_error("read", error))?;
+        let work = move || (machine.restore(&mut data.reader()), machine);
+        let (restored, machine) = Runtime::spawn_blocking(work)
+            .await
+            .map_err(|error| snapshot_error("read", error))?;
+        if let Err(error) = restored {
+            // It is unchanged, and a restart needs it.
+            applied.machine = Some(machine);
+            return Err(snapshot_error("read", error));
+        }
         *applied = Applied {
             machine: Some(machine),
             meta,

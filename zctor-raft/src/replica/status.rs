@@ -27,7 +27,7 @@ pub enum Role {
     /// Not a member. The replica waits for the other first voters, waits to be added, or was
     /// removed.
     Outside,
-    /// No longer running. [`stopped`](crate::Replica::stopped) returns the reason.
+    /// Not running: stopped, failed, or waiting for its restart. The warnings have the error.
     #[default]
     Stopped,
 }

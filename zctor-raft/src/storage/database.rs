@@ -17,9 +17,12 @@ use super::journal::{JOURNAL, Journal};
 use super::mark::{MARK, Mark};
 use super::reclaim::Space;
 use super::records::{Change, EntryRecord, FORMAT, State, after, seal, unseal};
+
 use super::volume::{Claim, File, Volume};
 
 pub(super) const LOG: &str = "log.redb";
+/// The name of a copy of the log or the journal, until it is complete.
+pub(super) const COPY: &str = "copy.new";
 const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
 const STATE: TableDefinition<u64, &[u8]> = TableDefinition::new("state");
 const MIN_PAGE_CACHE: usize = 128 << 10;
@@ -61,6 +64,9 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
     let missing = |name| StorageError::corrupt(&path.join(name), "the file is missing");
     // Before the first write, in case the file of the claim was deleted under a running replica.
     let log = has(LOG).then(|| lock_log(volume)).transpose()?;
+    if has(COPY) {
+        volume.remove(COPY).at(&path.join(COPY))?;
+    }
     let (database, member, format) = if has(IDENTITY) {
         let (member, format) = identity.stored(volume)?;
         let log = log.ok_or_else(|| missing(LOG))?;
@@ -107,7 +113,7 @@ pub(super) fn open(volume: &dyn Volume, identity: &Identity) -> Result<Opened> {
     })
 }
 
-fn lock_log(volume: &dyn Volume) -> Result<Box<dyn File>> {
+pub(super) fn lock_log(volume: &dyn Volume) -> Result<Box<dyn File>> {
     let path = volume.path();
     let file = volume.open_locked(LOG).at(&path.join(LOG))?;
     file.ok_or_else(|| StorageError::InUse { path: path.into() })

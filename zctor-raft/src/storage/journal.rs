@@ -19,7 +19,7 @@ const SECTOR: usize = 512;
 const PAYLOAD: usize = SECTOR - size_of::<u64>() - size_of::<u32>();
 /// The size of one write when the file is created. After larger ones Linux may cache it in larger
 /// units than pages, and each sync has more to do.
-const PAGE: usize = 4096;
+pub(super) const PAGE: usize = 4096;
 /// The most bytes that are read of a file, which is far more than a release writes.
 const MAX_LEN: usize = 64 << 20;
 

@@ -20,6 +20,8 @@ pub(super) struct Log {
     /// The value of `appended` that the last durable commit covers, and the one that has begun.
     synced: u64,
     begun: u64,
+    /// The number of the last durable commit.
+    pub(super) durable_commit: u64,
     /// The number of truncations and purges, each of which outdates a read from the disk.
     pub(super) cuts: u64,
     /// The entries from `cached_from` on, each with its commit. redb has the earlier ones.
@@ -33,6 +35,7 @@ impl Log {
     pub(super) fn new(state: State, appended: u64) -> Self {
         Self {
             cached_from: after(state.last),
+            durable_commit: state.commit,
             state,
             appended,
             synced: appended,
@@ -95,6 +98,7 @@ impl Log {
     /// Called once the commit that has begun is durable.
     pub(super) fn end_commit(&mut self) {
         self.synced = self.begun;
+        self.durable_commit = self.state.commit;
     }
 
     /// Drops entries from the cache, once redb has all commits that have begun.

@@ -78,6 +78,19 @@ impl Store {
         self.0.shared.pending().log.state.member
     }
 
+    /// Fails unless this storage has all that `earlier` has acknowledged. An older copy of a directory has not.
+    pub(crate) fn check_continues(&self, earlier: &Store) -> Result<()> {
+        let durable = |store: &Store| store.0.shared.pending().log.durable_commit;
+        let damage = "it is an older copy of the directory that this replica had, or belongs to another member";
+        match self.id() == earlier.id() && durable(self) >= durable(earlier) {
+            true => Ok(()),
+            false => Err(StorageError::corrupt(
+                self.0.shared.io.volume.path(),
+                damage,
+            )),
+        }
+    }
+
     /// Returns the bytes of the last `set_group`.
     pub(crate) fn group(&self) -> Option<Vec<u8>> {
         self.0

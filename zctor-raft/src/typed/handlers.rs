@@ -82,7 +82,7 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
         let (name, mut copy) = (P::kind(&command.envelope).name(), self.copy(equal)?);
         let outcome = command.handle(&mut self.applier, &mut self.state, stamp)?;
         self.decode(message)?
-            .handle(&mut self.applier, &mut copy, stamp)?;
+            .handle(&mut self.applier.for_copy(), &mut copy, stamp)?;
         let state = &self.state;
         if catch(move || equal(state, &copy)) == Ok(true) {
             return Ok(outcome);

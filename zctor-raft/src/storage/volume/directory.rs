@@ -122,7 +122,7 @@ impl Volume for Directory {
             true => Ok(()),
             false => Err(io::Error::other(
                 "the directory or its log was moved, deleted or replaced while the replica ran. \
-                 Move it back and restart the replica, or replace the member",
+                 Move it back, or replace the member",
             )),
         }
     }

@@ -2,7 +2,7 @@
 
 use zctor::sim::SimNode;
 use zctor_health::{Report, collect};
-use zctor_raft::{Config, Storage};
+use zctor_raft::{Config, Role, Storage};
 
 use super::world::{ABC, Journal, SECOND, World, others, simulate};
 
@@ -227,12 +227,17 @@ fn failed_replica_is_critical_until_it_starts_again_and_a_stopped_one_is_nothing
         let [node, _] = others(&leader);
         world.machine(node).disk().fail_next_sync();
         world.write();
-        let error = world.at(node).stopped().wait().unwrap_err();
-        world.sim.advance(SECOND * 20);
-        let line = format!("disk critical: replica `journal` has stopped: {error}");
-        assert_eq!(problems(world, node), [line]);
+        world.until(node, |it| it.role == Role::Stopped);
+        let [line] = &problems(world, node)[..] else {
+            panic!("{:#?}", report(world, node).problems);
+        };
+        assert!(
+            line.starts_with("disk critical: replica `journal` has stopped: "),
+            "{line}"
+        );
         assert_eq!(sample(world, node, "failed"), 1.0);
-        world.start(node, world.config(node))?;
+        assert_eq!(world.count_on(node), 1);
+        world.sim.advance(SECOND * 2);
         stay_well(world, &[node], 6);
         assert_eq!(sample(world, node, "failed"), 0.0);
         world.at(node).stop().wait()?;

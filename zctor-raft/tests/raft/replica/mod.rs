@@ -12,6 +12,7 @@ mod membership;
 #[cfg(target_os = "linux")]
 mod memory;
 mod rescue;
+mod restarts;
 mod shutdown;
 mod snapshots;
 mod threads;
