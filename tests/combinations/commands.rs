@@ -1,4 +1,4 @@
-//! Rule 6: a command that waits for one child holds up no restart of another.
+//! Rule 6: a command that waits for one child delays no restart of another.
 
 use std::time::Duration;
 
@@ -63,6 +63,25 @@ fn terminated_child_that_asks_a_crashed_sibling_gets_no_deadlock() {
             .0
             .unwrap();
         asked.await.unwrap();
+    });
+}
+
+#[test]
+fn slow_restart_that_interrupts_a_command_does_not_delay_its_answer() {
+    simulate(|system, state| async move {
+        let office = Office::start(&system, slow(10)).await.unwrap();
+        let child = Desk::child_with(move || state.clone());
+        let busy = office.start_child("busy", child).await.unwrap();
+        let (_work, began) = (busy.work(2 * SECOND).send(), system.now());
+        let crash = async {
+            system.sleep(SECOND).await;
+            office.front().poison().await.unwrap_err();
+        };
+        future::join(office.terminate_child("busy"), crash)
+            .await
+            .0
+            .unwrap();
+        assert_eq!(system.now() - began, 2 * SECOND);
     });
 }
 

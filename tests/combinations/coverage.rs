@@ -1,9 +1,9 @@
 //! Fails if an option of `#[actor]`, or an allowed pair of options, is in no program.
 
-use crate::programs::PROGRAMS;
+use crate::programs::{PROGRAMS, REMOTE_PROGRAMS};
 
-/// The options that change only names, or belong to actors in a store or on other nodes.
-const ELSEWHERE: [&str; 13] = [
+/// The options that change only names, or belong to actors in a store or a replicated log.
+const ELSEWHERE: [&str; 12] = [
     "appends",
     "crate",
     "default",
@@ -12,7 +12,6 @@ const ELSEWHERE: [&str; 13] = [
     "handle",
     "method",
     "query",
-    "remote",
     "replicated",
     "tag",
     "trait",
@@ -52,7 +51,7 @@ fn each_option_in_the_reference_is_in_a_program() {
     let reference = include_str!("../../zctor-macros/src/lib.rs");
     let (_, tables) = reference.split_once("/// # Options").unwrap();
     let (tables, _) = tables.split_once("/// # An actor for each key").unwrap();
-    let declared = String::from_iter(PROGRAMS.iter().flat_map(|program| {
+    let declared = String::from_iter(PROGRAMS.iter().chain(&REMOTE_PROGRAMS).flat_map(|program| {
         let attributes = program.variants.iter().map(|(_, attributes)| *attributes);
         attributes
             .chain([program.options])

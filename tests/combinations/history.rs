@@ -6,8 +6,9 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::ledger::Verdict;
+use crate::nodes::Incident;
 use crate::places::Where;
-use crate::programs::{MS, Message, PROGRAMS, Program};
+use crate::programs::{MS, Message, PROGRAMS, Program, REMOTE_PROGRAMS};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Caller {
@@ -36,6 +37,7 @@ pub enum Step {
     Stop(u8),
     Kill(u8),
     Resize(usize),
+    Suffer(Incident, u8),
 }
 
 #[derive(Clone)]
@@ -93,16 +95,37 @@ impl History {
                 },
             });
         }
+        let settles = random.bool();
+        if place.is_remote() {
+            use Incident::*;
+            for _ in 0..random.usize(..4) {
+                let incidents = [
+                    Update, Update, Update, BadUpdate, Rebalance, Death, Isolation,
+                ];
+                let step = Step::Suffer(incidents[random.usize(..incidents.len())], random.u8(..3));
+                steps.insert(random.usize(..=steps.len()), step);
+            }
+        }
         History {
             seed,
             place,
             steps,
-            settles: random.bool(),
+            settles,
         }
     }
 
+    /// Returns the number of incidents that lose a node.
+    pub fn losses(&self) -> usize {
+        self.count(|step| matches!(step, Step::Suffer(incident, _) if incident.loses_node()))
+    }
+
     pub fn program(&self) -> &'static Program {
-        &PROGRAMS[self.seed as usize % PROGRAMS.len()]
+        let programs: &[Program] = if self.place.is_remote() {
+            &REMOTE_PROGRAMS
+        } else {
+            &PROGRAMS
+        };
+        &programs[self.seed as usize % programs.len()]
     }
 
     pub fn count(&self, is: impl Fn(&Step) -> bool) -> usize {

@@ -12,6 +12,9 @@ use crate::places::Where;
 use crate::programs::{BURST, CAPACITY, FAILURES, INTERVAL, Message, RECOVERY, SLOW};
 use crate::run::Record;
 
+/// The time in which another node learns that a caller has left. A relay looks every 20 ms.
+const NOTICE: Duration = Duration::from_millis(23);
+
 #[derive(Debug)]
 pub struct Fault {
     pub rule: &'static str,
@@ -47,9 +50,14 @@ pub fn in_virtual_time(history: &History, record: &Record) -> Vec<Fault> {
     judge.waiting();
     judge.callers_who_left();
     judge.progress();
-    judge.breakers();
+    // The guards of a remote child are on its supervisor's node, so a window of messages has passed them.
+    if history.place.is_remote() {
+        judge.losses();
+    } else {
+        judge.breakers();
+        judge.backlogs();
+    }
     judge.limits();
-    judge.backlogs();
     judge.places();
     judge.faults
 }
@@ -97,7 +105,7 @@ impl<'a> Judge<'a> {
     /// Returns true if no actor was killed or has crashed, and the shutdown has reported no loss.
     fn is_peaceful(&self) -> bool {
         let kills = self.history.count(|step| matches!(step, Step::Kill(_)));
-        kills + self.record.entries.panics == 0
+        kills + self.history.losses() + self.record.entries.panics == 0
             && !self.record.shutdown_failed
             && !self.record.has_given_up
     }
@@ -138,18 +146,24 @@ impl<'a> Judge<'a> {
     }
 
     fn counts(&mut self) {
-        let (entries, Some(metrics)) = (&self.record.entries, &self.record.metrics) else {
+        let (entries, metrics) = (&self.record.entries, &self.record.metrics);
+        if metrics.is_empty() {
             return;
-        };
+        }
         let sum = |of: fn(&zctor::observe::MessageMetrics) -> u64| {
-            metrics.messages.iter().map(of).sum::<u64>()
+            metrics
+                .iter()
+                .flat_map(|it| &it.messages)
+                .map(of)
+                .sum::<u64>()
         };
+        let returned = metrics.iter().map(|it| it.returned).sum::<u64>();
         let (handled, skipped, failed) = (
             sum(|it| it.handled),
             sum(|it| it.skipped),
             sum(|it| it.failed),
         );
-        let dropped = metrics.dropped + sum(|it| it.replaced);
+        let dropped = metrics.iter().map(|it| it.dropped).sum::<u64>() + sum(|it| it.replaced);
         let runs =
             self.calls.iter().map(|call| call.runs.len()).sum::<usize>() + entries.own_messages;
         self.expect(
@@ -169,7 +183,7 @@ impl<'a> Judge<'a> {
             (failed, errors, crashed),
         );
 
-        let ends = handled + dropped + metrics.returned;
+        let ends = handled + dropped + returned;
         let least =
             self.count(|call| !matches!(call.seen(), Seen::Left)) + entries.own_messages as u64;
         self.expect(ends >= least, "1: each message has an end", (ends, least));
@@ -183,7 +197,8 @@ impl<'a> Judge<'a> {
             .any(|it| self.has(*it));
         let most = attempts + entries.own_messages as u64;
         self.expect(
-            has_own || ends <= most,
+            // A lost node may have handled a message that counts as lost.
+            has_own || self.history.losses() > 0 || ends <= most,
             "1: each message has one end",
             (ends, most),
         );
@@ -191,7 +206,7 @@ impl<'a> Judge<'a> {
         if let Some(stats) = self
             .record
             .stats
-            .filter(|_| self.history.place != Where::Dynamic)
+            .filter(|_| matches!(self.history.place, Where::Alone | Where::Supervised))
         {
             // The metrics leave out the items of a stream that is read no further.
             let dropped = if self.has(Message::Feed) {
@@ -207,7 +222,7 @@ impl<'a> Judge<'a> {
                 stats.returned(),
                 stats.queued(),
             ];
-            let by_metrics = [handled, skipped, failed, dropped, metrics.returned, 0];
+            let by_metrics = [handled, skipped, failed, dropped, returned, 0];
             self.expect(
                 by_stats == by_metrics,
                 "1: `stats` and the metrics agree",
@@ -250,10 +265,20 @@ impl<'a> Judge<'a> {
     }
 
     fn callers_who_left(&mut self) {
+        // A node that is cut off does not learn that a caller has left.
+        if self.history.losses() > 0 {
+            return;
+        }
         for call in self.calls {
             let Some(left) = call.left() else {
                 continue;
             };
+            let left = left
+                + if self.history.place.is_remote() {
+                    NOTICE
+                } else {
+                    Duration::ZERO
+                };
             let is_late = call.runs.iter().any(|run| run.began > left);
             self.expect(
                 !is_late,
@@ -296,7 +321,7 @@ impl<'a> Judge<'a> {
             // A supervisor that is giving up refuses the note before it has exited.
             _ => {
                 let is_refused = matches!(self.calls[probe].seen(), Seen::Refused);
-                let faults = self.record.entries.panics + kills + stops;
+                let faults = self.record.entries.panics + kills + stops + self.history.losses();
                 self.record.has_given_up || is_refused && faults > 3
             }
         };
@@ -345,6 +370,38 @@ impl<'a> Judge<'a> {
                 let is_cut = matches!(call.seen(), Seen::Answered(Err(AskError::Stopped { .. })));
                 self.expect(!is_cut, "3: background work answers its callers", call);
             }
+        }
+    }
+
+    /// Checks that the supervisor's node counts each tell that it has accepted, and that no handler has got.
+    fn losses(&mut self) {
+        let is_lost = |call: &Call| {
+            matches!(call.seen(), Seen::Queued)
+                && call.runs.is_empty()
+                && !call.message.has("latest")
+        };
+        let (lost, counted) = (self.count(is_lost), self.record.metrics[0].dropped);
+        self.expect(
+            lost <= counted || self.history.program().drops(),
+            "7: the supervisor's node counts what a crash costs",
+            (lost, counted),
+        );
+        // The reports of another node do not say whether a replaced message was the item of a stream.
+        if let Some(stats) = self
+            .record
+            .stats
+            .filter(|_| self.is_peaceful() && !self.has(Message::Feed))
+        {
+            let runs = self
+                .calls
+                .iter()
+                .map(|call| call.runs.len() as u64)
+                .sum::<u64>();
+            self.expect(
+                stats.handled() - stats.skipped() == runs && stats.queued() == 0,
+                "7: a remote child counts its handlers like a local one",
+                (stats, runs),
+            );
         }
     }
 
@@ -429,7 +486,9 @@ impl<'a> Judge<'a> {
                         // After a stall, a burst that was admitted meets a full bucket.
                         let holds = index - from <= 2 * BURST + permits(last.began - first.began);
                         self.expect(
-                            holds || !message.has("overflow=wait"),
+                            holds
+                                || !message.has("overflow=wait")
+                                || self.history.place.is_remote(),
                             "4: a stall saves up no permits",
                             call,
                         );
@@ -476,11 +535,11 @@ impl<'a> Judge<'a> {
         let ends = self
             .history
             .count(|step| matches!(step, Step::Kill(_) | Step::Stop(_)));
-        let faults = ends as u64
+        let faults = (ends + self.history.losses()) as u64
             + self.count(|call| call.job.result == Verdict::Panics && !call.runs.is_empty());
         self.expect(
             !record.has_given_up || faults > 3,
-            "6: the retries of an ask are one fault",
+            "6: the retries of an ask, or the children of a node, are one fault",
             faults,
         );
 

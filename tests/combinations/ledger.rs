@@ -5,19 +5,20 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
+use serde::{Deserialize, Serialize};
 use zctor::{ActorId, AskError, System};
 
 use crate::programs::Message;
 
 /// The field of each message: its number in the ledger, and what its handler is to do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Job {
     pub id: usize,
     pub takes: Duration,
     pub result: Verdict,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Verdict {
     Succeeds,
     /// The handler of an ask replies with its declared error.
@@ -75,6 +76,8 @@ pub struct Entries {
     pub stops: usize,
     /// The number of messages of a stream that were handled after a newer one had been waiting for long.
     pub stale_items: usize,
+    /// The shutdown of a node with remote children has returned an error.
+    pub has_failed_shutdown: bool,
 }
 
 #[derive(Clone)]
@@ -82,6 +85,8 @@ pub struct Ledger {
     pub system: System,
     /// The key of the actor that writes to this clone.
     pub key: Option<u8>,
+    /// The system of the callers, whose clock counts on all nodes.
+    clock: System,
     start: Instant,
     entries: Arc<Mutex<Entries>>,
 }
@@ -91,13 +96,14 @@ impl Ledger {
         Ledger {
             system: system.unowned(),
             key: None,
+            clock: system.unowned(),
             start: system.now(),
             entries: Arc::default(),
         }
     }
 
     pub fn now(&self) -> Duration {
-        self.system.now() - self.start
+        self.clock.now() - self.start
     }
 
     pub fn entries(&self) -> MutexGuard<'_, Entries> {

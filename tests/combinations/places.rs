@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
 use zctor::prelude::*;
+use zctor::sim::SimSystem;
 use zctor::{ActorPool, ExitReason, HandledBy, ShutdownReason, Spawn, Stats};
 use zctor_keyed::prelude::*;
 use zctor_keyed::{Keyed, KeyedActor};
 
+use crate::nodes::Incident;
 use crate::programs::{MS, State, Target};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,10 +20,16 @@ pub enum Where {
     Dynamic,
     Pool,
     Keyed,
+    RemoteChild,
+    RemotePool,
 }
 
 impl Where {
-    pub const ALL: [Where; 5] = [
+    pub fn is_remote(self) -> bool {
+        matches!(self, Where::RemoteChild | Where::RemotePool)
+    }
+
+    pub const LOCAL: [Where; 5] = [
         Where::Alone,
         Where::Supervised,
         Where::Dynamic,
@@ -49,6 +57,17 @@ pub trait Place: Send + Sync {
     }
     fn has_given_up(&self) -> bool {
         false
+    }
+    fn suffer(&self, _: Incident, _way: u8) -> BoxFuture<'static, ()> {
+        async {}.boxed()
+    }
+    /// Waits until all incidents have ended.
+    fn calm(&self) -> BoxFuture<'static, ()> {
+        async {}.boxed()
+    }
+    /// Shuts the other nodes down, and returns the systems that they have had.
+    fn shut_down_hosts(&self) -> BoxFuture<'static, Vec<System>> {
+        async { Vec::new() }.boxed()
     }
 }
 
@@ -96,7 +115,7 @@ impl<P: Spawn<Handle: Target> + HandledBy<State>> Place for Single<P> {
     }
 }
 
-fn is_given_up(exit: Option<ExitReason>) -> bool {
+pub fn is_given_up(exit: Option<ExitReason>) -> bool {
     matches!(exit, Some(ExitReason::ShutdownFor(why)) if matches!(*why, ShutdownReason::GaveUp { .. }))
 }
 
@@ -139,7 +158,7 @@ impl<P: KeyedActor<Key = u8, Handle: Target>> Place for Keyed<P> {
     }
 }
 
-pub async fn start<P>(place: Where, state: State) -> Box<dyn Place>
+pub async fn start<P>(place: Where, _: Option<SimSystem>, state: State) -> Box<dyn Place>
 where
     P: Spawn<Handle: Target> + HandledBy<State> + KeyedActor<Key = u8>,
 {
@@ -167,6 +186,7 @@ where
             pool.started().await.unwrap();
             Box::new(pool)
         }
+        Where::RemoteChild | Where::RemotePool => unreachable!("see `nodes.rs`"),
         Where::Keyed => Box::new(P::keyed(&system, move |key: u8| {
             let mut state = state.clone();
             state.ledger.key = Some(key);

@@ -5,9 +5,11 @@ use std::time::Duration;
 use futures_util::future::{BoxFuture, FutureExt};
 use futures_util::stream::{self, StreamExt};
 use zctor::prelude::*;
+use zctor::sim::SimSystem;
 use zctor::{ActorId, Batch, CircuitBreaker, Recipient, Retry, Stats, Tell, TellError};
 
 use crate::ledger::{Job, Ledger, Seen, Verdict};
+use crate::nodes;
 use crate::places::{self, Place, Where};
 
 // Attributes take durations only as strings, so the variants below repeat these.
@@ -184,12 +186,14 @@ impl State {
     }
 }
 
+type Starting = BoxFuture<'static, Box<dyn Place>>;
+
 pub struct Program {
     pub options: &'static str,
     /// Each variant with its attributes.
     pub variants: &'static [(&'static str, &'static str)],
     pub holds: bool,
-    pub place: fn(Where, State) -> BoxFuture<'static, Box<dyn Place>>,
+    pub place: fn(Where, Option<SimSystem>, State) -> Starting,
 }
 
 impl Program {
@@ -204,7 +208,7 @@ impl Program {
 
 macro_rules! declare {
     ([$($options:tt)*] $($(#[$($attribute:tt)*])* $name:ident $(($($field:ty),*))?,)*) => {
-        #[actor(key = u8, idle = "50ms", max_active = 2, $($options)*)]
+        #[actor($($options)*)]
         pub enum Subject { $($(#[$($attribute)*])* $name $(($($field),*))?,)* }
 
         const VARIANTS: &[(&str, &str)] = &[$((stringify!($name), stringify!($($($attribute)*;)*))),*];
@@ -212,7 +216,13 @@ macro_rules! declare {
 }
 
 macro_rules! program {
-    ($module:ident, [$($options:tt)*] $(, $ready:ident)?) => { mod $module {
+    ($module:ident, [remote, $($options:tt)*] $(, $ready:ident)?) => {
+        program!(@nodes, $module, [remote, $($options)*] $(, $ready)?);
+    };
+    ($module:ident, [$($options:tt)*] $(, $ready:ident)?) => {
+        program!(@places, $module, [key = u8, idle = "50ms", max_active = 2, $($options)*] $(, $ready)?);
+    };
+    (@$places:ident, $module:ident, [$($options:tt)*] $(, $ready:ident)?) => { mod $module {
         use super::*;
 
         declare! { [$($options)*]
@@ -458,10 +468,10 @@ macro_rules! program {
         }
 
         pub const PROGRAM: Program = Program {
-            options: stringify!(key = u8, idle = "50ms", max_active = 2, $($options)*),
+            options: stringify!($($options)*),
             variants: VARIANTS,
             holds: !stringify!($($ready)?).is_empty(),
-            place: |place, state| places::start::<Subject>(place, state).boxed(),
+            place: |place, sim, state| $places::start::<Subject>(place, sim, state).boxed(),
         };
     } };
 }
@@ -511,4 +521,38 @@ pub const PROGRAMS: [Program; 7] = [
     rejecting::PROGRAM,
     dropping_newest::PROGRAM,
     dropping_oldest::PROGRAM,
+];
+
+// An enum cannot have both `key` and `remote`.
+program!(remote_plain, [remote, mailbox = unbounded]);
+program!(
+    remote_waiting,
+    [remote, mailbox = CAPACITY, overflow = wait],
+    ready
+);
+program!(
+    remote_rejecting,
+    [
+        remote,
+        mailbox = lock_free(CAPACITY),
+        overflow = reject,
+        thread = dedicated
+    ],
+    ready
+);
+program!(
+    remote_dropping,
+    [
+        remote,
+        mailbox = CAPACITY,
+        overflow = drop_oldest,
+        timeout = "500ms"
+    ]
+);
+
+pub const REMOTE_PROGRAMS: [Program; 4] = [
+    remote_plain::PROGRAM,
+    remote_waiting::PROGRAM,
+    remote_rejecting::PROGRAM,
+    remote_dropping::PROGRAM,
 ];

@@ -2,11 +2,13 @@
 //!
 //! - `programs.rs` declares enums that have each option, and every allowed pair of options on a variant, which `coverage.rs` checks.
 //! - `places.rs` runs an enum alone, supervised, as a dynamic child, in a pool or by key.
+//! - `nodes.rs` runs it as a remote child or in a pool across nodes, which stop, die or are cut off.
 //! - `history.rs` lets a seed choose the callers, the handlers' faults, stops and kills.
 //! - `run.rs` carries a history out. Callers and handlers write what they see into the `ledger.rs`.
 //! - `judge.rs` knows only the rules, and compares the ledger with them and with zctor's counts.
 //!
-//! `cases.rs`, `commands.rs` and `counts.rs` check exact times, texts and counts.
+//! `cases.rs`, `commands.rs` and `counts.rs` check exact times, texts and counts, and `traces.rs` the spans.
+//! `replicas.rs` has the histories of a replicated actor.
 //!
 //! A failure prints the shortest history that breaks the same rule. `ZCTOR_SIM_SEED=7` repeats one seed.
 
@@ -18,11 +20,14 @@ mod coverage;
 mod history;
 mod judge;
 mod ledger;
+mod nodes;
 mod places;
 mod programs;
+mod replicas;
 mod run;
 #[path = "../support/mod.rs"]
 mod support;
+mod traces;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -39,7 +44,13 @@ use crate::support::{rounds, within};
 fn simulate(history: &History) -> Vec<Fault> {
     let sim = Sim::builder(history.seed).quiet().step_limit(200_000);
     let sim = sim.time_limit(Duration::from_secs(24 * 3600)).build();
-    match sim.block_on(run::run(sim.system(), history)) {
+    let nodes = history.place.is_remote().then(|| sim.system().clone());
+    let home = nodes.as_ref().map(|sim| sim.node(nodes::HOME).system());
+    match sim.block_on(run::run(
+        home.as_ref().unwrap_or(sim.system()),
+        nodes,
+        history,
+    )) {
         Ok(record) => judge::in_virtual_time(history, &record),
         Err(stalled) => vec![Fault::new("the history ends", stalled)],
     }
@@ -70,7 +81,7 @@ fn explore(place: Where) {
     within(100, move || {
         let seeds = match std::env::var("ZCTOR_SIM_SEED") {
             Ok(seed) => seed.parse().map(|seed: u64| seed..seed + 1).unwrap(),
-            Err(_) => 0..rounds(8_000),
+            Err(_) => 0..rounds(if place.is_remote() { 4_000 } else { 8_000 }),
         };
         let mut broken = BTreeMap::new();
         for seed in seeds {
@@ -94,7 +105,7 @@ fn explore(place: Where) {
 fn on_threads(system: impl Fn() -> System + Send + 'static) {
     within(100, move || {
         let seeds = 0..rounds(20) * PROGRAMS.len() as u64;
-        let places = Where::ALL.iter().cycle();
+        let places = Where::LOCAL.iter().cycle();
         let histories = Vec::from_iter(seeds.zip(places).map(|(seed, at)| History::new(seed, *at)));
         // Histories mostly sleep, so several run together.
         for together in histories.chunks(16) {
@@ -102,7 +113,7 @@ fn on_threads(system: impl Fn() -> System + Send + 'static) {
                 for history in together {
                     let system = system();
                     scope.spawn(move || {
-                        let record = futures_executor::block_on(run::run(&system, history));
+                        let record = futures_executor::block_on(run::run(&system, None, history));
                         let faults = judge::at_any_speed(history, &record);
                         assert!(faults.is_empty(), "{faults:#?}\n{history}");
                     });
@@ -138,6 +149,16 @@ mod rules {
     #[test]
     fn hold_for_a_key() {
         explore(Where::Keyed);
+    }
+
+    #[test]
+    fn hold_for_a_remote_child() {
+        explore(Where::RemoteChild);
+    }
+
+    #[test]
+    fn hold_in_a_pool_across_nodes() {
+        explore(Where::RemotePool);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use futures_util::future::{BoxFuture, poll_fn};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use zctor::observe::{ActorState, ProtocolMetrics};
 use zctor::prelude::*;
+use zctor::sim::SimSystem;
 use zctor::{ActorId, BreakerMetrics, CircuitState, EventKind, Stats, Topic};
 
 use crate::history::{Caller, History, Step};
@@ -22,7 +23,8 @@ const DRAIN: Duration = Duration::from_secs(20);
 pub struct Record {
     pub entries: Entries,
     pub stats: Option<Stats>,
-    pub metrics: Option<ProtocolMetrics>,
+    /// The metrics of each system that has any, those of the callers' system first.
+    pub metrics: Vec<ProtocolMetrics>,
     pub breakers: Vec<(Message, BreakerMetrics)>,
     /// The sums of the actor's counts in pauses, each with the number of calls that had been made.
     pub samples: Vec<(Stats, Duration, usize)>,
@@ -42,11 +44,13 @@ pub struct Record {
 struct Runner {
     ledger: Ledger,
     place: Box<dyn Place>,
+    is_remote: bool,
     callers: FuturesUnordered<BoxFuture<'static, ()>>,
     record: Record,
 }
 
-pub async fn run(system: &System, history: &History) -> Record {
+/// `sim` is there for the places on other nodes.
+pub async fn run(system: &System, sim: Option<SimSystem>, history: &History) -> Record {
     let (ledger, mut events) = (
         Ledger::new(system),
         system.events_of(zctor::EventKinds::CRASHES),
@@ -57,12 +61,13 @@ pub async fn run(system: &System, history: &History) -> Record {
         starts_after: Duration::ZERO,
         is_closed: false,
     };
-    let place = (history.program().place)(history.place, state).await;
+    let place = (history.program().place)(history.place, sim, state).await;
     let topic = Topic::new();
     let subscription = topic.subscribe(place.choose(0).notes());
     let mut runner = Runner {
         ledger,
         place,
+        is_remote: history.place.is_remote(),
         callers: FuturesUnordered::new(),
         record: Record::default(),
     };
@@ -87,12 +92,19 @@ pub async fn run(system: &System, history: &History) -> Record {
     while runner.callers.next().await.is_some() {}
 
     let breaker = |message| Some((message, target.breaker(message)?.metrics()));
-    let mut protocols = system.metrics().unwrap().protocols.into_iter();
+    let hosts = runner.place.shut_down_hosts().await;
+    runner.record.shutdown_failed |= runner.ledger.entries().has_failed_shutdown;
+    let protocols = [system]
+        .into_iter()
+        .chain(&hosts)
+        .flat_map(|it| it.metrics().unwrap().protocols);
     let events = std::iter::from_fn(|| events.try_next());
     Record {
         entries: std::mem::take(&mut *runner.ledger.entries()),
         stats: runner.place.stats(),
-        metrics: protocols.find(|protocol| protocol.name == "Subject"),
+        metrics: protocols
+            .filter(|protocol| protocol.name == "Subject")
+            .collect(),
         breakers: Message::ALL.into_iter().filter_map(breaker).collect(),
         crashes: (events.filter(|it| matches!(it.kind(), EventKind::Crashed(_)))).count(),
         ..runner.record
@@ -157,6 +169,7 @@ impl Runner {
             Step::Stop(way) => self.place.choose(way).stop(),
             Step::Kill(way) => self.place.choose(way).kill(),
             Step::Resize(size) => self.callers.push(self.place.resize(size)),
+            Step::Suffer(incident, way) => self.callers.push(self.place.suffer(incident, way)),
             Step::Publish => {}
         }
         self.beside_callers(async {}).await;
@@ -195,7 +208,8 @@ impl Runner {
                 continue;
             };
             let mut states = actor.breakers.iter().map(|(_, state)| *state);
-            if actor.state == ActorState::Restarting && actor.hook.is_none()
+            // A remote worker is in no hook while it starts.
+            if actor.state == ActorState::Restarting && actor.hook.is_none() && !self.is_remote
                 || states.clone().any(|state| state == CircuitState::Open)
             {
                 down.push(worker.id());
@@ -249,6 +263,7 @@ impl Runner {
 
     /// Lets the handlers finish, sends a note as a probe, and then releases the held messages.
     async fn settle(&mut self, place: Where) {
+        self.beside_callers(self.place.calm()).await;
         let start = self.ledger.now();
         loop {
             let before = self.ledger.entries().handlers;

@@ -8,11 +8,12 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor::extend::guard::plain;
 use zctor::extend::remote::{self, Actor, Predecessors};
-use zctor::{ActorPoolBuilder, Child, Handle, Recipient, System};
+use zctor::{ActorPool, ActorPoolBuilder, Child, Failure, Handle, Recipient, Spawn, System};
 use zctor_codec::Remote;
 
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::Limits;
+use crate::children::rebalance::Placements;
 use crate::driver::Driver;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;
@@ -88,6 +89,7 @@ pub struct Cluster {
     pub(crate) driver: Arc<Driver>,
     pub(crate) reports: Arc<Reports>,
     killed: Predecessors,
+    placements: Arc<Placements>,
 }
 
 impl Cluster {
@@ -147,6 +149,7 @@ impl Cluster {
                 driver,
                 reports,
                 killed: Predecessors::default(),
+                placements: Arc::default(),
             })
         })
     }
@@ -496,6 +499,22 @@ impl Cluster {
         kind: &str,
         spawn: impl Fn(&System, A) -> P::Handle + Send + Sync + 'static,
     ) -> Result<(), ClusterError> {
+        self.register_fallible_kind::<P, A>(kind, move |system, argument| {
+            Ok(spawn(system, argument))
+        })
+    }
+
+    /// Like [`register_kind`](Cluster::register_kind), for a function that can fail, such as one that uses an
+    /// actor's builder. The node that has asked gets [`ClusterError::SpawnFailed`] with the error's message, and a
+    /// pool tries its next node.
+    ///
+    /// # Errors
+    /// Returns [`ClusterError::NameTaken`] if this node has already registered the kind.
+    pub fn register_fallible_kind<P: Remote, A: DeserializeOwned + Send + 'static>(
+        &self,
+        kind: &str,
+        spawn: impl Fn(&System, A) -> Result<P::Handle, Failure> + Send + Sync + 'static,
+    ) -> Result<(), ClusterError> {
         self.directory.add_kind(kind, &factory::<P, A>(spawn))
     }
 
@@ -560,8 +579,8 @@ impl Cluster {
 
     /// Returns a child that runs on `node`, for a supervisor on this node.
     ///
-    /// Each start of the child works like [`spawn_on`](Cluster::spawn_on), and fails in the same
-    /// cases. The child's handle stays valid across restarts, even if the supervisor's factory
+    /// Each start of the child works like [`spawn_on`](Cluster::spawn_on), but waits up to 15 seconds for the node
+    /// to be there and to have the kind. The child's handle stays valid across restarts, even if the supervisor's factory
     /// chooses another node.
     pub fn child_on<P: Remote>(
         &self,
@@ -570,24 +589,18 @@ impl Cluster {
         argument: impl Serialize + Send + Sync + 'static,
     ) -> Child<P> {
         let plan = Arc::new((self.clone(), node.to_owned(), kind.to_owned(), argument));
-        remote::child(plan.0.killed.clone(), move || {
-            let plan = Arc::clone(&plan);
-            async move {
-                let (cluster, node, kind, argument) = &*plan;
-                Ok(cluster
-                    .directory
-                    .spawn_on(node, kind, argument, true)
-                    .await?)
-            }
+        remote::placed_child(self.killed.clone(), move |relay| async move {
+            let (Cluster { directory, .. }, node, kind, argument) = &*plan;
+            directory.start_child(&relay, (node, kind), argument).await
         })
     }
 
     /// Returns the builder of a pool whose workers are spread over the nodes that have registered
     /// the kind, including this node.
     ///
-    /// If a node leaves, each of its workers is restarted on another node. By default these
-    /// restarts share the pool's restart budget, so set `max_restarts_per_worker` on the builder to
-    /// survive the loss of a node with many workers.
+    /// Each worker starts on the node with the fewest workers of this pool, or on the next if it fails or hangs there. If no
+    /// node can start it, it waits 15 seconds for one. The workers of a node that leaves in order move to
+    /// the others and cost no restart of the budget. The workers of a lost node together cost one.
     ///
     /// The pool's `by_key` does not give an actor for each key. Many keys share a worker, and a
     /// pool that another node builds has other workers.
@@ -598,20 +611,50 @@ impl Cluster {
         kind: &str,
         argument: impl Serialize + Send + Sync + 'static,
     ) -> ActorPoolBuilder<P, (), Workers<P>> {
-        let plan = Arc::new((self.clone(), kind.to_owned(), argument));
+        let plan = Arc::new((self.clone(), self.placements.add(kind), argument));
         remote::pool::<P, Workers<P>>(Box::new(move |index| {
             let plan = Arc::clone(&plan);
-            remote::child(plan.0.killed.clone(), move || {
-                let plan = Arc::clone(&plan);
-                async move {
-                    let (cluster, kind, argument) = &*plan;
-                    Ok(cluster
-                        .directory
-                        .spawn_worker(index, kind, argument)
-                        .await?)
-                }
+            remote::placed_child(plan.0.killed.clone(), move |relay| async move {
+                let (Cluster { directory, .. }, placement, argument) = &*plan;
+                directory
+                    .start_worker(&relay, (placement, index), argument)
+                    .await
             })
         }))
+    }
+
+    /// Spreads the workers of a [`pool`](Cluster::pool) evenly over the nodes that have its kind, and returns the
+    /// number of workers that have moved. Call it after a rolling update, or when a node has joined.
+    ///
+    /// The workers move one at a time. Each finishes the messages that were forwarded to it, within the pool's
+    /// `shutdown` timeout, and starts with a new state on another node. It keeps its index, its handle and its
+    /// queue, and costs no restart of the budget. Any other pool is left as it is.
+    ///
+    /// # Errors
+    /// Returns [`ClusterError::SpawnFailed`] if a node cannot start a worker. That worker runs elsewhere, and the
+    /// workers are spread over the other nodes. Later calls skip the node and return the same error, for ten minutes
+    /// or until the node restarts. Returns [`ClusterError::UnknownKind`] if no node has the kind.
+    pub fn rebalance<P: Remote + Spawn>(&self, pool: &ActorPool<P>) -> Pending<usize> {
+        let pool = pool.clone();
+        self.call(
+            "the rebalancing of a pool".to_owned(),
+            |cluster| async move {
+                let workers = Vec::from_iter(pool.workers().map(|it| Actor::of::<P>(&it)));
+                let is_own = Actor::of(pool.actor()).is_of(cluster.system());
+                match cluster.placements.of(&workers).filter(|_| is_own) {
+                    Some(placement) => cluster.directory.rebalance(&placement, &workers).await,
+                    None => Ok(0),
+                }
+            },
+        )
+    }
+
+    /// Lets traces continue in the actors of other nodes. Call it on each node, before you send messages. Only the
+    /// first call has an effect. It needs the feature `tracing`, and the manual's page on tracing has a `propagator`
+    /// to copy.
+    #[cfg(feature = "tracing")]
+    pub fn propagate_traces(&self, propagator: impl zctor_codec::TracePropagator) {
+        let _ = self.directory.host.traces.0.set(Box::new(propagator));
     }
 
     fn list<P: Remote>(&self, title: &Title, actor: &Handle<P>) -> Result<(), ClusterError> {

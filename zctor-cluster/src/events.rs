@@ -50,7 +50,8 @@ pub enum ClusterEvent {
         /// The other node.
         node: Node,
     },
-    /// A known node or a seed cannot be reached, a node was refused, or the link has failed.
+    /// A known node or a seed cannot be reached, a node was refused, or the link has failed. Also a remote
+    /// child that waits for a node, or has failed to start on one.
     ///
     /// The text names the node, if it is known. Health checks and scanners at the port cause no
     /// event. A problem that lasts is reported again, at most once a minute.

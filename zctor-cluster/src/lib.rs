@@ -19,6 +19,7 @@ extern crate self as zctor_cluster;
 pub mod __private;
 mod actors;
 mod backports;
+mod children;
 mod cluster;
 mod config;
 mod driver;
@@ -50,3 +51,5 @@ pub use pending::Pending;
 pub use session::fuzz::fuzz_frames;
 pub use session::{JoinError, Node};
 pub use zctor_codec::Remote;
+#[cfg(feature = "tracing")]
+pub use zctor_codec::TracePropagator;

@@ -63,6 +63,8 @@ mod held_reply;
 mod lossless;
 mod message;
 mod probe;
+#[cfg(feature = "tracing")]
+mod propagator;
 mod remote;
 mod schema;
 mod splice;
@@ -82,6 +84,8 @@ pub use format::{decode_stored, decode_value, encode_value};
 pub use held_reply::HeldReply;
 #[doc(hidden)]
 pub use message::skipping_unknown_fields;
+#[cfg(feature = "tracing")]
+pub use propagator::TracePropagator;
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
 #[doc(hidden)]

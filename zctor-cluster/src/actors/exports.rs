@@ -168,6 +168,7 @@ impl Observer for Watch {
             }
             peer.with(|tables| {
                 tables.leases.get(&actor)?;
+                tables.push_progress(actor);
                 tables.outbox.push(&record, &[]);
                 tables.unlink_all(actor);
                 for_good.then(|| tables.leases.remove(&actor))
@@ -218,6 +219,7 @@ impl Tables {
             export: Arc::clone(&lent.export),
             count: 0,
             lent: None,
+            is_hosted: false,
         });
         lease.count += 1;
         lease.lent.get_or_insert_with(|| lent.clone()).is_child |= lent.is_child;

@@ -33,6 +33,7 @@ impl Host {
             starts: Arc::new(Semaphore::new(MAX_STARTS)),
             has_indirect: AtomicBool::new(false),
             began: system.now(),
+            traces: Default::default(),
         })
     }
 

@@ -17,6 +17,10 @@ use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Address, Peer};
 use crate::events::ClusterEvent;
 
+/// The words in the reason of a tell that its receiver cannot decode. Other nodes look for them, so they must not
+/// change.
+pub(super) const UNREADABLE: &str = "cannot decode the message";
+
 thread_local! {
     /// The session of the message that this thread passes on. The reader sets it for the route of
     /// a proxy, since the runtime between them knows no sessions.
@@ -51,7 +55,14 @@ impl Peer {
                 continue;
             }
             let error = address.source.is_none().then_some(reason);
-            actor.record_lost(address.message, count, kind, error);
+            if address.is_relayed {
+                actor.report_loss(address.message, count, kind, reason);
+            } else if reason.contains(UNREADABLE) {
+                // Such a loss says nothing about the next tell, whose sender would get an error and keep its message.
+                actor.record_unreadable(address.message, count, error);
+            } else {
+                actor.record_lost(address.message, count, kind, error);
+            }
             if let Some((source, tag)) = address.source.as_deref()
                 && let Some(source) = source.upgrade()
             {
@@ -80,6 +91,7 @@ impl Peer {
                     to: Some(import.actor.clone()),
                     message,
                     source: None,
+                    is_relayed: false,
                 })
             });
             (address, tables.tells.revoke(count))

@@ -11,7 +11,8 @@
 //! | `host.rs`, `peer.rs` | this node; the lock, the requests and the end of one session |
 //! | `exports.rs`, `imports.rs`, `handles.rs` | handles that leave, handles that arrive, and serde for both |
 //! | `route.rs` | sending, on the sender's thread |
-//! | `credit.rs`, `losses.rs` | backpressure for remote children; reports of lost tells |
+//! | `hosting.rs`, `credit.rs` | backpressure for remote children, by their progress or else by credit |
+//! | `losses.rs`, `traces.rs` | reports of lost tells; the contexts of spans |
 //! | `reader.rs`, `replies.rs` | receiving, in the driver's task; replying, on the actor's thread |
 
 pub(crate) mod clock;
@@ -19,6 +20,7 @@ pub(crate) mod credit;
 pub(crate) mod exports;
 pub(crate) mod handles;
 pub(crate) mod host;
+pub(crate) mod hosting;
 pub(crate) mod imports;
 pub(crate) mod ledger;
 pub(crate) mod losses;
@@ -30,3 +32,5 @@ pub(crate) mod record;
 pub(crate) mod replies;
 pub(crate) mod route;
 pub(crate) mod tables;
+#[cfg_attr(not(feature = "tracing"), path = "traces_off.rs")]
+mod traces;

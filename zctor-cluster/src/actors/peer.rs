@@ -15,6 +15,7 @@ use zctor::extend::{RouteError, Unanswered};
 use zctor::observe::FailureKind;
 
 use crate::Node;
+use crate::actors::record::LEVEL;
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Host, Lent, Peer, Tables, Waiting};
 
@@ -39,14 +40,15 @@ pub(crate) enum Backlog {
 impl Peer {
     pub(crate) fn new(host: &Arc<Host>, node: Node, their_limit: usize) -> Arc<Peer> {
         let mut tables = Tables::default();
-        // The first payload shows the other node our clock.
-        tables.outbox.push(&Record::Taken { tells: 0 }, &[]);
+        // The first payload shows the other node our clock and our level.
+        tables.outbox.push(&Record::Taken { tells: 0 }, &[LEVEL]);
         Arc::new(Peer {
             host: Arc::clone(host),
             node,
             tables: Mutex::new(Some(tables)),
             is_ready: AtomicBool::new(true),
             queued: AtomicUsize::new(0),
+            level: Default::default(),
             message_limit: host.limits.message.min(their_limit),
         })
     }
@@ -62,11 +64,25 @@ impl Peer {
 
     /// Refuses all further messages, since one of the nodes leaves. Replies are still sent.
     pub(crate) fn refuse_senders(&self) {
-        let senders = self.with(|tables| {
-            tables.is_closing = true;
-            std::mem::take(&mut tables.senders)
-        });
-        wake_all(senders.unwrap_or_default());
+        let (senders, proxies): (_, Vec<_>) = self
+            .with(|tables| {
+                tables.is_closing = true;
+                let proxies = tables
+                    .imports
+                    .values()
+                    .flatten()
+                    .map(|it| it.actor.clone())
+                    .collect();
+                (std::mem::take(&mut tables.senders), proxies)
+            })
+            .unwrap_or_default();
+        proxies.iter().for_each(|proxy| proxy.report_closing());
+        wake_all(senders);
+    }
+
+    /// Returns true if the other node reads all records of this release.
+    pub(crate) fn is_current(&self) -> bool {
+        self.level.load(Relaxed) >= LEVEL
     }
 
     /// Calls `change` under the lock, and then wakes the driver and the senders that can go on.

@@ -3,6 +3,7 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
@@ -41,6 +42,25 @@ pub(crate) struct SpawnRequest<'a> {
     pub(crate) is_child: bool,
     pub(crate) argument: &'a [u8],
     pub(crate) offers: Vec<Offer>,
+}
+
+/// A tell or an ask that has arrived.
+struct Incoming<'a> {
+    actor: u64,
+    body: &'a [u8],
+    is_relayed: bool,
+    trace: Option<(&'a str, u8)>,
+}
+
+impl Incoming<'_> {
+    fn plain(actor: u64, body: &[u8]) -> Incoming<'_> {
+        Incoming {
+            actor,
+            body,
+            is_relayed: false,
+            trace: None,
+        }
+    }
 }
 
 pub(crate) struct Reader {
@@ -106,12 +126,34 @@ impl Reader {
     ) -> Result<(), String> {
         let peer = &self.peer;
         match record {
-            Record::Tell { actor } => self.tell(actor, body),
+            Record::Tell { actor } => self.tell(Incoming::plain(actor, body)),
             Record::Ask {
                 actor,
                 request,
                 deadline,
-            } => self.ask(actor, request, deadline, body),
+            } => self.ask(Incoming::plain(actor, body), request, deadline),
+            Record::Message {
+                actor,
+                ask,
+                is_relayed,
+                trace,
+            } => {
+                let message = Incoming {
+                    actor,
+                    body,
+                    is_relayed,
+                    trace,
+                };
+                match ask {
+                    None => self.tell(message),
+                    Some((request, deadline)) => self.ask(message, request, deadline),
+                }
+            }
+            Record::Relayed { actor } => self.tell(Incoming {
+                is_relayed: true,
+                ..Incoming::plain(actor, body)
+            }),
+            Record::Progress { actor, report } => peer.progressed(actor, report.0),
             Record::Reply { request } => {
                 answer(peer, request, Ok((body, std::mem::take(&mut self.offers))))
             }
@@ -119,7 +161,12 @@ impl Reader {
                 answer(peer, request, Err(no_reply::with_detail(why, body)))
             }
             Record::Cancel { request } => peer.withdraw(request),
-            Record::Taken { tells } => drop(peer.with(|tables| tables.tells.settle(tells))),
+            Record::Taken { tells } => {
+                if let [level, ..] = body {
+                    peer.level.store(*level, Relaxed);
+                }
+                drop(peer.with(|tables| tables.tells.settle(tells)));
+            }
             Record::Lost {
                 tells,
                 count,
@@ -214,11 +261,8 @@ impl Reader {
         Ok(())
     }
 
-    fn tell(&mut self, actor: u64, body: &[u8]) {
-        let refusal = self
-            .deliver(actor, None, body)
-            .err()
-            .map(|it| it.to_string());
+    fn tell(&mut self, message: Incoming<'_>) {
+        let refusal = self.deliver(message, None).err().map(|it| it.to_string());
         match (&mut self.lost, refusal) {
             (None, None) => {}
             (Some((count, reason)), Some(refusal)) if *reason == refusal => *count += 1,
@@ -230,11 +274,11 @@ impl Reader {
         self.tells += 1;
     }
 
-    fn ask(&mut self, actor: u64, request: u64, deadline: Option<u64>, body: &[u8]) {
+    fn ask(&mut self, message: Incoming<'_>, request: u64, deadline: Option<u64>) {
         // The caller learns of its lost tells before it has the reply.
         self.report_lost();
         let deadline = deadline.and_then(|at| self.peer.host.instant(self.clock.ours(at)));
-        if let Err(why) = self.deliver(actor, Some((request, deadline)), body) {
+        if let Err(why) = self.deliver(message, Some((request, deadline))) {
             self.peer
                 .with(|tables| no_reply::push(&mut tables.outbox, request, why));
         }
@@ -242,14 +286,16 @@ impl Reader {
 
     fn deliver(
         &mut self,
-        actor: u64,
+        message: Incoming<'_>,
         ask: Option<(u64, Option<Instant>)>,
-        body: &[u8],
     ) -> Result<(), Unanswered> {
+        let Incoming {
+            actor,
+            body,
+            is_relayed,
+            trace,
+        } = message;
         let (peer, offers) = (&self.peer, std::mem::take(&mut self.offers));
-        if ask.is_some() && peer.has_backlog(Backlog::RefuseAsks) {
-            return Err(Unanswered::Full);
-        }
         if self
             .last
             .as_ref()
@@ -257,13 +303,27 @@ impl Reader {
         {
             self.last = held(peer, actor);
         }
-        let export = self.last.as_ref().ok_or(Unanswered::Stopped(None))?;
-        let serial = ask.map_or(Serial::Tell(self.tells), |(it, _)| Serial::Ask(it));
-        let _sender = trace_arrival(&peer.host.system, peer.name(), actor, serial);
-        let actor = &export.actor;
-        export
-            .target
-            .deliver(Arrival { peer, actor, ask }, body, offers)
+        let delivered = match &self.last {
+            _ if ask.is_some() && peer.has_backlog(Backlog::RefuseAsks) => Err(Unanswered::Full),
+            None => Err(Unanswered::Stopped(None)),
+            Some(export) => {
+                let serial = ask.map_or(Serial::Tell(self.tells), |(it, _)| Serial::Ask(it));
+                let _sender = trace_arrival(&peer.host.system, peer.name(), actor, serial);
+                let actor = &export.actor;
+                let deliver = || {
+                    export
+                        .target
+                        .deliver(Arrival { peer, actor, ask }, body, offers)
+                };
+                peer.host.traces.receive(trace, actor, body, deliver)
+            }
+        };
+        if let Some(export) = self.last.as_ref().filter(|_| is_relayed) {
+            export
+                .target
+                .count_arrival(matches!(delivered, Ok(true)), ask.is_some());
+        }
+        delivered.map(drop)
     }
 
     fn report_lost(&mut self) {
@@ -289,6 +349,9 @@ impl Reader {
                 self.peer.cancel_withdrawn();
             }
             let Some((payload, has_relayed)) = self.peer.with(|tables| {
+                while let Some(actor) = tables.progressed.pop() {
+                    tables.push_progress(actor);
+                }
                 if self.confirmed < self.tells
                     && (is_due || tables.outbox.bytes() > 0 || self.is_closing)
                 {
@@ -358,6 +421,7 @@ fn apply_order(peer: &Peer, actor: u64, order: Order<'_>) -> Result<(), String> 
         (_, None) => {}
         (Order::Stop, Some(export)) => export.target.stop(),
         (Order::Kill, Some(export)) => export.target.kill(),
+        (Order::ShutDown(limit), Some(export)) => export.target.shut_down(limit),
         (Order::Batch { tag, plan }, Some(export)) => export.target.batch(tag, plan),
         (Order::Link { with, label }, Some(_)) => {
             let links = peer.with(|tables| {

@@ -9,7 +9,12 @@ use std::time::Duration;
 use serde::{Deserialize, Deserializer, Serialize};
 use zctor::extend::guard::plain;
 use zctor::extend::remote::{ExitOrigin, ExitReport};
+use zctor::extend::remote::{Intake, Progress};
 use zctor::extend::{RouteError, Unanswered};
+
+/// The records that this release reads. It is the body of the first record of a session, a [`Record::Taken`].
+/// Version 0.1.4 sends no body and ignores it, so its level is 0.
+pub(crate) const LEVEL: u8 = 1;
 
 /// The most bytes of the name of an actor, a group or a kind.
 pub(crate) const MAX_NAME: usize = 255;
@@ -90,7 +95,8 @@ pub(crate) enum Record<'a> {
         is_group: bool,
         name: &'a str,
     },
-    /// The body is the argument. An actor that `is_child` stops when its handle is given back.
+    /// The body is the argument. An actor that `is_child` stops when its handle is given back. If it is hosted,
+    /// the reply has its handle and, as the body, its first [`Record::Progress`].
     Spawn {
         request: u64,
         kind: &'a str,
@@ -123,6 +129,25 @@ pub(crate) enum Record<'a> {
         request: u64,
         actor: u64,
     },
+    /// A tell or an ask that has a trace, or is from a relay. Like the next records, it needs a receiver of [`LEVEL`] 1.
+    Message {
+        actor: u64,
+        /// The request and the deadline.
+        ask: Option<(u64, Option<u64>)>,
+        /// It is from the relay of a hosted actor.
+        is_relayed: bool,
+        /// The context of the sender's span, and the number of handlers above it.
+        #[serde(borrow)]
+        trace: Option<(&'a str, u8)>,
+    },
+    Progress {
+        actor: u64,
+        report: Box<Report>,
+    },
+    /// Short for a `Message` that is a tell from a relay, without a trace.
+    Relayed {
+        actor: u64,
+    },
 }
 
 /// A call on a remote handle that is no message. `with` is an actor of the sender.
@@ -146,6 +171,8 @@ pub(crate) enum Order<'a> {
         tag: &'a str,
         plan: Option<(usize, Duration)>,
     },
+    /// The next `Stop` is from a supervisor, which kills the actor after this time. It needs [`LEVEL`] 1.
+    ShutDown(Option<Duration>),
 }
 
 /// The number of an actor, and the proof that its node has lent a handle of it.
@@ -241,6 +268,36 @@ enum ExitOriginForm {
         #[serde(deserialize_with = "text")]
         reason: String,
     },
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Report(#[serde(with = "ProgressForm")] pub(crate) Progress);
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Progress")]
+struct ProgressForm {
+    #[serde(with = "IntakeForm")]
+    intake: Intake,
+    is_leaving: bool,
+    arrived: u64,
+    refused_asks: u64,
+    unseen: u64,
+    unfinished: u64,
+    room: u64,
+    handled: u64,
+    failed: u64,
+    skipped: u64,
+    dropped: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Intake")]
+enum IntakeForm {
+    Open,
+    Stalled,
+    Closed,
+    Ending,
+    Ended,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -9,11 +9,13 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::time::{Duration, Instant};
 
 use zctor::extend::guard::{catch, dispose, lock};
+use zctor::extend::remote::Progress;
 use zctor::extend::remote::{ExitReport, Inlet};
 use zctor::extend::{Outcome, PendingReply, RouteError, TypedPort, Unanswered, no_caller};
 use zctor_codec::{PortSource, Remote, ReplyCodec, tags};
 
 use crate::actors::handles::{decode, encode};
+use crate::actors::losses::UNREADABLE;
 use crate::actors::losses::set_source;
 use crate::actors::no_reply;
 use crate::actors::peer::Backlog;
@@ -26,7 +28,7 @@ impl<P: Remote> Target for Inlet<P> {
         arrival: Arrival<'_>,
         body: &[u8],
         offers: Vec<Offer>,
-    ) -> Result<(), Unanswered> {
+    ) -> Result<bool, Unanswered> {
         let mut ports = Ports(arrival, None);
         let envelope = decode(offers, || P::decode(body, &mut ports))
             .map_err(|error| arrival.unreadable(&error))?;
@@ -39,8 +41,10 @@ impl<P: Remote> Target for Inlet<P> {
         // The key of a message with `#[latest]` is users' code.
         match catch(|| Inlet::deliver(self, envelope, deadline)) {
             // A refused ask is answered through its port.
-            _ if arrival.ask.is_some() => Ok(()),
-            delivered => delivered.map_err(|panic| arrival.unreadable(&panic))?,
+            delivered if arrival.ask.is_some() => Ok(matches!(delivered, Ok(Ok(())))),
+            delivered => delivered
+                .map_err(|panic| arrival.unreadable(&panic))?
+                .map(|()| true),
         }
     }
 
@@ -50,6 +54,22 @@ impl<P: Remote> Target for Inlet<P> {
 
     fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>> {
         Box::pin(Inlet::credit(self))
+    }
+
+    fn host(&self, reader: Waker) -> bool {
+        Inlet::host(self, reader)
+    }
+
+    fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
+        Inlet::count_arrival(self, is_accepted, is_ask);
+    }
+
+    fn progress(&self) -> Option<Progress> {
+        Inlet::progress(self)
+    }
+
+    fn shut_down(&self, limit: Option<Duration>) {
+        Inlet::shut_down(self, limit);
     }
 
     fn stop(&self) {
@@ -70,7 +90,7 @@ impl<P: Remote> Target for Inlet<P> {
 impl Arrival<'_> {
     fn unreadable(&self, error: &str) -> Unanswered {
         let node = &self.peer.host.name;
-        let text = format!("the node `{node}` cannot decode the message: {error}");
+        let text = format!("the node `{node}` {UNREADABLE}: {error}");
         Unanswered::Route(RouteError::MessageEncoding(text))
     }
 }

@@ -1,6 +1,7 @@
 //! The route of a proxy: it encodes on the sender's thread, straight into the outbox.
 
 use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 use std::task::Waker;
 use std::time::Duration;
@@ -24,6 +25,38 @@ pub(crate) struct RemoteActor {
     tags: Tags,
     /// True if lost tells are not reported.
     pub(super) is_best_effort: AtomicBool,
+    /// True if the actor reports its progress to the relay of this proxy.
+    pub(super) is_hosted: AtomicBool,
+}
+
+/// The facts about a message for which the records of version 0.1.4 have no field.
+struct Extras {
+    is_relayed: bool,
+    trace: Option<(String, u8)>,
+}
+
+impl Extras {
+    fn record(&self, actor: u64, ask: Option<(u64, Option<u64>)>) -> Record<'_> {
+        let trace = self
+            .trace
+            .as_ref()
+            .map(|(context, depth)| (&**context, *depth));
+        match (ask, self.is_relayed || trace.is_some()) {
+            (None, false) => Record::Tell { actor },
+            (Some((request, deadline)), false) => Record::Ask {
+                actor,
+                request,
+                deadline,
+            },
+            (None, true) if trace.is_none() => Record::Relayed { actor },
+            (ask, true) => Record::Message {
+                actor,
+                ask,
+                is_relayed: self.is_relayed,
+                trace,
+            },
+        }
+    }
 }
 
 impl RemoteActor {
@@ -44,6 +77,7 @@ impl RemoteActor {
             proxy,
             tags: tags::<P>(),
             is_best_effort: AtomicBool::new(false),
+            is_hosted: AtomicBool::new(false),
         }
     }
 
@@ -57,6 +91,7 @@ impl RemoteActor {
             to: self.proxy.upgrade(),
             message,
             source: source.and_then(|it| Some(Box::new((it.clone(), self.tag(message)?)))),
+            is_relayed: false,
         }
     }
 
@@ -64,11 +99,33 @@ impl RemoteActor {
         self.peer.report_lost(vec![(address, 1)], kind, reason);
     }
 
-    fn tell(&self, encoded: &Encoded, message: &'static str, source: Option<&Weak<Peer>>) {
-        let record = Record::Tell { actor: self.actor };
-        let address = || self.address(message, source);
+    /// Returns the facts that a message takes along, if the other node reads them.
+    fn extras(&self, is_from_relay: bool) -> Extras {
+        Extras {
+            is_relayed: is_from_relay && self.is_hosted.load(Relaxed),
+            trace: self
+                .peer
+                .is_current()
+                .then(|| self.peer.host.traces.current())
+                .flatten(),
+        }
+    }
+
+    fn tell(
+        &self,
+        encoded: &Encoded,
+        extras: &Extras,
+        message: &'static str,
+        source: Option<&Weak<Peer>>,
+    ) {
+        let (record, is_relayed) = (extras.record(self.actor, None), extras.is_relayed);
+        let address = || Address {
+            is_relayed,
+            ..self.address(message, source)
+        };
         let is_same = |last: &Address| {
             last.message == message
+                && last.is_relayed == is_relayed
                 && last.source.as_ref().map(|it| it.0.as_ptr()) == source.map(Weak::as_ptr)
                 && last.to.as_ref().is_some_and(|to| self.proxy.is(to))
         };
@@ -94,8 +151,15 @@ impl RemoteActor {
         trace_departure(&host.system, &host.name, self.actor, serial);
     }
 
-    fn ask(&self, encoded: &Encoded, caller: Caller, waiting: Box<dyn Waiting>) -> Option<u64> {
-        if waiting.is_withdrawn() {
+    fn ask(
+        &self,
+        encoded: &Encoded,
+        extras: &Extras,
+        caller: Caller,
+        waiting: Box<dyn Waiting>,
+    ) -> Option<u64> {
+        // A relay waits for the arrival of each message that it has passed on.
+        if waiting.is_withdrawn() && !extras.is_relayed {
             return None;
         }
         let (peer, actor) = (&self.peer, self.actor);
@@ -103,11 +167,7 @@ impl RemoteActor {
             Caller::Asks(at) | Caller::Relays(at) => at.map(|at| peer.host.micros(at)),
             _ => None,
         };
-        let record = |request| Record::Ask {
-            actor,
-            request,
-            deadline,
-        };
+        let record = |request| extras.record(actor, Some((request, deadline)));
         let request = peer.request(record, &encoded.bytes, &encoded.handles, waiting)?;
         self.trace(Serial::Ask(request));
         if let Caller::Relays(_) = caller {
@@ -143,6 +203,9 @@ impl RemoteActor {
             Command::Release => self.peer.with(|it| it.release(self.actor)).unwrap_or(()),
             Command::Stop => self.order(Order::Stop),
             Command::Kill => self.order(Order::Kill),
+            Command::ShutDown(limit) if self.peer.is_current() => {
+                self.order(Order::ShutDown(limit))
+            }
             Command::Link(with) => self.order(Order::Link {
                 with: with.id().get(),
                 label: &plain(&format!("{with} on {}", self.peer.host.name)),
@@ -184,9 +247,10 @@ impl<P: Remote> Route<P> for RemoteActor {
                 return Err((RouteError::MessageEncoding(text), envelope));
             }
         };
+        let extras = self.extras(matches!(caller, Caller::Relays(_)) && source.is_none());
         match WaitingCaller::of::<P>(envelope) {
-            Some(waiting) => return Ok(self.ask(&encoded, caller, Box::new(waiting))),
-            None => self.tell(&encoded, message, source.as_ref()),
+            Some(waiting) => return Ok(self.ask(&encoded, &extras, caller, Box::new(waiting))),
+            None => self.tell(&encoded, &extras, message, source.as_ref()),
         }
         Ok(None)
     }

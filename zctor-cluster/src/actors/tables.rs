@@ -5,6 +5,7 @@ use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::hash::RandomState;
 use std::pin::Pin;
+use std::sync::atomic::AtomicU8;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::Waker;
@@ -13,6 +14,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use zctor::System;
 use zctor::extend::Unanswered;
+use zctor::extend::remote::Progress;
 use zctor::extend::remote::{Actor, StrongActor};
 use zctor_codec::Schema;
 
@@ -20,6 +22,7 @@ use crate::Node;
 use crate::actors::ledger::Ledger;
 use crate::actors::outbox::Outbox;
 use crate::actors::record::{Exited, Key, Origin};
+use crate::actors::traces::Traces;
 use crate::events::Subscribers;
 
 /// The name and the tag of each remote variant.
@@ -50,6 +53,7 @@ pub(crate) struct Host {
     /// A handle has led through a middle node at some time.
     pub(super) has_indirect: AtomicBool,
     pub(super) began: Instant,
+    pub(crate) traces: Traces,
 }
 
 /// One session with another node.
@@ -62,6 +66,8 @@ pub(crate) struct Peer {
     pub(super) is_ready: AtomicBool,
     pub(super) queued: AtomicUsize,
     pub(super) message_limit: usize,
+    /// The [level](crate::actors::record::LEVEL) of the other node. It is 0 until its first record has arrived.
+    pub(super) level: AtomicU8,
 }
 
 #[derive(Default)]
@@ -87,6 +93,8 @@ pub(crate) struct Tables {
     pub(super) indirect: BTreeMap<Key, u64>,
     /// Our actors with a request for credit that waits for room.
     pub(super) full: BTreeSet<u64>,
+    /// Our hosted actors whose progress is to be sent.
+    pub(super) progressed: Vec<u64>,
     /// The number of new imports until unused ones are removed.
     pub(super) until_sweep: usize,
     /// The labels of linked actors of the other node, by the numbers of our actor and theirs.
@@ -103,6 +111,8 @@ pub(crate) struct Address {
     /// The session and the tag of a tell that was passed on. If the tell is lost, the next sender
     /// on the node of that session gets the error.
     pub(super) source: Option<Box<(Weak<Peer>, &'static str)>>,
+    /// The tell is from the relay of a hosted actor, which counts its loss.
+    pub(super) is_relayed: bool,
 }
 
 /// The body of a reply with its handles, or the reason why there is none.
@@ -159,19 +169,30 @@ pub(crate) struct Lease {
     pub(super) count: u64,
     /// Set while the count is not zero.
     pub(super) lent: Option<Lent>,
+    /// The other node has the actor's relay, and gets its progress.
+    pub(super) is_hosted: bool,
 }
 
 /// The mailbox of an export.
 pub(crate) trait Target: Send + Sync {
-    /// Decodes a message and queues it, without waiting. After an error the caller tells the sender.
+    /// Decodes a message and queues it, without waiting. Returns false if an ask was refused through its
+    /// port. After an error the caller tells the sender.
     fn deliver(
         &self,
         arrival: Arrival<'_>,
         body: &[u8],
         offers: Vec<Offer>,
-    ) -> Result<(), Unanswered>;
+    ) -> Result<bool, Unanswered>;
     fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>>;
     fn status(&self) -> usize;
+
+    /// Makes the actor report its progress to `reader`. Returns false if it cannot.
+    fn host(&self, reader: Waker) -> bool;
+    /// Counts a message from the relay of a hosted actor.
+    fn count_arrival(&self, is_accepted: bool, is_ask: bool);
+    fn progress(&self) -> Option<Progress>;
+    /// Announces a stop by a supervisor, which kills the actor after `limit`.
+    fn shut_down(&self, limit: Option<Duration>);
     fn stop(&self);
     fn kill(&self);
     fn batch(&self, tag: &str, plan: Option<(usize, Duration)>);

@@ -33,7 +33,7 @@ impl Reports {
             // This comes first, so that a leave between the two calls does not look like a failure.
             let is_running = driver.is_running();
             let overview = driver.overview();
-            if !overview.is_leaving && !own_system.has_ended() {
+            if (!overview.is_leaving || overview.is_replaced) && !own_system.has_ended() {
                 nodes::write(report, driver.node().name(), &overview, is_running);
             }
         });

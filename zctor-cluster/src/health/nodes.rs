@@ -38,7 +38,11 @@ pub(super) fn write(report: &mut Report, node: &str, overview: &Overview, is_run
     report.sample(CONNECTED, &labels, overview.connected as f64);
     report.sample(LOST, &labels, missed(overview).count() as f64);
     report.sample(LOSSES, &labels, overview.losses as f64);
-    let problems = if is_running {
+    let problems = if overview.is_replaced {
+        let text = format!("this node, `{node}`, has left the cluster: another node has its name");
+        let detail = "Stop this process, or restart it with a name that no other node has.";
+        vec![Problem::critical(text).detail(detail)]
+    } else if is_running {
         problems(node, overview)
     } else {
         let text = format!("this node, `{node}`, has failed");

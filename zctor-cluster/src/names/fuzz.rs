@@ -69,7 +69,7 @@ pub(super) fn node(sim: &Sim) -> (Sessions, CounterHandle) {
     directory
         .add(&Title::name("main"), &lent)
         .expect("the name is free");
-    let kind = factory::<Counter, ()>(|system, ()| Counter::spawn(system, Tally(0)));
+    let kind = factory::<Counter, ()>(|system, ()| Ok(Counter::spawn(system, Tally(0))));
     directory
         .add_kind("counter", &kind)
         .expect("the kind is free");

@@ -5,11 +5,13 @@ use std::sync::Arc;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor::extend::guard::{catch, lock, plain};
-use zctor::{ExitReason, Handle, StartError, System};
+use zctor::extend::remote::Actor;
+use zctor::{ExitReason, Failure, Handle, StartError, System};
 use zctor_codec::{Remote, decode_value, encode_value};
 
 use crate::actors::handles::{decode, encode};
 use crate::actors::host::MAX_STARTS;
+use crate::actors::hosting::expect_progress;
 use crate::actors::imports::typed;
 use crate::actors::reader::{Names, SpawnRequest};
 use crate::actors::record::Record;
@@ -20,10 +22,10 @@ use crate::names::find::{Subject, request};
 
 /// The reason of a start that fails because the node's system is shutting down. Pools on other
 /// nodes compare it, so it must not change.
-const SHUT_DOWN: &str = "it was shut down before it had started";
+pub(crate) const SHUT_DOWN: &str = "it was shut down before it had started";
 
 pub(crate) fn factory<P, A>(
-    spawn: impl Fn(&System, A) -> P::Handle + Send + Sync + 'static,
+    spawn: impl Fn(&System, A) -> Result<P::Handle, Failure> + Send + Sync + 'static,
 ) -> Factory
 where
     P: Remote,
@@ -35,8 +37,17 @@ where
         Box::pin(async move {
             let argument =
                 argument.map_err(|it| format!("its argument cannot be decoded: {it}"))?;
-            let actor = catch(|| spawn(&host.system, argument))
-                .map_err(|panic| format!("its function {panic}"))?;
+            let spawn =
+                || spawn(&host.system, argument).map_err(|error| plain(&format_args!("{error:?}")));
+            let actor = catch(spawn).map_err(|panic| format!("its function {panic}"))?;
+            let actor = actor.map_err(|error| match host.system.is_shutting_down() {
+                // A builder refuses to spawn then.
+                true => SHUT_DOWN.to_owned(),
+                false => format!(
+                    "its function has failed: {}",
+                    error.replace("\\n  caused by", "")
+                ),
+            })?;
             let actor: &Handle<P> = &actor;
             actor.started().await.map_err(|error| match error {
                 StartError::Ended {
@@ -98,7 +109,10 @@ impl Directory {
             match started {
                 Ok(mut lent) => {
                     lent.is_child = spawn.is_child;
-                    peer.reply(request, &[], std::slice::from_ref(&lent));
+                    match lent.is_child {
+                        true => peer.reply_with_child(request, &lent),
+                        false => peer.reply(request, &[], std::slice::from_ref(&lent)),
+                    }
                     if peer.has_room(None).is_err() {
                         // The node of the supervisor has left meanwhile.
                         lent.give_back();
@@ -146,11 +160,13 @@ impl Directory {
             record,
             (&encoded.bytes, &encoded.handles),
             move |answer| {
-                let (reason, mut offers) = answer.map_err(|why| subject.unanswered(&why))?;
-                match offers.pop() {
-                    Some(mut offer) => offer.accept().map_err(|unfit| subject.unfit::<P>(unfit)),
-                    None => Err(subject.not_started(plain(&String::from_utf8_lossy(reason)))),
-                }
+                let (body, mut offers) = answer.map_err(|why| subject.unanswered(&why))?;
+                let Some(mut offer) = offers.pop() else {
+                    return Err(subject.not_started(plain(&String::from_utf8_lossy(body))));
+                };
+                let handle = offer.accept().map_err(|unfit| subject.unfit::<P>(unfit))?;
+                expect_progress(&Actor::of(&handle), body);
+                Ok(handle)
             },
         );
         drop(encoded);
@@ -158,7 +174,7 @@ impl Directory {
     }
 
     /// Returns the nodes that have a kind: at least one, the lowest first.
-    async fn nodes_with(&self, kind: &str) -> Result<Vec<String>, ClusterError> {
+    pub(crate) async fn nodes_with(&self, kind: &str) -> Result<Vec<String>, ClusterError> {
         self.check(kind)?;
         let mut answers = Vec::new();
         for peer in self.host.peers() {
@@ -177,28 +193,6 @@ impl Directory {
         match nodes.is_empty() {
             true => Err(Subject::new(kind, here).not_started(String::new())),
             false => Ok(nodes),
-        }
-    }
-
-    /// Starts the worker `index` of a pool. The nodes that have the kind take turns.
-    pub(crate) async fn spawn_worker<P: Remote>(
-        &self,
-        index: usize,
-        kind: &str,
-        argument: &(impl Serialize + Sync),
-    ) -> Result<Handle<P>, ClusterError> {
-        let mut nodes = self.nodes_with(kind).await?;
-        loop {
-            let node = nodes.remove(index % nodes.len());
-            match self.spawn_on(&node, kind, argument, true).await {
-                Err(ClusterError::Unreachable { .. } | ClusterError::NodeLeft { .. })
-                    if !nodes.is_empty() => {}
-                // A node stays in the cluster while its system shuts down, and each restart of
-                // this worker would choose it again.
-                Err(ClusterError::SpawnFailed { reason, .. })
-                    if reason == SHUT_DOWN && !nodes.is_empty() => {}
-                started => return started,
-            }
         }
     }
 }

@@ -3,6 +3,7 @@
 //! A name passes to another lane only after the holder has reported its end. If another instance
 //! asks for a name, the holder is probed: an answer refuses the newcomer, and an end admits it.
 
+mod namesakes;
 mod notice;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -43,6 +44,7 @@ pub(crate) struct Membership {
     next_gossip: Duration,
     gossip_turn: usize,
     problems: Problems,
+    namesake: namesakes::Namesake,
     actions: VecDeque<Action>,
 }
 
@@ -101,6 +103,7 @@ impl Membership {
             next_gossip: local.timing.0,
             gossip_turn: 0,
             problems: Problems::default(),
+            namesake: Default::default(),
             actions: VecDeque::new(),
             local,
         }
@@ -242,6 +245,7 @@ impl Membership {
                 {
                     self.targets.learn(now, contact);
                 }
+                self.compare_names(now, &contacts);
             }
             Event::Alive(SHUTDOWN_PING) => self.stop_announcing_on(lane),
             Event::Alive(probe) => {
@@ -400,13 +404,17 @@ impl Membership {
 
     /// Sends the list of the other peers that stay on an established lane.
     fn introduce(&mut self, lane: LaneId) {
-        let is_up = |id: &LaneId| matches!(self.lanes[id].phase, Phase::Up { .. });
-        if is_up(&lane) {
-            let stays = |id: &LaneId| is_up(id) && !self.lanes[id].is_closing;
-            let others = self.holders.values().filter(|id| **id != lane && stays(id));
-            let contacts = others.filter_map(|id| Some(self.lanes[id].peer.as_ref()?.1.clone()));
-            self.command(lane, Command::Introduce(contacts.collect()));
+        if self.is_up(lane) {
+            self.command(lane, Command::Introduce(self.contacts_for(lane)));
         }
+    }
+
+    fn contacts_for(&self, lane: LaneId) -> Vec<Contact> {
+        let stays = |id: &LaneId| self.is_up(*id) && !self.lanes[id].is_closing;
+        let others = self.holders.values().filter(|id| **id != lane && stays(id));
+        others
+            .filter_map(|id| Some(self.lanes[id].peer.as_ref()?.1.clone()))
+            .collect()
     }
 
     fn ended(&mut self, now: Duration, lane: LaneId, end: &End) {
@@ -426,6 +434,9 @@ impl Membership {
                 self.targets.disconnected(now, contact, session);
             }
             _ => self.handshake_failed(now, lane, end),
+        }
+        if *end == End::RefusedThere(Refusal::NameTaken) {
+            self.refused_for_name(now);
         }
         self.stop_announcing_on(lane);
         if *end != End::Evicted && !self.leaving {

@@ -10,6 +10,8 @@ pub(crate) struct Overview {
     pub(crate) age: Duration,
     /// True if this node leaves, or has left.
     pub(crate) is_leaving: bool,
+    /// True if this node has left, because another member has its name.
+    pub(crate) is_replaced: bool,
     pub(crate) connected: usize,
     /// The oldest first.
     pub(crate) departed: Vec<Departure>,

@@ -14,6 +14,7 @@ mod exploration;
 mod inspector;
 mod joining;
 mod links;
+mod namesakes;
 #[cfg(all(target_os = "linux", feature = "nats"))]
 mod partitions;
 #[cfg(unix)]

@@ -109,6 +109,8 @@ fn many_limited_keys_at_one_time_leave_nothing_behind() {
         let before = heap();
         for key in 0..keys {
             accounts.get(key).login().wait().unwrap();
+            // Otherwise all would expire together, and the simulation would keep its queue for them.
+            sim.advance(MS);
         }
         assert!(accounts.get(0).login().wait().is_err());
         sim.advance(Duration::from_secs(3_602));

@@ -14,13 +14,14 @@ use crate::actor::pipes::Pipes;
 use crate::actor::stopping::StopWait;
 use crate::actor::timers::Timers;
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::cell::watchers::Ticket;
 use crate::executor::message_hooks;
 use crate::exit::ShutdownReason;
 use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
-use crate::protocol::{Fault, Protocol};
+use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
 #[cfg(feature = "tracing")]
 use crate::trace::Trace;
@@ -153,14 +154,14 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                 }
             };
             match message {
-                Some(message) if is_unwanted => cell.discard_unwanted(message.seal()),
-                Some(message) => cell.discard(message.seal(), Fault::Stopped),
+                Some(message) if is_unwanted => cell.discard_own(message.seal(), End::Unwanted),
+                Some(message) => cell.discard_own(message.seal(), End::Abandoned),
                 None => {}
             }
         }
         self.pipes.close();
         while let Some(envelope) = self.sent.next(&mut None) {
-            cell.discard(envelope, Fault::Stopped);
+            cell.discard_own(envelope, End::Abandoned);
         }
         cell.set_own_waiting(0);
         catch_panic::dispose(self);

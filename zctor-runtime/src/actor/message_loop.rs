@@ -21,6 +21,8 @@ use crate::lifecycle::state::{End, MessageLoop};
 use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::Protocol;
+#[cfg(feature = "extend")]
+use crate::protocol::variant::used_options;
 use crate::supervision::engine::Engine;
 use crate::util::catch_panic;
 
@@ -84,6 +86,7 @@ where
                 }
                 cell.set_started();
             }
+            note_waiting::<P, S>(&cell, false);
             'messages: loop {
                 'idle: {
                     // In a scope of its own, and the wait is behind it: a message that is in scope
@@ -122,7 +125,9 @@ where
                     // The mailbox is closed, which the next turn finds.
                     continue 'messages;
                 }
+                note_waiting::<P, S>(&cell, true);
                 woken().await;
+                note_waiting::<P, S>(&cell, false);
                 if const { S::ON_DEMAND } {
                     state.after_wait(&mut ctx);
                 }
@@ -150,6 +155,15 @@ where
             cell.set_ending();
         }
         end
+    }
+}
+
+/// Shows a relay whether a handler may be running, where the mailbox does not show it.
+#[inline(always)]
+fn note_waiting<P: Protocol, S: Behavior<P>>(_core: &Core, _is_waiting: bool) {
+    #[cfg(feature = "extend")]
+    if const { !S::ON_DEMAND && (S::HOLDS || used_options(P::VARIANTS).batch) } {
+        _core.set_waiting(_is_waiting);
     }
 }
 

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Waker};
 
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::cell::flow::Waiting;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::protocol::variant::used_options;
@@ -172,7 +173,7 @@ impl<P: Protocol> Results<P> {
         if let Some(actor) = counted.and_then(|(_, actor)| actor.upgrade())
             && let Some((_, output)) = messages.pop_front()
         {
-            actor.discard_unwanted(output.seal());
+            actor.discard_own(output.seal(), End::Unwanted);
         }
         catch_panic::drop_each(messages);
     }

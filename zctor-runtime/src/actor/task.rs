@@ -230,7 +230,7 @@ fn poll_incarnation(
     poll_message_loop(actor, core, incarnation, cx)
 }
 
-/// Polls an actor that is killed, is stopped for a restart, or has a thread of its own.
+/// Polls an actor that is killed, is stopped for a restart, has a dedicated thread, or is hosted.
 #[cold]
 fn poll_signalled(
     actor: &Arc<dyn AnyActor>,
@@ -244,12 +244,18 @@ fn poll_signalled(
     if core.is_dedicated() {
         let owner = Arc::clone(actor) as Arc<dyn Waiter>;
         tracker::set_owner(Some(owner));
+    } else if !core.is_suspended() {
+        tracker::set_plain_poll(core.system_address());
     }
     // A group that restarts never waits for itself: in this poll a wait of the handler for an actor
     // of the group that is down already is over.
     tracker::set_leaving(core.is_suspended());
     let polled = poll_message_loop(actor, core, incarnation, cx);
     tracker::set_leaving(false);
+    #[cfg(feature = "extend")]
+    if let Some(hosted) = core.hosted().filter(|_| polled.is_pending()) {
+        hosted.signal_news();
+    }
     polled
 }
 

@@ -13,8 +13,9 @@ use std::time::{Duration, Instant};
 
 use crate::actor::timer_name::AnyTimerName;
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::executor::timer_queue::{TimerId, never};
-use crate::protocol::{Fault, Protocol, with_kind};
+use crate::protocol::{Protocol, with_kind};
 #[cfg(feature = "tracing")]
 use crate::trace::{Trace, spans::Source};
 use crate::util::catch_panic;
@@ -293,7 +294,7 @@ impl<P: Protocol> Timers<P> {
             if timer.repeat.is_some()
                 && let Some(message) = timer.message.take()
             {
-                cell.discard(message.seal(), Fault::Stopped);
+                cell.discard_own(message.seal(), End::Abandoned);
             }
             catch_panic::dispose(timer);
         }

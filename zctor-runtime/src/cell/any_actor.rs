@@ -174,6 +174,10 @@ impl dyn AnyActor + '_ {
         if let Some(demand) = core.demand() {
             demand.shut_down(core);
         }
+        #[cfg(feature = "extend")]
+        if let Some(hosted) = core.hosted() {
+            return hosted.shut_down(core);
+        }
         core.signal(SHUTDOWN);
         self.stop();
         self.end_if_reserved(ExitReason::Shutdown);

@@ -2,11 +2,12 @@
 //! in `parent_link.rs`.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Release;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::task::{Context, Poll};
 
 use super::{Cell, Core};
-use crate::cell::flags::{FINAL, KILLED, KILLED_BELOW, PAUSED, REGISTERED_EARLY, SUSPENDED};
+use crate::cell::flags::{FINAL, KILLED, KILLED_BELOW, PAUSED, SUSPENDED};
 use crate::cell::parent_link::Phase;
 use crate::children::spec::Supervision;
 use crate::children::wait_node::{PlanNode, plan_key};
@@ -77,7 +78,9 @@ impl dyn AnyActor {
     /// Registers the actor before it begins, so that it can begin while its system shuts down.
     pub(crate) fn register_early(self: &Arc<Self>) -> Result<(), Refusal> {
         self.register()?;
-        self.signal(REGISTERED_EARLY);
+        if let Some(link) = self.parent_link() {
+            link.is_registered.store(true, Release);
+        }
         Ok(())
     }
 
@@ -85,7 +88,10 @@ impl dyn AnyActor {
     /// incarnation. Other signals that came before still hold: a child that was stopped handles its
     /// mail and stops.
     pub(crate) fn prepare(self: &Arc<Self>) -> Result<(), Refusal> {
-        if !self.has_signal(REGISTERED_EARLY) {
+        if !self
+            .parent_link()
+            .is_some_and(|link| link.is_registered.load(Acquire))
+        {
             self.register()?;
         }
         // Its supervisor may have been restarted before it came to this child.

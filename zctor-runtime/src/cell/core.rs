@@ -77,7 +77,7 @@ pub(crate) struct Core {
     waker: OnceLock<Waker>,
     /// Set in a system with metrics, and so in a simulation.
     pub(crate) meter: Option<Arc<ActorMeter>>,
-    /// Tells if an on-demand actor is idle. It is written for each message, so it is beside the
+    /// Tells if an on-demand or hosted actor is idle. It is written for each message, so it is beside the
     /// counter of the mailbox, whose cache line the actor has anyway.
     #[cfg(feature = "extend")]
     pub(crate) rest: std::sync::atomic::AtomicU8,

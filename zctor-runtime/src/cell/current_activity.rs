@@ -28,6 +28,11 @@ impl Core {
         self.handled.store(self.handled.load(Relaxed) + 1, Relaxed);
     }
 
+    /// Called when a relay begins to pass a message on, which does not handle the message.
+    pub(crate) fn at_forward(&self, kind: impl Kind) {
+        self.place.store(kind.index() as u16, Relaxed);
+    }
+
     /// Called when the actor begins to handle a batch of `all` messages, of which it has skipped
     /// some.
     pub(crate) fn at_batch(&self, kind: impl Kind, all: u64, skipped: u64) {

@@ -339,10 +339,10 @@ impl<P: Protocol> Cell<P> {
         self.discard_unobserved(envelope, fault);
     }
 
-    /// Like [`discard`](Cell::discard), for an item of a stream or the output of a pipe that the actor has ended.
-    pub(crate) fn discard_unwanted(&self, envelope: P::Envelope) {
+    /// Like [`discard`](Cell::discard), for a message that has not come through the mailbox.
+    pub(crate) fn discard_own(&self, envelope: P::Envelope, end: End) {
         self.observe_dropped(&envelope, Fault::Stopped);
-        self.count_end(Some(P::kind(&envelope).name()), End::Unwanted);
+        self.count_end(Some(P::kind(&envelope).name()), end);
         catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));
     }
 

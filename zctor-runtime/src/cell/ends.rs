@@ -8,6 +8,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
+use crate::cell::flags::HOSTED;
 use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::metrics::actor::ActorMeter;
@@ -25,6 +26,8 @@ pub(crate) enum End {
     Overflowed,
     /// The actor has exited.
     Outlived,
+    /// Like `Outlived`, for a message that the actor has sent to itself.
+    Abandoned,
     /// A newer message with `#[latest]` has taken its place.
     Replaced,
     /// It comes from a stream or a pipe that the actor has ended, which is no loss for the metrics.
@@ -56,12 +59,16 @@ impl Core {
         };
         count.fetch_add(1, Relaxed);
         self.measure(|meter| self.measure_end(meter, message, end));
+        #[cfg(feature = "extend")]
+        if let Some(hosted) = self.hosted() {
+            hosted.note_end(end);
+        }
 
         let reason = match end {
             End::Failed | End::Returned | End::Lost => return,
             End::Skipped => None,
             End::Overflowed => Some(DropReason::Overflow),
-            End::Outlived | End::Unwanted => Some(DropReason::Ended),
+            End::Outlived | End::Abandoned | End::Unwanted => Some(DropReason::Ended),
             End::Replaced => Some(DropReason::Replaced),
         };
         let (message, count) = (message.unwrap_or("?"), 1);
@@ -90,9 +97,28 @@ impl Core {
                 meter.dropped(message);
                 outcomes().overflowed.fetch_add(1, Relaxed);
             }
-            End::Outlived | End::Lost => meter.dropped(message),
+            // The relay counts them on its node.
+            End::Outlived if self.has_signal(HOSTED) => {}
+            End::Outlived | End::Abandoned | End::Lost => meter.dropped(message),
             End::Replaced => variant().into_iter().for_each(|it| meter.replaced(it)),
             End::Unwanted => {}
+        }
+    }
+
+    /// Adds the ends of a relay's messages to its `Stats`. They have happened at its target, whose metrics have them.
+    #[cfg(feature = "extend")]
+    pub(crate) fn count_remote_ends(&self, handled: u64, failed: u64, skipped: u64, dropped: u64) {
+        self.handled
+            .store(self.handled.load(Relaxed) + handled, Relaxed);
+        let tally = &self.rare().tally;
+        for (count, more) in [
+            (&tally.failed, failed),
+            (&tally.skipped, skipped),
+            (&tally.dropped, dropped),
+        ] {
+            if more > 0 {
+                count.fetch_add(more, Relaxed);
+            }
         }
     }
 

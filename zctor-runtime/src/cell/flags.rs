@@ -28,8 +28,8 @@ pub(crate) const FAILED: u16 = 1 << 8;
 pub(crate) const SUSPENDED: u16 = 1 << 9;
 /// The supervisor has stopped the actor for good.
 pub(crate) const FINAL: u16 = 1 << 10;
-/// The actor is registered, and has not begun.
-pub(crate) const REGISTERED_EARLY: u16 = 1 << 11;
+/// A relay passes messages to the actor, and is told of its progress: see `hosted.rs`.
+pub(crate) const HOSTED: u16 = 1 << 11;
 /// The actor has no task yet. The thread that clears this flag starts one, or ends the actor.
 pub(crate) const RESERVED: u16 = 1 << 12;
 /// The children are killed with the actor, and theirs with them.
@@ -51,7 +51,7 @@ impl Core {
     /// Returns true if the task has no flag to check before it polls the handler.
     #[inline]
     pub(crate) fn is_plain(&self) -> bool {
-        !self.has_signal(KILLED | DEDICATED | SUSPENDED)
+        !self.has_signal(KILLED | DEDICATED | SUSPENDED | HOSTED)
     }
 
     pub(crate) fn is_killed(&self) -> bool {

@@ -59,8 +59,8 @@ impl Core {
         Waiting(Arc::clone(flow), number)
     }
 
-    /// Stores the number of messages that the actor has sent to itself and not handled. They come and go too
-    /// often for a [`Waiting`] each.
+    /// Stores the number of unfinished messages that the actor has sent to itself, or as a relay to its target.
+    /// They come and go too often for a [`Waiting`] each.
     pub(crate) fn set_own_waiting(&self, messages: usize) {
         self.rare().own_waiting.store(messages, Relaxed);
     }

@@ -23,10 +23,14 @@ pub(crate) mod events;
 #[cfg(feature = "extend")]
 mod exit_report;
 mod failures;
+#[cfg(feature = "extend")]
+pub(crate) mod feed;
 pub(crate) mod flags;
 pub(crate) mod flow;
 pub(crate) mod guards;
 pub(crate) mod holder;
+#[cfg(feature = "extend")]
+pub(crate) mod hosted;
 pub(crate) mod inspection;
 pub(crate) mod links;
 pub(crate) mod metrics;

@@ -4,6 +4,7 @@
 //! of the child its next state. Each start of a child has a number, which the report names. So a
 //! report that comes late is known to be about an earlier start, and is ignored.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
@@ -34,6 +35,12 @@ pub(crate) struct ParentLink {
     pub(crate) supervisor: Weak<dyn AnyActor>,
     pub(crate) key: Key,
     pub(crate) restart: Restart,
+    /// The child was registered before its first start.
+    pub(super) is_registered: AtomicBool,
+    /// The child's state is elsewhere, and this actor only passes messages on: see `extend/remote/relay.rs`.
+    pub(crate) is_relay: AtomicBool,
+    /// The relay keeps its messages, because its target is stopping or the next one has not started.
+    pub(crate) is_draining: AtomicBool,
     name: Option<ChildName>,
     /// The number of incarnations that have begun. Written under the lock of `current`.
     incarnations: AtomicU64,
@@ -82,6 +89,9 @@ impl Core {
             key,
             restart,
             name,
+            is_registered: AtomicBool::new(false),
+            is_relay: AtomicBool::new(false),
+            is_draining: AtomicBool::new(false),
             incarnations: AtomicU64::new(0),
             current: Mutex::default(),
             dropped_supervisor: OnceLock::new(),

@@ -1,10 +1,11 @@
-//! [`Role`]: what a cell is used for, if it has no task. Only `extend` makes such cells.
+//! [`Role`]: what a cell is used for, if it is no plain actor. Only `extend` makes such cells.
 
 use std::any::Any;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use crate::cell::Core;
+use crate::cell::hosted::Hosted;
 use crate::cell::route::Proxy;
 use crate::util::lock::lock;
 
@@ -13,6 +14,8 @@ pub(crate) enum Role {
     Proxy(Proxy),
     /// The cell has no task, and is the context of handlers that a replica calls.
     Applied(EntryValues),
+    /// The actor gets its messages from a relay.
+    Hosted(Hosted),
     /// The cell has no task, and is the context of a handler that a test calls.
     #[cfg(feature = "test")]
     Called(Arc<DirectCall>),

@@ -9,6 +9,7 @@ use std::task::{Poll, Waker};
 
 use crate::cell::Core;
 use crate::cell::ends::End;
+use crate::cell::feed::Feed;
 use crate::cell::role::Role;
 pub(crate) use crate::cell::route_calls::{Caller, Command};
 use crate::lifecycle::event::{DropReason, EventKind};
@@ -44,6 +45,7 @@ pub(crate) struct Proxy {
     has_lost: AtomicBool,
     /// The supervised child that passes its mail to this proxy, and counts its losses.
     pub(crate) relay: OnceLock<Weak<dyn AnyActor>>,
+    pub(crate) feed: Feed,
 }
 
 /// An ask that a route has taken. Its drop cancels the ask, unless that is answered.
@@ -62,7 +64,12 @@ impl Proxy {
             lost: Mutex::default(),
             has_lost: AtomicBool::new(false),
             relay: OnceLock::new(),
+            feed: Feed::default(),
         }
+    }
+
+    pub(super) fn relay(&self) -> Option<Arc<dyn AnyActor>> {
+        self.relay.get()?.upgrade()
     }
 
     /// Checks that a message can be sent now.
@@ -153,9 +160,17 @@ impl Core {
         }
     }
 
-    /// Counts and records tells that did not reach the mailbox on the other node. With a `reason`,
-    /// the next sender gets an error. Without one the tells came from a third node, which counts them
-    /// as failed requests.
+    /// Lets the next tell to this proxy fail, because earlier ones were lost. The senders of a relay get no error.
+    pub(crate) fn fail_next_tell(&self, count: u64, reason: &str) {
+        if let Some(proxy) = self.proxy().filter(|proxy| proxy.relay().is_none()) {
+            let mut lost = lock(&proxy.lost);
+            *lost = (lost.0 + count, reason.to_owned());
+            proxy.has_lost.store(true, Release);
+        }
+    }
+
+    /// Counts and records tells that did not reach the mailbox on the other node. Without a `reason` the tells came
+    /// from a third node, which counts them as failed requests.
     pub(crate) fn record_lost(
         &self,
         message: &'static str,
@@ -163,15 +178,8 @@ impl Core {
         kind: FailureKind,
         reason: Option<&str>,
     ) {
-        if let Some(proxy) = self.proxy() {
-            if let Some(relay) = proxy.relay.get().and_then(Weak::upgrade) {
-                return relay.record_lost(message, count, kind, reason);
-            }
-            if let Some(reason) = reason {
-                let mut lost = lock(&proxy.lost);
-                *lost = (lost.0 + count, reason.to_owned());
-                proxy.has_lost.store(true, Release);
-            }
+        if let Some(relay) = self.proxy().and_then(Proxy::relay) {
+            return relay.record_lost(message, count, kind, reason);
         }
         if let Some(reason) = reason {
             self.count_failures(

@@ -49,6 +49,9 @@ pub enum Command<'a> {
     Credit(RelayReply),
     /// A relay asks for the result of `Inlet::status`. No answer means that the mailbox is closed.
     Status(RelayReply),
+    /// The `Stop` that follows is from a supervisor, which kills the actor after this time.
+    #[doc(hidden)]
+    ShutDown(Option<Duration>),
 }
 
 /// The reply channel of [`Command::Credit`] and [`Command::Status`].
@@ -60,4 +63,40 @@ impl RelayReply {
     pub fn send(self, answer: usize) {
         let _ = self.0.send(answer);
     }
+}
+
+/// How far an actor has come with the messages of its relay. The counts are totals since the relay has begun.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Progress {
+    pub intake: Intake,
+    /// The actor's system shuts down, and waits for the relay to stop the actor.
+    pub is_leaving: bool,
+    /// The relay's messages that the mailbox has accepted.
+    pub arrived: u64,
+    pub refused_asks: u64,
+    /// The messages in the mailbox now, of any sender, but for those that `ready` holds.
+    pub unseen: u64,
+    /// The messages that wait now, are in a handler, or were dropped by the exit.
+    pub unfinished: u64,
+    /// The free slots of the mailbox.
+    pub room: u64,
+    pub handled: u64,
+    pub failed: u64,
+    pub skipped: u64,
+    pub dropped: u64,
+}
+
+/// The state of a mailbox, as a relay needs to know it.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Intake {
+    #[default]
+    Open,
+    /// The actor is idle, and its mailbox is full of held messages.
+    Stalled,
+    Closed,
+    /// The actor is dropping its messages, so the counts are not consistent.
+    Ending,
+    Ended,
 }

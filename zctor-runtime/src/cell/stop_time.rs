@@ -23,6 +23,15 @@ impl Core {
             .for_each(|at| child.set_killed_at(at));
     }
 
+    /// Returns the time until the actor or one of its supervisors is killed.
+    #[cfg(feature = "extend")]
+    pub(crate) fn stop_limit(&self) -> Option<Duration> {
+        Some(
+            self.killed_at()?
+                .saturating_sub(self.system.events.since_start()),
+        )
+    }
+
     fn set_killed_at(&self, at: Duration) {
         // An actor without both has no background work that a caller could wait for, and no children.
         if self.rare.get().is_some() || self.variants().iter().any(Variant::is_deferred) {

@@ -29,7 +29,8 @@ pub(crate) struct ExitReport {
     pub(crate) start: u64,
     /// `on_start` had returned.
     pub(crate) started: bool,
-    /// The exit is not charged to the restart budget, because it only repeats the crash of a retried ask.
+    /// The exit is not charged to the restart budget, because it only repeats the crash of a retried ask, or
+    /// because the child's node leaves in order.
     pub(crate) is_free: bool,
     pub(crate) reason: ExitReason,
 }

@@ -9,15 +9,20 @@ use std::time::SystemTime;
 use crate::actor::context::Context;
 use crate::actor::handler::{HandledBy, dispatch};
 use crate::cell::Cell;
+use crate::cell::ends::End;
 use crate::cell::role::{EntryValues, Role};
 use crate::executor::message_hooks::{self, Replicated};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::Actor;
+use crate::extend::remote::sim_trace::is_internal;
 use crate::extend::remote::sim_trace::trace_replicated;
 use crate::failure::Failure;
+use crate::metrics::actor::ActorMeter;
+use crate::protocol::Kind;
 use crate::protocol::Protocol;
 use crate::system::System;
 use crate::system::inner::SystemInner;
+use crate::trace::scoped;
 use crate::util::lock::lock;
 
 /// Calls the handlers of a state that you own, with no mailbox and no task.
@@ -78,6 +83,8 @@ impl<P: Protocol> Applier<P> {
     /// Calls the handler of a message, which sends its reply to the port in the envelope. For a
     /// replicated protocol, `ctx.time()` returns `time`, and `ctx.random()` derives from `seed`.
     ///
+    /// The message of a replicated protocol has a span and is counted in the metrics, unless the state is a copy.
+    ///
     /// The handler is polled once. If it awaits a future that is not ready, it is dropped and the
     /// result is `Pending`. An error that the message does not declare is returned.
     ///
@@ -99,9 +106,28 @@ impl<P: Protocol> Applier<P> {
         if let Some(values) = EntryValues::of(self.context.cell()) {
             *lock(&values.0) = (time, seed);
         }
-        self.context.cell().at_message(P::kind(&envelope));
-        pin!(dispatch(state, envelope, &mut self.context))
-            .poll(&mut task::Context::from_waker(Waker::noop()))
+        let (cell, kind) = (Arc::clone(self.context.cell()), P::kind(&envelope));
+        cell.at_message(kind);
+        let cx = &mut task::Context::from_waker(Waker::noop());
+        if !P::ZCTOR_REPLICATED || self.is_copy || is_internal::<P>() {
+            return pin!(dispatch(state, envelope, &mut self.context)).poll(cx);
+        }
+        cell.measure(|meter| meter.begin(kind.index(), false));
+        // It also runs after a panic.
+        let mut has_failed = scopeguard::guard(true, |has_failed| {
+            if has_failed {
+                cell.count_end(Some(kind.name()), End::Failed);
+            }
+            cell.measure(ActorMeter::end);
+        });
+        #[cfg(feature = "tracing")]
+        let (scope, envelope) = {
+            let mut envelope = envelope;
+            (cell.message_scope(&mut envelope), envelope)
+        };
+        let result = pin!(scoped!(scope, dispatch(state, envelope, &mut self.context))).poll(cx);
+        *has_failed = !matches!(result, Poll::Ready(Ok(())));
+        result
     }
 }
 

@@ -24,7 +24,7 @@ pub fn direct_call<P: Protocol>(ctx: &Context<P>) -> Option<&DirectCall> {
     match ctx.cell().role()? {
         #[cfg(feature = "test")]
         Role::Called(call) => Some(call),
-        Role::Proxy(_) | Role::Applied(_) => None,
+        Role::Proxy(_) | Role::Hosted(_) | Role::Applied(_) => None,
     }
 }
 

@@ -73,7 +73,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Returns how many messages are held.
-    pub(super) fn held(&self) -> usize {
+    pub(crate) fn held(&self) -> usize {
         match self.any_held() {
             Some(held) => held.len(),
             None => 0,

@@ -148,7 +148,7 @@ impl PortTaker for Option<Fault> {
 
 /// Keeps the port of a message that is taken out of its envelope, and puts it back later.
 #[derive(Default)]
-#[cfg_attr(not(any(feature = "test", feature = "extend")), allow(dead_code))]
+#[cfg_attr(not(feature = "test"), allow(dead_code))]
 pub(crate) struct PortSlot(pub(crate) Option<Box<dyn AnyPort>>);
 
 impl PortTaker for PortSlot {

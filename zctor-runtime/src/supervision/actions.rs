@@ -5,6 +5,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 use crate::actor::task;
 use crate::cell::Core;
@@ -128,7 +129,12 @@ impl Engine {
             actor = self.table.replace(key).ok_or(ExitReason::Shutdown)?;
         }
         // A child that has never started has no dependants, and its failure is an answer to its command.
-        let is_independent = is_passing || is_worker && self.planner.is_restarting();
+        let is_relay = actor
+            .parent_link()
+            .is_some_and(|link| link.is_relay.load(Relaxed));
+        // The start of a child may need the plan that its restart has interrupted.
+        let restarts_alone = is_worker || is_relay || self.interrupted.is_some();
+        let is_independent = is_passing || restarts_alone && self.planner.is_restarting();
         let is_alone =
             is_independent && (self.planner.starts_one_child() || self.is_being_added(key));
         begin(&actor, declaration, settings, state, start, is_alone)?;

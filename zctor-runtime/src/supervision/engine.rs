@@ -40,6 +40,7 @@ use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::End;
 use crate::supervision::interruptions::Interrupted;
+use crate::supervision::node_losses::NodeLosses;
 use crate::supervision::plan::{Action, Event};
 use crate::supervision::planner::Planner;
 use crate::supervision::preparation::Preparation;
@@ -67,6 +68,7 @@ pub(crate) struct Engine {
     pub(crate) command: Option<Command>,
     /// The children that start alone, each with the number of its start and the command that has added it.
     pub(super) lone_starts: OrderedMap<Key, (u64, Option<Command>)>,
+    node_losses: NodeLosses,
     /// The child that ended last, or did not start.
     pub(crate) last: Option<Last>,
     /// The end of the supervisor, if the engine ends it.
@@ -172,7 +174,8 @@ impl Engine {
         }
         let waits = matches!(engine.step, Step::Start { .. } | Step::Stop(_));
         let ends = engine.end.is_some();
-        let has_commands = engine.command.is_some()
+        let has_commands = engine.may_be_interrupted
+            || engine.command.is_some()
             || !(engine.inputs.is_empty() && engine.postponed.is_empty())
             || engine.interrupted.is_some();
         engine.put();
@@ -218,6 +221,7 @@ impl Engine {
             alarm: None,
             command: None,
             lone_starts: OrderedMap::new(),
+            node_losses: NodeLosses::default(),
             last: None,
             end: None,
             table: Arc::clone(table),
@@ -381,13 +385,25 @@ impl Engine {
             self.inputs
                 .push_back(Input::LoneStartFailed { child, start, last });
         } else if self.planner.runs(child, start) {
+            let is_free = report.is_free || self.repeats_node_loss(child, &last.reason);
             // No plan has stopped the child, so its end needs a plan of its own.
             self.inputs.push_back(Input::Exited {
                 child,
                 start,
                 last,
-                is_free: report.is_free,
+                is_free,
             });
+        }
+    }
+
+    fn repeats_node_loss(&mut self, child: Key, reason: &ExitReason) -> bool {
+        matches!(reason, ExitReason::NodeLeft(_)) && {
+            let restarted = self
+                .table
+                .record(child, |child| child.last_restart)
+                .flatten();
+            self.node_losses
+                .is_repeated(restarted, self.table.system.executor.now())
         }
     }
 

@@ -12,6 +12,7 @@ pub(crate) mod handle;
 pub(crate) mod handle_calls;
 mod interruptions;
 mod lone_starts;
+mod node_losses;
 pub(crate) mod plan;
 pub(crate) mod planner;
 pub(crate) mod preparation;

@@ -62,6 +62,27 @@ pub(crate) fn current_trace() -> Trace {
     })
 }
 
+/// Returns the number of nested handlers in the current trace, for a message to another node.
+#[cfg(feature = "extend")]
+pub fn trace_depth() -> u8 {
+    with_cause(|cause| cause.depth).unwrap_or(0)
+}
+
+/// Calls `deliver` at the depth of a message from another node, so that an endless chain begins new traces.
+#[cfg(feature = "extend")]
+pub fn at_trace_depth<T>(depth: u8, deliver: impl FnOnce() -> T) -> T {
+    let trace = Trace::new(Cause {
+        depth,
+        ..Cause::default()
+    });
+    let mut scope = Scope {
+        sender: Sender::current(),
+        trace,
+    };
+    let _entered = scope.enter();
+    deliver()
+}
+
 /// Marks the running handler as failed, whatever it returns.
 pub(crate) fn mark_failed() {
     with_cause(|cause| cause.failed = true);

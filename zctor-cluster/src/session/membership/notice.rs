@@ -67,6 +67,7 @@ impl Membership {
         Overview {
             age: now,
             is_leaving: self.leaving,
+            is_replaced: self.namesake.is_replaced,
             connected: connected.count(),
             departed: self.departures.list(now),
             losses: self.departures.losses,
@@ -76,7 +77,7 @@ impl Membership {
         }
     }
 
-    fn is_up(&self, lane: LaneId) -> bool {
+    pub(super) fn is_up(&self, lane: LaneId) -> bool {
         matches!(self.lanes[&lane].phase, Phase::Up { .. })
     }
 }

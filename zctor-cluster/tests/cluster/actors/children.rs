@@ -263,3 +263,22 @@ fn successor_of_a_killed_remote_child_starts_after_its_end() {
         Ok(())
     });
 }
+
+#[test]
+fn factory_that_has_chosen_a_node_during_its_shutdown_chooses_again() {
+    simulate(|net, a, b| {
+        let c = net.node("c");
+        offer(b, 1);
+        offer(&c, 2);
+        net.pass(SECOND);
+        let shop = Shop::start(a.system(), Premises(a.clone())).wait()?;
+        assert_eq!(shop.stock().items().wait()?, [2, 7]);
+        // The node stays in the cluster while this actor delays its shutdown.
+        let busy = Store::spawn(c.system(), Shelf::default());
+        busy.sleep(SECOND * 2)?;
+        c.system().shutdown().wait()?;
+        c.leave().wait()?;
+        assert_eq!(shop.stock().items().timeout(SECOND).wait()?, [1, 7]);
+        Ok(())
+    });
+}

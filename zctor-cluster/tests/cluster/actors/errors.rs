@@ -6,7 +6,7 @@ use zctor::prelude::*;
 use zctor_cluster::link::{Direct, LinkError};
 use zctor_cluster::{ClusterError, JoinError};
 
-use super::net::{SECOND, simulate, simulate_once};
+use super::net::{MOMENT, SECOND, simulate, simulate_once};
 use super::store::{Store, StoreHandle, assert_names, shared, store};
 
 /// A value whose serde code fails: 1 when it is written, 2 when it is read.
@@ -160,4 +160,63 @@ fn failed_join_offers_its_causes_and_shows_them_once() {
     assert!(join.source().unwrap().is::<LinkError>());
     let text = error.to_string();
     assert_eq!(format!("{:?}", Failure::from(error)), text);
+}
+
+/// The enum `Mailer` of a later release.
+mod later {
+    #[zctor::actor(remote, evolvable)]
+    pub enum Mailer {
+        Send,
+        Hint,
+        #[reply(u32)]
+        Sent,
+    }
+}
+
+#[zctor::actor(remote, evolvable)]
+enum Mailer {
+    Send,
+    #[reply(u32)]
+    Sent,
+}
+
+struct Outbox(u32);
+
+#[zctor::handlers]
+impl MailerActor for Outbox {
+    fn send(&mut self) {
+        self.0 += 1;
+    }
+
+    fn sent(&self) -> u32 {
+        self.0
+    }
+}
+
+#[test]
+fn tell_that_the_other_release_does_not_know_costs_no_other_message() {
+    simulate(|net, a, b| {
+        b.register("mailer", &Mailer::spawn(b.system(), Outbox(0)))?;
+        let mailer = a.wait_for::<later::Mailer>("mailer").wait()?;
+        for _ in 0..10 {
+            mailer.hint()?;
+            net.pass(MOMENT * 4);
+            mailer.send()?;
+        }
+        assert_eq!((mailer.sent().wait()?, mailer.dropped()), (10, 10));
+
+        b.register_kind::<Mailer, ()>("mailer", |system, ()| Mailer::spawn(system, Outbox(0)))?;
+        let pool = a
+            .pool::<later::Mailer>("mailer", ())
+            .size(1)
+            .spawn(a.system())?;
+        for _ in 0..2000 {
+            pool.next().hint()?;
+            pool.next().send()?;
+        }
+        assert_eq!(pool.next().sent().wait()?, 2000);
+        net.pass(SECOND);
+        assert_eq!((pool.stats().dropped(), pool.stats().queued()), (2000, 0));
+        Ok(())
+    });
 }

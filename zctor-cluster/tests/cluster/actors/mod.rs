@@ -12,6 +12,8 @@ mod messages;
 mod metrics;
 mod names;
 mod net;
+mod placement;
+mod queues;
 mod shutdown;
 mod store;
 mod threads;

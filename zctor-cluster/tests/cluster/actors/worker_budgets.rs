@@ -54,12 +54,16 @@ fn survives(
 }
 
 #[test]
-fn shared_budget_ends_the_pool_when_a_node_is_lost() {
+fn lost_node_costs_the_shared_budget_one_restart() {
     simulate(|net, a, b| {
         let nodes = four_nodes(net, a, b);
-        let pool = a.pool::<Store>("store", ()).size(24).spawn(a.system())?;
+        let builder = a.pool::<Store>("store", ()).size(24);
+        let pool = builder.max_restarts(1).spawn(a.system())?;
         pool.started().wait()?;
         cut_off(net, &nodes);
+        net.pass(SECOND * 15);
+        assert_eq!(spread(&pool), [8, 8, 8, 0]);
+        net.freeze(&nodes[2]);
         let reason = pool.stopped().wait()?.to_string();
         assert!(reason.contains("gave up"), "{reason}");
         Ok(())

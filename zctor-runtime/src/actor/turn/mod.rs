@@ -192,13 +192,19 @@ impl<'a, P: Protocol> Turn<'a, P> {
     #[inline]
     pub(super) fn begin<S: Behavior<P>>(&mut self, envelope: &P::Envelope, cell: &Cell<P>) {
         let kind = P::kind(envelope);
-        cell.at_message(kind);
+        if const { S::RELAYS } {
+            cell.at_forward(kind);
+        } else {
+            cell.at_message(kind);
+        }
         if const { S::ON_DEMAND && !collects::<P, S>() } && self.from != Origin::Local {
             self.mails = self.mails.saturating_add(1);
         }
         if let Some(meter) = self.meter {
             let own = self.from == Origin::Local;
-            meter.begin(kind.index(), !own && !const { collects::<P, S>() });
+            if const { !S::RELAYS } {
+                meter.begin(kind.index(), !own && !const { collects::<P, S>() });
+            }
             if message_hooks::EXIST && message_hooks::is_on() {
                 // Others may come between any two messages.
                 self.left = 0;

@@ -4,6 +4,9 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, Weak};
 
+use crate::cell::feed::Loss;
+use crate::cell::route::Proxy;
+use crate::cell::route_calls::Progress;
 use crate::cell::watchers::{Monitor, Observer, Scope, Watcher};
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
@@ -129,7 +132,47 @@ impl Actor {
         kind: FailureKind,
         reason: Option<&str>,
     ) {
+        if let Some(reason) = reason {
+            self.0.fail_next_tell(count, reason);
+        }
         self.0.record_lost(message, count, kind, reason);
+    }
+
+    /// Like [`record_lost`](Actor::record_lost), for tells that the other node cannot decode. The next tell is sent.
+    #[doc(hidden)]
+    pub fn record_unreadable(&self, message: &'static str, count: u64, reason: Option<&str>) {
+        self.0
+            .record_lost(message, count, FailureKind::Refused, reason);
+    }
+
+    /// Like [`record_lost`](Actor::record_lost), for tells of a relay that gets progress, and counts them itself.
+    #[doc(hidden)]
+    pub fn report_loss(&self, message: &'static str, count: u64, kind: FailureKind, reason: &str) {
+        if let Some(proxy) = self.0.proxy() {
+            let reason = reason.to_owned();
+            proxy.add_news(|news| {
+                news.losses.push(Loss {
+                    message,
+                    count,
+                    kind,
+                    reason,
+                })
+            });
+        }
+    }
+
+    /// Passes the result of `Inlet::progress` to the relay of a proxy. The first call must precede the relay's start.
+    #[doc(hidden)]
+    pub fn report_progress(&self, progress: Progress) {
+        if let Some(proxy) = self.0.proxy() {
+            proxy.add_news(|news| news.progress = progress);
+        }
+    }
+
+    /// Tells the relay of a proxy that one of the nodes leaves in order.
+    #[doc(hidden)]
+    pub fn report_closing(&self) {
+        self.0.proxy().into_iter().for_each(Proxy::set_closing);
     }
 
     /// Tells the monitors and links of a proxy that an incarnation of its actor has exited. If

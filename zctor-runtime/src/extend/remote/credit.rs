@@ -1,4 +1,6 @@
-//! A relay's knowledge of the room in the mailbox of its target.
+//! A relay's knowledge of the free slots in the mailbox of a target that reports no progress.
+//!
+//! The relay sends as many messages as that mailbox has free slots, and then asks again.
 
 use std::future::pending;
 use std::pin::Pin;

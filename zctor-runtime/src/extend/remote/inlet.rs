@@ -3,11 +3,14 @@
 use std::fmt;
 use std::future::poll_fn;
 use std::sync::Arc;
+use std::task::Waker;
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
 use crate::cell::ends::End;
+use crate::cell::flags::SHUTDOWN;
 use crate::cell::route::{Caller, Command};
+use crate::cell::route_calls::Progress;
 use crate::extend::envelope::Envelope;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
@@ -97,6 +100,34 @@ impl<P: Protocol> Inlet<P> {
             _ if self.0.refuses_mail() => CLOSED,
             Some(room) if mailbox.state.is_stalled(room.capacity) => STALLED,
             _ => OPEN,
+        }
+    }
+
+    /// Makes the actor the child of a relay on another node. `reader` is woken when there is new
+    /// [progress](Inlet::progress). Returns false for an actor that cannot report any, such as a proxy.
+    #[doc(hidden)]
+    pub fn host(&self, reader: Waker) -> bool {
+        self.0.host(reader, false)
+    }
+
+    /// Counts a message of that relay. Call it in the task that reads the progress.
+    #[doc(hidden)]
+    pub fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
+        self.0.count_arrival(is_accepted, is_ask);
+    }
+
+    /// Returns the progress for that relay.
+    #[doc(hidden)]
+    pub fn progress(&self) -> Option<Progress> {
+        self.0.take_progress()
+    }
+
+    /// Prepares the actor for a stop by its supervisor, which kills it after `limit`.
+    #[doc(hidden)]
+    pub fn shut_down(&self, limit: Option<Duration>) {
+        if !self.0.command_remote(Command::ShutDown(limit)) && self.0.hosted().is_some() {
+            limit.into_iter().for_each(|it| self.0.set_stop_limit(it));
+            self.0.signal(SHUTDOWN);
         }
     }
 

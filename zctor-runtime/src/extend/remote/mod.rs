@@ -10,11 +10,14 @@
 //! `trace_…` let the trace of a simulation follow a message between nodes.
 
 pub(super) mod actor;
+mod batches;
 mod credit;
 mod inlet;
+mod pacing;
 mod predecessors;
 mod relay;
 pub(super) mod sim_trace;
+mod window;
 
 pub use crate::cell::route_calls::RelayReply;
 pub use crate::cell::watchers::Observer;
@@ -26,3 +29,11 @@ pub use crate::extend::remote::sim_trace::{
     Arriving, Serial, trace_arrival, trace_departure, trace_request,
 };
 pub use crate::protocol::exit_report::{ExitOrigin, ExitReport};
+
+#[doc(hidden)]
+pub use crate::cell::route_calls::{Intake, Progress};
+#[doc(hidden)]
+pub use crate::extend::remote::relay::{NoTarget, placed_child};
+#[cfg(feature = "tracing")]
+#[doc(hidden)]
+pub use crate::trace::scope::{at_trace_depth, trace_depth};

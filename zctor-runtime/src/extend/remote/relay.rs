@@ -1,15 +1,15 @@
 //! A child whose state is on another node.
 //!
 //! Its supervisor has a local actor, the relay, so the handle and the mailbox outlive a restart.
-//! Each incarnation of the relay starts an actor elsewhere, passes the mail on, and ends with the
+//! Each incarnation of the relay starts an actor elsewhere, its *target*, passes the messages on, and exits with the
 //! reason of that actor.
 //!
-//! A relay sends as many messages as the remote mailbox has free places, and then asks again.
-//! Meanwhile its own mailbox fills, and applies the overflow policy to the senders.
-//! Messages of high priority take no place, and need no credit.
+//! The queue stays in the relay's mailbox, which applies the overflow policy to the senders. `pacing.rs` decides
+//! when a message leaves it.
 
 use std::future::{pending, poll_fn};
-use std::sync::Arc;
+use std::sync::atomic::Ordering::Release;
+use std::sync::{Arc, Mutex};
 use std::task::{Poll, ready};
 
 use crate::actor::behavior::{Behavior, HookFuture};
@@ -18,35 +18,70 @@ use crate::actor::context::Context;
 use crate::actor::handler::Counters;
 use crate::actor::message_loop::boxed;
 use crate::actor::spawn::Spawn;
-use crate::cell::Cell;
+use crate::cell::ends;
+use crate::cell::parent_link::ParentLink;
 use crate::cell::route::{Caller, Command};
-use crate::exit::{ExitReason, Place};
+#[cfg(feature = "tracing")]
+use crate::cell::traces::take_trace;
+use crate::cell::{Cell, Core};
+use crate::exit::{Departure, ExitReason, Place};
 use crate::extend::remote::actor::Actor;
-use crate::extend::remote::credit::Credit;
-use crate::extend::remote::inlet::refuse;
+use crate::extend::remote::batches::BatchOrders;
+use crate::extend::remote::inlet::{Inlet, refuse};
+use crate::extend::remote::pacing::Pacing;
 use crate::extend::remote::predecessors::Predecessors;
 use crate::failure::Failure;
-use crate::id::ActorId;
 use crate::lifecycle::state::{End, MessageLoop};
 use crate::mailbox::route_error::RouteError;
 use crate::messaging::handle::Handle;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::metrics::failures::FailureKind;
 use crate::protocol::exit_report::Unanswered;
-use crate::protocol::{Kind, Protocol, is_high};
+use crate::protocol::variant::used_options;
+use crate::protocol::{Kind, Protocol};
 use crate::routing::pool::builder::ActorPoolBuilder;
+use crate::trace::scoped;
+use crate::util::lock::lock;
 
 /// Returns a child of a supervisor whose state is on another node.
 ///
 /// The child is a local *relay*, so its handle and its mailbox outlive a restart. At each start the
 /// relay awaits a future of `start`, passes its messages to the resulting actor, and exits when
 /// that actor does.
-pub fn child<P, F>(killed: Predecessors, mut start: impl FnMut() -> F + Send + 'static) -> Child<P>
+pub fn child<P, F>(killed: Predecessors, start: impl FnMut() -> F + Send + 'static) -> Child<P>
 where
     P: Protocol,
     F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
 {
-    Child::again(move || (killed.clone(), start()), incarnation::<P, F>)
+    let start = Arc::new(Mutex::new(start));
+    placed_child(killed, move |_| {
+        let started = lock(&start)();
+        async { Ok((started.await.map_err(NoTarget::Failed)?, ())) }
+    })
+}
+
+/// The reason why the start of a [`placed_child`] has no actor.
+#[doc(hidden)]
+#[derive(Debug)]
+pub enum NoTarget {
+    Failed(Failure),
+    /// This node is absent. The supervisor calls its factory again, which costs no restart of the budget.
+    ChooseAgain(String),
+}
+
+/// Like [`child`]. `start` gets the relay, and returns a second value, which is dropped when the actor has exited.
+#[doc(hidden)]
+pub fn placed_child<P, F, T>(
+    killed: Predecessors,
+    start: impl FnOnce(Actor) -> F + Clone + Send + 'static,
+) -> Child<P>
+where
+    P: Protocol,
+    F: Future<Output = Result<(Handle<P>, T), NoTarget>> + Send + 'static,
+    T: Send + 'static,
+{
+    let start = move |relay| start.clone()(relay);
+    Child::again(move || (killed.clone(), start.clone()), incarnation)
 }
 
 /// Returns the builder of a pool whose workers are relays. `worker` gets the index of a worker, and
@@ -59,55 +94,126 @@ where
     ActorPoolBuilder::new(worker, |worker, index| worker(index))
 }
 
-fn incarnation<P, F>(cell: &Arc<Cell<P>>, (killed, start): (Predecessors, F)) -> MessageLoop
+impl Actor {
+    /// Returns true if the start of a relay may end with [`NoTarget::ChooseAgain`]: it is a restart, and no stop.
+    #[doc(hidden)]
+    pub fn may_choose_again(&self) -> bool {
+        self.0.incarnation() > 1 && !self.0.is_told_to_end()
+    }
+
+    /// Returns true if a relay that is starting would only stop its target again, so that it need not wait for one.
+    #[doc(hidden)]
+    pub fn needs_no_target(&self) -> bool {
+        let relay = &self.0;
+        let supervisor = relay
+            .parent_link()
+            .and_then(|link| link.supervisor.upgrade());
+        // A new pool starts its workers before it tells them to stop.
+        let is_awaited_for_a_stop =
+            supervisor.is_some_and(|it| it.starts_before_stop() && it.mailbox_state().is_closed());
+        let stops = relay.mailbox_state().is_closed() || is_awaited_for_a_stop;
+        relay.is_suspended() || stops && relay.queued() == 0
+    }
+}
+
+fn incarnation<P, F, T>(
+    cell: &Arc<Cell<P>>,
+    (killed, mut start): (Predecessors, impl FnMut(Actor) -> F + Send + 'static),
+) -> MessageLoop
 where
     P: Protocol,
-    F: Future<Output = Result<Handle<P>, Failure>> + Send + 'static,
+    F: Future<Output = Result<(Handle<P>, T), NoTarget>> + Send + 'static,
+    T: Send + 'static,
 {
     cell.at_opening();
+    if let Some(link) = cell.parent_link() {
+        link.is_relay.store(true, Release);
+    }
     let cell = Arc::clone(cell);
     Box::pin(async move {
         killed.wait(&cell).await;
-        let target = match start.await {
-            Ok(target) => target,
-            Err(failure) => return End::failed(Place::State, failure),
-        };
-        if let Some(proxy) = target.cell().proxy() {
-            // The first relay counts the losses, should two have one actor.
-            let _ = proxy.relay.set(Arc::<Cell<P>>::downgrade(&cell));
+        let this = Actor(Arc::clone(&cell) as _);
+        loop {
+            let (target, _place) = match start(this.clone()).await {
+                Ok(started) => started,
+                Err(_) if this.needs_no_target() && cell.is_told_to_end() => return End::Orderly,
+                Err(NoTarget::Failed(failure)) => return End::failed(Place::State, failure),
+                Err(NoTarget::ChooseAgain(node)) => {
+                    // A failed start would be charged.
+                    cell.parent_link()
+                        .into_iter()
+                        .for_each(ParentLink::set_started);
+                    let departure = Departure::new(node, "it is absent".to_owned());
+                    return end_with(&cell, true, ExitReason::NodeLeft(departure));
+                }
+            };
+            let has_run = target.is_alive();
+            let reason = match forward(&cell, &target, killed.clone()).await {
+                Ok(reason) => reason,
+                Err(end) => return end,
+            };
+            let has_left = target.cell().proxy().is_some_and(|it| it.feed.is_leaving());
+            // No restart follows the last stop, so the relay itself finds a node for the rest of its queue.
+            let is_gone = has_left || matches!(reason, ExitReason::NodeLeft(_));
+            if !(is_gone && cell.is_final() && cell.queued() > 0) {
+                // Free restarts with a target that has exited already would never end.
+                let is_move = has_left || has_run && matches!(reason, ExitReason::Shutdown);
+                return end_with(&cell, is_move, reason);
+            }
         }
-        let mut relay = Relay {
-            target: target.clone(),
-            id: cell.id,
-            killed,
-            credit: Credit::refused(&target),
-        };
-        relay.credit = Credit::first(&target).await;
-        cell.at_start();
-        let mut relay = boxed(&cell, relay);
-        let (mut ticket, mut started) = (None, false);
-        poll_fn(|cx| {
-            // The end comes first, so that the mail stays for the next incarnation.
-            let ended = target.cell().stage.poll_ended(&mut ticket, cx);
-            if ended.is_ready() && !started {
-                cell.set_started();
-            }
-            started = true;
-            match ended {
-                Poll::Ready(ExitReason::Normal) => Poll::Ready(End::Orderly),
-                Poll::Ready(reason) => Poll::Ready(End::Remote(Box::new(reason))),
-                Poll::Pending => relay.as_mut().poll(cx),
-            }
-        })
-        .await
     })
 }
 
-struct Relay<P: Protocol> {
-    target: Handle<P>,
-    id: ActorId,
+/// Passes the messages to `target`, and returns its exit reason. The error is an end of the relay itself.
+async fn forward<P: Protocol>(
+    cell: &Arc<Cell<P>>,
+    target: &Handle<P>,
     killed: Predecessors,
-    credit: Credit,
+) -> Result<ExitReason, End> {
+    let mut relay = Relay {
+        pacing: Pacing::new(cell, target),
+        batches: BatchOrders::default(),
+        inlet: Inlet::of(target),
+        cell: Arc::clone(cell),
+        killed,
+    };
+    relay.pacing.begin().await;
+    cell.at_start();
+    let mut relay = boxed(cell, relay);
+    let (mut ticket, mut started) = (None, false);
+    poll_fn(|cx| {
+        // The exit comes first, so that the queued messages stay for the next incarnation.
+        let ended = target.cell().stage.poll_ended(&mut ticket, cx);
+        if ended.is_ready() && !started {
+            cell.set_started();
+        }
+        started = true;
+        match ended {
+            Poll::Ready(reason) => Poll::Ready(Ok(reason)),
+            Poll::Pending => relay.as_mut().poll(cx).map(Err),
+        }
+    })
+    .await
+}
+
+/// Returns the end of a relay whose target has exited, and decides whether the restart is charged.
+fn end_with(relay: &Core, is_move: bool, reason: ExitReason) -> End {
+    let is_repeated = || matches!(reason, ExitReason::Crashed(_)) && relay.crash_is_repeated();
+    if let Some(link) = relay.parent_link() {
+        link.set_free_exit(is_move || is_repeated());
+    }
+    match reason {
+        ExitReason::Normal => End::Orderly,
+        reason => End::Remote(Box::new(reason)),
+    }
+}
+
+struct Relay<P: Protocol> {
+    cell: Arc<Cell<P>>,
+    inlet: Inlet<P>,
+    killed: Predecessors,
+    pacing: Pacing<P>,
+    batches: BatchOrders,
 }
 
 impl<P: Protocol> Behavior<P> for Relay<P> {
@@ -117,20 +223,26 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
     const SUPERVISES: bool = false;
 
     fn ready(&self, next: P::Kind) -> bool {
-        self.credit.allows(P::VARIANTS[next.index()].is_high())
+        self.pacing.allows(P::VARIANTS[next.index()].is_high())
     }
 
     fn update_credit(&mut self, cell: &Cell<P>) {
-        self.credit.update(&self.target, &mut cell.task_context());
+        self.pacing.update();
+        if const { used_options(P::VARIANTS).batch } {
+            self.batches.update(cell, &self.inlet);
+        }
     }
 
-    fn poll_stalled(&mut self, cell: &Cell<P>) -> Poll<()> {
-        self.credit
-            .poll_stalled(&self.target, &mut cell.task_context())
+    fn poll_stalled(&mut self, _: &Cell<P>) -> Poll<()> {
+        self.pacing.poll_stalled()
     }
 
     fn on_stop<'a>(&'a mut self, _: &'a mut Context<P>) -> impl HookFuture + 'a {
-        self.target.stop();
+        self.pacing.drain();
+        if self.cell.is_told_to_end() {
+            self.inlet.shut_down(self.cell.stop_limit());
+        }
+        self.inlet.stop();
         // The end of the target ends the incarnation.
         pending()
     }
@@ -138,66 +250,97 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
     fn dispatch<'a>(
         &'a mut self,
         mut envelope: P::Envelope,
-        ctx: &'a mut Context<P>,
+        _: &'a mut Context<P>,
         _: Counters<'a>,
     ) -> impl HookFuture + 'a {
-        let message = P::kind(&envelope).name();
-        let takes_place = !is_high::<P>(&envelope);
+        let kind = P::kind(&envelope);
         let caller = Caller::Relays(P::deadline(&mut envelope).and_then(|at| *at));
-        let state = (
-            Delivery::new(&self.target, envelope),
-            Unanswered::Stopped(None),
-        );
-        let (relay, target) = (ctx.cell(), self.target.cell());
-        // Also runs if the incarnation ends while the message waits for room.
-        let mut state = scopeguard::guard(state, move |(mut delivery, why)| {
-            let is_lost = delivery.is_pending() && !refuse::<P>(delivery.take(), &why);
-            if is_lost {
-                let kind = match &why {
-                    Unanswered::Route(problem) => problem.failure_kind(),
-                    _ => FailureKind::of_exit(target.end_reason().as_ref()),
-                };
-                let reason = why.to_string();
-                if !target.command_remote(Command::Lost(message, kind, &reason)) {
-                    relay.record_lost(message, 1, kind, Some(&reason));
-                }
-            }
-        });
-        let (handle, credit) = (&self.target, &mut self.credit);
-        async move {
-            let (delivery, why) = &mut *state;
-            let sent = poll_fn(|cx| match ready!(delivery.queue(cx)) {
-                Ok(()) => Poll::Ready(Ok(None)),
-                Err(refused) => {
-                    let (target, slot) = delivery.parts();
-                    target.send_remote(refused, slot, caller, Some(cx.waker()))
-                }
-            });
-            let mut is_ending = false;
-            if let Err(refused) = sent.await {
-                *why = Unanswered::refused(refused, target);
-                is_ending = matches!(
-                    why,
+        #[cfg(feature = "tracing")]
+        let scope = self.cell.scope_with(take_trace::<P>(&mut envelope));
+        self.batches.taken += 1;
+        let parcel = if P::caller_waits(&envelope) == Some(false) {
+            self.cell.skip(envelope);
+            None
+        } else {
+            self.cell.measure(|meter| meter.collected(kind.index()));
+            Some(Parcel {
+                delivery: Delivery::new(self.pacing.target(), envelope),
+                relay: &self.cell,
+                why: Unanswered::Stopped(None),
+            })
+        };
+        let pacing = &mut self.pacing;
+        scoped!(scope, async move {
+            if let Some(mut parcel) = parcel {
+                if parcel.send(caller).await {
+                    pacing.passed_on(kind.index());
+                } else if matches!(
+                    parcel.why,
                     Unanswered::Stopped(_) | Unanswered::Route(RouteError::Unreachable(_))
-                );
-            }
-            drop(state);
-            if is_ending {
-                // The relay keeps the rest of the mail, which the target would refuse.
-                *credit = Credit::refused(handle);
-            } else if takes_place {
-                credit.spend(handle);
+                ) {
+                    // The relay keeps the other messages, which the target would refuse.
+                    pacing.refused();
+                }
             }
             Ok(())
-        }
+        })
     }
 }
 
 impl<P: Protocol> Drop for Relay<P> {
     fn drop(&mut self) {
-        if self.target.is_alive() {
-            self.killed.add(self.id, &Actor::of(&self.target));
-            self.target.kill();
+        if const { used_options(P::VARIANTS).batch } {
+            self.batches.put_back(&self.cell);
+        }
+        let target = self.pacing.target();
+        if target.is_alive() {
+            self.killed.add(self.cell.id, &Actor::of(target));
+            target.kill();
+        }
+    }
+}
+
+/// A message on its way to the target. If it is dropped before it has left, it is refused with `why`.
+struct Parcel<'a, P: Protocol> {
+    delivery: Delivery<P>,
+    relay: &'a Core,
+    why: Unanswered,
+}
+
+impl<P: Protocol> Parcel<'_, P> {
+    /// Returns true if the message has left.
+    async fn send(&mut self, caller: Caller) -> bool {
+        let sent = poll_fn(|cx| match ready!(self.delivery.queue(cx)) {
+            Ok(()) => Poll::Ready(Ok(None)),
+            Err(refused) => {
+                let (target, slot) = self.delivery.parts();
+                target.send_remote(refused, slot, caller, Some(cx.waker()))
+            }
+        });
+        let Err(refused) = sent.await else {
+            return true;
+        };
+        self.why = Unanswered::refused(refused, self.delivery.handle().cell());
+        false
+    }
+}
+
+impl<P: Protocol> Drop for Parcel<'_, P> {
+    fn drop(&mut self) {
+        let Some(message) = self.delivery.message() else {
+            return;
+        };
+        if refuse::<P>(self.delivery.take(), &self.why) {
+            return self.relay.count_end(Some(message), ends::End::Returned);
+        }
+        let target = self.delivery.handle().cell();
+        let kind = match &self.why {
+            Unanswered::Route(problem) => problem.failure_kind(),
+            _ => FailureKind::of_exit(target.end_reason().as_ref()),
+        };
+        let reason = self.why.to_string();
+        if !target.command_remote(Command::Lost(message, kind, &reason)) {
+            self.relay.record_lost(message, 1, kind, Some(&reason));
         }
     }
 }

@@ -87,6 +87,11 @@ pub fn trace_request<P: Protocol>(to: &WeakActor, envelope: &Envelope<P>) {
     }
 }
 
+/// Returns true for the protocol behind leases and singletons.
+pub(in crate::extend) fn is_internal<P>() -> bool {
+    std::any::type_name::<P>().starts_with("zctor_raft::")
+}
+
 #[cold]
 pub(in crate::extend) fn trace_replicated<P: Protocol>(
     actor: &Core,
@@ -98,8 +103,7 @@ pub(in crate::extend) fn trace_replicated<P: Protocol>(
             actor: actor.label(),
             message: P::kind(envelope).name(),
             content: content::<P>(envelope),
-            // The protocol behind leases and singletons.
-            is_internal: std::any::type_name::<P>().starts_with("zctor_raft::"),
+            is_internal: is_internal::<P>(),
         };
         actor.hooks().on_replicated(message, at);
     }

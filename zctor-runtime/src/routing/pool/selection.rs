@@ -2,6 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -94,11 +95,13 @@ fn is_open<P: Protocol>(worker: &Handle<P>) -> bool {
     !worker.cell().mailbox.is_closed()
 }
 
-/// Returns true if a worker can serve a message now: it takes messages, does not wait for its restart, and has
-/// no breaker that would refuse a call. A worker that is starting can serve in a moment.
+/// Returns true if a worker can serve a message now: it takes messages, does not wait for its restart or its move,
+/// and has no breaker that would refuse a call. A worker that is starting can serve in a moment.
 fn can_serve<P: Protocol>(worker: &Handle<P>) -> bool {
     let admits = || !const { used_options(P::VARIANTS).breaker } || worker.cell().breakers_admit();
-    is_open(worker) && !worker.cell().is_paused() && admits()
+    let link = worker.cell().parent_link();
+    let is_moving = link.is_some_and(|link| link.is_draining.load(Relaxed));
+    is_open(worker) && !worker.cell().is_paused() && !is_moving && admits()
 }
 
 /// Returns the worker whose turn it is. The turns of workers that cannot serve are shared by the others.

@@ -1,0 +1,182 @@
+//! [`Placement`]: the nodes on which the workers of one pool run.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use zctor::extend::guard::lock;
+
+pub(crate) struct Placement {
+    pub(super) kind: String,
+    table: Mutex<Table>,
+}
+
+#[derive(Default)]
+struct Table {
+    /// The workers that run or are starting, by the IDs of their relays.
+    workers: BTreeMap<u64, Location>,
+    /// The number of those workers on each node that has any.
+    counts: BTreeMap<String, usize>,
+    starts: u64,
+    /// The time that the slowest successful start has taken.
+    longest_start: Option<Duration>,
+    /// The last time at which a worker has given up its wait for a node.
+    gave_up: Option<Instant>,
+    /// The last node on which a worker did not start, and the reason.
+    failure: Option<(String, String)>,
+    /// The nodes to which a move has failed, by name.
+    refusals: BTreeMap<String, Refusal>,
+}
+
+#[derive(Clone)]
+pub(super) struct Location {
+    pub(super) node: String,
+    /// A number that differs for each start.
+    pub(super) start: u64,
+    pub(super) has_started: bool,
+}
+
+/// A failed move to a node.
+#[derive(Clone)]
+pub(super) struct Refusal {
+    /// The start of the node's process, if it is another node.
+    pub(super) instance: Option<u64>,
+    pub(super) until: Instant,
+    pub(super) reason: String,
+}
+
+/// Counts a worker for its node, until this is dropped.
+pub(crate) struct Seat {
+    placement: Arc<Placement>,
+    worker: u64,
+    start: u64,
+    pub(super) node: String,
+}
+
+impl Table {
+    fn count(&self, node: &str) -> usize {
+        self.counts.get(node).copied().unwrap_or(0)
+    }
+}
+
+impl Placement {
+    pub(crate) fn new(kind: &str) -> Arc<Placement> {
+        let (kind, table) = (kind.to_owned(), Mutex::default());
+        Arc::new(Placement { kind, table })
+    }
+
+    /// Takes the node with the fewest workers out of `nodes`. Of several, the workers take turns by their `index`.
+    pub(super) fn choose(
+        self: &Arc<Self>,
+        worker: u64,
+        index: usize,
+        nodes: &mut Vec<String>,
+    ) -> Option<Seat> {
+        let mut table = lock(&self.table);
+        let in_turn = (0..nodes.len()).map(|offset| (index + offset) % nodes.len());
+        let node = nodes.remove(in_turn.min_by_key(|at| table.count(&nodes[*at]))?);
+        *table.counts.entry(node.clone()).or_default() += 1;
+        table.starts += 1;
+        let start = table.starts;
+        table.workers.insert(
+            worker,
+            Location {
+                node: node.clone(),
+                start,
+                has_started: false,
+            },
+        );
+        Some(Seat {
+            placement: Arc::clone(self),
+            worker,
+            start,
+            node,
+        })
+    }
+
+    pub(super) fn location(&self, worker: u64) -> Option<Location> {
+        lock(&self.table).workers.get(&worker).cloned()
+    }
+
+    /// Returns a running worker whose move would make the numbers on `nodes` more even.
+    pub(super) fn surplus(&self, nodes: &[String]) -> Option<(u64, Location)> {
+        let table = lock(&self.table);
+        let fullest = nodes.iter().max_by_key(|node| table.count(node))?;
+        let least = nodes.iter().map(|node| table.count(node)).min()?;
+        let mut workers = table
+            .workers
+            .iter()
+            .rev()
+            .filter(|_| table.count(fullest) > least + 1);
+        let (worker, location) = workers.find(|(_, it)| it.has_started && it.node == *fullest)?;
+        Some((*worker, location.clone()))
+    }
+
+    pub(super) fn add_refusal(&self, node: &str, refusal: Refusal) {
+        lock(&self.table).refusals.insert(node.to_owned(), refusal);
+    }
+
+    /// Returns the refusals for which `holds` is true, and forgets the others.
+    pub(super) fn refusals(
+        &self,
+        holds: impl Fn(&str, &Refusal) -> bool,
+    ) -> BTreeMap<String, Refusal> {
+        let mut table = lock(&self.table);
+        table.refusals.retain(|node, refusal| holds(node, refusal));
+        table.refusals.clone()
+    }
+
+    pub(super) fn longest_start(&self) -> Option<Duration> {
+        lock(&self.table).longest_start
+    }
+
+    /// Returns true for one worker in each `period`, so that an outage costs the pool one restart in that time.
+    pub(super) fn may_give_up(&self, now: Instant, period: Duration) -> bool {
+        let gave_up = &mut lock(&self.table).gave_up;
+        let is_due = gave_up.is_none_or(|last| now >= last + period);
+        if is_due {
+            *gave_up = Some(now);
+        }
+        is_due
+    }
+
+    pub(super) fn set_failure(&self, node: &str, reason: String) {
+        lock(&self.table).failure = Some((node.to_owned(), reason));
+    }
+
+    pub(super) fn take_failure(&self) -> Option<(String, String)> {
+        lock(&self.table).failure.take()
+    }
+}
+
+impl Seat {
+    pub(super) fn set_started(&self, took: Duration) {
+        let (mut table, node, start) = (lock(&self.placement.table), self.node.clone(), self.start);
+        table.workers.insert(
+            self.worker,
+            Location {
+                node,
+                start,
+                has_started: true,
+            },
+        );
+        table.longest_start = table.longest_start.max(Some(took));
+    }
+}
+
+impl Drop for Seat {
+    fn drop(&mut self) {
+        let mut table = lock(&self.placement.table);
+        if table
+            .workers
+            .get(&self.worker)
+            .is_some_and(|it| it.start == self.start)
+        {
+            table.workers.remove(&self.worker);
+        }
+        match table.counts.get_mut(&self.node) {
+            Some(count @ 2..) => *count -= 1,
+            _ => _ = table.counts.remove(&self.node),
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! [`BatchOrders`]: passes the calls `flush_…` and `configure_…` from a relay to its target.
+
+use crate::cell::Cell;
+use crate::extend::remote::inlet::Inlet;
+use crate::mailbox::batch_settings::BatchPlan;
+use crate::protocol::Protocol;
+use crate::protocol::variant::Variant;
+
+#[derive(Default)]
+pub(super) struct BatchOrders {
+    /// The settings that the target has, by variant.
+    plans: Vec<Option<BatchPlan>>,
+    /// The variants to flush, each with the value of `taken` at which all earlier messages have left.
+    flushes: Vec<(usize, u64)>,
+    /// The messages that the relay has taken from its mailbox.
+    pub(super) taken: u64,
+}
+
+impl BatchOrders {
+    pub(super) fn update<P: Protocol>(&mut self, relay: &Cell<P>, target: &Inlet<P>) {
+        if self.plans.is_empty() {
+            self.plans.extend(P::VARIANTS.iter().map(Variant::batch));
+        }
+        let batches = relay.batches();
+        for (index, known) in self.plans.iter_mut().enumerate() {
+            if let Some(plan) =
+                known.and_then(|known| batches.plan(index).filter(|it| *it != known))
+            {
+                *known = Some(plan);
+                target.batch(P::VARIANTS[index].name(), Some((plan.max(), plan.within())));
+            }
+        }
+        for index in batches.take_flushes() {
+            self.flushes
+                .push((index, self.taken + relay.queued() as u64));
+        }
+        self.flushes.retain(|&(index, behind)| {
+            // Some of the earlier messages may have been dropped.
+            let is_due = self.taken >= behind || relay.queued() == 0;
+            if is_due {
+                target.batch(P::VARIANTS[index].name(), None);
+            }
+            !is_due
+        });
+    }
+
+    /// Leaves the flushes that are not due to the relay's next incarnation.
+    pub(super) fn put_back<P: Protocol>(&mut self, relay: &Cell<P>) {
+        for (index, _) in self.flushes.drain(..) {
+            relay.batches().ask_flush(index);
+        }
+    }
+}
