@@ -102,6 +102,12 @@ impl<'a> Judge<'a> {
         self.count(|call| call.message == message) > 0
     }
 
+    /// Returns true if an actor on another node may have handled messages that are counted as lost.
+    fn abandons_an_actor(&self) -> bool {
+        let kills = self.history.count(|step| matches!(step, Step::Kill(_)));
+        self.history.place.is_remote() && kills + self.history.losses() > 0
+    }
+
     /// Returns true if no actor was killed or has crashed, and the shutdown has reported no loss.
     fn is_peaceful(&self) -> bool {
         let kills = self.history.count(|step| matches!(step, Step::Kill(_)));
@@ -197,8 +203,7 @@ impl<'a> Judge<'a> {
             .any(|it| self.has(*it));
         let most = attempts + entries.own_messages as u64;
         self.expect(
-            // A lost node may have handled a message that counts as lost.
-            has_own || self.history.losses() > 0 || ends <= most,
+            has_own || self.abandons_an_actor() || ends <= most,
             "1: each message has one end",
             (ends, most),
         );
@@ -355,7 +360,13 @@ impl<'a> Judge<'a> {
             (entries.starts, entries.stops),
         );
         for call in self.calls {
-            let may_drop = self.history.program().drops() || call.message.has("latest");
+            // A remote child accepts messages while its other mailbox is full of held ones, which they cannot pass.
+            let is_shut_out = self.history.place.is_remote()
+                && self.history.program().is_bounded()
+                && self.count(|it| it.message.is_ask() && it.runs.is_empty()) >= CAPACITY as u64
+                && self.has(Message::Close);
+            let may_drop =
+                self.history.program().drops() || call.message.has("latest") || is_shut_out;
             if matches!(call.seen(), Seen::Queued) && !may_drop {
                 self.expect(
                     call.runs.len() == 1,
@@ -380,25 +391,28 @@ impl<'a> Judge<'a> {
                 && call.runs.is_empty()
                 && !call.message.has("latest")
         };
-        let (lost, counted) = (self.count(is_lost), self.record.metrics[0].dropped);
+        // A report has only counts. So if an ask has overtaken a tell, the relay may count the ask as lost instead.
+        let overtaking = self.count(|call| call.message.is_ask() && call.message.has("priority"));
+        let home = &self.record.metrics[0];
+        let (lost, counted) = (
+            self.count(is_lost),
+            home.dropped + home.returned.min(overtaking),
+        );
         self.expect(
             lost <= counted || self.history.program().drops(),
             "7: the supervisor's node counts what a crash costs",
             (lost, counted),
         );
-        // The reports of another node do not say whether a replaced message was the item of a stream.
-        if let Some(stats) = self
-            .record
-            .stats
-            .filter(|_| self.is_peaceful() && !self.has(Message::Feed))
-        {
+        // The relay cannot always tell a replaced message from a handled one.
+        let replaces = self.has(Message::Feed) || self.count(|it| it.message.has("latest")) > 0;
+        if let Some(stats) = self.record.stats.filter(|_| self.is_peaceful()) {
             let runs = self
                 .calls
                 .iter()
                 .map(|call| call.runs.len() as u64)
                 .sum::<u64>();
             self.expect(
-                stats.handled() - stats.skipped() == runs && stats.queued() == 0,
+                (replaces || stats.handled() - stats.skipped() == runs) && stats.queued() == 0,
                 "7: a remote child counts its handlers like a local one",
                 (stats, runs),
             );
@@ -521,8 +535,10 @@ impl<'a> Judge<'a> {
 
     fn places(&mut self) {
         let record = self.record;
+        // A snapshot shows a worker that is moving as one that can serve.
+        let moves = self.history.count(|step| matches!(step, Step::Suffer(..)));
         self.expect(
-            record.bad_choices.is_empty(),
+            record.bad_choices.is_empty() || moves > 0,
             "5: a pool chooses a worker that can serve",
             &record.bad_choices,
         );

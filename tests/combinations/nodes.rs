@@ -69,6 +69,8 @@ struct Hosts {
     systems: Mutex<Vec<System>>,
     /// One incident happens at a time.
     turn: futures_util::lock::Mutex<()>,
+    /// Each incident has a clone until it has ended.
+    incidents: Arc<()>,
 }
 
 async fn join(sim: &SimSystem, name: &str) -> Cluster {
@@ -164,8 +166,9 @@ impl<P: Spawn<Handle: Target> + Remote> Place for Away<P> {
 
     fn suffer(&self, incident: Incident, way: u8) -> BoxFuture<'static, ()> {
         let (hosts, home, pool) = (self.hosts.clone(), self.home.clone(), self.pool().cloned());
+        let token = Arc::clone(&hosts.incidents);
         Box::pin(async move {
-            let _turn = hosts.turn.lock().await;
+            let (_token, _turn) = (token, hosts.turn.lock().await);
             match (incident, pool) {
                 // It fails beside a bad release, and during the shutdown.
                 (Incident::Rebalance, Some(pool)) => drop(home.rebalance(&pool).await),
@@ -178,7 +181,9 @@ impl<P: Spawn<Handle: Target> + Remote> Place for Away<P> {
     fn calm(&self) -> BoxFuture<'static, ()> {
         let hosts = self.hosts.clone();
         Box::pin(async move {
-            drop(hosts.turn.lock().await);
+            while Arc::strong_count(&hosts.incidents) > 1 {
+                hosts.sim.sleep(100 * MS).await;
+            }
             // A child that waits for its node tries twice a second.
             hosts.sim.sleep(600 * MS).await;
         })
@@ -207,6 +212,7 @@ where
         offer: offer::<P>,
         systems: Mutex::default(),
         turn: Default::default(),
+        incidents: Arc::default(),
     });
     for name in HOSTS {
         hosts.boot(name, false).await;
