@@ -125,6 +125,11 @@ fn running_tree_prints_its_current_children() {
                 .iter()
                 .all(|child| child.restarts() == 1)
         });
+        // A restart is counted before its child has started.
+        eventually("all have started", || {
+            let text = house.running_tree().to_string();
+            text.lines().all(|line| line.contains(" running,"))
+        });
         let tree = house.running_tree();
         let text = tree.to_string();
         let lines: Vec<_> = text.lines().collect();
