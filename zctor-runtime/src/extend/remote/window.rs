@@ -320,7 +320,7 @@ mod tests {
             ..Progress::default()
         };
         let ends = window.update(huge, |variant| variant == 1, now);
-        assert_eq!((ends.refused_asks + ends.handled, window.len()), (3, 0));
+        assert_eq!((ends.refused_asks, ends.handled, window.len()), (3, 0, 0));
         assert_eq!(
             window.update(Progress::default(), |_| true, now),
             Ends::default()
