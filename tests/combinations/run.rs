@@ -23,7 +23,7 @@ const DRAIN: Duration = Duration::from_secs(20);
 pub struct Record {
     pub entries: Entries,
     pub stats: Option<Stats>,
-    /// The metrics of each system that has any, those of the callers' system first.
+    /// The metrics of each system that has any. The callers' system comes first.
     pub metrics: Vec<ProtocolMetrics>,
     pub breakers: Vec<(Message, BreakerMetrics)>,
     /// The sums of the actor's counts in pauses, each with the number of calls that had been made.

@@ -19,7 +19,7 @@ use crate::types::MemberId;
 
 const CHUNK: u64 = 1 << 20;
 
-/// Checks that `storage` still is that of `member`, so that no empty one is created in its place. If a sync may have failed,
+/// Checks that `storage` still belongs to `member`, so that no empty one is created in its place. If a sync may have failed,
 /// it also replaces the journal and the log by copies.
 pub(crate) async fn renew(
     storage: &Storage,

@@ -1,4 +1,4 @@
-//! The queue of a remote child stays with its supervisor, and works like that of a local child.
+//! The queue of a remote child stays with its supervisor, and works like a local child's queue.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
