@@ -20,6 +20,8 @@
 pub(crate) mod ask_depth;
 pub(crate) mod background;
 pub(crate) mod block_on;
+#[cfg(feature = "extend")]
+pub(crate) mod blocking_work;
 pub(crate) mod budget;
 pub(crate) mod coarse_clock;
 pub(crate) mod deadline;

@@ -130,6 +130,8 @@ pub use crate::actor::shared_call::{SharedArguments, SharedHandler};
 #[doc(hidden)]
 pub use crate::cell::role::DirectCall;
 pub use crate::cell::route_calls::{Caller, Command};
+#[doc(hidden)]
+pub use crate::executor::blocking_work::BlockingWork;
 pub use crate::extend::applier::Applier;
 pub use crate::extend::context::{data, direct_call, effects, set_effects};
 pub use crate::extend::envelope::{Envelope, attachment, deliver, envelope, unsent, variant};

@@ -8,7 +8,10 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::task::Poll;
 use std::time::Duration;
 
+use zctor::extend::BlockingWork;
+
 use super::handoff::{Askers, Handoff};
+use super::leftovers::keep_slot;
 use super::state::Choice;
 use super::suspects::released;
 use super::worker::{Bid, JobQueue, PAUSE};
@@ -99,7 +102,8 @@ impl Claim {
         let mut watch = trial.map(|it| Box::pin(it.watch(&queue.engine, &choice.record, refresh)));
         let mut handler = pin!(handler);
         let (stopped, has_begun) = (&mut self.stopped, &mut self.has_begun);
-        poll_fn(|cx| {
+        let mut blocking = BlockingWork::default();
+        let result = poll_fn(|cx| {
             if Pin::new(&mut *stopped).poll(cx).is_ready() {
                 return Poll::Ready(None);
             }
@@ -107,9 +111,13 @@ impl Claim {
                 let _ = watch.as_mut().poll(cx);
             }
             *has_begun = true;
-            handler.as_mut().poll(cx).map(Some)
+            blocking.track(|| handler.as_mut().poll(cx)).map(Some)
         })
-        .await
+        .await;
+        if let Some(work) = blocking.unfinished() {
+            keep_slot(queue, choice, work);
+        }
+        result
     }
 
     /// Returns the record with which any node may take the job from `due` on.

@@ -15,6 +15,7 @@ pub(crate) mod claim;
 mod cursor;
 pub(crate) mod handoff;
 pub(crate) mod hosts;
+mod leftovers;
 mod review;
 mod search;
 pub(crate) mod shared;

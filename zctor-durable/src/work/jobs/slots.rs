@@ -54,6 +54,11 @@ impl Slots {
         self.pending += 1;
     }
 
+    /// Uses a slot without a claim, even if none is free.
+    pub(super) fn occupy(&mut self) {
+        self.used += 1;
+    }
+
     pub(super) fn cancel(&mut self) {
         self.used -= 1;
         self.pending -= 1;

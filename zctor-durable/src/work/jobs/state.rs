@@ -60,6 +60,17 @@ pub(super) struct Taken {
 }
 
 impl Taken {
+    /// Returns the entry of the blocking work that an attempt has left behind.
+    pub(super) fn without_job(of: &Choice, stop: oneshot::Sender<()>) -> Taken {
+        Taken {
+            term: Arc::clone(&of.term),
+            stop: Some(stop),
+            is_stopped: false,
+            shard: shard_of(&of.record.lane.to.key),
+            pin: None,
+        }
+    }
+
     pub(super) fn stop(&mut self) {
         (self.stop, self.is_stopped) = (None, true);
     }
