@@ -104,6 +104,7 @@ pub use api::handled::DurableHandled;
 #[cfg(feature = "postgres")]
 pub use api::postgres;
 pub use api::workflow::ask::{DurableWorker, Job, StoredAsk, WorkflowContext};
+pub use api::workflow::enqueue::Enqueue;
 pub use api::workflow::outcome::{NoError, Outcome, OutcomeError};
 pub use api::workflow::worker::builder::{SpawnWorker, WorkerBuilder};
 pub use base::error::{ErrorKind, Pending, StoreError};

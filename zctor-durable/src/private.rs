@@ -16,8 +16,9 @@ pub use crate::actor::traits::Stored;
 pub use crate::api::if_durable::IfDurable;
 pub use crate::api::mistakes::{NamesQuery, WithoutQuery};
 pub use crate::api::workflow::ask::{
-    Askable, AwaitsStoredRequests, EncodeKey, Job, Receiver, StoredAsk, key_of_ask,
+    Askable, AwaitsStoredRequests, EncodeKey, Job, JobStore, Receiver, StoredAsk, key_of_ask,
 };
+pub use crate::api::workflow::enqueue::Enqueue;
 pub use crate::api::workflow::worker::{RunBy, RunningJob, answer, answer_or_fail, arguments};
 pub use crate::rows::declared::{AppendedBy, Appends, Declared, HasTable, ViewReply, Views};
 pub use crate::watch::stream::{AwaitsWatches, Watch, WatchedKey, WatchesCommands};

@@ -26,6 +26,7 @@ mod process;
 mod program;
 pub mod proxy;
 mod sockets;
+mod sqlx;
 mod wait;
 
 pub use fastrand;
@@ -38,6 +39,7 @@ pub use self::port::free_port;
 pub use self::postgres::{Replication, Server, url, url_as};
 pub use self::process::{output_of, run, succeeds};
 pub use self::program::program;
+pub use self::sqlx::sqlx_program;
 pub use self::wait::{patience, wait_for, wait_until};
 
 /// Returns 16 random hexadecimal digits.

@@ -4,6 +4,7 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::intake::{Admission, Admitted};
 use super::jobs::change::JobChange;
 use super::records::{
     Address, Dead, Failure, KEYS_OF_A_ROW, Message, MessageKey, Receipt, StateRow, Write,
@@ -34,6 +35,8 @@ pub(crate) struct Batch {
     pub(crate) revived: BTreeMap<MessageId, Message>,
     /// In the order of their phases.
     pub(crate) jobs: Vec<Arc<JobChange>>,
+    /// Their lanes have no new tells among the `messages`.
+    pub(crate) admissions: Vec<Arc<Admission>>,
     /// Applied after all rows. No two concern the same row.
     pub(crate) changes: Vec<Change>,
     /// In the order of their names, so that two nodes lock them in the same order.
@@ -71,6 +74,7 @@ impl Batch {
                 Write::Dead(id, dead) => _ = batch.dead.insert(id, dead),
                 Write::Revive(message) => _ = batch.revived.insert(message.id, message),
                 Write::Job(change) => batch.jobs.push(change),
+                Write::Admit(admission) => batch.admissions.push(admission),
                 Write::Change(change) => batch.changes.push(change),
                 Write::Table(table, write) => batch.table(table).add(write),
                 Write::Fill(address, view, rows) => batch.fills.push((address, view, rows)),
@@ -93,7 +97,8 @@ impl Batch {
     }
 
     pub(crate) fn rows(&self) -> usize {
-        let messages = self.messages.len() + self.dead.len() + self.revived.len();
+        let admitted = self.admitted().count() + self.admitted_letters().count();
+        let messages = self.messages.len() + self.dead.len() + self.revived.len() + admitted;
         let tables = self.tables.iter().map(TableBatch::rows).sum::<usize>();
         let receipts = self.receipts.len() + self.deleted_receipts.len();
         self.states.len() + tables + messages + self.failures.len() + receipts + self.jobs.len()
@@ -105,7 +110,7 @@ impl Batch {
         let messages = self.new_messages().map(|message| message.body.len());
         let replies = self.receipts.values().map(|receipt| receipt.reply.len());
         let errors = self.failures.values().flatten().map(|row| row.error.len());
-        let dead = self.dead.values().flatten();
+        let dead = self.dead.values().flatten().chain(self.admitted_letters());
         let dead = dead.map(|dead| dead.message.body.len() + dead.error.len());
         let values = states.chain(messages).chain(replies).chain(errors);
         let tables = self.tables.iter().map(TableBatch::bytes);
@@ -117,12 +122,21 @@ impl Batch {
         self.rows() == 0 && self.changes.is_empty() && self.marks.is_empty()
     }
 
-    /// Returns the tells and timers that it adds or changes.
+    /// Returns the tells and timers that it adds or changes, including those that the database may skip.
     pub(crate) fn new_messages(&self) -> impl Iterator<Item = &Message> {
         let messages = self.messages.values().flatten();
         messages
             .chain(self.revived.values())
             .chain(self.answers_of_jobs())
+            .chain(self.admitted().map(|it| &it.message))
+    }
+
+    pub(super) fn admitted(&self) -> impl Iterator<Item = &Admitted> {
+        self.admissions.iter().flat_map(|it| &it.messages)
+    }
+
+    pub(super) fn admitted_letters(&self) -> impl Iterator<Item = &Dead> {
+        self.admissions.iter().flat_map(|it| &it.dead)
     }
 
     fn answers_of_jobs(&self) -> impl Iterator<Item = &Message> {
@@ -159,7 +173,7 @@ impl Batch {
     /// Returns how many expired receipts the commit deletes at most, before it adds its own. It is
     /// more than it adds, so the table stops growing without a task that cleans it.
     pub(crate) fn receipts_to_purge(&self) -> usize {
-        match self.receipts.len() {
+        match self.receipts.len() + self.admitted().filter(|it| it.once.is_some()).count() {
             0 => 0,
             added => 2 * added + 16,
         }

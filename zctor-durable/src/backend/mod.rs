@@ -11,6 +11,7 @@ mod debris;
 pub(crate) mod delivery;
 pub(crate) mod diagnosis;
 mod erased;
+pub(crate) mod intake;
 pub(crate) mod jobs;
 pub(crate) mod location;
 pub(crate) mod lookup;
@@ -41,6 +42,7 @@ use self::batch::Batch;
 use self::chores::Chores;
 use self::delivery::{LanePage, LaneRead, Scan, ScanPage};
 use self::diagnosis::Diagnosis;
+use self::intake::IntakeTable;
 use self::jobs::Jobs;
 use self::lookup::Lookup;
 use self::records::{Address, Dead, Receipt, StateRow};
@@ -113,6 +115,10 @@ pub(crate) trait Backend: Lookup + Chores + Jobs {
     fn name(&self) -> String;
 
     fn diagnosis(&self) -> Option<&dyn Diagnosis> {
+        None
+    }
+
+    fn intake(&self) -> Option<&dyn IntakeTable> {
         None
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
+use super::intake::Admission;
 use super::jobs::change::JobChange;
 use super::roster::Change;
 use super::table::layout::Table;
@@ -226,6 +227,7 @@ pub(crate) enum Write {
     /// letter that two nodes retry at once is handled once.
     Revive(Message),
     Job(Arc<JobChange>),
+    Admit(Arc<Admission>),
     Change(Change),
     Table(Arc<Table>, TableWrite),
     /// A view's rows for a state that was read beside its actor: see `rows/filling.rs`.
@@ -246,6 +248,7 @@ impl Write {
             Write::Dead(_, Some(dead)) => dead.message.body.len() + dead.error.len(),
             Write::Failure(_, Some(failure)) => failure.error.len(),
             Write::Job(change) => change.bytes(),
+            Write::Admit(admission) => admission.bytes(),
             Write::Table(_, write) => write.bytes(),
             Write::Fill(.., view) => view.rows.iter().map(writes::bytes).sum(),
             _ => 0,

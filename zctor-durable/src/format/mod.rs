@@ -6,6 +6,7 @@
 pub(crate) mod body;
 pub(crate) mod bounds;
 pub(crate) mod continuation;
+pub(crate) mod entry;
 pub(crate) mod json;
 pub(crate) mod limits;
 pub(crate) mod messages;

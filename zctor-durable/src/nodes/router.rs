@@ -29,12 +29,13 @@ use zctor::extend::remote::Actor;
 use super::directory::Directory;
 use super::node::Node;
 use super::retries::OpenCall;
+use super::status::Comparison;
 use super::wire::{GatewayHandle, Request};
 use crate::backend::roster::Member;
 use crate::base::time::millis;
 use crate::engine::call::route::{Attempt, Call, CallId, CallRouter, Doubt, Inbox, Miss, Replier};
 use crate::engine::queue::Queue;
-use crate::engine::tenure::Tenure;
+use crate::engine::tenure::{Tenure, Term};
 
 pub(super) struct Router {
     node: Arc<Node>,
@@ -61,6 +62,15 @@ impl CallRouter for Router {
                 "{load} on this node, which is the limit; try again later"
             ))
         })
+    }
+
+    fn serving_term(&self) -> Result<Arc<Term>, String> {
+        let status = lock(&self.node.status);
+        if matches!(status.comparison, Comparison::Passed { .. }) {
+            return Ok(Arc::clone(&status.term));
+        }
+        let joining = || "this node is joining the store again".to_owned();
+        Err(status.refusal().unwrap_or_else(joining))
     }
 
     fn send(self: Arc<Self>, call: Call) {

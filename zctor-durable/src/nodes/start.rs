@@ -36,6 +36,7 @@ use crate::engine::tenure::{OwnedShards, Term};
 use crate::ops::admin::repair::OnOwner;
 use crate::ops::parts::Parts;
 use crate::watch::owner::publisher::Publisher;
+use crate::work::intake::drain;
 
 /// A node's ways to the owners of keys: for watches, for calls and for repairs.
 pub(crate) struct StartedNode {
@@ -134,6 +135,9 @@ pub(crate) async fn join(
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
     engine.system.spawn(jobs::call_for_help(Arc::clone(&node)));
+    engine
+        .system
+        .spawn(drain::run(Arc::clone(&parts.intake), router.clone()));
     engine.system.spawn(notices::send(Arc::clone(&node)));
     Ok(StartedNode {
         parts,

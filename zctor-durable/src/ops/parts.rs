@@ -20,6 +20,7 @@ use crate::watch::owner::changes::ChangedKeys;
 use crate::work::backlog::receivers::Backlogs;
 use crate::work::backlog::surveyor::Surveyor;
 use crate::work::delivery::shared::Delivery;
+use crate::work::intake::shared::Intake;
 use crate::work::jobs::shared::Queues;
 use crate::work::poison::errands::AllErrands;
 
@@ -27,6 +28,7 @@ pub(crate) struct Parts {
     pub(crate) engine: Arc<Engine>,
     pub(crate) delivery: Arc<Delivery>,
     pub(crate) queues: Arc<Queues>,
+    pub(crate) intake: Arc<Intake>,
     pub(crate) surveyor: Arc<Surveyor>,
     pub(crate) backlogs: Arc<Backlogs>,
     pub(crate) tables: Arc<OpenTables>,
@@ -47,6 +49,7 @@ impl Parts {
         Arc::new(Parts {
             delivery: Delivery::new(&engine),
             queues: Arc::default(),
+            intake: Intake::new(&engine),
             backlogs: Backlogs::new(&engine, &surveyor),
             tables: OpenTables::new(&engine),
             changes: ChangedKeys::new(&engine),

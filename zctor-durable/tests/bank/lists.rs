@@ -115,20 +115,10 @@ fn orders_on_sqlite_are_listed() {
 #[test]
 #[ignore = "needs PostgreSQL, and compiles sqlx"]
 fn orders_on_postgres_are_listed_and_joined_by_sqlx() {
-    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sqlx-report");
-    // The tests beside this one get the processor first.
-    run(Command::new("nice")
-        .args([env!("CARGO"), "build", "--locked", "--target-dir"])
-        .arg(&target)
-        .current_dir(concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/tests/bank/sqlx-report"
-        )));
+    let program = zctor_rig::sqlx_program(env!("CARGO_TARGET_TMPDIR"), "sqlx-report");
     let server = Server::start();
     let _node = place_and_list(&server.url());
-    let report = run(Command::new(target.join("debug/sqlx-report"))
-        .env_clear()
-        .arg(server.url()));
+    let report = run(Command::new(program).env_clear().arg(server.url()));
     let expected = [
         "Ann 1 1 false Holding",
         "Ann 1 1 false Paying",

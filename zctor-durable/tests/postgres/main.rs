@@ -7,10 +7,12 @@
 #![cfg(unix)]
 
 mod abandoned;
+mod blocking;
 mod callers;
 mod chores;
 mod copy;
 mod delivery;
+mod intake;
 mod large_keys;
 #[path = "../durable/meter.rs"]
 mod meter;
@@ -23,6 +25,7 @@ mod notebook;
 mod outages;
 mod passwords;
 mod pipeline;
+mod printer;
 mod program;
 mod refusals;
 mod repairs;

@@ -13,6 +13,7 @@ mod documented;
 mod double;
 mod durable;
 mod durations;
+mod enqueues;
 mod envelope;
 mod flow;
 mod handle;

@@ -6,6 +6,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
 
 use super::asks::{Request, asks};
+use super::enqueues::enqueues;
 use super::hidden_fields;
 use super::locals::{bindings, library, local, phantom_arm};
 use super::vouch::and;
@@ -56,6 +57,7 @@ pub(super) fn worker(actor: &Actor, remote: &Remote, clause: &TokenStream) -> Op
     let (name, arguments) = (&names.envelope, generics.arguments());
     let (state, envelope, context) = (local("state"), local("envelope"), local("ctx"));
     let (jobs, items) = asks(actor, clause, Request::Job);
+    let (enqueues, enqueue_items) = enqueues(actor, clause);
     let arms = tokens::each(&actor.variants, |variant| arm(actor, variant));
     let phantom = phantom_arm(actor, &quote!(#name));
     // With this bound on the others, only `impl Stored` reports a type without serde.
@@ -66,9 +68,11 @@ pub(super) fn worker(actor: &Actor, remote: &Remote, clause: &TokenStream) -> Op
     let stored = and(clause.clone(), stored);
     Some(quote! {
         #jobs
+        #enqueues
         impl #parameters #durable::DurableWorker for #protocol #stored {
             const KIND: &'static #zp::str = #kind;
             #items
+            #enqueue_items
         }
         impl #parameters __zctor_cluster::Stored for #protocol #clause {}
         impl<#(#bounded,)* __ZctorState: #interface #arguments>

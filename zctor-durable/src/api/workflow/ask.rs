@@ -16,6 +16,7 @@ use crate::actor::cancel;
 use crate::actor::context::{send, staged};
 use crate::actor::outgoing::{Encoded, Outgoing, Purpose};
 use crate::actor::traits::{DurableActor, Stored};
+use crate::store::Store;
 use crate::watch::stream::WatchedKey;
 
 /// The methods by which the handler of a durable actor takes a step of a workflow.
@@ -147,7 +148,17 @@ pub trait DurableWorker: Stored {
 
     #[doc(hidden)]
     fn methods<P: Protocol>(to: Receiver<'_, P>) -> Self::Methods<'_, P>;
+
+    #[doc(hidden)]
+    type ZctorEnqueues;
+
+    #[doc(hidden)]
+    fn zctor_enqueues(to: JobStore) -> Self::ZctorEnqueues;
 }
+
+/// The store of a job that has no message yet.
+#[derive(Debug)]
+pub struct JobStore(pub(super) Store);
 
 /// The type of [`key_of_ask`].
 pub type EncodeKey<Q> = fn(&<Q as KeyedActor>::Key) -> Result<Arc<str>, String>;

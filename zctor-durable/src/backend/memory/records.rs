@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::nodes::Nodes;
 use super::tables::UserTables;
 use crate::backend::batch::Batch;
+use crate::backend::intake::Admitted;
 use crate::backend::jobs::CLAIMED;
 use crate::backend::jobs::apply::{Verdicts, change_jobs, refusal};
 use crate::backend::records::{
@@ -92,17 +93,9 @@ impl Records {
             put(&mut self.states, address, state.as_ref());
         }
         for (slot, message) in &batch.messages {
-            if !slot.0.is_timer {
-                self.put_tell(slot, message.as_ref());
-                continue;
-            }
-            let Lane { to, name, .. } = &slot.0;
-            let entry = |due| (to.kind.clone(), due, to.key.clone(), name.clone());
-            if let Some(old) = put(&mut self.timers, &slot.0, message.as_ref()) {
-                self.due.remove(&entry(old.due));
-            }
-            self.due.extend(message.as_ref().map(|new| entry(new.due)));
+            self.put_message(slot, message.as_ref());
         }
+        batch.admitted().for_each(|it| self.admit(it, batch.now));
         for (id, failure) in &batch.failures {
             self.put_failure(*id, failure.as_ref());
         }
@@ -139,6 +132,29 @@ impl Records {
                 .change_marks(&self.nodes, step.node, view, change);
         }
         Ok((Commit::Applied, verdicts))
+    }
+
+    fn admit(&mut self, Admitted { message, once }: &Admitted, now: WallTime) {
+        if let Some(once) = once {
+            let key = (once.of.clone(), Arc::clone(&once.id));
+            if self.receipts.get(&key).is_some_and(|it| it.expires > now) {
+                return;
+            }
+            self.put_receipt(&key, &once.receipt(message));
+        }
+        self.put_message(&message.message_key(), Some(message));
+    }
+
+    fn put_message(&mut self, slot: &MessageKey, message: Option<&Message>) {
+        let Lane { to, is_timer, name } = &slot.0;
+        if !is_timer {
+            return self.put_tell(slot, message);
+        }
+        let entry = |due| (to.kind.clone(), due, to.key.clone(), name.clone());
+        if let Some(old) = put(&mut self.timers, &slot.0, message) {
+            self.due.remove(&entry(old.due));
+        }
+        self.due.extend(message.map(|new| entry(new.due)));
     }
 
     pub(super) fn put_tell(&mut self, slot: &MessageKey, tell: Option<&Message>) {

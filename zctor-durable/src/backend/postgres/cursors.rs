@@ -57,7 +57,7 @@ impl Purges {
         self.owed += batch.receipts_to_purge();
         let is_due = self.owed >= PURGE_ROWS || age(self.from) >= PURGE_PAUSE;
         // A lock on the receipts must not delay a commit that has none, such as a heartbeat.
-        let limit = if is_due && !batch.receipts.is_empty() {
+        let limit = if is_due && batch.receipts_to_purge() > 0 {
             std::mem::take(&mut self.owed)
         } else {
             0

@@ -17,6 +17,7 @@ mod errors;
 mod flaws;
 mod hosts;
 mod indexes;
+mod intake;
 mod integers;
 mod io_thread;
 mod jobs;
@@ -73,6 +74,7 @@ use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::diagnosis::Diagnosis;
 use super::erased::Erased;
+use super::intake::IntakeTable;
 use super::migration::Migration;
 use super::node_keys::NodeKey;
 use super::records::{Address, Dead};
@@ -111,6 +113,8 @@ struct Shared {
     cursors: Mutex<Cursors>,
     /// `prepare_jobs` has succeeded.
     has_jobs: AtomicBool,
+    /// The migration `0009_intake` was found.
+    has_intake: AtomicBool,
     /// Stored with each fence row.
     own_key: OnceLock<NodeKey>,
 }
@@ -161,6 +165,7 @@ impl Postgres {
             lineage: Lineage::default(),
             cursors: Mutex::default(),
             has_jobs: AtomicBool::new(false),
+            has_intake: AtomicBool::new(false),
             own_key: OnceLock::new(),
         });
         let thread = IoThread::start().await?;
@@ -477,6 +482,10 @@ impl Backend for Postgres {
     }
 
     fn diagnosis(&self) -> Option<&dyn Diagnosis> {
+        Some(self)
+    }
+
+    fn intake(&self) -> Option<&dyn IntakeTable> {
         Some(self)
     }
 

@@ -197,6 +197,7 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
         .replace("{is_table_of_rows}", IS_TABLE_OF_ROWS)
         .replace("{tables}", &format!("ARRAY[{}]", tables.join(", ")))
         .replace("{has_row_security}", &secured.join("\n        OR "))
+        .replace("{intake}", &name("intake"))
         .replace("{node_keys}", &name("node_keys"))
         .replace("{node_versions}", &name("node_versions"))
         .replace("{shard_versions}", &name("shard_versions"))

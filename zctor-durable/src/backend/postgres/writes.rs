@@ -13,6 +13,7 @@ use zctor::extend::guard::lock;
 use super::connection::Connection;
 use super::cursors::{Cursors, Purge};
 use super::errors::{Fault, LOCK_REMEDY};
+use super::intake;
 use super::jobs::changes::JobCalls;
 use super::statement::{Scope, Statement, bigint, escape};
 use super::tables::statements::{add_to_commit, check_deletions, run_commit};
@@ -122,6 +123,7 @@ fn is_plain(batch: &Batch) -> bool {
         && batch.dead.is_empty()
         && batch.deleted_receipts.is_empty()
         && batch.revived.is_empty()
+        && batch.admissions.is_empty()
         && batch.changes.iter().all(|change| *change == Change::Beat)
         && batch.states.values().all(Option::is_some)
         && deleted_tells.eq(&batch.handled)
@@ -175,6 +177,7 @@ fn full_call<'a>(
             .column(&tells, |(_, id)| *id)
             .check_with(scope, "zctor_check_tells_1");
     }
+    intake::precede(&mut call, scope, step, batch);
     fence(&mut call, step);
     states(&mut call, batch);
     let (_, deleted) = split(&batch.states);

@@ -2,10 +2,13 @@
 
 use rusqlite::{Connection, OptionalExtension, Result, params};
 
+use super::reads::read;
 use crate::backend::batch::Batch;
+use crate::backend::intake::Admitted;
 use crate::backend::records::{Address, Dead, Failure, Lane, Message, MessageKey, Receipt};
-use crate::backend::{Commit, Fence, FenceMove, Head, Heads};
+use crate::backend::{Commit, Fence, FenceMove, Found, Head, Heads, Read};
 use crate::base::ids::{MessageId, NodeId};
+use crate::base::time::WallTime;
 use crate::format::json::shard_of;
 
 /// Writes the records of a batch in the open transaction, unless the fence is not where `step` begins.
@@ -30,7 +33,10 @@ pub(super) fn apply(connection: &Connection, step: FenceMove, batch: &Batch) -> 
         let rows = batch.messages.iter();
         messages(connection, rows.map(|(slot, row)| (slot, row.as_ref())))?;
     }
-    if !batch.receipts.is_empty() {
+    for admitted in batch.admitted() {
+        admit(connection, admitted, batch.now)?;
+    }
+    if batch.receipts_to_purge() > 0 {
         purge_receipts(connection, batch)?;
         let rows = batch.receipts.iter();
         receipts(connection, rows.map(|((of, id), row)| (of, &**id, row)))?;
@@ -143,6 +149,21 @@ pub(super) fn messages<'a>(
         ])?;
     }
     Ok(())
+}
+
+fn admit(
+    connection: &Connection,
+    Admitted { message, once }: &Admitted,
+    now: WallTime,
+) -> Result<()> {
+    if let Some(once) = once {
+        let known = read(connection, &Read::Receipt(once.of.clone(), once.id.clone()))?;
+        if matches!(known, Found::Receipt(Some(it)) if it.expires > now) {
+            return Ok(());
+        }
+        receipts(connection, [(&once.of, &*once.id, &once.receipt(message))])?;
+    }
+    messages(connection, [(&message.message_key(), Some(message))])
 }
 
 fn purge_receipts(connection: &Connection, batch: &Batch) -> Result<()> {

@@ -11,6 +11,7 @@ use zctor_codec::Remote;
 use crate::backend::pages::Pages;
 use crate::changes::sample::record::Checker;
 use crate::engine::call::route::{Call, CallRouter, Inbox};
+use crate::engine::tenure::Term;
 use crate::format::messages;
 use crate::rows::tables::Tables;
 
@@ -71,6 +72,9 @@ impl Program {
 /// The router of the scratch store. It refuses each call, because a handler may have side effects.
 pub(crate) struct NoCalls;
 
+const NO_HANDLER: &str =
+    "`Store::check` runs no handler; move this call out of the function that starts the enums";
+
 impl CallRouter for NoCalls {
     fn host(&self, _: Arc<str>, _: u32, _: Arc<dyn Inbox>) {}
 
@@ -79,9 +83,12 @@ impl CallRouter for NoCalls {
     }
 
     fn admit(&self, _: usize) -> Result<(), RouteError> {
-        let reason = "`Store::check` runs no handler; move this call out of the function that starts the enums";
-        Err(RouteError::Rejected(reason.to_owned()))
+        Err(RouteError::Rejected(NO_HANDLER.to_owned()))
     }
 
     fn send(self: Arc<Self>, _: Call) {}
+
+    fn serving_term(&self) -> Result<Arc<Term>, String> {
+        Err(NO_HANDLER.to_owned())
+    }
 }

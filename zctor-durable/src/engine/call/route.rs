@@ -17,7 +17,7 @@ use zctor_codec::WaitingCaller;
 use super::traffic::Metered;
 use crate::backend::records::Address;
 use crate::base::error::{ErrorKind, StoreError};
-use crate::engine::tenure::Tenure;
+use crate::engine::tenure::{Tenure, Term};
 
 /// The actors of one kind, as the router sees them.
 pub(crate) trait Inbox: Send + Sync {
@@ -40,6 +40,12 @@ pub(crate) trait CallRouter: Send + Sync {
     fn admit(&self, bytes: usize) -> Result<(), RouteError>;
 
     fn send(self: Arc<Self>, call: Call);
+
+    /// Returns the term for a write that belongs to no shard.
+    ///
+    /// # Errors
+    /// The reason why this node's database may be another copy of the store, where the write would be lost.
+    fn serving_term(&self) -> Result<Arc<Term>, String>;
 }
 
 /// The way from the handles of a process to the actors.

@@ -18,7 +18,7 @@ use zctor::extend::guard::{catch, plain};
 use super::shape::{self, KeySurvey};
 use super::state::decode_state;
 
-const MAX_KEY_BYTES: usize = 512;
+pub(crate) const MAX_KEY_BYTES: usize = 512;
 /// A `HashSet` of two comes back in its order about every second time. After so many rounds, a key
 /// with a random order is always refused, and not spread over several rows.
 const SET_ROUNDS: usize = 100;

@@ -50,7 +50,7 @@ mod written;
 
 pub(crate) use defaults::Defaults;
 pub(crate) use kept::Kept;
-pub(crate) use key::{decode_key, encode_key, fnv, shard_of, spelling};
+pub(crate) use key::{MAX_KEY_BYTES, decode_key, encode_key, fnv, shard_of, spelling};
 pub(crate) use marks::{is_same_state, is_sealed, seal, unmarked};
 pub(crate) use state::{
     Source, encode_state_with, encode_value, load_state_from, load_state_keeping,

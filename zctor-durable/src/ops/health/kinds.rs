@@ -81,6 +81,9 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
         .surveyed_at
         .is_none_or(|at| engine.now() - at > interval);
     let is_held_up = counts.is_failing(now) || counts.is_slow(now);
+    if let Some(problem) = parts.intake.problem().filter(|_| !is_held_up) {
+        report.problem(BACKLOG, problem);
+    }
     let findings = parts.samples.report();
     rows::describe(&unreadable, &findings, report);
     let stored = survey

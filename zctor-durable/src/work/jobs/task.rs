@@ -20,7 +20,7 @@ use crate::backend::jobs::change::SharedLimits;
 use crate::backend::lookup::Listed;
 use crate::backend::records::Message;
 use crate::backend::roster::Shards;
-use crate::base::time::{Millis, Uptime, millis, to_duration};
+use crate::base::time::{Millis, Uptime, WallTime, millis, to_duration};
 use crate::engine::queue::{Queue, yield_now};
 use crate::engine::tenure::Term;
 use crate::work::delivery::event::{Event, NewTells};
@@ -49,6 +49,8 @@ struct Task {
     queue: Arc<JobQueue>,
     queues: Arc<Queues>,
     events: Arc<Queue<Event>>,
+    /// Tells `timers::convert` the start times of new jobs.
+    start_times: Arc<Queue<WallTime>>,
     searcher: Searcher,
     review: Option<(Review, Uptime)>,
     reviewed_at: Uptime,
@@ -89,6 +91,7 @@ pub(crate) fn spawn(
         queue,
         queues: Arc::clone(queues),
         events: delivery.add(kind),
+        start_times: Arc::default(),
         searcher: Searcher::default(),
         review: None,
         reviewed_at: now,
@@ -105,7 +108,11 @@ pub(crate) fn spawn(
     let (begins, ends) = (hook(ShutdownPhase::Actors), hook(ShutdownPhase::Leases));
     let grace = millis(system.shutdown_limit().saturating_sub(RESERVE));
     ends.needs(to_duration(grace.max(MIN_GRACE) + LAST_COMMITS));
-    system.spawn(timers::convert(Arc::clone(engine), Arc::clone(kind)));
+    system.spawn(timers::convert(
+        Arc::clone(engine),
+        Arc::clone(kind),
+        Arc::clone(&task.start_times),
+    ));
     system.spawn(async move {
         // The queue has the user's state, whose `Drop` may panic or need tokio. So it is dropped with the system's
         // tasks, and not by the writer.
@@ -160,7 +167,11 @@ impl Task {
         if queue.state().has_released && engine.is_shared() {
             self.queues.calls_for_help.push(Arc::clone(&queue.kind));
         }
-        drop((self.events.close(), queue.bell.close()));
+        drop((
+            self.events.close(),
+            queue.bell.close(),
+            self.start_times.close(),
+        ));
     }
 
     /// Does what is due. Returns the milliseconds until more is, unless something happens before.
@@ -368,6 +379,10 @@ impl Task {
     fn take(&mut self, event: Event, state: &mut State) {
         match event {
             Event::Stored(stored) => {
+                let due = stored.due_timers.first().map(|(_, due)| *due);
+                if let Some(time) = due.or(stored.next_timer) {
+                    self.start_times.push(time);
+                }
                 stored
                     .tells
                     .into_iter()

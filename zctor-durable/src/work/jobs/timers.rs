@@ -1,71 +1,123 @@
-//! A worker sets no timers, but its enum may have had keys in an earlier version. Those timers become jobs when due.
+//! Turns a worker's timers into jobs when they are due. The owner of a timer's shard does that.
+//!
+//! A job with a start time waits as such a timer. The enum may also have had keys and timers in an earlier version.
 
 use std::sync::Arc;
 
-use crate::backend::delivery::{Position, Scan, ScanIndex};
-use crate::backend::lookup::{Lookup, WHOLE_BODY};
-use crate::backend::records::{Address, Message, Write};
-use crate::backend::roster::Shards;
+use crate::backend::delivery::{LaneRange, LaneRead, Position, Scan, ScanIndex, Waiting};
+use crate::backend::lookup::WHOLE_BODY;
+use crate::backend::records::{Address, Lane, Message, Write};
 use crate::base::error::StoreError;
 use crate::base::ids::MessageId;
-use crate::base::time::{Millis, to_duration};
+use crate::base::time::{Millis, WallTime, to_duration};
+use crate::engine::queue::{Queue, yield_now};
 use crate::engine::shared::Engine;
 use crate::engine::transaction::Chain;
-use crate::format::body::{NEVER, job_key};
+use crate::format::body::{NEVER, is_job_key, job_key};
 use crate::format::json::shard_of;
+use crate::work::intake::rows::JOB_SENDER;
 
+/// The pause after a failure. On a shared store it is also the longest time between two looks, because other nodes
+/// store timers without a notice.
 const PAUSE: Millis = 1_000;
 
-/// Ends when the worker has no timers, which is nearly always after one read.
-pub(super) async fn convert(engine: Arc<Engine>, kind: Arc<str>) {
-    while !engine.is_stopping()
-        && let Some(pause) = convert_due(&engine, &kind).await.unwrap_or(Some(PAUSE))
-    {
-        engine.system.sleep(to_duration(pause)).await;
+/// `stored` gets the times of the timers that this node stores. The task ends when that queue is closed.
+pub(super) async fn convert(engine: Arc<Engine>, kind: Arc<str>, stored: Arc<Queue<WallTime>>) {
+    let mut next = Some(WallTime::IMMEDIATELY);
+    while !engine.is_stopping() && !stored.is_closed() {
+        let times = match next.map(|due| due.saturating_since(engine.now())) {
+            None => stored.take_all().await,
+            // On a shared store, a longer wait means that the clock has gone back.
+            Some(left @ 1..) if left <= PAUSE || !engine.is_shared() => {
+                let left = to_duration(left).min(engine.backend.longest_sleep());
+                let times = engine.system.timeout(left, stored.take_all()).await;
+                times.unwrap_or_default()
+            }
+            Some(_) => {
+                let found = convert_due(&engine, &kind).await;
+                next = found.unwrap_or_else(|_| Some(engine.now() + PAUSE));
+                yield_now().await;
+                Vec::from_iter(engine.is_shared().then(|| engine.now() + PAUSE))
+            }
+        };
+        next = next.into_iter().chain(times).min();
     }
 }
 
-/// Returns the pause until the next look.
-async fn convert_due(engine: &Engine, kind: &Arc<str>) -> Result<Option<Millis>, StoreError> {
+/// Returns the time of the next look, or None if no timer is in sight.
+async fn convert_due(engine: &Engine, kind: &Arc<str>) -> Result<Option<WallTime>, StoreError> {
     let (owned, now) = (engine.owned.of(kind), engine.now());
     let scan = Scan {
         kind: Arc::clone(kind),
-        shards: Shards::ALL,
+        shards: owned.usable_shards(),
         index: ScanIndex::Timers,
         from: Position::start(),
         now,
-        horizon: NEVER - 1,
+        horizon: if engine.is_shared() {
+            now + PAUSE
+        } else {
+            NEVER - 1
+        },
         limit: 512,
     };
     let page = engine.backend.scan(scan).await?;
     if page.entries.is_empty() {
-        return Ok(page.next_due.map(|due| (due - now).min(60 * PAUSE)));
+        return Ok(page.next_due);
     }
-    let lookup: &dyn Lookup = &*engine.backend;
-    for entry in page.entries {
-        let tenure = owned.tenure(shard_of(&entry.lane.to.key));
-        let Some((tenure, _pin)) = tenure.and_then(|it| Some((it, it.pin()?))) else {
-            continue;
-        };
-        let slot = (entry.lane, MessageId::ANY_TIMER);
-        for row in lookup.at(vec![slot], WHOLE_BODY).await? {
-            let (timer, id) = (row.message, engine.tell_id());
-            let to = Address::new(Arc::clone(kind), job_key(now, id));
-            let job = Message::tell(&timer.lane.to, to, id, Arc::clone(&timer.body));
-            let next_tick = timer.period.map(|period| Message {
-                id: engine.ids.next(),
-                due: now.saturating_add(period),
-                ..timer.clone()
-            });
-            let writes = vec![
-                Write::Message(timer.message_key(), next_tick),
-                Write::Failure(timer.id, None),
-                Write::Message(job.message_key(), Some(job)),
-            ];
-            engine
-                .commit(Some(&Chain::of(&tenure.term)), writes)
-                .await?;
-        }
+    // The pins precede the read, so no other node can convert a timer between the read and its commit.
+    let pinned = page.entries.into_iter().filter_map(|entry| {
+        let tenure = owned.tenure(shard_of(&entry.lane.to.key))?;
+        let (lane, after, limit) = (entry.lane, MessageId::MIN, 1);
+        Some(((tenure, tenure.pin()?), LaneRange { lane, after, limit }))
+    });
+    let (pins, lanes): (Vec<_>, _) = pinned.unzip();
+    let (kind, max_body) = (Arc::clone(kind), WHOLE_BODY);
+    let pages = engine
+        .backend
+        .lanes(LaneRead {
+            kind,
+            lanes,
+            now,
+            max_body,
+        })
+        .await?;
+    let commits = pins
+        .into_iter()
+        .zip(pages)
+        .filter_map(|((tenure, _pin), mut page)| {
+            let writes = into_job(engine, page.messages.pop()?, now);
+            Some(engine.commit(Some(&Chain::of(&tenure.term)), writes))
+        });
+    let mut has_progress = false;
+    for commit in Vec::from_iter(commits) {
+        has_progress |= commit.await.is_ok();
     }
-    Ok(Some(PAUSE))
+    Ok(Some(if has_progress {
+        now
+    } else {
+        engine.now() + PAUSE
+    }))
+}
+
+fn into_job(engine: &Engine, waiting: Waiting, now: WallTime) -> Vec<Write> {
+    let timer = waiting.message;
+    let Lane { to, name, .. } = &timer.lane;
+    // A job keeps its ID, which so stays the same if a restore brings the timer back.
+    let (sender, id) = match **name == *JOB_SENDER && is_job_key(&to.key, timer.id) {
+        true => (Arc::clone(name), timer.id),
+        false => (to.as_sender(), engine.tell_id()),
+    };
+    let to = Address::new(Arc::clone(&to.kind), job_key(now, id));
+    let job = Message::new(Lane::of_tells(to, sender), id, Arc::clone(&timer.body));
+    let next_tick = timer.period.map(|period| Message {
+        id: engine.ids.next(),
+        due: now.saturating_add(period.max(PAUSE)),
+        ..timer.clone()
+    });
+    let mut writes = vec![
+        Write::Message(timer.message_key(), next_tick),
+        Write::Message(job.message_key(), Some(job)),
+    ];
+    writes.extend(waiting.failure.map(|_| Write::Failure(timer.id, None)));
+    writes
 }

@@ -10,6 +10,7 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0005_jobs": "locks", "changes", "bulk", "search", "survey"),
     SENDERS,
     migration!("0007_node_keys"),
+    migration!("0009_intake"),
 ];
 
 /// Only workers use this index, so an existing store gets it when the first one starts.
@@ -19,7 +20,12 @@ pub(super) const SENDERS: Migration = migration!("0006_senders");
 pub(super) fn is_optional(migration: &Migration) -> bool {
     matches!(
         migration.name,
-        "0003_versions" | "0004_operations" | "0005_jobs" | "0006_senders" | "0007_node_keys"
+        "0003_versions"
+            | "0004_operations"
+            | "0005_jobs"
+            | "0006_senders"
+            | "0007_node_keys"
+            | "0009_intake"
     )
 }
 
@@ -31,6 +37,7 @@ pub(super) fn risk_without(migration: &Migration) -> &'static str {
         }
         "0004_operations" => "calls could be applied twice if you partition `zctor_receipts`",
         "0007_node_keys" => "any process of this machine can call the actors of `Store::open`",
+        "0009_intake" => "`store.tell` fails, as does `store.job` with an ID or in a transaction",
         _ => "workers may be unable to start",
     }
 }

@@ -3,6 +3,7 @@
 mod costs;
 mod crashes;
 mod crew;
+mod enqueueing;
 mod exploration;
 mod health;
 mod limits;

@@ -1,0 +1,71 @@
+//! [`Admission`]: the conditional write of jobs and tells from outside of handlers, and the table that feeds it.
+//!
+//! No key owns such a message, so any node may write it. The database skips a repetition without failing the batch.
+
+use std::sync::Arc;
+
+use super::Answer;
+use super::records::{Address, Dead, KEYS_OF_A_ROW, Message, Receipt};
+use crate::base::ids::IdClock;
+use crate::base::time::WallTime;
+
+/// The table into which callers insert jobs and tells in their own transactions. Only PostgreSQL has it.
+pub(crate) trait IntakeTable: Sync {
+    /// Returns the caller's statement, whose one parameter is an encoded entry.
+    fn insert_sql(&self) -> &'static str;
+    /// Fails unless the store can take an [`Admission`]. It is cheap after a success.
+    fn require(&self) -> Answer<()>;
+    /// Returns the oldest committed rows, or None if the store lacks the table.
+    fn page(&self, limit: usize) -> Answer<Option<IntakePage>>;
+}
+
+#[derive(Default)]
+pub(crate) struct IntakePage {
+    /// The ID and the bytes of each row.
+    pub(crate) rows: Vec<(Vec<u8>, Vec<u8>)>,
+    /// At least the clock of each commit that has taken earlier rows.
+    pub(crate) clock: IdClock,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Admission {
+    /// The rows of the [`IntakeTable`] that this deletes. If one is gone or locked, nothing is written. At most one
+    /// admission of a batch has rows.
+    pub(crate) rows: Vec<Vec<u8>>,
+    pub(crate) messages: Vec<Admitted>,
+    /// The letters of rows that are no entries.
+    pub(crate) dead: Vec<Dead>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Admitted {
+    pub(crate) message: Message,
+    pub(crate) once: Option<Once>,
+}
+
+/// A receipt that is stored with its message. Both are skipped if the receipt exists, and has not expired.
+#[derive(Debug)]
+pub(crate) struct Once {
+    /// It has the kind of the message.
+    pub(crate) of: Address,
+    pub(crate) id: Arc<str>,
+    pub(crate) expires: WallTime,
+}
+
+impl Once {
+    pub(super) fn receipt(&self, message: &Message) -> Receipt {
+        Receipt {
+            digest: message.id.0,
+            reply: Arc::default(),
+            expires: self.expires,
+        }
+    }
+}
+
+impl Admission {
+    pub(super) fn bytes(&self) -> usize {
+        let messages = self.messages.iter().map(|it| &it.message);
+        let all = messages.chain(self.dead.iter().map(|it| &it.message));
+        all.map(|message| KEYS_OF_A_ROW + message.body.len()).sum()
+    }
+}

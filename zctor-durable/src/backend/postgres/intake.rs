@@ -1,0 +1,128 @@
+//! The table `zctor_intake` and the admissions of a commit, which need the optional migration `0009_intake`.
+
+use std::collections::BTreeSet;
+use std::future::ready;
+use std::sync::Mutex;
+use std::sync::atomic::Ordering::Relaxed;
+
+use zctor::extend::guard::{lock, plain};
+
+use super::connection::Connection;
+use super::errors::Fault;
+use super::schema::has;
+use super::statement::{Scope, Statement, bigint, escape};
+use super::{Postgres, Shared, Via};
+use crate::backend::batch::Batch;
+use crate::backend::delivery::READ_BYTES;
+use crate::backend::intake::{IntakePage, IntakeTable};
+use crate::backend::{Answer, FenceMove};
+use crate::format::json::shard_of;
+
+impl IntakeTable for Postgres {
+    /// sqlx 0.9 takes only a static string as SQL, so the process keeps one for each schema.
+    fn insert_sql(&self) -> &'static str {
+        static KNOWN: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+        let sql = format!(
+            "INSERT INTO {}.zctor_intake (entry) VALUES ($1)",
+            self.shared.schema
+        );
+        let mut known = lock(&KNOWN);
+        let sql = known.get(&*sql).copied().unwrap_or_else(|| sql.leak());
+        known.insert(sql);
+        sql
+    }
+
+    fn require(&self) -> Answer<()> {
+        if self.shared.has_intake.load(Relaxed) {
+            return Box::pin(ready(Ok(())));
+        }
+        self.query(Via::Prompt, |connection, shared| {
+            Box::pin(async {
+                if exists(connection, shared).await? {
+                    return Ok(());
+                }
+                Err(Fault::Unfit(format!(
+                    "it lacks the migration `0009_intake`; have an administrator run the SQL that \
+                     `zctor-durable schema {}` prints, which disturbs no running node, and try again",
+                    plain(shared.pool.target.schema())
+                )))
+            })
+        })
+    }
+
+    fn page(&self, limit: usize) -> Answer<Option<IntakePage>> {
+        self.query(Via::Prompt, move |connection, shared| {
+            Box::pin(async move {
+                if !exists(connection, shared).await? {
+                    return Ok(None);
+                }
+                let mut call = Statement::call(shared.scope(), "zctor_intake_1");
+                call.bind(bigint(limit)).bind(bigint(READ_BYTES));
+                let rows = connection.query(&call).await;
+                // The restore of an earlier dump may have removed the migration.
+                shared.has_intake.store(rows.is_ok(), Relaxed);
+                let mut page = IntakePage::default();
+                for row in rows? {
+                    page.rows.push((row.try_get(0)?, row.try_get(1)?));
+                    page.clock = row.try_get(2)?;
+                }
+                Ok(Some(page))
+            })
+        })
+    }
+}
+
+/// An administrator or another node may apply the migration at any time, so only a yes is remembered.
+async fn exists(connection: &Connection, shared: &Shared) -> Result<bool, Fault> {
+    if shared.has_intake.load(Relaxed) {
+        return Ok(true);
+    }
+    let has_function = has(shared.pool.target.schema(), "zctor_admit_1");
+    let select = Statement::new(format!("SELECT {has_function}"));
+    let exists = connection.query_one(&select).await?.try_get(0)?;
+    shared.has_intake.store(exists, Relaxed);
+    Ok(exists)
+}
+
+/// Lets the batch's admissions precede its commit. They may wait for a receipt, so they must come after the locks
+/// on jobs, and before the commit locks the receipts that it purges.
+pub(super) fn precede<'a>(
+    call: &mut Statement<'a>,
+    scope: Scope<'_>,
+    step: FenceMove,
+    batch: &'a Batch,
+) {
+    if batch.admissions.is_empty() {
+        return;
+    }
+    let all = || batch.admissions.iter();
+    let page = Vec::from_iter(all().flat_map(|it| &it.rows));
+    let in_page = all().flat_map(|it| it.messages.iter().map(|_| !it.rows.is_empty()));
+    let (new, dead) = (
+        Vec::from_iter(batch.admitted()),
+        Vec::from_iter(batch.admitted_letters()),
+    );
+    call.bind(step.node)
+        .bind(step.from)
+        .bind(batch.now)
+        .column(&page, |id| &id[..])
+        .bind_array(Some(in_page.collect()))
+        .column(&new, |it| &*it.message.lane.to.kind)
+        .column(&new, |it| it.message.lane.is_timer)
+        .column(&new, |it| &*it.message.lane.to.key)
+        .column(&new, |it| escape(&it.message.lane.name))
+        .column(&new, |it| i16::from(shard_of(&it.message.lane.to.key)))
+        .column(&new, |it| it.message.id)
+        .column(&new, |it| it.message.due)
+        .column(&new, |it| &*it.message.body)
+        .sparse(&new, |it| Some(&*it.once.as_ref()?.of.key))
+        .sparse(&new, |it| Some(escape(&it.once.as_ref()?.id)))
+        .sparse(&new, |it| Some(it.once.as_ref()?.expires))
+        .column(&dead, |it| it.message.id)
+        .column(&dead, |it| &*it.message.lane.to.kind)
+        .column(&dead, |it| &*it.message.lane.to.key)
+        .column(&dead, |it| escape(&it.message.lane.name))
+        .column(&dead, |it| escape(&it.error))
+        .column(&dead, |it| &*it.message.body)
+        .check_with(scope, "zctor_admit_1");
+}

@@ -1,0 +1,311 @@
+//! Jobs and tells in the caller's own transaction, with sqlx.
+
+use std::io::{BufRead, BufReader, Write};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+use zctor_durable::prelude::*;
+use zctor_durable::{Enqueue, ErrorKind};
+use zctor_rig::{Bouncer, Folder, Server, sqlx_program, url_as, wait_until};
+
+use crate::notebook::{Notebook, NotebookState, World};
+use crate::printer::{Printer, PrinterState};
+use crate::rig::{Node, has};
+use crate::support::{HANG, child_process};
+use crate::wallet::Wallet;
+
+/// A process that is killed when it is dropped.
+struct Process(Child);
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        drop((self.0.kill(), self.0.wait()));
+    }
+}
+
+/// A connection of sqlx, which is always in a transaction.
+struct Session(Process);
+
+impl Session {
+    fn open(url: &str) -> Session {
+        static PROGRAM: LazyLock<PathBuf> =
+            LazyLock::new(|| sqlx_program(env!("CARGO_TARGET_TMPDIR"), "sqlx-session"));
+        let mut command = Command::new(&*PROGRAM);
+        command
+            .env_clear()
+            .arg(url)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped());
+        Session(Process(command.spawn().unwrap()))
+    }
+
+    fn answer(&mut self, line: &str) -> String {
+        let (child, mut answer) = (&mut self.0.0, String::new());
+        writeln!(child.stdin.as_mut().unwrap(), "{line}").unwrap();
+        BufReader::new(child.stdout.as_mut().unwrap())
+            .read_line(&mut answer)
+            .unwrap();
+        answer
+    }
+
+    #[track_caller]
+    fn run(&mut self, line: &str) -> &mut Session {
+        assert_eq!(self.answer(line), "ok\n");
+        self
+    }
+
+    #[track_caller]
+    fn add<P>(&mut self, message: Enqueue<P>) -> &mut Session {
+        self.run(&line(message.to_sql().unwrap()))
+    }
+}
+
+fn line((sql, parameter): (&str, Vec<u8>)) -> String {
+    let hex = String::from_iter(parameter.iter().map(|byte| format!("{byte:02x}")));
+    format!("{sql}\t{hex}")
+}
+
+fn printing(url: &str, printer: &PrinterState) -> Node {
+    let node = Node::start(url);
+    Printer::worker(&node.store, printer.clone())
+        .wait()
+        .unwrap();
+    node
+}
+
+fn print(node: &Node, number: u32) -> Enqueue<Printer> {
+    node.store.job::<Printer>().print(number).timeout(HANG)
+}
+
+fn add_role(server: &Server, name: &str) {
+    server.sql(&format!(
+        "CREATE ROLE {name} LOGIN PASSWORD '{}'",
+        server.password()
+    ));
+}
+
+fn wait_until_all_is_handled(server: &Server) {
+    let waiting =
+        "SELECT (SELECT count(*) FROM zctor.zctor_intake) + count(*) FROM zctor.zctor_messages
+        WHERE NOT timer OR kind = 'Printer'";
+    wait_until("all is handled", || server.sql(waiting) == "0");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and PgBouncer, and compiles sqlx"]
+fn job_runs_only_if_its_transaction_commits_and_however_late() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let (bouncer, printer) = (Bouncer::start(&server), PrinterState::in_folder(&folder));
+    let [mut late, mut other] = [(); 2].map(|()| Session::open(&server.url()));
+    let node = printing(&bouncer.url(), &printer);
+    let serializable = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
+    late.run(serializable)
+        .add(print(&node, 1))
+        .add(print(&node, 2).id("same"));
+    other.add(print(&node, 3).id("free")).run("rollback");
+    other
+        .run(serializable)
+        .add(print(&node, 4).id("same"))
+        .add(print(&node, 5).id("same"));
+    other
+        .add(print(&node, 6).id("free").after(Duration::from_secs(2)))
+        .run("commit");
+    let _started_meanwhile = printing(&server.url(), &printer);
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [4, 6]);
+
+    late.run("commit");
+    print(&node, 7).id("same").wait().unwrap();
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [1, 4, 6]);
+
+    server.sql("UPDATE zctor.zctor_receipts SET expires = 1");
+    print(&node, 8).id("same").wait().unwrap();
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [1, 4, 6, 8]);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn competing_nodes_keep_tells_in_order_and_store_an_id_once() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let (mut session, printer) = (
+        Session::open(&server.url()),
+        PrinterState::in_folder(&folder),
+    );
+    let nodes = [(); 3].map(|()| printing(&server.url(), &printer));
+    let builder = Notebook::durable_builder().resource(Arc::new(World::default()));
+    let notebooks = builder
+        .build(&nodes[0].store, |_| NotebookState::default())
+        .wait()
+        .unwrap();
+    std::thread::scope(|scope| {
+        for node in &nodes {
+            scope.spawn(|| (0..100).for_each(|id| print(node, id).id(id).wait().unwrap()));
+        }
+        for line in 0..1_000 {
+            session.add(nodes[1].store.tell("a", Notebook::Append { line }));
+            // The first transaction has more than a page.
+            if line >= 600 {
+                session.run("commit");
+            }
+        }
+    });
+    wait_until_all_is_handled(&server);
+    let lines = notebooks.get("a").lines().timeout(HANG).wait().unwrap();
+    assert_eq!(lines, Vec::from_iter(0..1_000));
+    assert_eq!(printer.numbers(), Vec::from_iter(0..100));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn kills_of_callers_nodes_and_the_server_lose_and_double_nothing() {
+    let mut command = child_process(|| {
+        let variable = |name| std::env::var(name).unwrap();
+        let (file, gate) = (variable("FILE").into(), Arc::default());
+        let _node = printing(&variable("URL"), &PrinterState { file, gate });
+        println!("started");
+        // The input ends with the test.
+        std::io::stdin().lines().for_each(drop);
+    });
+    let (server, folder) = (Server::start(), Folder::new());
+    let (mut session, printer) = (
+        Session::open(&server.url()),
+        PrinterState::in_folder(&folder),
+    );
+    command.env("URL", server.url()).env("FILE", &printer.file);
+    command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
+    let mut start = || {
+        let mut node = Process(command.spawn().unwrap());
+        let mut output = BufReader::new(node.0.stdout.as_mut().unwrap()).lines();
+        assert!(output.any(|line| line.unwrap().ends_with("started")));
+        node
+    };
+    // The store only encodes. It is closed, so that all rows are left to the nodes that are killed.
+    let caller = Node::start(server.url());
+    caller.system.shutdown().wait().unwrap();
+    let mut nodes = [start(), start()];
+    server.sql("CREATE TABLE orders (number integer)");
+    for number in 0..400 {
+        let job =
+            || print(&caller, number).after(Duration::from_millis(u64::from(number % 3) * 700));
+        let deposit = Wallet::Deposit {
+            cents: number.into(),
+        };
+        session.run(&format!("INSERT INTO orders VALUES ({number})"));
+        session.add(caller.store.tell("till", deposit));
+        match number % 2 {
+            0 => session.add(job()),
+            _ => session.add(job().id(number)).add(job().id(number)),
+        };
+        match number {
+            350 => {
+                server.crash();
+                server.restart();
+                session = Session::open(&server.url());
+            }
+            _ if number % 41 == 0 => session = Session::open(&server.url()),
+            _ if number % 7 == 0 => _ = session.run("rollback"),
+            _ => _ = session.run("commit"),
+        }
+        if let 80 | 161 | 240 | 321 = number {
+            let node = &mut nodes[number as usize % 2];
+            node.0.kill().unwrap();
+            *node = start();
+        }
+        // The nodes are then at work when they are killed.
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    wait_until_all_is_handled(&server);
+    let mut jobs = printer.attempts();
+    jobs.dedup();
+    let numbers = Vec::from_iter(jobs.iter().map(|(number, _)| number.to_string()));
+    assert!(numbers.len() > 300);
+    assert_eq!(
+        numbers.join("\n"),
+        server.sql("SELECT number FROM orders ORDER BY 1")
+    );
+    let till =
+        server.sql("SELECT state::json->>'cents' FROM zctor.zctor_states WHERE key = 'till'");
+    assert_eq!(till, server.sql("SELECT sum(number) FROM orders"));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn other_role_needs_a_grant_and_its_bad_bytes_become_dead_letters() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let printer = PrinterState::in_folder(&folder);
+    add_role(&server, "web");
+    let mut session = Session::open(&url_as("web", &[server.port()]));
+    let node = printing(&server.url(), &printer);
+    server.sql("GRANT USAGE ON SCHEMA zctor TO web");
+    let (sql, bytes) = print(&node, 1).to_sql().unwrap();
+    has(
+        &session.answer(&line((sql, bytes.clone()))),
+        &["permission denied"],
+    );
+    server.sql("GRANT INSERT (entry) ON zctor.zctor_intake TO web");
+    session.run("rollback");
+    for length in [0, bytes.len() - 1, bytes.len()] {
+        session.run(&line((sql, bytes[..length].to_vec())));
+    }
+    session.run("commit");
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [1]);
+    let letters = node.store.dead_letters(None, 9).wait().unwrap();
+    assert_eq!(letters.len(), 2);
+    has(&letters[0].error, &["zctor_intake", "checksum"]);
+    assert!(
+        node.store
+            .discard_dead_letter(letters[0].id)
+            .wait()
+            .unwrap()
+    );
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn role_without_the_migration_or_its_right_learns_the_remedy() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let printer = PrinterState::in_folder(&folder);
+    Node::start(server.url()).stop();
+    add_role(&server, "service");
+    server.sql(
+        "DROP TABLE zctor.zctor_intake; DROP FUNCTION zctor.zctor_admit_1, zctor.zctor_intake_1;
+        DROP VIEW zctor.zctor_migrations;
+        GRANT USAGE ON SCHEMA zctor TO service;
+        GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA zctor TO service;
+        GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA zctor TO service",
+    );
+    let node = printing(&url_as("service", &[server.port()]), &printer);
+    print(&node, 1).wait().unwrap();
+    let error = print(&node, 2).id(2).wait().unwrap_err();
+    has(
+        &error.to_string(),
+        &["`Print` for Printer", "0009_intake", "zctor-durable schema"],
+    );
+    assert_eq!(error.kind(), ErrorKind::Configuration);
+
+    server.sql(&crate::rig::succeeds(&mut crate::rig::program(&[
+        "schema", "zctor",
+    ])));
+    print(&node, 2).id(2).wait().unwrap();
+    server.sql("REVOKE DELETE ON zctor.zctor_intake FROM service");
+    let insert = line(print(&node, 3).to_sql().unwrap());
+    let (sql, hex) = insert.split_once('\t').unwrap();
+    server.sql(&sql.replace("$1", &format!("'\\x{hex}'")));
+    wait_until("the problem is reported", || {
+        // Other commits do not fail with the table.
+        node.deposit("a", 1);
+        let problems = format!("{:?}", zctor_health::collect(&node.system).problems);
+        problems.contains("callers' transactions") && problems.contains("zctor_intake")
+    });
+    server.sql("GRANT DELETE ON zctor.zctor_intake TO service");
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [1, 2, 3]);
+}
