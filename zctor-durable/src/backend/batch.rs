@@ -131,7 +131,7 @@ impl Batch {
             .chain(self.admitted().map(|it| &it.message))
     }
 
-    pub(super) fn admitted(&self) -> impl Iterator<Item = &Admitted> {
+    pub(crate) fn admitted(&self) -> impl Iterator<Item = &Admitted> {
         self.admissions.iter().flat_map(|it| &it.messages)
     }
 

@@ -15,22 +15,25 @@ pub(crate) trait IntakeTable: Sync {
     fn insert_sql(&self) -> &'static str;
     /// Fails unless the store can take an [`Admission`]. It is cheap after a success.
     fn require(&self) -> Answer<()>;
-    /// Returns the oldest committed rows, or None if the store lacks the table.
-    fn page(&self, limit: usize) -> Answer<Option<IntakePage>>;
+    /// Returns the oldest committed rows, and none if the store lacks the table. If it `skips_locked`, it passes over
+    /// the rows that another program has locked, which costs a lock on each row.
+    fn page(&self, skips_locked: bool) -> Answer<IntakePage>;
 }
 
 #[derive(Default)]
 pub(crate) struct IntakePage {
     /// The ID and the bytes of each row.
     pub(crate) rows: Vec<(Vec<u8>, Vec<u8>)>,
+    /// True if more rows may follow.
+    pub(crate) is_full: bool,
     /// At least the clock of each commit that has taken earlier rows.
     pub(crate) clock: IdClock,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Admission {
-    /// The rows of the [`IntakeTable`] that this deletes. If one is gone or locked, nothing is written. At most one
-    /// admission of a batch has rows.
+    /// The rows of the [`IntakeTable`] that this deletes. If one is gone or locked, the batch skips all of its
+    /// admissions that have rows.
     pub(crate) rows: Vec<Vec<u8>>,
     pub(crate) messages: Vec<Admitted>,
     /// The letters of rows that are no entries.

@@ -135,9 +135,7 @@ pub(crate) async fn join(
     let _ = opened.send(());
     engine.system.spawn(Arc::clone(&router).run());
     engine.system.spawn(jobs::call_for_help(Arc::clone(&node)));
-    engine
-        .system
-        .spawn(drain::run(Arc::clone(&parts.intake), router.clone()));
+    drain::start(&parts.intake, Arc::<Router>::downgrade(&router));
     engine.system.spawn(notices::send(Arc::clone(&node)));
     Ok(StartedNode {
         parts,

@@ -309,3 +309,40 @@ fn role_without_the_migration_or_its_right_learns_the_remedy() {
     wait_until_all_is_handled(&server);
     assert_eq!(printer.numbers(), [1, 2, 3]);
 }
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn locked_row_delays_only_its_own_job() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let (mut session, printer) = (
+        Session::open(&server.url()),
+        PrinterState::in_folder(&folder),
+    );
+    let caller = Node::start(server.url());
+    caller.system.shutdown().wait().unwrap();
+    (1..=3).for_each(|number| _ = session.add(print(&caller, number)).run("commit"));
+    session.run(
+        "SELECT FROM zctor.zctor_intake WHERE id = (SELECT id FROM zctor.zctor_intake ORDER BY id OFFSET 1 LIMIT 1) \
+         FOR UPDATE",
+    );
+    let _nodes = [(); 2].map(|()| printing(&server.url(), &printer));
+    wait_until("the other jobs run", || printer.numbers() == [1, 3]);
+    session.run("rollback");
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [1, 2, 3]);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn committed_tell_does_not_outlast_a_purge() {
+    let server = Server::start();
+    let (mut session, node) = (Session::open(&server.url()), Node::start(server.url()));
+    for key in ["a", "b", "c"] {
+        session
+            .add(node.store.tell(key, Wallet::Deposit { cents: 1 }))
+            .run("commit");
+        node.wallets.purge(key).wait().unwrap();
+    }
+    wait_until_all_is_handled(&server);
+    assert_eq!(server.sql("SELECT count(*) FROM zctor.zctor_states"), "0");
+}

@@ -18,6 +18,8 @@ use crate::backend::intake::{IntakePage, IntakeTable};
 use crate::backend::{Answer, FenceMove};
 use crate::format::json::shard_of;
 
+const PAGE: usize = 512;
+
 impl IntakeTable for Postgres {
     /// sqlx 0.9 takes only a static string as SQL, so the process keeps one for each schema.
     fn insert_sql(&self) -> &'static str {
@@ -50,14 +52,16 @@ impl IntakeTable for Postgres {
         })
     }
 
-    fn page(&self, limit: usize) -> Answer<Option<IntakePage>> {
+    fn page(&self, skips_locked: bool) -> Answer<IntakePage> {
         self.query(Via::Prompt, move |connection, shared| {
             Box::pin(async move {
                 if !exists(connection, shared).await? {
-                    return Ok(None);
+                    return Ok(IntakePage::default());
                 }
                 let mut call = Statement::call(shared.scope(), "zctor_intake_1");
-                call.bind(bigint(limit)).bind(bigint(READ_BYTES));
+                call.bind(bigint(PAGE))
+                    .bind(bigint(READ_BYTES))
+                    .bind(skips_locked);
                 let rows = connection.query(&call).await;
                 // The restore of an earlier dump may have removed the migration.
                 shared.has_intake.store(rows.is_ok(), Relaxed);
@@ -66,7 +70,9 @@ impl IntakeTable for Postgres {
                     page.rows.push((row.try_get(0)?, row.try_get(1)?));
                     page.clock = row.try_get(2)?;
                 }
-                Ok(Some(page))
+                let bytes: usize = page.rows.iter().map(|(_, entry)| entry.len()).sum();
+                page.is_full = page.rows.len() >= PAGE || bytes >= READ_BYTES;
+                Ok(page)
             })
         })
     }

@@ -113,7 +113,8 @@ impl CommitHook for Observed {
                 self.record(Encoding::Text, state.json.as_bytes(), of(Role::State));
             }
         }
-        for message in batch.messages.values().flatten() {
+        let admitted = batch.admitted().map(|it| &it.message);
+        for message in batch.messages.values().flatten().chain(admitted) {
             self.record_message(&message.lane.to.kind, &message.body);
         }
     }

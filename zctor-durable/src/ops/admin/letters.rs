@@ -29,7 +29,8 @@ pub struct DeadLetter {
     pub key: String,
     /// The name or tag of the message's variant.
     pub message: String,
-    /// The sender of a tell as `kind/key`, or `None` for a timer.
+    /// The sender of a tell as `kind/key`, or `None` for a timer. A message from outside of a handler has a name
+    /// without a `/`, such as `store.job`.
     pub sender: Option<String>,
     /// The number of failed attempts.
     pub attempts: u32,

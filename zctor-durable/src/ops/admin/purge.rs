@@ -14,6 +14,7 @@ use crate::backend::records::{Address, MessageKey, Write};
 use crate::base::error::StoreError;
 use crate::base::ids::MessageId;
 use crate::format::body::Body;
+use crate::work::intake::drain;
 
 /// The jobs of one commit, which all keys share.
 const BATCH: usize = 512;
@@ -41,6 +42,8 @@ impl Admin {
         // Workers keep starting the key's jobs while the next step waits for its owner and its handler. After an
         // error here, the later steps find the same jobs.
         let _ = self.withdraw_jobs_early(key).await;
+        // A tell from a caller's transaction would else arrive after the purge, and make the key again.
+        drain::catch_up(&self.parts.intake).await?;
         let mut running = Vec::new();
         // The state must go after the requests (see `admin/repair/purge.rs`), but until then it can send more.
         for keeps_state in [true, false] {

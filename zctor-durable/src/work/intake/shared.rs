@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use zctor::extend::guard::lock;
@@ -13,7 +13,7 @@ use crate::backend::intake::Admission;
 use crate::backend::records::Write;
 use crate::base::backoff::Backoff;
 use crate::base::error::{ErrorKind, StoreError};
-use crate::engine::call::route::Access;
+use crate::engine::call::route::{Access, CallRouter};
 use crate::engine::shared::Engine;
 use crate::engine::transaction::{Chain, Lost, Transaction};
 use crate::format::entry::Entry;
@@ -33,6 +33,8 @@ pub(crate) struct Intake {
     /// Held from the choice of a message's ID until it is queued, so that the IDs in this node's lanes rise.
     order: Mutex<()>,
     open_bytes: AtomicUsize,
+    /// Set if this node drains a table. The router has the store's parts, so a strong reference would be a cycle.
+    pub(super) router: OnceLock<Weak<dyn CallRouter>>,
     /// The reason why the table has not been drained for a while.
     pub(super) stuck_by: Mutex<Option<String>>,
 }
@@ -43,6 +45,7 @@ impl Intake {
             engine: Arc::clone(engine),
             order: Mutex::default(),
             open_bytes: AtomicUsize::new(0),
+            router: OnceLock::new(),
             stuck_by: Mutex::default(),
         })
     }

@@ -1,8 +1,8 @@
 //! Keeps a slot for the blocking work that outlives an attempt, because a thread cannot be cancelled.
 //!
 //! The job itself ends on time, so that its outcome or its retry does not wait for a thread that may hang. For
-//! `total_concurrency`, the node stores a claim that has no job and no sender, like the claim of a purged job. Each
-//! release counts such a claim, and deletes it if its node dies.
+//! `total_concurrency`, the node stores a claim that has no job and no sender, like the claim of a purged job. The
+//! other nodes count such a claim, and delete it if its node dies.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -12,8 +12,11 @@ use std::task::Poll;
 use zctor::extend::guard::plain;
 
 use super::state::{Choice, Taken};
-use super::worker::JobQueue;
-use crate::backend::records::Write;
+use super::worker::{JobQueue, PAUSE};
+use crate::backend::records::{Failure, Write};
+use crate::base::ids::MessageId;
+use crate::base::time::to_duration;
+use crate::engine::tenure::Term;
 use crate::engine::transaction::{Chain, Transaction};
 use crate::format::body::Body;
 
@@ -37,8 +40,7 @@ pub(super) fn keep_slot(
     if has_claim {
         let mut claim = of.record.clone();
         (claim.lane.name, claim.error) = Default::default();
-        let writes = vec![Write::Failure(id, Some(claim))];
-        engine.submit(Transaction::new(Some(&Chain::of(&of.term)), writes, drop));
+        store_claim(queue, Arc::clone(&of.term), id, claim);
     }
     let variant = plain(Body::parse(&of.job.message.body).variant());
     let queue = Arc::clone(queue);
@@ -61,12 +63,31 @@ pub(super) fn keep_slot(
             ));
             ended.await;
         }
+        queue.state().taken.remove(&id);
         // The review that deletes the claim must find it stored.
         engine.barrier().await;
         let state = &mut *queue.state();
         state.slots.free();
-        state.taken.remove(&id);
         state.needs_review |= has_claim;
         queue.bell.push(());
     });
+}
+
+/// Queues the claim immediately, and again after each failed commit while the work runs.
+fn store_claim(queue: &Arc<JobQueue>, term: Arc<Term>, id: MessageId, claim: Failure) {
+    let (chain, writes) = (
+        Chain::of(&term),
+        vec![Write::Failure(id, Some(claim.clone()))],
+    );
+    let (engine, queue) = (&queue.engine, Arc::clone(queue));
+    engine.submit(Transaction::new(Some(&chain), writes, move |stored| {
+        if stored.is_err() && !term.has_ended() && !queue.engine.is_stopping() {
+            queue.engine.system.clone().spawn(async move {
+                queue.engine.system.sleep(to_duration(PAUSE)).await;
+                if queue.state().taken.contains_key(&id) {
+                    store_claim(&queue, term, id, claim);
+                }
+            });
+        }
+    }));
 }

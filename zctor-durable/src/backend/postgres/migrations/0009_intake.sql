@@ -11,14 +11,26 @@ CREATE TABLE IF NOT EXISTS {schema}.zctor_intake (
 
 -- Returns the first rows, with the highest clock of all nodes. It always begins at the start of the index, because
 -- a transaction may commit long after its insert.
-CREATE OR REPLACE FUNCTION {schema}.zctor_intake_1(max_rows bigint, max_bytes bigint)
-RETURNS TABLE (id bytea, entry bytea, clock bigint) LANGUAGE plpgsql STABLE
+CREATE OR REPLACE FUNCTION {schema}.zctor_intake_1(max_rows bigint, max_bytes bigint, skips_locked boolean)
+RETURNS TABLE (id bytea, entry bytea, clock bigint) LANGUAGE plpgsql
 {settings} AS $$
+DECLARE
+    entries refcursor;
 BEGIN
     IF row_security_active({intake}) THEN
         PERFORM {schema}.zctor_check_policies_1(ARRAY[{intake}]);
     END IF;
-    FOR id, entry IN SELECT i.id, i.entry FROM {schema}.zctor_intake i ORDER BY i.id LIMIT max_rows LOOP
+    IF skips_locked THEN
+        -- Waits for the nodes' commits. Passing over their rows would change the order of tells.
+        PERFORM pg_advisory_xact_lock(hashtext({schema_text}), hashtext('/intake'));
+        OPEN entries NO SCROLL FOR
+        SELECT i.id, i.entry FROM {schema}.zctor_intake i ORDER BY i.id LIMIT max_rows FOR UPDATE SKIP LOCKED;
+    ELSE
+        OPEN entries NO SCROLL FOR SELECT i.id, i.entry FROM {schema}.zctor_intake i ORDER BY i.id LIMIT max_rows;
+    END IF;
+    WHILE max_bytes > 0 LOOP
+        FETCH entries INTO id, entry;
+        EXIT WHEN NOT FOUND;
         IF clock IS NULL THEN
             -- Without these rights, the page would fail the whole batch of its commit.
             IF NOT (has_table_privilege({intake}, 'UPDATE') AND has_table_privilege({intake}, 'DELETE')) THEN
@@ -28,8 +40,8 @@ BEGIN
         END IF;
         RETURN NEXT;
         max_bytes := max_bytes - octet_length(entry);
-        EXIT WHEN max_bytes <= 0;
     END LOOP;
+    CLOSE entries;
 END
 $$;
 
@@ -52,9 +64,8 @@ BEGIN
         RETURN true;
     END IF;
     IF page IS NOT NULL THEN
-        -- The first row alone, or two nodes with the same page could each lock a part of it.
-        PERFORM FROM {schema}.zctor_intake i WHERE i.id = page[1] FOR UPDATE SKIP LOCKED;
-        IF FOUND THEN
+        -- One node at a time, or two nodes with the same page could each lock a part of it.
+        IF pg_try_advisory_xact_lock(hashtext({schema_text}), hashtext('/intake')) THEN
             SELECT count(*) = cardinality(page) INTO has_page
             FROM (SELECT FROM {schema}.zctor_intake i WHERE i.id = ANY (page) FOR UPDATE SKIP LOCKED) locked;
         END IF;
