@@ -19,6 +19,37 @@ use crate::store::Store;
 ///
 /// It takes its delays and random numbers from the system that opens it. So in `zctor::sim`, the
 /// seed decides its faults, and a failure can be repeated. Cloning is cheap.
+///
+/// # Examples
+///
+/// The `Wallet` of the [crate's example](crate) survives a kill and an outage. The
+/// [guide](crate::guide::durable_testing) has tests with random faults, and with several nodes.
+///
+/// ```
+#[doc = include_str!("hidden_wallet.txt")]
+/// use zctor_durable::ErrorKind;
+/// use zctor_durable::sim::Database;
+///
+/// # fn main() {
+/// zctor::sim::explore(0..3, |system| async move {
+///     let (server, database) = (system.node("server"), Database::new());
+///     let start = || Wallet::durable(&database.open(&server.system()), |_| WalletState::default());
+///     start().await?.get("alice").deposit(100).await?;
+///
+///     server.kill();
+///     server.restart();
+///     let alice = start().await?.get("alice");
+///
+///     database.set_down(true);
+///     let error = alice.deposit(5).id("request-1").await.unwrap_err();
+///     assert_eq!(ErrorKind::of(&error), ErrorKind::Unavailable);
+///
+///     database.set_down(false);
+///     assert_eq!(alice.deposit(5).id("request-1").await?, 105);
+///     Ok::<(), Failure>(())
+/// });
+/// # }
+/// ```
 #[derive(Clone, Default)]
 pub struct Database(
     Arc<Mutex<MemoryDatabase>>,
@@ -57,16 +88,27 @@ impl Database {
     /// | two steps | safe as two releases, which the report names |
     /// | one way | the new release reads everything, but there is no way back |
     /// | breaking | stored data becomes unreadable, invisible or different |
-    /// | unchecked | the type hides its shape, so only its samples are checked |
+    /// | unchecked | the type hides its shape, so only its samples are checked. Or a default looks like a time, so its changes go unnoticed |
     ///
     /// To accept the changes and update the file, run the test with `ZCTOR_SHAPES=accept`, or for a
     /// breaking change with `ZCTOR_SHAPES=accept-breaking`. The accepted file stands for the last release,
     /// so deploy between the two steps of a change.
     ///
     /// Most samples are made from the types, and the file also keeps up to 32 values of each type that the test has
-    /// stored or sent. For a new field of a state, the check runs your factory once. For an untagged enum, a string with your own format, or a field
-    /// with `skip_serializing_if` beside `flatten`, first make calls that send or store such values. The check
-    /// cannot see a new meaning of the same shape, such as cents instead of euros.
+    /// stored or sent. For a new field of a state, the check runs your factory once.
+    ///
+    /// # Limits
+    ///
+    /// - The check cannot see a new meaning of the same shape, such as cents instead of euros.
+    /// - Some types hide their shape: an untagged enum, a string with your own format, and, beside `flatten`, a field
+    ///   with `skip_serializing_if` or an enum without `tag`. First make calls that send or store each form, because
+    ///   a change of a form without a sample goes unnoticed.
+    /// - An enum that is stored as a number has no names to compare. A new number directly after an old one is
+    ///   "breaking", because a variant in the middle looks the same as one at the end.
+    /// - serde hides a field's alias in a reply, and under `tag` or `flatten`. There the second step of a rename is
+    ///   "one way", and the check can miss a removed alias.
+    /// - Upgrades and views run only on the samples, and there are none from before the file. [`Store::check`] runs
+    ///   them on your real states.
     ///
     /// # Errors
     ///
@@ -114,7 +156,7 @@ impl Database {
         crate::Pending::named(&system, "opening the store".to_owned(), joined)
     }
 
-    /// Makes every call from the node with this name in its cluster fail, or ends that.
+    /// Cuts the node with this name off from the database, until you pass `false`. It still reaches other nodes.
     #[cfg(feature = "postgres")]
     pub fn set_cut_off(&self, node: &str, is_cut_off: bool) {
         let cut_off = &mut lock(&self.0).cut_off;
@@ -225,7 +267,7 @@ impl Database {
         lock(&self.0).fault_rate = rate;
     }
 
-    /// Makes every call fail, or ends that.
+    /// Simulates an outage: each read and each commit fails, until you pass `false`.
     pub fn set_down(&self, is_down: bool) {
         lock(&self.0).is_down = is_down;
     }

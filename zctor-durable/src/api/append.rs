@@ -16,13 +16,13 @@ use crate::rows::declared::AppendedBy;
 /// Import this trait, but do not implement it, because it may gain methods.
 pub trait RowContext<P: Protocol> {
     /// Adds a row to its table, in this handler's transaction. The enum declares the table with
-    /// `#[actor(durable, key = …, appends(Step))]`, and the [guide](crate::guide::rows) has an example.
+    /// `#[actor(durable, key = …, appends(Step))]`, and [`Rows`](crate::Rows) has an example.
     ///
     /// The row gets the actor's key, and a number `seq` that rises within that key, with gaps. It stays even
     /// if the key is deleted.
     ///
-    /// If a value does not fit its column, such as a string with a NUL, this handler's transaction fails when
-    /// the handler returns.
+    /// If a value [does not fit its column](trait@crate::Row#limits), such as a string with a NUL, this handler's
+    /// transaction fails when the handler returns.
     #[doc(alias = "insert")]
     fn append<R: AppendedBy<P>>(&mut self, row: R)
     where

@@ -29,6 +29,8 @@ use crate::work::delivery::dispatcher::Limits;
 ///
 /// Read `IfDurable<Self>` as `Self`. A generic caller needs the bounds `P: DurableActor + HandledBy<S>` and
 /// `S: DurableState`.
+///
+/// [`Durable`] and [`DurableBuilder`] have examples.
 pub trait SpawnDurable: Protocol {
     /// Starts the actors of this enum on a store. `factory` returns the state of a key that has no
     /// stored state. It must not block.
@@ -39,7 +41,7 @@ pub trait SpawnDurable: Protocol {
     /// # Errors
     ///
     /// Fails if the store already has actors with this enum's stored name, or is closed. Also fails if one of
-    /// the enum's [tables](crate::guide::rows) cannot be created, or differs from its type.
+    /// the enum's [tables](trait@crate::Row#changing-a-table) cannot be created, or differs from its type.
     fn durable<S>(
         store: &Store,
         factory: impl Fn(<IfDurable<Self> as KeyedActor>::Key) -> S + Send + Sync + 'static,
@@ -136,6 +138,42 @@ impl<P: DurableActor + HandledBy<S>, S: DurableState> HasState<S> for P {
 
 /// The settings of the actors of one enum. [`durable_builder`](SpawnDurable::durable_builder)
 /// returns it.
+///
+/// # Examples
+///
+/// ```
+/// # use std::time::Duration;
+/// # use serde::{Deserialize, Serialize};
+/// # use zctor::prelude::*;
+/// # use zctor_durable::prelude::*;
+/// # #[actor(durable, key = u64)]
+/// # enum Invoice { #[reply(u64)] Add { cents: u64 } }
+/// # #[derive(Default, Serialize, Deserialize)]
+/// # struct InvoiceState { cents: u64 }
+/// struct Tax { percent: u64 }
+///
+/// #[handlers]
+/// impl InvoiceActor for InvoiceState {
+///     fn add(&mut self, cents: u64, ctx: &mut Context<Invoice>) -> u64 {
+///         self.cents += cents + cents * ctx.resource::<Tax>().percent / 100;
+///         self.cents
+///     }
+/// }
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// let invoices = Invoice::durable_builder()
+///     .resource(Tax { percent: 20 })
+///     .keep_receipts(Duration::from_secs(7 * 24 * 60 * 60))
+///     .max_attempts(20)
+///     .build(&store, |_key| InvoiceState::default())
+///     .await?;
+/// assert_eq!(invoices.get(7).add(100).await?, 120);
+/// # system.shutdown().await
+/// # }
+/// ```
 #[must_use = "it does nothing until it is built"]
 pub struct DurableBuilder<P> {
     keyed: KeyedBuilder<P>,
@@ -148,6 +186,8 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// Gives the handlers a value that is not stored, such as an HTTP client or the handle of an
     /// ordinary actor. They get it by its type, with
     /// [`ctx.resource()`](crate::DurableContext::resource).
+    ///
+    /// Of two values with the same type, handlers get the later one, so give each a newtype.
     #[doc(alias = "dependency")]
     #[doc(alias = "inject")]
     pub fn resource(mut self, value: impl Any + Send + Sync) -> Self {
@@ -158,16 +198,91 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// Sets the version of the state, which is 1 by default. Raise it for a change that serde's
     /// defaults cannot express.
     ///
-    /// `upgrade` gets the version and the JSON of an older row, and returns the JSON of the current
-    /// version. It runs when the key is loaded, and the row is rewritten by the key's next command.
-    /// A program with a lower version refuses to load such a row, so a node with a lower version gets
-    /// the key only while no node with this version runs. The enum's views are filled again.
+    /// `upgrade` gets the version and the JSON of an older state, and returns the JSON of the current
+    /// version, however many versions lie between. It runs when the key is loaded, and the key's next command
+    /// stores the result. So keep each step until you have [rewritten all states](Durable::rewrite_states).
+    /// The enum's views are filled again.
+    ///
+    /// If `upgrade` fails or panics, calls to that key fail as [`Unreadable`](crate::ErrorKind::Unreadable),
+    /// and the stored state stays as it is.
+    ///
+    /// # Examples
+    ///
+    /// The first release stores euros, and the second cents:
+    ///
+    /// ```
+    /// # use serde::{Deserialize, Serialize};
+    /// # use zctor::prelude::*;
+    /// # use zctor_durable::prelude::*;
+    /// use zctor_durable::serde_json::{Value, json};
+    /// use zctor_durable::sim::Database;
+    /// # #[actor(durable, key = String)]
+    /// # enum Wallet { #[reply(u64)] Deposit { euros: u64 } }
+    ///
+    /// #[derive(Default, Serialize, Deserialize)]
+    /// struct OldState { euros: u64 }
+    /// # #[handlers]
+    /// # impl WalletActor for OldState {
+    /// #     fn deposit(&mut self, euros: u64) -> u64 { self.euros += euros; self.euros * 100 }
+    /// # }
+    ///
+    /// #[derive(Default, Serialize, Deserialize)]
+    /// struct WalletState { cents: u64 }
+    /// # #[handlers]
+    /// # impl WalletActor for WalletState {
+    /// #     fn deposit(&mut self, euros: u64) -> u64 { self.cents += euros * 100; self.cents }
+    /// # }
+    ///
+    /// fn upgrade(_version: u32, mut state: Value) -> zctor::Result<Value> {
+    ///     let euros = state.as_object_mut().and_then(|fields| fields.remove("euros"));
+    ///     let euros = euros.and_then(|euros| euros.as_u64()).ok_or("the state has no euros")?;
+    ///     state["cents"] = json!(euros * 100);
+    ///     Ok(state)
+    /// }
+    ///
+    /// # #[tokio::main]
+    /// # async fn main() -> zctor::Result<()> {
+    /// let database = Database::new();
+    /// let system = System::on_tokio()?;
+    /// let wallets = Wallet::durable(&database.open(&system), |_| OldState::default()).await?;
+    /// wallets.get("alice").deposit(3).await?;
+    /// wallets.get("bob").deposit(5).await?;
+    /// system.shutdown().await?;
+    ///
+    /// let system = System::on_tokio()?;
+    /// let wallets = Wallet::durable_builder()
+    ///     .version(2, upgrade)
+    ///     .build(&database.open(&system), |_| WalletState::default())
+    ///     .await?;
+    /// wallets.get("alice").deposit(1).await?;
+    /// assert_eq!(database.state("Wallet", "alice").unwrap(), r#"{"cents":400}"#);
+    ///
+    /// // Bob has had no command, so his state keeps its version until a rewrite.
+    /// assert_eq!(database.state("Wallet", "bob").unwrap(), r#"{"euros":5}"#);
+    /// assert_eq!(wallets.rewrite_states().await?, 1);
+    /// assert_eq!(database.state("Wallet", "bob").unwrap(), r#"{"cents":500}"#);
+    /// # system.shutdown().await
+    /// # }
+    /// ```
+    ///
+    /// # Rollouts and rollbacks
+    ///
+    /// A program with a lower version cannot load a state that this version has stored, and fails the calls to
+    /// that key as [`Unavailable`](crate::ErrorKind::Unavailable). So a key that has been on a new node moves to an
+    /// old node only if no new node runs, and the nodes' shares can be uneven during the rollout. That needs
+    /// [the migration `0003_versions`](crate::guide::durable_postgres#upgrading-zctor).
+    ///
+    /// After a rollback, the first new node of the next rollout can get all keys, so start two together if one
+    /// cannot carry the load.
+    ///
+    /// # Order and large integers
     ///
     /// What `upgrade` keeps, moves or renames is loaded as it was stored, including the order of an
     /// object's keys. A `Value` shows an integer beyond 64 bits as a float close to it, and the
     /// digits are restored afterwards. Do not compute with that float: most results that depend on
     /// the missing digits fail the load, but not all. To find them, `upgrade` is called several times
-    /// for such a row, with made-up floats, so it must have no side effects.
+    /// for such a state, with made-up floats, so it must have no side effects. Convert such a number in the
+    /// state's `Deserialize` or in a handler.
     #[doc(alias = "migrate")]
     pub fn version(
         mut self,
@@ -187,7 +302,10 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// on this `Store`.
     ///
     /// One state of a newer release can block a rollback or a restart, so take the value from your configuration.
-    /// To examine all keys, use [`Store::check`].
+    /// A strict start leaves no key out, so a sampled state that
+    /// [ends the process](crate::guide::durable_reference#a-handler-that-ends-the-process) ends each such start.
+    ///
+    /// A sample can miss a rare mismatch, especially among random keys. To examine all keys, use [`Store::check`].
     pub fn strict_start(mut self, is_strict: bool) -> Self {
         self.settings.has_strict_start = is_strict;
         self
@@ -226,8 +344,10 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// [dead letter](Store::dead_letters), or a stored ask gives up. The delay between attempts doubles
     /// from 200 ms to 5 minutes, so the default of 12 attempts takes about 7 minutes. 0 counts as 1.
     ///
-    /// A commit whose own rows the database refuses is a failed attempt too. A message that ends its
-    /// process is a dead letter after five to seven exits, whatever this setting is.
+    /// A commit whose own rows the database refuses is a failed attempt too. A fault of the whole store, such as a
+    /// full disk, uses no attempt. A message that
+    /// [ends its process](crate::guide::durable_reference#a-handler-that-ends-the-process) is a dead letter after five
+    /// to seven exits, whatever this setting is.
     pub fn max_attempts(mut self, attempts: u32) -> Self {
         self.settings.max_attempts = attempts;
         self

@@ -28,6 +28,35 @@ use crate::watch::stream::{Watch, WatchSource, WatchedKey};
 ///
 /// Cloning is cheap, so put a clone into the state of your web server. The actors keep handling
 /// their stored tells and timers until the system shuts down, even if you drop this value.
+///
+/// # Examples
+///
+/// With the `Wallet` of the [crate's example](crate):
+///
+/// ```
+#[doc = include_str!("../hidden_wallet.txt")]
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// let wallets: Durable<Wallet> = Wallet::durable(&store, |_key| WalletState::default()).await?;
+/// for name in ["alice", "bob", "carol"] {
+///     wallets.get(name).deposit(100).await?;
+/// }
+///
+/// // List the stored keys, two at a time.
+/// let page = wallets.keys(None, 2).await?;
+/// assert_eq!(page, ["alice", "bob"]);
+/// assert_eq!(wallets.keys(page.last(), 2).await?, ["carol"]);
+///
+/// // Look at a key, and erase it.
+/// let state = wallets.inspect("bob").await?.state.unwrap();
+/// assert_eq!(state.json.unwrap(), r#"{"cents":100}"#);
+/// wallets.purge("bob").await?;
+/// assert_eq!(wallets.keys(None, 10).await?, ["alice", "carol"]);
+/// # system.shutdown().await
+/// # }
+/// ```
 pub struct Durable<P: DurableActor>(Arc<Shared<P>>);
 
 struct Shared<P: DurableActor> {
@@ -76,7 +105,8 @@ impl<P: DurableActor> Durable<P> {
     /// A key is identified by its stored text. Keys that are `Eq` but are serialized differently, such
     /// as two spellings of a case-insensitive name, have separate actors, so normalize them first.
     ///
-    /// A key may have 512 bytes when it is encoded. Messages to a longer one fail.
+    /// A key may have 512 bytes when it is encoded. Messages to a longer one fail, and so do messages to a key
+    /// [whose text can vary](crate::guide::durable_reference#keys-with-several-spellings), such as a float.
     #[must_use = "the actor starts with its first message"]
     pub fn get(&self, key: impl AsKey<P::Key>) -> P::Handle {
         match &self.0.handles {
@@ -104,7 +134,7 @@ impl<P: DurableActor> Durable<P> {
 
     /// Begins a read of one of this enum's tables: `orders.rows::<Step>().of(7).page(20).await?`.
     ///
-    /// It works on each store. For joins, sums and other searches, read the table with SQL.
+    /// It works on each store, and [`Rows`] has an example. For joins, sums and other searches, read the table with SQL.
     #[doc(alias = "list")]
     #[doc(alias = "select")]
     pub fn rows<R: Row>(&self) -> Rows<P, R>
@@ -154,7 +184,7 @@ impl<P: DurableActor> Durable<P> {
     ///
     /// Call it on one node, when the rollout is complete and you will not roll back: `wallets.rewrite_states().await?`.
     /// It cannot recognize a node that writes an old form under the same version, so raise the version to have
-    /// that checked.
+    /// that checked. [`DurableBuilder::version`](crate::DurableBuilder::version) has an example.
     ///
     /// It starts no actor, and never overwrites a command. It pauses between batches so that other calls keep most
     /// of their throughput, and logs its progress every 10 s. The number can be too low if an answer of the
@@ -165,8 +195,14 @@ impl<P: DurableActor> Durable<P> {
     /// | [kind](StoreError::kind) | cause |
     /// |---|---|
     /// | `Unreadable` | Some states cannot be loaded or stored again. All others are rewritten, and the error has the count and the first keys |
-    /// | `Unavailable` | A node runs the enum with a lower version, or with a zctor that does not record its version; above version 1, a node that ran it has vanished in the last 10 minutes; or the database has failed or kept a state locked for 30 s |
-    /// | `Configuration` | This is a [client](crate::SpawnDurable::durable_client), which does not know the state's type |
+    /// | `Unavailable` | A node runs the enum with a lower version, or has stored such a state meanwhile. A node whose zctor records no version is considered to have version 1 |
+    /// | `Unavailable` | The version is above 1, and a node of the enum has vanished without a shutdown in the last 10 minutes |
+    /// | `Unavailable` | The database has failed, or has kept a state locked, for 30 s |
+    /// | `Configuration` | The version is above 1, and PostgreSQL lacks [the migration `0003_versions`](crate::guide::durable_postgres#upgrading-zctor) |
+    /// | `Configuration` | This is a [client](crate::SpawnDurable::durable_client), which does not know the state's type, or the scratch store of [`Store::check`] |
+    ///
+    /// A vanished node may only be frozen. If it wakes after those 10 minutes, it can write old states again, so
+    /// make sure that its process has ended.
     ///
     /// # Cancel safety
     ///

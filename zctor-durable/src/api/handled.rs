@@ -15,8 +15,27 @@ use crate::rows::convert::row::Row;
 ///
 /// `Order::handle(&mut state, message)` calls one handler without a store. Nothing is sent, so look at
 /// the messages here, and at the timers with `Handled::timers`. A failed handler is not rolled back, and
-/// the callbacks of `ctx.after_commit` do not run. The [guide](crate::guide::durable_testing) has an
-/// example.
+/// the callbacks of `ctx.after_commit` do not run. It needs zctor's feature `test`.
+///
+/// # Examples
+///
+/// This tests the `Wallet` of the [crate's example](crate). The [guide](crate::guide::durable_testing) tests timers
+/// and jobs.
+///
+/// ```
+#[doc = include_str!("../hidden_wallet.txt")]
+/// use zctor::test::Direct;
+///
+/// # fn main() {
+/// let mut state = WalletState { cents: 100 };
+/// let mut handled = Wallet::handle(&mut state, Wallet::Transfer { to: "bob".to_owned(), cents: 30 });
+///
+/// assert_eq!(state.cents, 70);
+/// let tells = handled.take_tells::<Wallet>();
+/// assert!(matches!(&tells[..], [(to, Wallet::Deposit { cents: 30 })] if to == "bob"));
+/// assert!(!handled.is_deleted());
+/// # }
+/// ```
 pub trait DurableHandled: AsRef<DirectCall> {
     /// Takes the keys and the messages of the tells to the enum `Q`, in order. Those of `ctx.send` are in
     /// `Handled::sent`.

@@ -46,7 +46,10 @@ pub fn schema_sql(schema: &str) -> Result<String, StoreError> {
 ///
 /// A service does that itself when it starts the enum. If its role may not, print this SQL into a migration
 /// whenever a row's type has changed, and run it after the SQL of [`schema_sql`]. While it builds an index,
-/// the commands of this enum wait. So for a large table, first run the `CREATE INDEX CONCURRENTLY` in its comments.
+/// the commands of this enum wait. So for a large table, first run the `CREATE INDEX CONCURRENTLY` in its comments,
+/// which also cover a new column and partitions. The migration then uses that index.
+///
+/// For the enum `Order` in the default schema, call `tables_sql::<Order>("zctor")`.
 ///
 /// # Errors
 ///

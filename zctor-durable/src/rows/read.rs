@@ -31,6 +31,61 @@ const MAX_PAGE: usize = 10_000;
 /// Without either, the read has all rows, in the order of their keys. It goes to the database, and to no actor.
 ///
 /// `C` has the types of the index's columns that have no condition yet.
+///
+/// On PostgreSQL, the typed reads of a node share two connections, so give heavy traffic to your own pool.
+///
+/// # Examples
+///
+/// ```
+/// # use serde::{Deserialize, Serialize};
+/// # use zctor::prelude::*;
+/// # use zctor_durable::prelude::*;
+/// use zctor_durable::Row;
+///
+/// #[actor(durable, key = String, appends(Payment))]
+/// enum Customer {
+///     Pay { shop: String, cents: u64 },
+/// }
+///
+/// #[derive(Row)]
+/// #[row(table = "payments", index = [shop, cents])]
+/// struct Payment { shop: String, cents: u64 }
+///
+/// # #[derive(Default, Serialize, Deserialize)]
+/// # struct CustomerState { spent: u64 }
+/// #[handlers]
+/// impl CustomerActor for CustomerState {
+///     fn pay(&mut self, shop: String, cents: u64, ctx: &mut Context<Customer>) {
+///         self.spent += cents;
+///         ctx.append(Payment { shop, cents });
+///     }
+/// }
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// let customers = Customer::durable(&store, |_| CustomerState::default()).await?;
+/// for (name, cents) in [("alice", 30), ("alice", 10), ("bob", 900), ("alice", 20)] {
+///     customers.get(name).pay("bakery".to_owned(), cents).await?;
+/// }
+///
+/// // The history of one key, newest first, in pages of two.
+/// let history = || customers.rows::<Payment>().of("alice").descending();
+/// let first = history().page(2).await?;
+/// assert_eq!((first.rows[0].row.cents, first.rows[1].row.cents), (20, 10));
+/// let last = history().after(first.next).page(2).await?;
+/// assert_eq!((last.rows[0].row.cents, last.next), (30, None));
+///
+/// // A search across all keys.
+/// let bakery = || customers.rows().by(Payment::BY_SHOP_CENTS).equal("bakery");
+/// let large = bakery().range(500_u64..).page(20).await?;
+/// assert_eq!(large.rows[0].key, "bob");
+///
+/// assert_eq!(bakery().range(..25_u64).delete().await?, 2);
+/// # system.shutdown().await
+/// # }
+/// ```
 #[must_use = "it reads nothing without `.page(…)`"]
 pub struct Rows<P, R, C = Whole> {
     engine: Arc<Engine>,
@@ -46,7 +101,7 @@ pub struct Rows<P, R, C = Whole> {
 #[derive(Debug)]
 pub enum Whole {}
 
-/// Some rows of a read. With serde, it can be the body of a response.
+/// Some rows of a read. With serde, it can be the body of a response. [`Rows`] has an example.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Page<K, R> {
@@ -139,7 +194,15 @@ impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
     /// Returns true if the table has this version of the view for all stored states.
     ///
     /// While a view is being filled, reads work, but may lack rows or have old ones. It is filled again when its
-    /// version or the [version of the state](crate::DurableBuilder::version) changes.
+    /// version, its columns or the [version of the state](crate::DurableBuilder::version) change, and after a node
+    /// without the view has had some keys. So a rollout can make this false again, and it is no readiness probe.
+    ///
+    /// In SQL, `zctor_views` has `is_complete` for the `name` of each table. That column ignores the state's
+    /// version, so use this method during a rollout that raises it.
+    ///
+    /// A state that cannot be read, or for which the view fails, keeps the view incomplete. If the view or the upgrade
+    /// [ends the process](crate::guide::durable_reference#a-handler-that-ends-the-process) for a state, the filling
+    /// leaves that key out after about three exits. Several such keys pause the whole filling.
     ///
     /// # Errors
     ///
@@ -201,8 +264,11 @@ impl<P, R, C> Rows<P, R, C> {
     ///
     /// # Errors
     ///
-    /// Fails if `limit` is 0 or above 10,000, if the cursor or a condition is invalid, or if the store or one
-    /// of the rows cannot be read.
+    /// Fails as [`InvalidInput`](crate::ErrorKind::InvalidInput) if `limit` is 0 or above 10,000, or if the cursor or
+    /// a condition is invalid, and as [`Unreadable`](crate::ErrorKind::Unreadable) if a row does not fit its type.
+    ///
+    /// Also fails if the store cannot be read. On PostgreSQL, a read waits for an exclusive lock on the table, as from
+    /// `ALTER TABLE`, and fails once that lock has lasted about 1 s.
     pub fn page(self, limit: usize) -> Pending<Page<P::Key, R>>
     where
         P: KeyedActor<Key: DurableKey>,

@@ -24,8 +24,13 @@ impl Store {
     /// release before its rollout. `location` is as for [`open`](Store::open).
     ///
     /// The check does not join, migrate or write, so the service keeps running, and a role that can only read
-    /// is enough. It covers keys, states, tables, views, waiting messages and dead letters, but not the
-    /// replies in receipts. It prints its progress to stderr every 2 s.
+    /// is enough. It covers the keys, states, tables, views, waiting messages and dead letters that are stored now.
+    /// An unreadable dead letter only gets a note. It leaves out the replies in receipts, the values in appended
+    /// rows, and the rights of the service's role. It prints its progress to stderr every 2 s.
+    ///
+    /// On PostgreSQL, the URL must lead to the primary. The role needs `USAGE` on the schema, `SELECT` on its tables
+    /// and, with views, `EXECUTE` on its functions. For a rotating password, use
+    /// [`StoreBuilder::check`](crate::StoreBuilder::check).
     ///
     /// `start` is your function that starts all enums and workers. It gets a scratch store, on which no
     /// command, timer or job runs, and calls, `rewrite_states` and `retire` fail. Only your decoders, upgrades
@@ -37,6 +42,8 @@ impl Store {
     /// does not fit is no error: it is in the report.
     ///
     /// # Examples
+    ///
+    /// This function can be behind a flag `--check`. [`CheckReport`] shows a check that finds a problem.
     ///
     /// ```no_run
     /// # use std::process::ExitCode;

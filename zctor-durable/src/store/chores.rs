@@ -31,6 +31,7 @@ impl Store {
     /// | [kind](StoreError::kind) | cause |
     /// |---|---|
     /// | `Configuration` | A live node runs the enum, or messages to it keep arriving. A node that starts it midway stops the deletion, and finds only what is left |
+    /// | `Configuration` | This is the scratch store of [`Store::check`] |
     /// | `InvalidInput` | The store has nothing under this name, for example because it is retired already |
     /// | `Unavailable` | One of the enum's own asks or jobs is still open, a node that ran it has vanished in the last 10 minutes, or the database has failed for 30 s |
     ///

@@ -78,6 +78,33 @@ impl<T: 'static, E: 'static> PortSink for Decoder<T, E> {
 /// node. It ends when the system begins to shut down, or when another process has taken its SQLite file over.
 /// Drop it to stop watching.
 ///
+/// # Examples
+///
+/// With the `Wallet` of the [crate's example](crate), and a `#[query]` for its balance:
+///
+/// ```
+/// # use std::time::Duration;
+#[doc = include_str!("../hidden_wallet.txt")]
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// # let wallets = Wallet::durable(&store, |_| WalletState::default()).await?;
+/// let mut balances = wallets.watch("alice").balance();
+/// assert_eq!(balances.next().await.unwrap()?, 0);
+/// wallets.get("alice").deposit(100).await?;
+/// assert_eq!(balances.next().await.unwrap()?, 100);
+///
+/// // The reply to a transfer does not wait for its receiver, but a watch can.
+/// wallets.get("alice").transfer("bob".to_owned(), 30).await?;
+/// assert_eq!(wallets.watch("bob").balance().until(|cents| *cents >= 30).await?, 30);
+///
+/// let rich = wallets.watch("bob").balance().until(|cents| *cents >= 1_000);
+/// assert!(rich.timeout(Duration::from_millis(10)).await.unwrap_err().is_timeout());
+/// # system.shutdown().await
+/// # }
+/// ```
+///
 /// # Errors
 ///
 /// The stream continues after these errors, and later yields a value, changed or not:
@@ -85,13 +112,26 @@ impl<T: 'static, E: 'static> PortSink for Decoder<T, E> {
 /// | error | meaning |
 /// |---|---|
 /// | `Unavailable` | an *outage*: the last value has been unconfirmed for some seconds |
-/// | `Unavailable` | the state cannot be read, or a [limit](crate::guide::watches#limits) is reached |
+/// | `Unavailable` | the state cannot be read, or a [limit](#limits) is reached |
+/// | `Unavailable` | the query is paused, because it [ends the process](crate::guide::durable_reference#a-handler-that-ends-the-process) |
 /// | `Failed` | the query has replied with its declared error |
-/// | `Rejected` | the query has panicked or failed, or its reply is too large |
+/// | `Rejected` | the query has panicked, has returned an undeclared error, or has too large a reply. Commands are not affected. It runs again after the next change, or after 10 s |
 /// | `Encoding` | this program cannot decode the reply |
 ///
 /// A watch that cannot begin yields one error, and ends: `Unavailable` if this process has too many watches,
 /// and `Encoding` if the key or the query is too large.
+///
+/// # Limits
+///
+/// | what | limit | beyond it |
+/// |---|---|---|
+/// | watches in one process | 250,000 | a new watch yields `Unavailable`, and ends |
+/// | their queries and latest replies | 1 GiB | the same, and a reply that grows is replaced by `Unavailable` |
+/// | queries that all nodes together watch on one owner | 1,000,000, or 512 MiB | `Unavailable`, and another try after 10 s |
+/// | an encoded query | 32 KiB | the watch yields `Encoding`, and ends |
+/// | an encoded reply | 16 MiB | `Rejected` |
+///
+/// With `Store::join`, the cluster's `message_limit` must be at least 128 KiB.
 #[must_use = "it does nothing unless it is polled; call `.next().await` or `.until(…).await`"]
 #[doc(alias = "subscription")]
 pub struct Watch<T, E = Infallible> {
@@ -186,7 +226,7 @@ impl<T, E> Stream for Watch<T, E> {
     }
 }
 
-/// The future of [`Watch::until`].
+/// The future of [`Watch::until`]. [`Watch`] has an example.
 #[must_use = "it does nothing unless it is awaited"]
 pub struct Until<T, E, F> {
     watch: Watch<T, E>,

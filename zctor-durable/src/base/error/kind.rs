@@ -8,7 +8,36 @@ use zctor::{AskError, extend};
 /// The cause of a failed call to a durable actor, or of a [`StoreError`](crate::StoreError).
 ///
 /// Match it to choose an HTTP status. It does not say whether a change was stored: the variant of
-/// `AskError` does. [The guide](crate::guide::durable#errors-of-a-durable-actor) has an example.
+/// `AskError` [does](crate::guide::durable_reference#errors-of-a-call).
+/// [The guide](crate::guide::durable#errors-of-a-durable-actor) has a status for each kind.
+///
+/// # Examples
+///
+/// With the `Wallet` of the [crate's example](crate):
+///
+/// ```
+#[doc = include_str!("../../hidden_wallet.txt")]
+/// use zctor_durable::ErrorKind;
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// # let wallets = Wallet::durable(&store, |_| WalletState::default()).await?;
+/// let alice = wallets.get("alice");
+/// alice.deposit(100).id("request-1").await?;
+///
+/// let other_amount = alice.deposit(5).id("request-1").await.unwrap_err();
+/// assert_eq!(ErrorKind::of(&other_amount), ErrorKind::ReusedId);
+///
+/// let overdrawn = alice.transfer("bob".to_owned(), 500).await.unwrap_err();
+/// assert_eq!(ErrorKind::of(&overdrawn), ErrorKind::Declared);
+///
+/// let long_key = wallets.get("x".repeat(600)).deposit(5).await.unwrap_err();
+/// assert_eq!(ErrorKind::of(&long_key), ErrorKind::InvalidInput);
+/// # system.shutdown().await
+/// # }
+/// ```
 // Nodes exchange the numbers, so they never change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -30,6 +59,9 @@ pub enum ErrorKind {
     Unreadable = 7,
     /// The database or a node is down, overloaded or slow, or a rollout is under way, so a retry may
     /// succeed. A command may have been applied, so repeat it with the same ID.
+    ///
+    /// This is not the same as `AskError::Unavailable`: it includes timeouts and unknown outcomes. A state with a
+    /// higher [version](crate::DurableBuilder::version) than this program's has this kind too.
     Unavailable = 8,
     /// The store's location, a setting, a role's rights or the database's schema must be corrected. Only a
     /// `StoreError` has this kind. Calls and repairs are `Unavailable` meanwhile, as in any outage of the store.
@@ -42,8 +74,8 @@ pub enum ErrorKind {
 impl ErrorKind {
     /// Returns the kind of an error from a durable actor's handle or watch.
     ///
-    /// The node of a watched key names no cause.
-    /// Without a cause, `Rejected` has the kind `Other`, and `AskError::Unavailable` the kind `Unavailable`.
+    /// The errors of a watch do not carry their cause. So there, `AskError::Rejected` has the kind `Other`, even
+    /// after a panic, and `AskError::Unavailable` has the kind `Unavailable`, even for an unreadable state.
     #[must_use]
     pub fn of<E: Debug>(error: &AskError<E>) -> ErrorKind {
         // An ordinary actor has forwarded the ask.

@@ -19,6 +19,26 @@ pub type Pending<T> = zctor::extend::Pending<T, StoreError>;
 /// remedy.
 ///
 /// Messages to durable actors fail with `AskError` instead.
+///
+/// # Examples
+///
+/// Decide by the [`kind`](StoreError::kind). Log the text instead of sending it to a client, because it can name
+/// your database.
+///
+/// ```
+/// # use zctor::System;
+/// use zctor_durable::{ErrorKind, Store};
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// let empty = Store::memory(&system);
+/// let error = empty.retire("Coupon").await.unwrap_err();
+/// assert_eq!(error.kind(), ErrorKind::InvalidInput);
+/// eprintln!("{error}");
+/// # system.shutdown().await
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct StoreError {
     text: Arc<str>,

@@ -20,6 +20,38 @@ const SHOWN_VERSIONS: usize = 100;
 /// [`exit_code`](CheckReport::exit_code).
 ///
 /// The text is for people, and may change. It has keys, and errors that can quote stored values.
+///
+/// # Examples
+///
+/// The SQLite file at `path` has a state of version 1, which the next release cannot upgrade:
+///
+/// ```
+#[doc = include_str!("../../hidden_wallet.txt")]
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let name = format!("zctor-check-{}-{}", std::process::id(), fastrand::u64(..));
+/// # let folder = std::env::temp_dir().join(name);
+/// # std::fs::create_dir(&folder)?;
+/// # let path = folder.join("wallets.db");
+/// # let system = System::on_tokio()?;
+/// # let store = Store::open(&system, &path).await?;
+/// # let wallets = Wallet::durable(&store, |_| WalletState::default()).await?;
+/// # wallets.get("alice").deposit(100).await?;
+/// let report = Store::check(&system, &path, async |store| {
+///     Wallet::durable_builder()
+///         .version(2, |old, _| Err(format!("version {old} is no longer supported").into()))
+///         .build(store, |_| WalletState::default())
+///         .await
+/// })
+/// .await?;
+///
+/// assert!(!report.is_ok());
+/// assert!(report.to_string().contains("version 1 is no longer supported"));
+/// # system.shutdown().await?;
+/// # _ = std::fs::remove_dir_all(folder);
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone, Debug)]
 #[must_use = "the check may have found problems; print the report, and use its `exit_code`"]
 pub struct CheckReport {

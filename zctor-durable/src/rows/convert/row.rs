@@ -59,15 +59,52 @@ const MAX_INDEXED_BYTES: usize = 2_000;
 /// | any other type | `jsonb`. It cannot be in an index |
 ///
 /// The column `key` is an integer or a `uuid` if the actor's key is one, and otherwise `text`. An integer of
-/// 128 bits is `text` too. A `u64` key above `i64::MAX` needs a wider column than `bigint`. Until you widen it, a
-/// view lacks that key and is incomplete, and an append fails. The health and the error name the SQL to run. A store
-/// in memory holds each `u64` key.
+/// 128 bits is `text` too. SQLite stores times, UUIDs and JSON as text.
 ///
 /// # Limits
 ///
 /// On each store, a row fails its transaction if it has a NUL in a string, a NaN or an infinity, a field
 /// above `i64::MAX`, or a time outside the years 1 to 9999. A row has at most 1 MiB, and the strings and bytes
-/// in one index at most 2,000 bytes together.
+/// in one index at most 2,000 bytes together. A view has at most 10,000 rows and 16 MiB for one key.
+///
+/// # Large keys
+///
+/// A `u64` key above `i64::MAX` needs a wider column than `bigint`. Until you
+/// [widen it](crate::guide::rows#large-keys) and restart the nodes, a view lacks that key and is incomplete, an append
+/// fails, and the inspector warns. A store in memory holds each `u64` key.
+///
+/// On PostgreSQL, the wider column is a `numeric(20,0)`, so select `key::text` or a decimal with sqlx. If the
+/// service's role may not create functions, run the SQL of `postgres::tables_sql` again before the restart. On SQLite,
+/// the next start rebuilds the table, and large keys are strings of 20 digits.
+///
+/// # Changing a table
+///
+/// The start of an enum adds the column of a new `Option` field, and a new index. It tolerates nullable columns and
+/// plain indexes that the program does not know. The [guide](crate::guide::durable_changes#columns) has the steps for
+/// other changes.
+///
+/// PostgreSQL builds a new index in the background, within the role's `statement_timeout`, and SQLite during the
+/// start. A new column waits some 20 s for long transactions on its table, and then fails the start.
+///
+/// The warning about a [renamed optional field](crate::guide::rows#a-renamed-optional-field) is a guess from the
+/// columns' types. Two renamed strings give four pairs, and a field that you removed long ago is paired with each new
+/// field of its type. The inspector reads only 400 rows for it, and its warning can expire, so a missing warning does
+/// not prove that the values were copied.
+///
+/// # Maintenance on PostgreSQL
+///
+/// The [guide](crate::guide::rows#other-programs) says what other programs may do. These are the rarer cases:
+///
+/// | case | effect |
+/// |---|---|
+/// | pg_repack is running | A new index waits, and a start that needs a new column fails. |
+/// | a view's table is rewritten, as by `TRUNCATE`, `VACUUM FULL`, pg_repack or restoring a dump | The view is filled again. |
+/// | the table was altered | The enum's commands wait, up to their timeout. |
+/// | the table was dropped | The commands wait likewise, until a node's start creates the table again, without its appended rows. |
+/// | the table is `UNLOGGED` | A start warns. |
+/// | a table inherits from a view | A start warns, and refuses the view if that table has rows. |
+/// | an archive inherits from appended rows | Reads and deletions include it, so give it an index on `(key, seq)`. |
+/// | the table has row-level security | The service's role needs a policy with `USING (true)`. |
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not the row of a table",
     label = "this type needs `#[derive(Row)]`",
@@ -90,7 +127,7 @@ pub trait Row: Sized + Send + 'static {
 /// An index of the table of the [`Row`](trait@Row) `R`, for typed reads.
 ///
 /// `#[row(index = [customer, placed])]` generates the constant `R::BY_CUSTOMER_PLACED`. `C` has the types of
-/// those fields as nested pairs, such as `(String, (SystemTime, ()))`.
+/// those fields as nested pairs, such as `(String, (SystemTime, ()))`. [`Rows`](crate::Rows) has an example.
 pub struct Index<R, C>(pub(crate) usize, PhantomData<fn() -> (R, C)>);
 
 /// Returns the index with this position among the indexes of `R`.
