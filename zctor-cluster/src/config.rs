@@ -45,6 +45,9 @@ impl Config {
     ///
     /// The name must be unique in the cluster. It has 1 to 255 ASCII letters, digits, `-`, `_` and
     /// `.`. With TLS it is the name in the node's certificate.
+    ///
+    /// Two nodes with one name can both be admitted, at the same moment or during a partition. About
+    /// 15 s after both can reach the cluster, one of them leaves, and its health check `nodes` says why.
     pub fn new(name: impl Into<String>, link: impl Link) -> Self {
         Self {
             name: typed::setting(name),

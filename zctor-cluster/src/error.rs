@@ -10,6 +10,8 @@ use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, MAX_NAME};
 
 /// The error of a call on a [`Cluster`](crate::Cluster). Messages to remote actors fail with
 /// zctor's own [`AskError`](zctor::AskError) and [`TellError`](zctor::TellError) instead.
+///
+/// [`JoinError`] and [`Cluster::leave`](crate::Cluster::leave) have examples.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum ClusterError {

@@ -10,7 +10,8 @@ use zctor::{OrDrop, Recipient, System, WeakRecipient};
 
 use crate::Node;
 
-/// A change or a failure in a cluster: see [`Cluster::subscribe`](crate::Cluster::subscribe).
+/// A change or a failure in a cluster. [`Cluster::subscribe`](crate::Cluster::subscribe) delivers it,
+/// and has an example.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ClusterEvent {

@@ -158,8 +158,9 @@ pub struct KeyedBuilder<P> {
 impl<P: KeyedActor> KeyedBuilder<P> {
     /// Stops an actor that has had no message for this long. By default, actors do not stop.
     ///
-    /// An actor is not idle while it has a pipe, a stream, or a deferred reply whose caller still
-    /// waits. Its own timers do not keep it active.
+    /// An actor is not idle while it has a running handler, a queued message, a pipe, a stream, or a
+    /// deferred reply whose caller still waits. If a message has begun that work, the idle time counts
+    /// from the end of the work. The actor's own timers do not keep it active.
     #[doc(alias = "passivation")]
     #[doc(alias = "ttl")]
     pub fn idle(mut self, limit: Duration) -> Self {
@@ -174,11 +175,16 @@ impl<P: KeyedActor> KeyedBuilder<P> {
     /// waits with its messages, for at most the [`start_timeout`](KeyedBuilder::start_timeout). As
     /// many keys as `limit` may wait, or 10,000 if that is more. Beyond that, a message to an
     /// inactive key is refused: an ask fails with `AskError::Unavailable`, and a tell returns its
-    /// message in an error.
+    /// message in an error. A tell that returned `Ok` is dropped and counted if its key does not start
+    /// in time.
+    ///
+    /// Waiting keys start in the order of arrival, and a key whose callers have all left does not
+    /// start.
     ///
     /// Keys that actors ask start first, and a few slots are reserved for them, so that a burst does
-    /// not fill the limit with keys that wait for them. A waiting key whose callers have all left
-    /// does not start.
+    /// not fill the limit with keys that wait for them. If such a *gridlock* still forms, it lasts
+    /// until the asks time out, and further asks between keys fail with `AskError::Unavailable` until
+    /// the overload ends. An ask from a task of `tokio::spawn` is not recognized as an actor's.
     #[doc(alias = "capacity")]
     #[doc(alias = "lru")]
     pub fn max_active(mut self, limit: usize) -> Self {
@@ -188,6 +194,8 @@ impl<P: KeyedActor> KeyedBuilder<P> {
 
     /// Limits how long a key waits because of `max_active` and for an async factory, together. The
     /// default is 30 s. When the timeout expires, the start fails as if the factory had failed.
+    ///
+    /// The timeout does not cover `on_start`.
     pub fn start_timeout(mut self, limit: Duration) -> Self {
         self.settings.start_timeout = limit;
         self

@@ -11,6 +11,8 @@ use crate::keyed::Keyed;
 
 /// The methods of a [`Context`] in the handlers and hooks of a keyed actor.
 ///
+/// In the [crate's example](crate), the handler `say` reads its key with `ctx.key()`.
+///
 /// Import this trait, but do not implement it, because it may gain methods.
 ///
 /// # Panics

@@ -15,6 +15,9 @@ use crate::key::{AsKey, KeyedActor};
 /// Cloning is cheap, so put a clone into the state of your web server. Each call of `keyed` makes
 /// separate actors, even for the same enum.
 ///
+/// The [crate's example](crate) makes a `Keyed` and calls two keys, and the
+/// [guide](crate::guide::keyed#stopping-idle-actors) shows an idle stop and an eviction.
+///
 /// # Guarantees
 ///
 /// - **Each key has at most one state at a time.** The first message starts it, however many

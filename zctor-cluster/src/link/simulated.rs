@@ -17,6 +17,25 @@ const PORT: u16 = 1;
 /// An address is the name of a [`SimNode`], and the link uses port 1 of that node. The faults of
 /// nodes and of their [routes](zctor::sim::Route) apply to the link. Set the simulation's
 /// `time_limit`, because heartbeats keep a cluster running forever.
+///
+/// # Examples
+///
+/// ```
+/// use std::time::Duration;
+/// use zctor_cluster::{Cluster, Config, link::Simulated};
+///
+/// zctor::sim::Explorer::new(0..5).time_limit(Duration::from_secs(600)).check(|system| async move {
+///     let (a, b) = (system.node("a"), system.node("b"));
+///     let cluster = Cluster::join(&a.system(), Config::new("a", Simulated::new(&a))).await?;
+///     Cluster::join(&b.system(), Config::new("b", Simulated::new(&b)).seed("a")).await?;
+///     cluster.wait_for_node("b").await?;
+///
+///     b.freeze();
+///     system.sleep(Duration::from_secs(10)).await; // twice the failure timeout
+///     assert!(cluster.nodes().is_empty());
+///     Ok::<(), zctor::Failure>(())
+/// });
+/// ```
 #[derive(Clone, Debug)]
 pub struct Simulated(SimNode);
 

@@ -19,6 +19,9 @@ pub(super) type LaneResult = Result<Box<dyn Lane>, LinkError>;
 ///
 /// The methods of a link, its endpoints and its lanes must not block, and must not need a
 /// particular executor.
+///
+/// Pass a link to [`Config::new`](crate::Config::new), as the example of
+/// [`Cluster::join`](crate::Cluster::join) does with [`Direct`](crate::link::Direct).
 pub trait Link: Debug + Send + Sync + 'static {
     /// Starts to accept lanes for the node with the name `node`.
     fn listen(&self, node: &str) -> Opening<Box<dyn Endpoint>>;

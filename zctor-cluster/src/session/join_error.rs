@@ -5,6 +5,19 @@ use std::fmt;
 use crate::link::LinkError;
 
 /// The reason why a node could not join a cluster.
+///
+/// # Examples
+///
+/// ```
+/// use zctor_cluster::{Cluster, ClusterError, Config, JoinError, link::Direct};
+///
+/// # fn main() -> zctor::Result<()> {
+/// let system = zctor::System::new()?;
+/// let config = Config::new("a name with spaces", Direct::new("127.0.0.1:0"));
+/// let result = Cluster::join(&system, config).wait();
+/// assert!(matches!(result, Err(ClusterError::Join(JoinError::Config { .. }))));
+/// # system.shutdown().wait() }
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum JoinError {
@@ -31,6 +44,9 @@ pub enum JoinError {
         node: String,
     },
     /// A running node of the cluster has this name.
+    ///
+    /// If that node is dead, the join instead waits until its death is noticed, for at most the
+    /// [failure timeout](crate::Config::failure_timeout).
     #[non_exhaustive]
     NameTaken {
         /// The name of this node.

@@ -6,6 +6,8 @@ use std::sync::Arc;
 
 /// A member of a cluster: one incarnation of a node, from its join until it leaves or is declared
 /// dead. A `Node` is displayed as its name, and sorts by its name first.
+///
+/// [`Cluster::join`](crate::Cluster::join) has an example.
 #[doc(alias = "Member")]
 #[doc(alias = "Peer")]
 #[doc(alias = "NodeId")]

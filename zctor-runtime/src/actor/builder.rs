@@ -13,7 +13,8 @@ use crate::protocol::{Mailbox, Protocol};
 use crate::system::System;
 use crate::system::registry::AnyActor;
 
-/// A builder that spawns an actor with options: see [`Spawn::builder`](crate::Spawn::builder).
+/// A builder that spawns an actor with options. [`Spawn::builder`](crate::Spawn::builder) returns it,
+/// and has an example.
 #[must_use = "it does nothing until `.spawn(&system)`"]
 pub struct ActorBuilder<P: Protocol, S> {
     state: S,

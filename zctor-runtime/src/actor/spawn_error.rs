@@ -11,6 +11,8 @@ use crate::system::registry::Refusal;
 /// The error of a failed spawn. It contains the actor's state.
 ///
 /// It implements `Error` for every state, even one that is neither `Debug` nor `Sync`.
+///
+/// The example of [`ActorBuilder::spawn`](crate::ActorBuilder::spawn) recovers the state from this error.
 pub struct SpawnError<S>(Box<Refused<S>>);
 
 struct Refused<S> {

@@ -31,6 +31,8 @@ impl fmt::Display for ChildState {
 
 /// A child, as [`which_children`](crate::Handle::which_children) lists it. It
 /// prints as `stock: Stock#2, permanent worker, running, 1 restart`.
+///
+/// [`which_children`](crate::Handle::which_children) has an example.
 #[derive(Debug, Clone)]
 pub struct ChildInfo {
     pub(crate) name: ChildName,

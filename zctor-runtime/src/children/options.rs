@@ -6,6 +6,8 @@ use std::time::Duration;
 use crate::exit::ExitKind;
 
 /// The rule for which children a supervisor restarts when one of them exits.
+///
+/// Set it with `#[supervisor(strategy = rest_for_one)]`, as in the example of [`Tree`](crate::Tree).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Strategy {
     /// Restarts only the child that exited.
@@ -27,6 +29,8 @@ impl fmt::Display for Strategy {
 }
 
 /// The restart type of a child, which says after which exits it is restarted.
+///
+/// Set it with `#[child(restart = transient)]`, as in the example of [`Tree`](crate::Tree).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Restart {
     /// The child is restarted after any exit.

@@ -6,6 +6,9 @@ use crate::util::backports::duration_from_nanos;
 
 /// The delay before a restart: `min` before the first, twice as long before each further one, and at
 /// most `max`.
+///
+/// Set it with `#[supervisor(backoff(min = "200ms", max = "10s"))]`, or for a pool as in the example of
+/// [`pool_builder`](crate::SpawnPool::pool_builder).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Backoff {
     pub(crate) min: Duration,

@@ -13,6 +13,8 @@ use crate::system::System;
 
 /// The protocol of a supervisor: an actor that starts, restarts and stops its children.
 /// `#[supervisor]` implements it.
+///
+/// [`start`](Supervisor::start) has an example.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a supervisor",
     label = "not an enum with `#[supervisor]`",

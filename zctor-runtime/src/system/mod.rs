@@ -400,6 +400,27 @@ impl System {
     /// Replicas and the cluster node stop after the actors, in the remaining time, because the
     /// actors may still need them. Finally the threads exit.
     ///
+    /// If several tasks call this method, all get the same result. [`Shutdown`] has an example, and
+    /// says what happens if a handler awaits it.
+    ///
+    /// # Phases
+    ///
+    /// 1. Your actors stop. [`Handle::stop`](crate::Handle::stop) says how long each waits for its
+    ///    background work. Durable workers take no more jobs.
+    /// 2. Running jobs finish, or are cancelled when their share of the timeout, 2 s by default, has
+    ///    expired. Singletons and unique names release their leases, and the handles of replicated
+    ///    actors deliver their queued commands.
+    /// 3. Replicas stop. A leader first hands over to another replica. The store of durable actors
+    ///    finishes its commits and closes.
+    /// 4. The cluster node sends its queued messages. It says goodbye to the other nodes if its
+    ///    `Config` has `leave_at_shutdown()`.
+    ///
+    /// # Timeout
+    ///
+    /// All phases share the timeout. If the actors use it up, the later phases get at most twice the
+    /// `grace`, so one more second by default. A later phase that cannot finish, for example because
+    /// its replicas have no majority, is reported, but does not make the shutdown fail.
+    ///
     /// A killed actor that blocks its thread is abandoned after the
     /// [`grace`](crate::SystemBuilder::grace) period, and the actors that were waiting for that
     /// thread exit then. So a shutdown can exceed its timeout: usually by one grace period, and at
@@ -408,7 +429,8 @@ impl System {
     /// # Errors
     /// [`ShutdownError`](crate::ShutdownError), in a [`Failure`](crate::Failure), names the
     /// actors that had to be killed. That includes the children that a supervisor or pool has killed after
-    /// their default timeout of 5 s.
+    /// their default timeout of 5 s. If you have set the child's timeout, or `brutal`, the kill is only
+    /// reported.
     pub fn shutdown(&self) -> Shutdown {
         Shutdown::new(Arc::clone(&self.inner))
     }

@@ -4,6 +4,8 @@ use std::fmt;
 use std::time::Duration;
 
 /// The state of a circuit breaker.
+///
+/// [`CircuitBreaker::on_change`](crate::CircuitBreaker::on_change) has an example.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum CircuitState {
     /// All calls are let through.

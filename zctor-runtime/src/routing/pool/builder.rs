@@ -157,7 +157,7 @@ pub trait SpawnPool: Spawn {
 
 impl<P: Spawn> SpawnPool for P {}
 
-/// The settings of a pool: see [`SpawnPool::pool_builder`].
+/// The settings of a pool. [`SpawnPool::pool_builder`] returns it, and has an example.
 #[must_use = "it does nothing until `.spawn(&system)` or `.child()`"]
 pub struct ActorPoolBuilder<P: Protocol, S, F> {
     name: Option<Arc<str>>,
