@@ -63,6 +63,10 @@ pub mod durable_testing {}
 pub mod durable_changes {}
 
 #[doc = include_str!("links.md")]
+#[doc = include_str!("durable-versions.md")]
+pub mod durable_versions {}
+
+#[doc = include_str!("links.md")]
 #[doc = include_str!("durable-support.md")]
 pub mod durable_support {}
 
