@@ -16,6 +16,8 @@ use crate::backend::records::Address;
 /// The context's own `send`, `send_after`, `send_every` and `timer` are stored too. Like the methods
 /// here, they take effect only if the handler's transaction is committed.
 ///
+/// The first program of the [guide](crate::guide::durable) sends a tell and sets a timer.
+///
 /// Import this trait, but do not implement it, because it may gain methods.
 ///
 /// # Panics

@@ -10,6 +10,30 @@ use super::traits::DurableActor;
 /// The method that the asks of a durable actor gain.
 ///
 /// Import this trait, but do not implement it, because it may gain methods.
+///
+/// # Examples
+///
+/// With the `Wallet` of the [crate's example](crate):
+///
+/// ```
+#[doc = include_str!("../hidden_wallet.txt")]
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let wallets = Wallet::durable(&Store::memory(&system), |_| WalletState::default()).await?;
+/// let alice = wallets.get("alice");
+/// assert_eq!(alice.deposit(100).id("request-1").await?, 100);
+/// assert_eq!(alice.deposit(50).id("request-2").await?, 150);
+///
+/// // A repetition gets the first reply, and changes nothing.
+/// assert_eq!(alice.deposit(100).id("request-1").await?, 100);
+/// assert_eq!(alice.balance().await?, 150);
+///
+/// let reused = alice.deposit(7).id("request-1").await;
+/// assert!(matches!(reused, Err(AskError::Rejected { .. })));
+/// # system.shutdown().await
+/// # }
+/// ```
 pub trait DurableAsk<P>: Sized {
     /// Gives the request an ID, so that it is applied at most once, however often it is repeated.
     ///

@@ -48,6 +48,23 @@ use crate::watch::peers::Alone;
 /// The store stays open until its system shuts down. The shutdown lets the actors handle their queued
 /// messages, commits their changes, and closes the file. On PostgreSQL it hands its keys over to the
 /// other nodes.
+///
+/// # Examples
+///
+/// With the `Wallet` of the [crate's example](crate):
+///
+/// ```
+#[doc = include_str!("../hidden_wallet.txt")]
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// let system = System::on_tokio()?;
+/// // In production: `Store::open(&system, "wallets.db").await?`, or with a `postgres://` URL.
+/// let store = Store::memory(&system);
+/// let wallets = Wallet::durable(&store, |_key| WalletState::default()).await?;
+/// assert_eq!(wallets.get("alice").deposit(100).await?, 100);
+/// system.shutdown().await // closes the store
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct Store {
     /// The system of the actors. It does not keep them running.

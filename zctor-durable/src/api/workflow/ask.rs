@@ -22,12 +22,71 @@ use crate::watch::stream::WatchedKey;
 /// The methods by which the handler of a durable actor takes a step of a workflow.
 ///
 /// The request is committed with the handler's changes, and the handler does not wait for it. The
-/// [guide](crate::guide::workflows) has an example and the guarantees.
+/// [guide](crate::guide::workflows) has the guarantees.
 ///
 /// The returned value borrows the context. So read `ctx.key()` or `ctx.time()` into a variable first, if
 /// the message needs it.
 ///
 /// Import this trait, but do not implement it, because it may gain methods.
+///
+/// # Examples
+///
+/// A refund credits the `Wallet` of the [crate's example](crate), and then has a worker send a mail:
+///
+/// ```
+#[doc = include_str!("../../hidden_wallet.txt")]
+/// use zctor_durable::Outcome;
+///
+/// #[actor(durable, worker)]
+/// enum Mailer { Notify { balance: u64 } }
+/// # struct MailerState;
+/// # #[handlers]
+/// # impl MailerActor for MailerState { async fn notify(&self, balance: u64) { println!("{balance}") } }
+///
+/// #[actor(durable, key = u64)]
+/// enum Refund {
+///     Grant { to: String, cents: u64 },
+///     #[internal]
+///     Credited(Outcome<u64>),
+///     #[query]
+///     #[reply(String)]
+///     Status,
+/// }
+///
+/// #[derive(Default, Serialize, Deserialize)]
+/// struct RefundState { status: String }
+///
+/// #[handlers]
+/// impl RefundActor for RefundState {
+///     fn grant(&mut self, to: String, cents: u64, ctx: &mut Context<Refund>) {
+///         ctx.ask::<Wallet>(to).deposit(cents).then(Refund::Credited);
+///     }
+///     fn credited(&mut self, outcome: Outcome<u64>, ctx: &mut Context<Refund>) {
+///         match outcome.into_result() {
+///             Ok(balance) => {
+///                 self.status = "paid".to_owned();
+///                 ctx.job::<Mailer>().notify(balance).detach();
+///             }
+///             Err(error) => self.status = error.to_string(),
+///         }
+///     }
+///     fn status(&self) -> String { self.status.clone() }
+/// }
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// Mailer::worker(&store, MailerState).await?;
+/// let wallets = Wallet::durable(&store, |_| WalletState::default()).await?;
+/// let refunds = Refund::durable(&store, |_| RefundState::default()).await?;
+///
+/// refunds.get(7).grant("alice".to_owned(), 30).await?;
+/// assert_eq!(refunds.watch(7).status().until(|status| !status.is_empty()).await?, "paid");
+/// assert_eq!(wallets.get("alice").balance().await?, 30);
+/// # system.shutdown().await
+/// # }
+/// ```
 pub trait WorkflowContext<P: Protocol> {
     /// Begins an ask to the durable actor with this key. Call the method of a message on the result, and
     /// then [`then`](StoredAsk::then): `ctx.ask::<Event>(7).hold(2).then(Order::Held)`.
@@ -232,7 +291,7 @@ impl<P: Protocol> Request<'_, P> {
 }
 
 /// An ask from one durable actor to another. [`ctx.ask`](WorkflowContext::ask) begins it, and
-/// [`then`](StoredAsk::then) stores it.
+/// [`then`](StoredAsk::then) stores it. [`WorkflowContext`] has an example.
 #[must_use = "nothing is sent without `.then(…)`; to discard the reply, use `ctx.tell`"]
 pub struct StoredAsk<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
 
@@ -271,7 +330,7 @@ impl<P: Protocol, T, E> StoredAsk<'_, P, T, E> {
 }
 
 /// A job for a worker. [`ctx.job`](WorkflowContext::job) begins it, and [`then`](Job::then) or
-/// [`detach`](Job::detach) stores it.
+/// [`detach`](Job::detach) stores it. [`WorkflowContext`] has an example.
 #[must_use = "nothing is sent without `.then(…)` or `.detach()`"]
 pub struct Job<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn() -> (T, E)>);
 

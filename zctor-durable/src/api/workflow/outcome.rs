@@ -14,6 +14,29 @@ use crate::format::continuation::{OutcomeValue, is_continuing};
 /// [`into_result`](Outcome::into_result) in its handler.
 ///
 /// To call such a handler in a unit test, make an outcome with `Outcome::from(Ok(reply))`.
+///
+/// # Examples
+///
+/// This function tells the three results apart. [`WorkflowContext`](crate::WorkflowContext) has a whole actor.
+///
+/// ```
+/// use zctor_durable::{Outcome, OutcomeError};
+///
+/// #[derive(serde::Serialize, serde::Deserialize)]
+/// struct Declined;
+///
+/// fn next_step(charge: Outcome<u64, Declined>) -> &'static str {
+///     match charge.into_result() {
+///         Ok(_receipt) => "ship",
+///         Err(OutcomeError::Failed(Declined)) => "cancel",
+///         // An attempt may have charged the card before it failed.
+///         Err(OutcomeError::GaveUp(_last_error)) => "refund",
+///     }
+/// }
+///
+/// assert_eq!(next_step(Outcome::from(Ok(7))), "ship");
+/// assert_eq!(next_step(Outcome::from(Err(OutcomeError::Failed(Declined)))), "cancel");
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "the request may have failed; look with `into_result`"]
 pub struct Outcome<T, E = NoError>(OutcomeValue<T, E>);
