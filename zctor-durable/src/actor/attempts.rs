@@ -331,7 +331,10 @@ impl<'a> StoredAttempt<'a> {
         let (remains, failure) = self.conclude(attempts, error);
         match remains {
             Remains::Answer(answer) => self.send(staged, Some(answer)),
-            Remains::Letter(letter) => staged.write(Write::Dead(self.message.id, Some(letter))),
+            Remains::Letter(letter) => {
+                staged.note_dead_letter(&self.message.lane);
+                staged.write(Write::Dead(self.message.id, Some(letter)));
+            }
         }
         failure
     }

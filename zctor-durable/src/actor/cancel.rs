@@ -1,6 +1,7 @@
 //! `ctx.cancel_job`: withdraws the jobs of a key that have a name, in the transaction of its handler.
 //!
-//! A key does not remember its jobs, so they are read from the store after the handler has returned.
+//! A key does not remember its jobs, so they are read from the store after the handler has returned. That includes
+//! the jobs that are dead letters, which a retry would otherwise bring back.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +17,9 @@ use crate::backend::records::{Message, Write};
 use crate::base::error::StoreError;
 use crate::engine::transaction::Chain;
 use crate::format::body::Body;
-use crate::ops::admin::withdrawal::{answer, answerable, forget, gave_up, has_claims, withdraw};
+use crate::ops::admin::withdrawal::{
+    answer, answerable, delete_letter, forget, gave_up, has_claims, withdraw,
+};
 use crate::ops::parts::Parts;
 
 const UNTOUCHED: &str = "it was cancelled before its first attempt";
@@ -94,6 +97,7 @@ impl Staged {
         let mut search = SentJobs {
             containing: only.map_or("", String::as_str).into(),
             is_urgent: true,
+            with_letters: true,
             ..SentJobs::new(&self.address, kind.into(), PAGE, SHOWN_BODY)
         };
         while self.changes.refusal.is_none() {
@@ -104,10 +108,11 @@ impl Staged {
             for row in &page.found {
                 let job = answerable(engine, row).await?;
                 forget(&parts, &job);
+                self.changes.writes.extend(delete_letter(&job));
                 if has_claims {
                     let change = withdraw(&job, IfClaimed::Stop, answers(&parts, &job));
                     self.write(Write::Job(change));
-                } else {
+                } else if row.death.is_none() {
                     self.delete_job(&job);
                 }
             }

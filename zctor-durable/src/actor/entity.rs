@@ -283,6 +283,14 @@ impl Entity {
                 Box::pin(typed.staged().withdraw_cancelled(&self.chain)).await;
             }
         }
+        let staged = typed.staged();
+        if !staged.changes.cancelled_timers.is_empty()
+            && staged.changes.refusal.is_none()
+            && handled.is_ok()
+            && !variant.is_query()
+        {
+            Box::pin(staged.remove_dead_ticks(&self.chain)).await;
+        }
         let result = handled.map_err(Refusal::Invalid).and_then(|()| {
             let changes = &mut typed.staged().changes;
             changes.refusal.take().map_or(Ok(()), Err)?;

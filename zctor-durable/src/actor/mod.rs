@@ -8,6 +8,7 @@ pub(crate) mod attempts;
 mod calls;
 pub(crate) mod cancel;
 pub(crate) mod context;
+mod dead_ticks;
 mod entity;
 pub(crate) mod guarded;
 pub(crate) mod handler;

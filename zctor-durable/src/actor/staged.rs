@@ -44,6 +44,8 @@ pub(crate) struct Changes {
     /// The receivers of its tells that had reached their `max_backlog` at the last count.
     pub(super) crowded: BTreeSet<Address>,
     pub(super) cancellations: Cancellations,
+    /// The cancelled timers that may have dead letters: see `dead_ticks.rs`.
+    pub(super) cancelled_timers: BTreeSet<String>,
     bytes: usize,
     /// Each timer that was changed as it was before, in the order of the changes.
     undo: Vec<(Arc<str>, Option<SetTimer>)>,
@@ -291,11 +293,13 @@ impl Staged {
             .ok()
             .and_then(|id| self.names.get(&MessageId(id)).cloned());
         // Each tick of a periodic timer has a new ID, but its name keeps the first one.
-        let name = name.or_else(|| {
-            let (name, _) = self.timers.get_key_value(&*format!("#{number}"))?;
-            Some(Arc::clone(name))
-        });
-        name.map(|name| self.put_timer(name, None)).is_some()
+        let name = name.unwrap_or_else(|| format!("#{number}").into());
+        self.cancel_dead_ticks(&name);
+        let is_set = self.is_set(&name);
+        if is_set {
+            self.put_timer(name, None);
+        }
+        is_set
     }
 
     fn try_timer(

@@ -11,6 +11,7 @@ use super::typed::Typed;
 use crate::engine::call::route::Miss;
 use crate::format::body::marker;
 use crate::format::messages::TakeReply;
+use crate::ops::admin::letters::retried_timer;
 use crate::work::delivery::turn::{Disposition, Ticket, UncountedFailure};
 
 impl Entity {
@@ -33,6 +34,8 @@ impl Entity {
             return;
         };
         let mut attempt = StoredAttempt::of(&ticket, &parts);
+        // An open transaction may be cancelling this tick's timer, and outdates the ticket only when it is stored.
+        self.must_wait |= retried_timer(&ticket.message.lane).is_some();
         let mut prepared = self.prepare(variant, &tenure, None, typed).await;
         // A request must give up even if the state cannot be read. That is the last resort, because
         // it takes a read and a commit for each request, so later ones would expire behind them.

@@ -43,7 +43,7 @@ pub(crate) trait Lookup: Send + Sync + 'static {
         limit: usize,
     ) -> Answer<Matches<MessageKey, MessageKey>>;
     /// Returns jobs in the order of their keys, and other tells whose keys have that form. `next` is the `after` of
-    /// the next page.
+    /// the next page. A page is read at one moment, and has no attempts, times or errors.
     fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>>;
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>>;
 }
@@ -127,6 +127,9 @@ pub(crate) struct SentJobs {
     pub(crate) containing: Arc<str>,
     /// True if a handler waits for it, so it must not queue behind a survey.
     pub(crate) is_urgent: bool,
+    /// Includes the jobs that are dead letters, for which it passes over all letters. A separate search could miss a
+    /// job, because a failure or a retry moves it between the two tables.
+    pub(crate) with_letters: bool,
 }
 
 impl SentJobs {
@@ -139,6 +142,7 @@ impl SentJobs {
             max_body,
             containing: Arc::default(),
             is_urgent: false,
+            with_letters: false,
         }
     }
 
@@ -147,15 +151,29 @@ impl SentJobs {
         (Lane::of_tells(to, Arc::clone(&self.sender)), id)
     }
 
-    /// Returns the page with these sorted slots. `found` has the first message from each of them on.
-    pub(super) fn page(
+    /// Returns a result. `body` has the first of its `bytes`.
+    pub(super) fn row(
         &self,
-        slots: &[MessageKey],
-        mut found: Vec<Listed>,
-    ) -> Matches<Listed, Arc<str>> {
-        found.retain(|row| slots.binary_search(&row.message.message_key()).is_ok());
-        let last = slots.last().filter(|_| slots.len() >= self.limit);
-        let next = last.map(|(lane, _)| Arc::clone(&lane.to.key));
+        key: Arc<str>,
+        id: MessageId,
+        body: Arc<[u8]>,
+        bytes: u64,
+        is_dead: bool,
+    ) -> Listed {
+        Listed {
+            message: Message::new(self.slot(key, id).0, id, body),
+            bytes,
+            failure: None,
+            death: is_dead.then(Default::default),
+        }
+    }
+
+    /// Returns the page with the first of these jobs and letters.
+    pub(super) fn page(&self, mut found: Vec<Listed>) -> Matches<Listed, Arc<str>> {
+        found.sort_by_key(|row| row.message.message_key());
+        found.truncate(self.limit);
+        let last = found.last().filter(|_| found.len() == self.limit);
+        let next = last.map(|row| Arc::clone(&row.message.lane.to.key));
         Matches { found, next }
     }
 }

@@ -70,6 +70,11 @@ impl Holds {
         self.counter(key).load(SeqCst)
     }
 
+    /// Changes the edition of a key, so that the messages that were read for it are read again.
+    pub(crate) fn outdate(&self, key: &str) {
+        self.counter(key).fetch_add(1, SeqCst);
+    }
+
     /// Waits until a key is not held, and returns the locked map.
     async fn when_free(&self, of: &Address, system: &System) -> MutexGuard<'_, Keys> {
         loop {
@@ -170,7 +175,7 @@ pub(crate) struct Hold<'a> {
 
 impl Drop for Hold<'_> {
     fn drop(&mut self) {
-        self.holds.counter(&self.of.key).fetch_add(1, SeqCst);
+        self.holds.outdate(&self.of.key);
         lock(&self.holds.keys).remove(self.of);
     }
 }

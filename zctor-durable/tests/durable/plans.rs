@@ -69,6 +69,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("lane = ? AND key >= ? AND id = position", &["m (kind=? AND lane=? AND key>?)", "f (rowid=?)"]),
     ("AND lane = ?2 AND key > ?3", &["messages (kind=? AND lane=? AND key>?)"]),
     ("AND +lane = ?2 AND key > ?3", &["messages (kind=? AND timer=? AND key>?)"]),
+    ("WHERE lane = ?2 AND kind = ?1", &["all of dead_letters", "USE TEMP B-TREE FOR ORDER BY"]),
     ("ORDER BY lane DESC", &["messages (kind=? AND lane<?)"]),
     ("m.id = m.position", &["m (kind=? AND timer=? AND key=? AND lane=? AND position=?)", "f (rowid=?)"]),
     // Chores, whose pages end early too.

@@ -10,6 +10,7 @@ use crate::backend::lookup::{
 use crate::backend::records::{Address, Message, MessageKey};
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
+use crate::format::body::is_job_key;
 
 impl Records {
     pub(super) fn summary(&self, of: &Address) -> Summary {
@@ -81,11 +82,26 @@ impl Records {
         let own = entries
             .take_while(|(sender, ..)| *sender == search.sender)
             .take(search.limit);
-        let slots = Vec::from_iter(own.map(|(_, key, id)| search.slot(Arc::clone(key), *id)));
-        let found = slots
-            .iter()
-            .flat_map(|slot| self.messages(slot, 1, search.max_body));
-        search.page(&slots, found.collect())
+        let jobs =
+            own.filter_map(|(_, key, id)| self.tells.get(&search.slot(Arc::clone(key), *id)));
+        let letters =
+            self.dead
+                .values()
+                .map(|dead| &dead.message)
+                .filter(|Message { lane, id, .. }| {
+                    search.with_letters
+                        && !lane.is_timer
+                        && lane.name == search.sender
+                        && lane.to.kind == search.kind
+                        && lane.to.key > search.after
+                        && is_job_key(&lane.to.key, *id)
+                });
+        let found = jobs.chain(letters).map(|job| {
+            let Listed { message, bytes, .. } = self.listed(job, search.max_body);
+            let is_dead = self.dead.contains_key(&job.id);
+            search.row(message.lane.to.key, job.id, message.body, bytes, is_dead)
+        });
+        search.page(found.collect())
     }
 
     pub(super) fn letters(&self, search: &LetterSearch) -> Matches<Listed, MessageId> {

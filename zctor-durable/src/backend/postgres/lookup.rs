@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use serde::de::DeserializeOwned;
 use tokio_postgres::{Error, Row};
 
 use super::chores::seen;
@@ -15,9 +16,12 @@ use crate::backend::lookup::{
     LetterSearch, Listed, Matches, SEARCHED, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
 };
 use crate::backend::records::{Address, Lane, MessageKey};
-use crate::backend::table::text::hex;
+use crate::backend::table::text::{hex, unhex};
 use crate::base::ids::MessageId;
 use crate::format::json::shard_of;
+
+/// The condition of the index of senders.
+const IS_JOB: &str = "NOT timer AND key LIKE '_____________-________________'";
 
 pub(super) async fn summary(
     connection: &Connection,
@@ -102,36 +106,54 @@ pub(super) async fn jobs(
     scope: Scope<'_>,
     search: SentJobs,
 ) -> Result<Matches<Listed, Arc<str>>, Fault> {
-    let script = format!(
-        "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL enable_sort = off;
-        SET LOCAL jit = off; SELECT {schema}.zctor_check_1({seen});
-        SELECT coalesce(json_agg(json_build_array(key, position)), '[]') FROM (
-            SELECT key, position FROM {schema}.zctor_messages
-            WHERE kind = {kind} AND lane BETWEEN {sender} AND {sender} AND key > {after}
-                AND NOT timer AND key LIKE '_____________-________________'
-                AND position(decode('{text}', 'hex') IN substr(body, 1, {max_body})) > 0
-            ORDER BY lane, key LIMIT {limit}
-        ) page",
-        schema = scope.schema,
-        seen = seen(scope),
+    let condition = format!(
+        "kind = {kind} AND lane BETWEEN {sender} AND {sender} AND key > {after} AND {IS_JOB}
+         AND position(decode('{text}', 'hex') IN substr(body, 1, {max_body})) > 0",
         kind = literal(&search.kind),
         sender = literal(&escape(&search.sender)),
         after = literal(&search.after),
         text = hex(search.containing.as_bytes()),
         max_body = search.max_body,
+    );
+    let select = format!(
+        "SELECT json_build_array(key, id, encode(substr(body, 1, {max_body}), 'hex'), octet_length(body), is_dead) FROM (
+             (SELECT key, id, body, false AS is_dead FROM {schema}.zctor_messages
+              WHERE {condition} ORDER BY lane, key LIMIT {limit})
+             UNION ALL
+             (SELECT key, id, body, true FROM {schema}.zctor_dead_letters
+              WHERE {with_letters} AND {condition} ORDER BY key LIMIT {limit})
+         ) jobs",
+        schema = scope.schema,
+        with_letters = search.with_letters,
+        max_body = search.max_body,
         limit = search.limit,
     );
+    let rows: Vec<(String, MessageId, String, u64, bool)> =
+        json_rows(connection, scope, "zctor_messages", &select).await?;
+    let found = rows.into_iter().map(|(key, id, body, bytes, is_dead)| {
+        let body = unhex(&body).unwrap_or_default();
+        search.row(key.into(), id, body.into(), bytes, is_dead)
+    });
+    Ok(search.page(found.collect()))
+}
+
+/// Runs a query of `table` whose one column is JSON, with the settings and the check of the stored functions.
+async fn json_rows<T: DeserializeOwned>(
+    connection: &Connection,
+    scope: Scope<'_>,
+    table: &str,
+    select: &str,
+) -> Result<Vec<T>, Fault> {
+    let script = format!(
+        "SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL enable_sort = off;
+         SET LOCAL jit = off; SELECT {schema}.zctor_check_1({seen});
+         SELECT coalesce(json_agg(item), '[]') FROM ({select}) page(item)",
+        schema = scope.schema,
+        seen = seen(scope),
+    );
     let row = connection.query_script(&script, TIMEOUT).await?;
-    let jobs: Vec<(String, MessageId)> = row
-        .and_then(|row| serde_json::from_str(row.get(0)?).ok())
-        .ok_or_else(|| Fault::Unfit("its table `zctor_messages` was changed".into()))?;
-    let mut slots = Vec::from_iter(jobs.into_iter().map(|(key, id)| search.slot(key, id)));
-    slots.sort();
-    let mut found = Vec::new();
-    if !slots.is_empty() {
-        found = messages(connection, scope, slots.clone(), 1, search.max_body).await?;
-    }
-    Ok(search.page(&slots, found))
+    row.and_then(|row| serde_json::from_str(row.get(0)?).ok())
+        .ok_or_else(|| Fault::Unfit(format!("its table `{table}` was changed")))
 }
 
 pub(super) async fn letters(

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use rusqlite::{Connection, OptionalExtension, Result};
+use rusqlite::{Connection, OptionalExtension, Result, Row};
 
 use super::delivery::waiting;
 use super::migrations::has_senders;
-use super::reads::{count, dead_letter, kinds, lossy};
+use super::reads::{blob, count, dead_letter, kinds, lossy};
 use crate::backend::lookup::{
     LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
 };
@@ -91,12 +91,16 @@ pub(super) fn jobs(
     connection: &Connection,
     search: &SentJobs,
 ) -> Result<Matches<Listed, Arc<str>>> {
+    // The two statements must see the same rows.
+    let _transaction = connection.unchecked_transaction()?;
     let mut select = connection.prepare_cached(if has_senders(connection)? {
-        "SELECT key, position FROM zctor_messages INDEXED BY zctor_senders
+        "SELECT key, position, length(body), coalesce(substr(body, 1, ?5), x'')
+         FROM zctor_messages INDEXED BY zctor_senders
          WHERE kind = ?1 AND lane = ?2 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
          AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key"
     } else {
-        "SELECT key, position FROM zctor_messages
+        "SELECT key, position, length(body), coalesce(substr(body, 1, ?5), x'')
+         FROM zctor_messages
          WHERE kind = ?1 AND +lane = ?2 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
          AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key"
     })?;
@@ -107,12 +111,30 @@ pub(super) fn jobs(
         search.containing.as_bytes(),
         search.max_body as i64,
     );
-    let slots = select.query_map(parameters, |row| {
-        Ok(search.slot(lossy(row, 0)?, row.get(1)?))
-    })?;
-    let mut slots: Vec<_> = slots.take(search.limit).collect::<Result<_>>()?;
-    slots.sort();
-    Ok(search.page(&slots, messages(connection, &slots, 1, search.max_body)?))
+    let read = |row: &Row<'_>, is_dead| -> Result<Listed> {
+        Ok(search.row(
+            lossy(row, 0)?,
+            row.get(1)?,
+            blob(row, 3)?,
+            count(row, 2)?,
+            is_dead,
+        ))
+    };
+    let jobs = select.query_map(parameters, |row| read(row, false))?;
+    let mut found: Vec<_> = jobs.take(search.limit).collect::<Result<_>>()?;
+    if search.with_letters {
+        let mut select = connection.prepare_cached(
+            "SELECT key, id, length(body), coalesce(substr(body, 1, ?5), x'') FROM zctor_dead_letters
+             WHERE lane = ?2 AND kind = ?1 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
+                 AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key LIMIT ?6",
+        )?;
+        let (kind, sender, after, text, max_body) = parameters;
+        let parameters = (kind, sender, after, text, max_body, search.limit as i64);
+        for letter in select.query_map(parameters, |row| read(row, true))? {
+            found.push(letter?);
+        }
+    }
+    Ok(search.page(found))
 }
 
 pub(super) fn letters(

@@ -56,7 +56,12 @@ impl From<Dead> for DeadLetter {
 }
 
 /// Returns the writes that store a dead letter as a tell again.
-pub(crate) fn revive(mut message: Message) -> Vec<Write> {
+pub(crate) fn revive(message: Message) -> Vec<Write> {
+    vec![Write::Revive(as_tell(message))]
+}
+
+/// Returns the tell that a retry makes of a dead letter.
+pub(crate) fn as_tell(mut message: Message) -> Message {
     if std::mem::take(&mut message.lane.is_timer) {
         // The timer may have been set again. No sender has this lane, since none has no kind.
         message.lane.name = format!("/{}", message.lane.name).into();
@@ -64,7 +69,12 @@ pub(crate) fn revive(mut message: Message) -> Vec<Write> {
     message.due = WallTime::IMMEDIATELY;
     message.period = None;
     message.attempts = 0;
-    vec![Write::Revive(message)]
+    message
+}
+
+/// Returns the name of the timer whose retried dead letters have this lane.
+pub(crate) fn retried_timer(lane: &Lane) -> Option<&str> {
+    lane.name.strip_prefix('/').filter(|_| !lane.is_timer)
 }
 
 pub(crate) fn delete(message: Message) -> Vec<Write> {

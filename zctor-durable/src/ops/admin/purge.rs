@@ -7,7 +7,7 @@ use super::letters;
 use super::own_handler;
 use super::repair::order::Repair;
 use super::report::{Locator, MessageRole, Purged};
-use super::withdrawal::{forget, has_claims, withdraw};
+use super::withdrawal::{delete_letter, forget, has_claims, withdraw};
 use crate::backend::jobs::change::{IfClaimed, Verdict};
 use crate::backend::lookup::{LetterSearch, Listed, SHOWN_BODY, SentJobs};
 use crate::backend::records::{Address, MessageKey, Write};
@@ -49,12 +49,12 @@ impl Admin {
                 .await?
                 .last_id;
             running.clear();
-            for kind in self.lookup().summary(key.clone()).await?.kinds {
-                let start = self
-                    .lookup()
-                    .start_of_asks(Arc::clone(&kind), self.engine.now());
-                if let Some(from) = start.await? {
-                    running.extend(self.withdraw_jobs(key, kind, last_id).await?);
+            // The summary lacks a worker whose only job is a dead letter at this moment.
+            let mut kinds = self.kinds();
+            kinds.extend(self.lookup().summary(key.clone()).await?.kinds);
+            for kind in kinds {
+                running.extend(self.withdraw_jobs(key, Arc::clone(&kind), last_id).await?);
+                if let Some(from) = self.lookup().start_of_asks(kind, self.engine.now()).await? {
                     running.extend(self.withdraw_asks(key, from, last_id).await?);
                 }
             }
@@ -85,6 +85,7 @@ impl Admin {
         last_id: MessageId,
     ) -> Result<Vec<Listed>, StoreError> {
         let (mut search, mut running) = (SentJobs::new(sender, kind, BATCH, HEADER), Vec::new());
+        search.with_letters = true;
         loop {
             let mut page = self.lookup().jobs(search.clone()).await?;
             page.found.retain(|row| {
@@ -131,7 +132,8 @@ impl Admin {
             jobs.iter()
                 .map(|job| withdraw(&job.message, if_claimed, None)),
         );
-        let writes = Vec::from_iter(changes.iter().cloned().map(Write::Job));
+        let mut writes = Vec::from_iter(changes.iter().cloned().map(Write::Job));
+        writes.extend(jobs.iter().filter_map(|job| delete_letter(&job.message)));
         let mut first_failure = None;
         while let Err(lost) = self.engine.commit(None, writes.clone()).await {
             if !self.pause(&mut first_failure).await {
@@ -170,7 +172,7 @@ impl Admin {
         Ok(left)
     }
 
-    /// A job may have become a dead letter before it was withdrawn.
+    /// In a store without claims, a job may have become a dead letter before it was withdrawn.
     async fn delete_dead_jobs(
         &self,
         sender: &Address,

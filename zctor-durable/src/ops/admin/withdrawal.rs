@@ -38,6 +38,15 @@ pub(crate) fn withdraw(
     )
 }
 
+/// Returns the write that deletes the dead letter of a job, or None if the job cannot become one.
+///
+/// Together with a withdrawal, it removes a job that another node gives up or retries meanwhile, because a commit
+/// first locks the job, then deletes the letter, and then withdraws the job.
+pub(crate) fn delete_letter(job: &Message) -> Option<Write> {
+    let is_detached = Body::parse(&job.body).header.asker.is_none();
+    is_detached.then_some(Write::Dead(job.id, None))
+}
+
 /// Returns the message with its whole body, if that is needed for an answer.
 pub(crate) async fn answerable(engine: &Engine, row: &Listed) -> Result<Message, StoreError> {
     if !row.is_whole()

@@ -5,6 +5,7 @@ mod cancelling;
 mod direct;
 mod faults;
 mod format;
+mod gone;
 mod interruptions;
 mod jobs;
 mod nodes;

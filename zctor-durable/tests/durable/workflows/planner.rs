@@ -149,7 +149,7 @@ impl PlannerState {
                 job.then(|outcome| Planner::Worked(tag, outcome));
             }
             Plan::NamedDetached(name, tag, time) => {
-                let job = ctx.job::<Workshop>().work(tag, time, End::Reply);
+                let job = ctx.job::<Workshop>().work(tag, time, End::FailIfBroken);
                 job.named(name).detach();
             }
             Plan::NamedLarge(name, bytes) => {

@@ -10,7 +10,7 @@ use crate::backend::jobs::change::{
 };
 use crate::backend::postgres::Postgres;
 use crate::backend::records::{Failure, Message, RunningOn, Write};
-use crate::backend::tests::rig::{Node, block_on, failed, put, receipt, tell};
+use crate::backend::tests::rig::{Node, block_on, dead, failed, put, receipt, tell};
 use crate::backend::{Commit, Failed};
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
@@ -152,6 +152,38 @@ impl Race {
 fn send(node: &Peer, writes: &[Write]) -> thread::JoinHandle<Result<Commit, Failed>> {
     let commit = node.send(node.fence().number.0, 0, writes);
     thread::spawn(|| block_on(commit))
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn removal_takes_a_message_that_another_node_is_giving_up_or_retrying() {
+    let race @ Race { first, schema, .. } = &Race::new();
+    SERVER.sql(&format!(
+        "ALTER FUNCTION {schema}.zctor_commit_1 SET lock_timeout = 0"
+    ));
+    first.write(&[dead(job(5)), dead(job(6)), begin(first, 1, UNLIMITED)]);
+    let Write::Dead(_, letter) = dead(job(1)) else {
+        unreachable!()
+    };
+    let give_up = Action::Finish {
+        answer: None,
+        dead: letter.map(Box::new),
+    };
+    let give_up = JobChange::new(job(1).message_key(), Condition::Own, give_up);
+    let of_job = |id| [Write::Dead(MessageId(id), None), withdraw(id)];
+    let of_tick = [
+        Write::Revive(job(6)),
+        Write::Message(job(6).message_key(), None),
+    ];
+    for (change, removal) in [
+        (Write::Job(give_up), of_job(1)),
+        (Write::Revive(job(5)), of_job(5)),
+        (Write::Revive(job(6)), of_tick),
+    ] {
+        assert_eq!(race.behind(&[change], &removal).unwrap(), Commit::Applied);
+    }
+    assert_eq!(race.ids("messages"), "{2,3,4}");
+    assert_eq!(race.ids("dead_letters"), "");
 }
 
 #[test]

@@ -1,0 +1,130 @@
+//! Cancelling a timer also removes its *dead ticks*: its dead letters, and the tells that retries have made of them.
+//!
+//! A search at each cancellation would slow every key. So a key gets a marker with its first dead tick, which is
+//! loaded with its timers, and only a key with that marker searches.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::staged::{Refusal, Staged};
+use crate::backend::lookup::{LetterSearch, start_of};
+use crate::backend::records::{Address, Lane, Message, Write};
+use crate::base::error::StoreError;
+use crate::base::ids::MessageId;
+use crate::engine::shared::Engine;
+use crate::engine::transaction::Chain;
+use crate::format::body::NEVER;
+use crate::ops::admin::letters::{as_tell, retried_timer};
+use crate::ops::admin::withdrawal::forget;
+
+/// The marker is a timer that is never due. It is named like the marker of an ask, so that every release leaves it
+/// out of reports and checks. This is a stored format.
+const HAS_DEAD_TICKS: &str = "#ask-dead-ticks";
+
+/// The rows of one read.
+const PAGE: usize = 256;
+
+/// The most revivals of one transaction, because their cost on PostgreSQL is quadratic.
+const MAX_REVIVED: usize = 1_024;
+
+impl Staged {
+    /// Sets the marker if this new dead letter is a tick.
+    pub(super) fn note_dead_letter(&mut self, lane: &Lane) {
+        if (lane.is_timer || retried_timer(lane).is_some()) && !self.is_set(HAS_DEAD_TICKS) {
+            let lane = Lane::of_timer(self.address.clone(), HAS_DEAD_TICKS.into());
+            let marker = Message {
+                due: NEVER,
+                ..Message::new(lane, self.kind.engine.ids.next(), Arc::default())
+            };
+            self.put_timer(HAS_DEAD_TICKS.into(), Some(marker));
+        }
+    }
+
+    /// Takes the stored name of a timer, or `#` and the ID of a tick.
+    pub(super) fn cancel_dead_ticks(&mut self, timer: &str) {
+        if self.is_set(HAS_DEAD_TICKS) {
+            self.changes.cancelled_timers.insert(timer.to_owned());
+        }
+    }
+
+    /// Stages the removal of the dead ticks that the handler has cancelled, or fails its transaction.
+    pub(super) async fn remove_dead_ticks(&mut self, chain: &Chain) {
+        let (engine, key) = (Arc::clone(&self.kind.engine), self.address.clone());
+        // A read would miss a letter that is still on its way.
+        if chain.has_open() {
+            engine.barrier().await;
+        }
+        let mut ticks = match read(&engine, &key).await {
+            Ok(ticks) => ticks,
+            Err(error) => {
+                let reason = format!(
+                    "the dead letters of the timer that it cancels cannot be read: {error}"
+                );
+                self.changes.refusal = Some(Refusal::Unavailable(reason));
+                return;
+            }
+        };
+        let (names, all) = (&self.changes.cancelled_timers, ticks.len());
+        ticks.retain(|id, tick| {
+            retried_timer(&tick.lane).is_some_and(|name| names.contains(name))
+                || names.contains(&format!("#{}", id.0))
+        });
+        let count = ticks.len();
+        if count == all {
+            self.put_timer(HAS_DEAD_TICKS.into(), None);
+        }
+        for (at, (id, tick)) in ticks.into_iter().enumerate() {
+            forget(&self.kind.parts, &tick);
+            let tell = Write::Message(tick.message_key(), None);
+            // A commit deletes letters after tells, so another node's retry could slip between the two. A revival
+            // takes the letter first, and its tell is then deleted.
+            let letter = if at < MAX_REVIVED {
+                Write::Revive(tick)
+            } else {
+                Write::Dead(id, None)
+            };
+            self.changes
+                .writes
+                .extend([letter, tell, Write::Failure(id, None)]);
+        }
+        if count > 0 {
+            self.changes.callbacks.push(Box::new(move || {
+                // A retried tick may be in the key's mailbox already.
+                engine.holds.outdate(&key.key);
+                engine.warn(format_args!(
+                    "{key} has cancelled a timer, which discards its dead letters: {count}"
+                ));
+            }));
+        }
+    }
+}
+
+/// Returns all dead ticks of a key as tells without bodies. A retry turns a letter into a tell, and only the key
+/// itself turns it back, so none is missed if the letters are read first.
+async fn read(engine: &Engine, key: &Address) -> Result<BTreeMap<MessageId, Message>, StoreError> {
+    let is_tick = |tell: &Message| tell.lane.to == *key && retried_timer(&tell.lane).is_some();
+    let (mut rows, mut next) = (Vec::new(), Some(MessageId::MIN));
+    while let Some(from) = next {
+        let search = LetterSearch {
+            of: Some(key.clone()),
+            from,
+            limit: PAGE,
+            max_body: 0,
+        };
+        let page = engine.backend.letters(search).await?;
+        rows.extend(page.found.into_iter().map(|row| as_tell(row.message)));
+        next = page.next;
+    }
+    let mut next = Some(start_of(key, false, "/"));
+    while let Some(from) = next {
+        let page = engine.backend.messages(vec![from], PAGE, 0).await?;
+        let last = page.get(PAGE - 1).filter(|row| is_tick(&row.message));
+        next = last.map(|row| (row.message.lane.clone(), row.message.id.next()));
+        rows.extend(page.into_iter().map(|row| as_tell(row.message)));
+    }
+    Ok(rows
+        .into_iter()
+        .filter(is_tick)
+        .map(|tick| (tick.id, tick))
+        .collect())
+}
