@@ -114,7 +114,7 @@ pub use format::bounds::{DurableKey, DurableState};
 pub use ops::admin::letters::DeadLetter;
 #[cfg(feature = "postgres")]
 #[doc(hidden)]
-pub use ops::admin::offline::{read_causes, read_key};
+pub use ops::admin::offline::{read_causes, read_failing_jobs, read_key};
 pub use ops::admin::report::{
     DeadLetterCause, DeadLetterCauses, KeyReport, MessageRole, Purged, StoredKey, StoredMessage,
     StoredState,

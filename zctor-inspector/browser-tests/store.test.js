@@ -176,6 +176,22 @@ browserTest("action is sent only after its consequence is confirmed", async (sta
   );
 });
 
+browserTest("failing jobs are listed by cause as text, and retried together", async (stage) => {
+  const answers = shop();
+  const [job] = answers["store/key"].jobs;
+  const error = "<img src=x>\u202e";
+  const cause = { ...job, id: "jobs-1", error, count: 46, last_failed_at: NOW - 60_000, examples: [job] };
+  answers["store/causes"].failing_jobs = { causes: [cause], is_truncated: false };
+  answers["store/retry-cause"].retried = 46;
+  const page = await openMock(stage, answers, { path: "/#dead-letters" });
+  await sees(page, "[aria-label='Failing jobs']", "<img src=x>\\u202e");
+  await assertFits(page, "failing");
+  const requests = requestsOf(page);
+  await confirm(page.locator("#lookup"), "Retry all now", "46 failing jobs of Payments.Charge", "Retry all now");
+  await sees(page, ".toast", "Retrying 46 failing jobs");
+  assert.equal(requests[0], "POST retry-cause?store=0&id=jobs-1");
+});
+
 browserTest("key without data, controls or database says what is missing", async (stage) => {
   const answers = shop();
   Object.assign(answers.live.info, { controls: false, show_data: false });

@@ -328,4 +328,5 @@ interface Cause {
 interface Causes {
   causes: Cause[];
   is_truncated: boolean;
+  failing_jobs?: Causes;
 }

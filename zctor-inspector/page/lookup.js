@@ -1,4 +1,4 @@
-// The view of one key, and the view of the dead letters by their causes.
+// The view of one key, and the view of the dead letters and failing jobs by their causes.
 
 /** @import { Content } from "./dom.js" */
 /** @import { Lookup } from "./store.js" */
@@ -17,6 +17,26 @@ const LISTS = /** @type {const} */ ([
   ["tells", "Waiting messages"],
   ["timers", "Timers"],
 ]);
+
+const LETTERS = {
+  title: "Dead letters",
+  noun: "dead letter",
+  tone: "wrong",
+  none: "A message that has used up its attempts appears here.",
+  latest: "the latest ",
+  verb: "Retry all",
+  effect: "The handler runs again for each dead letter with this cause",
+};
+
+const JOBS = {
+  title: "Failing jobs",
+  noun: "failing job",
+  tone: "warning",
+  none: "A job appears here from its first error until it succeeds or gives up.",
+  latest: "the latest first failed ",
+  verb: "Retry all now",
+  effect: "Each job with this cause uses its next attempt now",
+};
 
 /** @type {{ lookup?: Lookup, mayAct?: boolean, view?: Content }} */
 let cache = {};
@@ -48,7 +68,7 @@ function view(lookup) {
       h(
         "div",
         {},
-        h("h2", {}, "key" in place ? keyName(place) : "Dead letters"),
+        h("h2", {}, "key" in place ? keyName(place) : "Dead letters and failing jobs"),
         h("p.dim", {}, owner && `Owned by ${visible(owner)} · `, isLoading ? "Waiting for the store…" : read),
       ),
       h("button.button", { onclick: () => isLoading || load(place) }, "Refresh"),
@@ -97,29 +117,35 @@ function oneKey(found, lookup) {
 
 /** @param {Causes} found @param {Lookup} lookup */
 function causes(found, lookup) {
-  if (found.causes.length === 0)
-    return empty("No dead letters", "A message that has used up its attempts appears here.");
-  return [
-    found.is_truncated && h("p.notice", {}, "Only the first 10,000 dead letters were counted."),
-    found.causes.map((each) => cause(each, found.is_truncated, lookup)),
-  ];
+  return [found.failing_jobs && causeList(found.failing_jobs, JOBS, lookup), causeList(found, LETTERS, lookup)];
 }
 
-/** @param {Cause} shown @param {boolean} isTruncated @param {Lookup} lookup */
-function cause({ id, kind, variant, error, count, last_failed_at, examples }, isTruncated, lookup) {
+/** @param {Causes} found @param {typeof LETTERS} words @param {Lookup} lookup */
+function causeList(found, words, lookup) {
+  return h(
+    "section",
+    { key: words.title, "aria-label": words.title },
+    h("h3", {}, words.title),
+    found.is_truncated && h("p.notice", {}, `The store may have more ${words.noun}s than were counted.`),
+    found.causes.length === 0 && h("p.dim", {}, `No ${words.noun}s. ${words.none}`),
+    found.causes.map((each) => cause(each, found.is_truncated, words, lookup)),
+  );
+}
+
+/** @param {Cause} shown @param {boolean} isTruncated @param {typeof LETTERS} words @param {Lookup} lookup */
+function cause({ id, kind, variant, error, count, last_failed_at, examples }, isTruncated, words, lookup) {
   const name = visible(`${kind}.${variant}`);
-  const letters = `${isTruncated ? "at least " : ""}${plural(count, "dead letter")}`;
+  const amount = `${isTruncated ? "at least " : ""}${plural(count, words.noun)}`;
   const onclick = () =>
     confirmFirst({
-      title: `Retry ${letters} of ${name}?`,
-      effect:
-        "The handler runs again for each dead letter with this cause, so mend the cause first. What it does outside the store, such as sending a mail, may happen again.",
-      verb: "Retry all",
-      run: () => act(lookup.place, "retry-cause", id),
+      title: `Retry ${amount} of ${name}?`,
+      effect: `${words.effect}, so mend the cause first. What it does outside the store, such as sending a mail, may happen again.`,
+      verb: words.verb,
+      run: () => act(lookup.place, "retry-cause", id, words.noun),
     });
   return h(
-    "article.stored.wrong",
-    { key: id },
+    "article.stored",
+    { key: id, class: words.tone },
     h(
       "header",
       {},
@@ -128,10 +154,10 @@ function cause({ id, kind, variant, error, count, last_failed_at, examples }, is
         {},
         h("strong", {}, name),
         " ",
-        h("span.tag", {}, letters),
-        h("p.dim", {}, "the latest ", when(last_failed_at, lookup)),
+        h("span.tag", {}, amount),
+        h("p.dim", {}, words.latest, when(last_failed_at, lookup)),
       ),
-      mayAct() && h("button.button", { disabled: lookup.isLoading, onclick }, "Retry all"),
+      mayAct() && h("button.button", { disabled: lookup.isLoading, onclick }, words.verb),
     ),
     errorText(error),
     h(

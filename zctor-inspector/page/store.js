@@ -72,13 +72,13 @@ export function confirmFirst(question) {
 }
 
 /** @param {Place} place @param {"retry" | "discard" | "retry-cause"} action @param {string} id */
-export async function act(place, action, id) {
+export async function act(place, action, id, noun = "message") {
   const acting = state.lookup && { ...state.lookup, isLoading: true, error: "" };
   update({ lookup: acting });
   try {
     /** @type {{ done?: boolean, retried?: number }} */
     const answer = await json(`store/${action}?${new URLSearchParams({ store: String(place.store), id })}`, "POST");
-    if (answer.retried !== undefined) toast(`Retrying ${plural(answer.retried, "dead letter")}.`);
+    if (answer.retried !== undefined) toast(`Retrying ${plural(answer.retried, noun)}.`);
     else if (!answer.done) toast("The message is gone already.");
     else toast(action === "retry" ? "Retrying the message." : "Discarded the message.");
     if (state.lookup) await load(state.lookup.place);

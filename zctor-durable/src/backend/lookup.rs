@@ -28,6 +28,9 @@ pub(super) const SHOWN_ERROR: usize = 2_000;
 /// The rows that one search passes over. The unit tests have few, so that they cross the limit.
 pub(crate) const SEARCHED: usize = if cfg!(test) { 4 } else { 100_000 };
 
+/// The `due` and the ID of a record of attempts.
+pub(crate) type RetryPosition = (WallTime, MessageId);
+
 /// Each read sees all commits that any node has had answered.
 pub(crate) trait Lookup: Send + Sync + 'static {
     fn summary(&self, of: Address) -> Answer<Summary>;
@@ -45,6 +48,13 @@ pub(crate) trait Lookup: Send + Sync + 'static {
     /// Returns jobs in the order of their keys, and other tells whose keys have that form. `next` is the `after` of
     /// the next page. A page is read at one moment, and has no attempts, times or errors.
     fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>>;
+    /// Searches the records of a kind for those of jobs with an error, in the order of their next attempts.
+    fn failing_jobs(
+        &self,
+        kind: Arc<str>,
+        from: RetryPosition,
+        limit: usize,
+    ) -> Answer<Matches<MessageKey, RetryPosition>>;
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>>;
 }
 

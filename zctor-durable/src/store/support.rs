@@ -7,7 +7,7 @@ use crate::base::ids::MessageId;
 use crate::ops::admin::actions::Admin;
 use crate::ops::admin::letters::{self, DeadLetter};
 use crate::ops::admin::report::{DeadLetterCauses, KeyReport};
-use crate::ops::admin::{causes, key};
+use crate::ops::admin::{causes, failing, key};
 
 impl Store {
     /// Returns a page of dead letters: at most `limit`, in the order of their IDs, beginning after
@@ -55,6 +55,33 @@ impl Store {
         let cause = cause.to_owned();
         self.administer("retrying dead letters", async move |admin| {
             admin.retry_cause(&cause).await
+        })
+    }
+
+    /// Groups the jobs that have failed, and have not given up, by worker, variant and last error. That includes
+    /// a job whose next attempt is running, and one that waits after `ctx.retry_after`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store cannot be read.
+    pub fn failing_jobs(&self) -> Pending<DeadLetterCauses> {
+        self.administer("listing failing jobs", async |admin| {
+            failing::read(admin.lookup(), true).await
+        })
+    }
+
+    /// Like [`retry`](Self::retry), for all [failing jobs](Self::failing_jobs) of the cause with this
+    /// [`id`](crate::DeadLetterCause::id). Returns their number. Each uses its next attempt, within the limits of its
+    /// worker, so mend the cause first.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the ID [is invalid](crate::ErrorKind::InvalidInput), the store cannot be written, or no node runs the
+    /// worker. Some jobs may have been retried by then.
+    pub fn retry_failing_jobs(&self, cause: &str) -> Pending<u64> {
+        let cause = cause.to_owned();
+        self.administer("retrying failing jobs", async move |admin| {
+            admin.retry_failing_jobs(&cause).await
         })
     }
 

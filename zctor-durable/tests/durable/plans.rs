@@ -58,6 +58,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("WHERE id >= ?", &["dead_letters (rowid>?)"]),
     ("(m.lane, m.position) >=", &["m (kind=? AND timer=? AND key=? AND (lane,position)>(?,?))", "f (rowid=?)"]),
     ("(key, lane, position) >=", &["messages (kind=? AND timer=? AND (key,lane,position)>(?,?,?))"]),
+    ("(f.due, f.id) >=", &["f (kind=? AND due>?)"]),
     ("length(body) FROM", &["dead_letters (rowid=?)"]),
     ("SELECT s.version, s.state, s.key", &["s (kind=? AND key>?)"]),
     ("(timer, key, lane, position) > (", &["messages (kind=? AND (timer,key,lane,position)>(?,?,?,?))"]),

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use super::records::Records;
 use crate::backend::lookup::{
-    LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
+    LetterSearch, Listed, Matches, RetryPosition, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
 };
-use crate::backend::records::{Address, Message, MessageKey};
+use crate::backend::records::{Address, Failure, Message, MessageKey};
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
 use crate::format::body::is_job_key;
@@ -102,6 +102,24 @@ impl Records {
             search.row(message.lane.to.key, job.id, message.body, bytes, is_dead)
         });
         search.page(found.collect())
+    }
+
+    pub(super) fn failing_jobs(
+        &self,
+        kind: &Arc<str>,
+        (due, id): RetryPosition,
+        limit: usize,
+    ) -> Matches<MessageKey, RetryPosition> {
+        let entries = self.retries.range((Arc::clone(kind), due, id)..);
+        let rows = entries
+            .take_while(|(of, ..)| of == kind)
+            .map(|(_, due, id)| {
+                let Failure { lane, error, .. } = &self.failures[id];
+                let is_match = !lane.is_timer && !error.is_empty() && is_job_key(&lane.to.key, *id);
+                Ok(((*due, *id), is_match.then(|| (lane.clone(), *id))))
+            });
+        let Ok(matches) = Matches::of::<Infallible>(rows, limit);
+        matches
     }
 
     pub(super) fn letters(&self, search: &LetterSearch) -> Matches<Listed, MessageId> {

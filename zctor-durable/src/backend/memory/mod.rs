@@ -24,7 +24,7 @@ use self::records::Records;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanPage};
 use super::erased::Erased;
-use super::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
+use super::lookup::{LetterSearch, Listed, Lookup, Matches, RetryPosition, SentJobs, Summary};
 use super::records::{Address, Dead, MessageKey};
 use super::roster::{Applicant, Joined, Registry, Roster, Shards, Unreached, VersionRecord};
 use super::seen::Seen;
@@ -471,6 +471,15 @@ impl Lookup for Memory {
 
     fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>> {
         self.query_on(false, move |rows| rows.sent_jobs(&search))
+    }
+
+    fn failing_jobs(
+        &self,
+        kind: Arc<str>,
+        from: RetryPosition,
+        limit: usize,
+    ) -> Answer<Matches<MessageKey, RetryPosition>> {
+        self.query_on(false, move |rows| rows.failing_jobs(&kind, from, limit))
     }
 
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {

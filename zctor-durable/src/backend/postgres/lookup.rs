@@ -13,11 +13,13 @@ use super::reads::{count, dead_letter, text};
 use super::schema::literal;
 use super::statement::{Scope, Statement, TIMEOUT, bigint, escape, unescape};
 use crate::backend::lookup::{
-    LetterSearch, Listed, Matches, SEARCHED, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
+    LetterSearch, Listed, Matches, RetryPosition, SEARCHED, SHOWN_ERROR, SHOWN_STATE, SentJobs,
+    Summary,
 };
 use crate::backend::records::{Address, Lane, MessageKey};
 use crate::backend::table::text::{hex, unhex};
 use crate::base::ids::MessageId;
+use crate::base::time::WallTime;
 use crate::format::json::shard_of;
 
 /// The condition of the index of senders.
@@ -135,6 +137,38 @@ pub(super) async fn jobs(
         search.row(key.into(), id, body.into(), bytes, is_dead)
     });
     Ok(search.page(found.collect()))
+}
+
+pub(super) async fn failing_jobs(
+    connection: &Connection,
+    scope: Scope<'_>,
+    kind: Arc<str>,
+    (WallTime(due), MessageId(id)): RetryPosition,
+    limit: usize,
+) -> Result<Matches<MessageKey, RetryPosition>, Fault> {
+    // A row beyond either limit shows where the search continues.
+    let select = format!(
+        "SELECT json_build_array(due, id, key, lane, number) FROM (
+             SELECT due, id, key, lane, error <> '' AND {IS_JOB} AS is_match,
+                 row_number() OVER (ORDER BY due, id ROWS UNBOUNDED PRECEDING) AS number
+             FROM {schema}.zctor_failures WHERE kind = {kind} AND shard >= 0 AND (due, id) >= ('{due}', '{id}')
+             ORDER BY due, id LIMIT {SEARCHED} + 1
+         ) records WHERE is_match OR number > {SEARCHED} ORDER BY due, id LIMIT {limit} + 1",
+        schema = scope.schema,
+        kind = literal(&kind),
+    );
+    let mut rows: Vec<(WallTime, MessageId, String, String, usize)> =
+        json_rows(connection, scope, "zctor_failures", &select).await?;
+    let is_full = rows.len() > limit;
+    let beyond = rows.pop_if(|(.., number)| is_full || *number > SEARCHED);
+    let found = rows.into_iter().map(|(_, id, key, lane, _)| {
+        let to = Address::new(Arc::clone(&kind), key);
+        (Lane::of_tells(to, unescape(&lane)), id)
+    });
+    Ok(Matches {
+        found: found.collect(),
+        next: beyond.map(|(due, id, ..)| (due, id)),
+    })
 }
 
 /// Runs a query of `table` whose one column is JSON, with the settings and the check of the stored functions.

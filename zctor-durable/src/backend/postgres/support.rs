@@ -9,7 +9,9 @@ use super::pool::ConnectionUse;
 use super::{Postgres, Target, Via, diagnosis, lookup, opening};
 use crate::backend::Answer;
 use crate::backend::diagnosis::{Cause, Diagnosis};
-use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
+use crate::backend::lookup::{
+    LetterSearch, Listed, Lookup, Matches, RetryPosition, SentJobs, Summary,
+};
 use crate::backend::records::{Address, MessageKey};
 use crate::base::error::StoreError;
 use crate::base::ids::MessageId;
@@ -66,6 +68,17 @@ impl Lookup for Postgres {
         };
         self.query(via, move |connection, shared| {
             lookup::jobs(connection, shared.scope(), search).boxed()
+        })
+    }
+
+    fn failing_jobs(
+        &self,
+        kind: Arc<str>,
+        from: RetryPosition,
+        limit: usize,
+    ) -> Answer<Matches<MessageKey, RetryPosition>> {
+        self.query(ConnectionUse::Survey, move |connection, shared| {
+            lookup::failing_jobs(connection, shared.scope(), kind, from, limit).boxed()
         })
     }
 

@@ -8,7 +8,7 @@ use super::delivery::waiting;
 use super::migrations::has_senders;
 use super::reads::{blob, count, dead_letter, kinds, lossy};
 use crate::backend::lookup::{
-    LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
+    LetterSearch, Listed, Matches, RetryPosition, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
 };
 use crate::backend::records::{Address, Lane, MessageKey};
 use crate::base::ids::MessageId;
@@ -135,6 +135,27 @@ pub(super) fn jobs(
         }
     }
     Ok(search.page(found))
+}
+
+pub(super) fn failing_jobs(
+    connection: &Connection,
+    kind: &Arc<str>,
+    (due, id): RetryPosition,
+    limit: usize,
+) -> Result<Matches<MessageKey, RetryPosition>> {
+    let mut select = connection.prepare_cached(
+        "SELECT due, id, key, lane, error <> '' AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
+         FROM zctor_failures f WHERE kind = ? AND (f.due, f.id) >= (?, ?) ORDER BY due, id",
+    )?;
+    let rows = select.query_map((kind, due.0, id.0), |row| {
+        let (id, is_match): (MessageId, bool) = (row.get(1)?, row.get(4)?);
+        let lane = Lane::of_tells(
+            Address::new(Arc::clone(kind), lossy(row, 2)?),
+            lossy(row, 3)?,
+        );
+        Ok(((row.get(0)?, id), is_match.then_some((lane, id))))
+    })?;
+    Matches::of(rows, limit)
 }
 
 pub(super) fn letters(

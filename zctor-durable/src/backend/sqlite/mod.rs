@@ -45,7 +45,7 @@ use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
 use super::erased::Erased;
 use super::jobs::apply::{Verdicts, change_jobs, refusal};
-use super::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
+use super::lookup::{LetterSearch, Listed, Lookup, Matches, RetryPosition, SentJobs, Summary};
 use super::records::{Address, Dead, MessageKey};
 use super::roster::{Change, Shards};
 use super::table::layout::{Cells, KeyColumn, Table};
@@ -446,6 +446,15 @@ impl Lookup for Sqlite {
         self.query(connection, move |connection, _| {
             lookup::jobs(connection, &search)
         })
+    }
+
+    fn failing_jobs(
+        &self,
+        kind: Arc<str>,
+        from: RetryPosition,
+        limit: usize,
+    ) -> Answer<Matches<MessageKey, RetryPosition>> {
+        self.look_up(move |connection| lookup::failing_jobs(connection, &kind, from, limit))
     }
 
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>> {

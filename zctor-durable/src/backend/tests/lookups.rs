@@ -4,7 +4,7 @@ use super::rig::{Join, at, dead, failed, failure, put, receipt, state, tell, tim
 use crate::backend::lookup::{
     LetterSearch, Listed, Lookup, SHOWN_STATE, SentJobs, start_of, start_of_kind,
 };
-use crate::backend::records::{Message, Write};
+use crate::backend::records::{Failure, Message, Write};
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
 use crate::format::body::job_key;
@@ -15,6 +15,8 @@ suite! {
     messages_stay_within_their_key_and_are_cut,
     searches_continue_where_they_have_stopped,
     other_jobs_hide_neither_the_jobs_nor_the_asks_of_a_sender,
+    jobs_and_their_letters_share_pages,
+    search_for_failing_jobs_passes_over_other_records,
     deleted_receipt_leaves_the_others,
 }
 
@@ -155,6 +157,78 @@ fn other_jobs_hide_neither_the_jobs_nor_the_asks_of_a_sender(join: Join) {
     let from = node.wait(store.start_of_asks("W".into(), WallTime(39)));
     let asks = node.wait(store.sent(own.clone(), from.unwrap(), 9));
     assert_eq!(asks.found, [tell("W", "a", &own, 51).message_key()]);
+}
+
+fn job(kind: &str, lane: &str, id: i64) -> Message {
+    tell(kind, &job_key(WallTime(id), MessageId(id)), lane, id)
+}
+
+fn jobs_and_their_letters_share_pages(join: Join) {
+    let node = join();
+    let own = |id| Message {
+        body: b"\0\xffname"[..].into(),
+        ..job("W", "K/a", id)
+    };
+    node.write(&[1, 3, 4, 5].map(own).map(dead));
+    node.write(&[2, 6].map(own).map(put));
+    node.write(
+        &[
+            job("W", "K/b", 7),
+            job("X", "K/a", 8),
+            tell("W", "a", "K/a", 9),
+        ]
+        .map(dead),
+    );
+    let mut search = SentJobs::new(&at("K", "a"), "W".into(), 2, 3);
+    assert_eq!(
+        ids(&node.wait(node.backend.jobs(search.clone())).found),
+        [2, 6]
+    );
+    search.with_letters = true;
+    for expected in [&[1, 2][..], &[3, 4], &[5, 6], &[]] {
+        let page = node.wait(node.backend.jobs(search.clone()));
+        assert_eq!(ids(&page.found), expected);
+        for row in page.found {
+            assert_eq!((&*row.message.body, row.bytes), (&b"\0\xffn"[..], 6));
+            assert_eq!(row.death.is_none(), [2, 6].contains(&row.message.id.0));
+        }
+        search.after = page.next.unwrap_or_default();
+    }
+}
+
+fn search_for_failing_jobs_passes_over_other_records(join: Join) {
+    let (node, kind, lane) = (join(), "it's", "K/it's \\ {é}\0");
+    let record = |message: Message, error: &str| {
+        let (due, error) = (WallTime(100 - message.id.0), error.into());
+        Write::Failure(
+            message.id,
+            Some(Failure {
+                due,
+                error,
+                ..failure(&message)
+            }),
+        )
+    };
+    let failing = [20, 19, 18, 14, 1];
+    for id in 1..=20 {
+        let error = if failing.contains(&id) { "down" } else { "" };
+        node.write(&[record(job(kind, lane, id), error)]);
+    }
+    node.write(&[job("z", lane, 21), tell(kind, "a", lane, 22)].map(|it| record(it, "down")));
+    let (mut next, mut pages) = (Some((WallTime::MIN, MessageId::MIN)), Vec::new());
+    while let Some(from) = next {
+        let page = node.wait(node.backend.failing_jobs(kind.into(), from, 2));
+        pages.push(page.found);
+        next = page.next;
+    }
+    assert_eq!(
+        Vec::from_iter(pages.iter().map(Vec::len)),
+        [2, 1, 1, 0, 0, 1]
+    );
+    assert_eq!(
+        pages.concat(),
+        failing.map(|id| job(kind, lane, id).message_key())
+    );
 }
 
 fn deleted_receipt_leaves_the_others(join: Join) {

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use std::time::UNIX_EPOCH;
 
 use zctor::System;
-use zctor_durable::{postgres, read_causes, read_key};
+use zctor_durable::{postgres, read_causes, read_failing_jobs, read_key};
 
 const USAGE: &str = "\
 Shows what a store of durable actors holds, and prepares one in PostgreSQL.
@@ -22,7 +22,10 @@ Usage:
   zctor-durable dead-letters [--json] [STORE]
       Shows the dead letters, grouped by their causes.
 
-      STORE is a SQLite file or a URL (default: the variable DATABASE_URL). Both commands
+  zctor-durable failing-jobs [--json] [STORE]
+      Shows the jobs that have failed and will be tried again, grouped by their causes.
+
+      STORE is a SQLite file or a URL (default: the variable DATABASE_URL). These commands
       only read, so the service can keep running. They print customers' data.
 
   zctor-durable schema [NAME]
@@ -43,7 +46,7 @@ fn main() -> ExitCode {
     let mut arguments: Vec<OsString> = env::args_os().skip(1).collect();
     let is_report = arguments
         .first()
-        .is_some_and(|word| word == "key" || word == "dead-letters");
+        .is_some_and(|word| word == "key" || word == "dead-letters" || word == "failing-jobs");
     let is_json = is_report && arguments.extract_if(.., |word| word == "--json").count() > 0;
     let words: Vec<_> = arguments.iter().map(|word| word.to_str()).collect();
     let has = |flags: [&str; 2]| flags.iter().any(|flag| words.contains(&Some(flag)));
@@ -72,10 +75,16 @@ fn main() -> ExitCode {
             return misuse("unknown option");
         }
         [Some("key"), ..] => return misuse("`key` takes an enum, a key, and a file or a URL"),
-        [Some("dead-letters"), ..] => match store(1).filter(|_| words.len() <= 2) {
-            Some(store) => show_causes(&store, is_json),
-            None => return misuse("`dead-letters` needs one file or URL, or one in DATABASE_URL"),
-        },
+        [Some(command @ ("dead-letters" | "failing-jobs")), ..] => {
+            match store(1).filter(|_| words.len() <= 2) {
+                Some(store) => show_causes(&store, command == "failing-jobs", is_json),
+                None => {
+                    return misuse(&format!(
+                        "`{command}` needs one file or URL, or one in DATABASE_URL"
+                    ));
+                }
+            }
+        }
         [Some("schema")] => postgres::schema_sql("zctor").map_err(Into::into),
         [Some("schema"), Some(name)] => postgres::schema_sql(name).map_err(Into::into),
         [Some("schema"), ..] => return misuse("`schema` takes one name"),
@@ -86,7 +95,11 @@ fn main() -> ExitCode {
         [Some("copy"), ..] => {
             return misuse("`copy` takes a file and a URL; put the URL in quotes");
         }
-        _ => return misuse("the command must be `key`, `dead-letters`, `schema` or `copy`"),
+        _ => {
+            return misuse(
+                "the command must be `key`, `dead-letters`, `failing-jobs`, `schema` or `copy`",
+            );
+        }
     };
     match output.and_then(|text| print(&text)) {
         Ok(()) => ExitCode::SUCCESS,
@@ -123,13 +136,17 @@ fn show_key(store: &OsStr, kind: &str, key: &str, is_json: bool) -> Result<Strin
     })
 }
 
-fn show_causes(store: &OsStr, is_json: bool) -> Result<String, Box<dyn Error>> {
+fn show_causes(store: &OsStr, of_jobs: bool, is_json: bool) -> Result<String, Box<dyn Error>> {
     let system = System::builder().workers(1).build()?;
-    let report = read_causes(&system, store).wait()?;
+    let (report, noun) = match of_jobs {
+        true => (read_failing_jobs(&system, store).wait()?, "failing jobs"),
+        false => (read_causes(&system, store).wait()?, "dead letters"),
+    };
     Ok(match is_json {
         true => text::join(vec![serde_json::to_string(&report)?]),
         false => text::of_causes(
             &report,
+            noun,
             system
                 .time()
                 .duration_since(UNIX_EPOCH)?

@@ -35,7 +35,7 @@ pub fn of_key(report: &KeyReport) -> String {
     join(lines)
 }
 
-pub fn of_causes(report: &DeadLetterCauses, now: i64) -> String {
+pub fn of_causes(report: &DeadLetterCauses, noun: &str, now: i64) -> String {
     let mut lines = Vec::new();
     for cause in &report.causes {
         let last = relative(cause.last_failed_at, now);
@@ -48,7 +48,7 @@ pub fn of_causes(report: &DeadLetterCauses, now: i64) -> String {
     lines.extend(
         lines
             .is_empty()
-            .then(|| "The store has no dead letters.".to_owned()),
+            .then(|| format!("The store has no {noun}.")),
     );
     lines.extend(
         report

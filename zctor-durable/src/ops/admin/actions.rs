@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use zctor::extend::guard::{catch, lock, plain};
 
-use super::causes::cause_of;
+use super::causes::{cause_of, is_hash};
 use super::key;
 use super::letters::{self, Letters};
 use super::own_handler;
@@ -169,9 +169,9 @@ impl Admin {
     }
 
     pub(crate) async fn retry_cause(&self, cause: &str) -> Result<u64, StoreError> {
-        if cause.len() != 16 || !cause.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        if !is_hash(cause) {
             return Err(StoreError::invalid_input(
-                "the ID is invalid; pass the `id` of a `DeadLetterCause`",
+                "the ID is invalid; pass the `id` of a `DeadLetterCause` from `Store::dead_letter_causes`",
             ));
         }
         let (mut next, mut count) = (Some(MessageId::MIN), 0);
@@ -253,7 +253,7 @@ impl Admin {
     }
 }
 
-fn describe(Message { lane, body, .. }: &Message) -> String {
+pub(super) fn describe(Message { lane, body, .. }: &Message) -> String {
     format!(
         "the stored `{}` to {} ({lane})",
         plain(Body::parse(body).variant()),

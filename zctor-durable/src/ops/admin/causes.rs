@@ -1,4 +1,4 @@
-//! Groups dead letters by their causes.
+//! Groups dead letters or failing jobs by their causes.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -8,10 +8,14 @@ use crate::backend::lookup::{LetterSearch, Listed, Lookup};
 use crate::backend::records::Address;
 use crate::base::error::StoreError;
 use crate::base::ids::MessageId;
+use crate::base::time::WallTime;
 use crate::format::body::Body;
 use crate::format::json::fnv;
 
-const COUNTED: usize = 10_000;
+/// Begins the ID of a cause of failing jobs, so that a retry of the jobs never revives letters with the same error.
+pub(super) const OF_JOBS: &str = "jobs-";
+
+pub(super) const COUNTED: usize = 10_000;
 const EXAMPLES: usize = 5;
 
 /// Enough for the variant of any dead letter.
@@ -28,50 +32,76 @@ pub(crate) async fn read(
         max_body: EXAMPLE_BODY,
     };
     let letters = store.letters(search).await?;
-    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    let mut tally = Tally::default();
     for letter in &letters.found {
-        groups.entry(cause_of(letter)).or_default().push(letter);
+        tally.add(letter, with_data);
     }
-    let mut groups = Vec::from_iter(groups);
-    groups.sort_by_key(|(_, letters)| Reverse(letters.len()));
-    let is_truncated = letters.next.is_some() || groups.len() > LISTED;
-    let causes = groups.into_iter().take(LISTED).map(|(id, letters)| {
-        let examples = Vec::from_iter(
-            letters
-                .iter()
-                .take(EXAMPLES)
-                .map(|letter| StoredMessage::new(letter, with_data)),
-        );
-        let times = letters
-            .iter()
-            .filter_map(|letter| Some(letter.death.as_ref()?.0));
-        DeadLetterCause {
-            id,
-            kind: examples[0].kind.clone(),
-            variant: examples[0].variant.clone(),
-            error: examples[0].error.clone().unwrap_or_default(),
-            count: letters.len() as u64,
-            last_failed_at: times.max().unwrap_or_default().0,
-            examples,
-        }
-    });
-    Ok(DeadLetterCauses {
-        causes: causes.collect(),
-        is_truncated,
-    })
+    Ok(tally.finish(letters.next.is_some()))
 }
 
-/// Returns the ID of a letter's cause, which is the same on each node.
-pub(super) fn cause_of(Listed { message, death, .. }: &Listed) -> String {
+/// The causes by their IDs.
+#[derive(Default)]
+pub(super) struct Tally(BTreeMap<String, DeadLetterCause>);
+
+impl Tally {
+    pub(super) fn add(&mut self, row: &Listed, with_data: bool) {
+        let (time, error) = failure_of(row);
+        let cause = self
+            .0
+            .entry(cause_of(row))
+            .or_insert_with_key(|id| DeadLetterCause {
+                id: id.clone(),
+                kind: row.message.lane.to.kind.to_string(),
+                variant: Body::parse(&row.message.body).variant().to_owned(),
+                error: error.to_owned(),
+                count: 0,
+                last_failed_at: time.0,
+                examples: Vec::new(),
+            });
+        cause.count += 1;
+        cause.last_failed_at = cause.last_failed_at.max(time.0);
+        if cause.examples.len() < EXAMPLES {
+            cause.examples.push(StoredMessage::new(row, with_data));
+        }
+    }
+
+    pub(super) fn finish(self, has_more: bool) -> DeadLetterCauses {
+        let mut causes = Vec::from_iter(self.0.into_values());
+        causes.sort_by_key(|cause| Reverse(cause.count));
+        let is_truncated = has_more || causes.len() > LISTED;
+        causes.truncate(LISTED);
+        DeadLetterCauses {
+            causes,
+            is_truncated,
+        }
+    }
+}
+
+/// Returns a time and the last error. The record of a job has only the time of its first attempt.
+fn failure_of(row: &Listed) -> (WallTime, &str) {
+    match (&row.death, &row.failure) {
+        (Some((time, error)), _) => (*time, error),
+        (None, Some(record)) => (record.first_attempt, &record.error),
+        (None, None) => Default::default(),
+    }
+}
+
+pub(super) fn is_hash(text: &str) -> bool {
+    text.len() == 16 && text.bytes().all(|digit| digit.is_ascii_hexdigit())
+}
+
+/// Returns the ID of the cause of a letter or a failing job, which is the same on each node.
+pub(super) fn cause_of(row @ Listed { message, death, .. }: &Listed) -> String {
     let (to, sender) = (&message.lane.to, Address::of_sender(&message.lane.name));
     let keys = [&*to.key, &sender.as_ref().unwrap_or(to).key];
-    let error = pattern(death.as_ref().map_or("", |(_, error)| error), keys);
+    let error = pattern(failure_of(row).1, keys);
     let cause = format!(
         "{}\0{}\0{error}",
         to.kind,
         Body::parse(&message.body).variant()
     );
-    format!("{:016x}", fnv(cause.bytes()))
+    let prefix = if death.is_some() { "" } else { OF_JOBS };
+    format!("{prefix}{:016x}", fnv(cause.bytes()))
 }
 
 /// Returns the words of an error that are the same for each message. A status stays, because 503 is worth a

@@ -7,7 +7,7 @@ use zctor::System;
 use zctor_health::stores::{self, Answer, Refusal, Request};
 
 use super::actions::Admin;
-use super::{causes, key};
+use super::{causes, failing, key};
 use crate::base::error::{ErrorKind, StoreError};
 
 /// Shows a store in the inspector until its system ends.
@@ -67,9 +67,16 @@ async fn answer(admin: &Admin, request: Request) -> Result<Value, StoreError> {
             key,
             with_data,
         } => json!(admin.inspect(&key::typed(&kind, &key)?, with_data).await?),
-        Request::Causes { with_data } => json!(causes::read(admin.lookup(), with_data).await?),
+        Request::Causes { with_data } => {
+            let mut answer = json!(causes::read(admin.lookup(), with_data).await?);
+            answer["failing_jobs"] = json!(failing::read(admin.lookup(), with_data).await?);
+            answer
+        }
         Request::Retry(id) => json!({"done": admin.retry(&id).await?}),
         Request::Discard(id) => json!({"done": admin.discard(&id).await?}),
+        Request::RetryCause(id) if id.starts_with(causes::OF_JOBS) => {
+            json!({"retried": admin.retry_failing_jobs(&id).await?})
+        }
         Request::RetryCause(id) => json!({"retried": admin.retry_cause(&id).await?}),
         Request::AcknowledgeLoss => json!({"done": acknowledge_loss(admin).await?}),
     })

@@ -6,7 +6,7 @@ use std::ffi::OsStr;
 use zctor::System;
 
 use super::report::{DeadLetterCauses, KeyReport};
-use super::{causes, key};
+use super::{causes, failing, key};
 use crate::backend::location::Location;
 use crate::backend::lookup::Lookup;
 use crate::backend::postgres::Postgres;
@@ -30,6 +30,14 @@ pub fn read_causes(system: &System, location: &OsStr) -> Pending<DeadLetterCause
     let (owned, location) = (system.unowned(), Location::parse(location));
     Pending::named(system, "listing dead letters".to_owned(), async move {
         causes::read(&*open(&owned, location?).await?, true).await
+    })
+}
+
+/// Returns the causes of the failing jobs. It blocks while it opens a file.
+pub fn read_failing_jobs(system: &System, location: &OsStr) -> Pending<DeadLetterCauses> {
+    let (owned, location) = (system.unowned(), Location::parse(location));
+    Pending::named(system, "listing failing jobs".to_owned(), async move {
+        failing::read(&*open(&owned, location?).await?, true).await
     })
 }
 

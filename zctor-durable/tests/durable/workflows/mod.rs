@@ -3,6 +3,7 @@
 mod asks;
 mod cancelling;
 mod direct;
+mod failing;
 mod faults;
 mod format;
 mod gone;

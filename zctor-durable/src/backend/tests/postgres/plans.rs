@@ -52,6 +52,7 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
             Write::Failure(MessageId(id), None),
             Write::Failure(MessageId(-id), None),
         ]);
+        node.wait(node.backend.failing_jobs("K".into(), Default::default(), 2));
         node.wait(node.backend.summary(at("K", "5")));
         let starts = [false, true].map(|is_timer| start_of(&at("K", "5"), is_timer, ""));
         node.wait(node.backend.sent("K/5".into(), starts[0].clone(), 2));

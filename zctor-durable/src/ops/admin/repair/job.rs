@@ -56,7 +56,8 @@ pub(super) async fn repair(
     }
 }
 
-fn due_now(
+/// Returns the change that ends a job's wait, if the job is still as it was read.
+pub(crate) fn due_now(
     Listed {
         message, failure, ..
     }: &Listed,

@@ -3,7 +3,7 @@
 //! Each can be repeated, so its caller simply tries again after any failure.
 
 mod edit;
-mod job;
+pub(super) mod job;
 pub(crate) mod order;
 mod purge;
 

@@ -125,33 +125,37 @@ pub enum MessageRole {
     Outcome,
 }
 
-/// The result of [`Store::dead_letter_causes`](crate::Store::dead_letter_causes).
+/// The result of [`Store::dead_letter_causes`](crate::Store::dead_letter_causes) and of
+/// [`Store::failing_jobs`](crate::Store::failing_jobs).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DeadLetterCauses {
     /// The most frequent cause comes first.
     pub causes: Vec<DeadLetterCause>,
-    /// True if there are more than the 10,000 dead letters that were counted, or more than 100 causes.
+    /// True if the list may be incomplete. It has at most 100 causes, and counts 10,000 dead letters, or 10,000 failing
+    /// jobs of each worker.
     pub is_truncated: bool,
 }
 
-/// The dead letters of one variant whose errors differ only in keys, quoted strings, e-mail addresses and IDs.
+/// The dead letters or the failing jobs of one variant whose errors differ only in keys, quoted strings, e-mail
+/// addresses and IDs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DeadLetterCause {
-    /// Identifies it for [`Store::retry_dead_letters`](crate::Store::retry_dead_letters).
+    /// Identifies it for [`Store::retry_dead_letters`](crate::Store::retry_dead_letters) or
+    /// [`Store::retry_failing_jobs`](crate::Store::retry_failing_jobs).
     pub id: String,
     /// The stored name of the receivers' enum.
     pub kind: String,
     /// The name or tag of the variant.
     pub variant: String,
-    /// The error of the first letter.
+    /// The error of the first example.
     pub error: String,
-    /// The number of letters.
+    /// The number of letters or jobs.
     pub count: u64,
-    /// The time of the latest failure, in milliseconds since 1970.
+    /// The time of the latest failure, in milliseconds since 1970. Of a failing job, only the first attempt counts.
     pub last_failed_at: i64,
-    /// The first five letters, with the JSON of those that have at most 2 KiB.
+    /// The first five. A letter has its JSON up to a size of 2 KiB, and a job up to 8 KiB.
     pub examples: Vec<StoredMessage>,
 }
 
