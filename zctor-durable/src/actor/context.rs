@@ -67,6 +67,9 @@ pub trait DurableContext<P: Protocol> {
     /// Returns an ID of the current message that stays the same when the message is tried again.
     /// Pass it to another service as its idempotency key.
     ///
+    /// For a charge, pass a business key instead, such as the order's number. After the restore of a backup, a
+    /// handler runs again, and the jobs and tells that it stores have new IDs.
+    ///
     /// Stored tells and asks, jobs, ticks of timers, and calls with [`.id(…)`](crate::DurableAsk::id) have one.
     /// On SQLite, other calls have none, because a repetition of theirs cannot be recognized. On
     /// PostgreSQL each command has one, which covers the repetitions that its handle makes.

@@ -37,6 +37,14 @@ pub fn program() -> &'static Path {
     &PROGRAM
 }
 
+/// Returns a node that gives the provider the ID of each job, as the released examples do. An audit then finds a
+/// job that was stored twice or whose ID has changed, which the order's number would hide.
+fn node_with_job_ids(name: &str) -> Node {
+    let mut node = Node::new(name);
+    node.variable("TICKETS_JOB_IDS", "1");
+    node
+}
+
 struct Shop {
     nodes: [Node; 3],
     server: Server,
@@ -54,7 +62,7 @@ impl Shop {
     }
 
     fn start_at(url: &str, program: &Path, seats: u32, server: Server, arguments: &[&str]) -> Shop {
-        let mut nodes = ["a", "b", "c"].map(Node::new);
+        let mut nodes = ["a", "b", "c"].map(node_with_job_ids);
         for node in &mut nodes {
             arguments.iter().for_each(|it| node.argument(*it));
         }

@@ -130,7 +130,7 @@ fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job(released: &Path) 
 fn update_kill_and_rollback_on_sqlite_strand_no_job(released: &Path) {
     let folder = Folder::new();
     let file = File(folder.path().join("tickets.db").display().to_string());
-    let mut node = Node::new("tickets");
+    let mut node = super::node_with_job_ids("tickets");
     for argument in ARGUMENTS {
         node.argument(argument);
     }
