@@ -28,6 +28,9 @@ pub(super) const SHOWN_ERROR: usize = 2_000;
 /// The rows that one search passes over. The unit tests have few, so that they cross the limit.
 pub(crate) const SEARCHED: usize = if cfg!(test) { 4 } else { 100_000 };
 
+/// The `due` and the ID of a record of attempts.
+pub(crate) type RetryPosition = (WallTime, MessageId);
+
 /// Each read sees all commits that any node has had answered.
 pub(crate) trait Lookup: Send + Sync + 'static {
     fn summary(&self, of: Address) -> Answer<Summary>;
@@ -43,8 +46,15 @@ pub(crate) trait Lookup: Send + Sync + 'static {
         limit: usize,
     ) -> Answer<Matches<MessageKey, MessageKey>>;
     /// Returns jobs in the order of their keys, and other tells whose keys have that form. `next` is the `after` of
-    /// the next page.
+    /// the next page. A page is read at one moment, and has no attempts, times or errors.
     fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>>;
+    /// Searches the records of a kind for those of jobs with an error, in the order of their next attempts.
+    fn failing_jobs(
+        &self,
+        kind: Arc<str>,
+        from: RetryPosition,
+        limit: usize,
+    ) -> Answer<Matches<MessageKey, RetryPosition>>;
     fn letters(&self, search: LetterSearch) -> Answer<Matches<Listed, MessageId>>;
 }
 
@@ -127,6 +137,9 @@ pub(crate) struct SentJobs {
     pub(crate) containing: Arc<str>,
     /// True if a handler waits for it, so it must not queue behind a survey.
     pub(crate) is_urgent: bool,
+    /// Includes the jobs that are dead letters, for which it passes over all letters. A separate search could miss a
+    /// job, because a failure or a retry moves it between the two tables.
+    pub(crate) with_letters: bool,
 }
 
 impl SentJobs {
@@ -139,6 +152,7 @@ impl SentJobs {
             max_body,
             containing: Arc::default(),
             is_urgent: false,
+            with_letters: false,
         }
     }
 
@@ -147,15 +161,29 @@ impl SentJobs {
         (Lane::of_tells(to, Arc::clone(&self.sender)), id)
     }
 
-    /// Returns the page with these sorted slots. `found` has the first message from each of them on.
-    pub(super) fn page(
+    /// Returns a result. `body` has the first of its `bytes`.
+    pub(super) fn row(
         &self,
-        slots: &[MessageKey],
-        mut found: Vec<Listed>,
-    ) -> Matches<Listed, Arc<str>> {
-        found.retain(|row| slots.binary_search(&row.message.message_key()).is_ok());
-        let last = slots.last().filter(|_| slots.len() >= self.limit);
-        let next = last.map(|(lane, _)| Arc::clone(&lane.to.key));
+        key: Arc<str>,
+        id: MessageId,
+        body: Arc<[u8]>,
+        bytes: u64,
+        is_dead: bool,
+    ) -> Listed {
+        Listed {
+            message: Message::new(self.slot(key, id).0, id, body),
+            bytes,
+            failure: None,
+            death: is_dead.then(Default::default),
+        }
+    }
+
+    /// Returns the page with the first of these jobs and letters.
+    pub(super) fn page(&self, mut found: Vec<Listed>) -> Matches<Listed, Arc<str>> {
+        found.sort_by_key(|row| row.message.message_key());
+        found.truncate(self.limit);
+        let last = found.last().filter(|_| found.len() == self.limit);
+        let next = last.map(|row| Arc::clone(&row.message.lane.to.key));
         Matches { found, next }
     }
 }

@@ -58,6 +58,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("WHERE id >= ?", &["dead_letters (rowid>?)"]),
     ("(m.lane, m.position) >=", &["m (kind=? AND timer=? AND key=? AND (lane,position)>(?,?))", "f (rowid=?)"]),
     ("(key, lane, position) >=", &["messages (kind=? AND timer=? AND (key,lane,position)>(?,?,?))"]),
+    ("(f.due, f.id) >=", &["f (kind=? AND due>?)"]),
     ("length(body) FROM", &["dead_letters (rowid=?)"]),
     ("SELECT s.version, s.state, s.key", &["s (kind=? AND key>?)"]),
     ("(timer, key, lane, position) > (", &["messages (kind=? AND (timer,key,lane,position)>(?,?,?,?))"]),
@@ -69,6 +70,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("lane = ? AND key >= ? AND id = position", &["m (kind=? AND lane=? AND key>?)", "f (rowid=?)"]),
     ("AND lane = ?2 AND key > ?3", &["messages (kind=? AND lane=? AND key>?)"]),
     ("AND +lane = ?2 AND key > ?3", &["messages (kind=? AND timer=? AND key>?)"]),
+    ("WHERE lane = ?2 AND kind = ?1", &["all of dead_letters", "USE TEMP B-TREE FOR ORDER BY"]),
     ("ORDER BY lane DESC", &["messages (kind=? AND lane<?)"]),
     ("m.id = m.position", &["m (kind=? AND timer=? AND key=? AND lane=? AND position=?)", "f (rowid=?)"]),
     // Chores, whose pages end early too.

@@ -12,6 +12,7 @@ mod callers;
 mod chores;
 mod copy;
 mod delivery;
+mod failing;
 mod intake;
 mod large_keys;
 #[path = "../durable/meter.rs"]

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use rusqlite::{Connection, OptionalExtension, Result};
+use rusqlite::{Connection, OptionalExtension, Result, Row};
 
 use super::delivery::waiting;
 use super::migrations::has_senders;
-use super::reads::{count, dead_letter, kinds, lossy};
+use super::reads::{blob, count, dead_letter, kinds, lossy};
 use crate::backend::lookup::{
-    LetterSearch, Listed, Matches, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
+    LetterSearch, Listed, Matches, RetryPosition, SHOWN_ERROR, SHOWN_STATE, SentJobs, Summary,
 };
 use crate::backend::records::{Address, Lane, MessageKey};
 use crate::base::ids::MessageId;
@@ -91,12 +91,16 @@ pub(super) fn jobs(
     connection: &Connection,
     search: &SentJobs,
 ) -> Result<Matches<Listed, Arc<str>>> {
+    // The two statements must see the same rows.
+    let _transaction = connection.unchecked_transaction()?;
     let mut select = connection.prepare_cached(if has_senders(connection)? {
-        "SELECT key, position FROM zctor_messages INDEXED BY zctor_senders
+        "SELECT key, position, length(body), coalesce(substr(body, 1, ?5), x'')
+         FROM zctor_messages INDEXED BY zctor_senders
          WHERE kind = ?1 AND lane = ?2 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
          AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key"
     } else {
-        "SELECT key, position FROM zctor_messages
+        "SELECT key, position, length(body), coalesce(substr(body, 1, ?5), x'')
+         FROM zctor_messages
          WHERE kind = ?1 AND +lane = ?2 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
          AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key"
     })?;
@@ -107,12 +111,51 @@ pub(super) fn jobs(
         search.containing.as_bytes(),
         search.max_body as i64,
     );
-    let slots = select.query_map(parameters, |row| {
-        Ok(search.slot(lossy(row, 0)?, row.get(1)?))
+    let read = |row: &Row<'_>, is_dead| -> Result<Listed> {
+        Ok(search.row(
+            lossy(row, 0)?,
+            row.get(1)?,
+            blob(row, 3)?,
+            count(row, 2)?,
+            is_dead,
+        ))
+    };
+    let jobs = select.query_map(parameters, |row| read(row, false))?;
+    let mut found: Vec<_> = jobs.take(search.limit).collect::<Result<_>>()?;
+    if search.with_letters {
+        let mut select = connection.prepare_cached(
+            "SELECT key, id, length(body), coalesce(substr(body, 1, ?5), x'') FROM zctor_dead_letters
+             WHERE lane = ?2 AND kind = ?1 AND key > ?3 AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
+                 AND (length(?4) = 0 OR instr(substr(body, 1, ?5), ?4)) ORDER BY key LIMIT ?6",
+        )?;
+        let (kind, sender, after, text, max_body) = parameters;
+        let parameters = (kind, sender, after, text, max_body, search.limit as i64);
+        for letter in select.query_map(parameters, |row| read(row, true))? {
+            found.push(letter?);
+        }
+    }
+    Ok(search.page(found))
+}
+
+pub(super) fn failing_jobs(
+    connection: &Connection,
+    kind: &Arc<str>,
+    (due, id): RetryPosition,
+    limit: usize,
+) -> Result<Matches<MessageKey, RetryPosition>> {
+    let mut select = connection.prepare_cached(
+        "SELECT due, id, key, lane, error <> '' AND timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'
+         FROM zctor_failures f WHERE kind = ? AND (f.due, f.id) >= (?, ?) ORDER BY due, id",
+    )?;
+    let rows = select.query_map((kind, due.0, id.0), |row| {
+        let (id, is_match): (MessageId, bool) = (row.get(1)?, row.get(4)?);
+        let lane = Lane::of_tells(
+            Address::new(Arc::clone(kind), lossy(row, 2)?),
+            lossy(row, 3)?,
+        );
+        Ok(((row.get(0)?, id), is_match.then_some((lane, id))))
     })?;
-    let mut slots: Vec<_> = slots.take(search.limit).collect::<Result<_>>()?;
-    slots.sort();
-    Ok(search.page(&slots, messages(connection, &slots, 1, search.max_body)?))
+    Matches::of(rows, limit)
 }
 
 pub(super) fn letters(

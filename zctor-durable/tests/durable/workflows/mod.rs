@@ -3,8 +3,10 @@
 mod asks;
 mod cancelling;
 mod direct;
+mod failing;
 mod faults;
 mod format;
+mod gone;
 mod interruptions;
 mod jobs;
 mod nodes;
