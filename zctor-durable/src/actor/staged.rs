@@ -293,7 +293,10 @@ impl Staged {
             .ok()
             .and_then(|id| self.names.get(&MessageId(id)).cloned());
         // Each tick of a periodic timer has a new ID, but its name keeps the first one.
-        let name = name.unwrap_or_else(|| format!("#{number}").into());
+        self.remove_named_timer(name.unwrap_or_else(|| format!("#{number}").into()))
+    }
+
+    fn remove_named_timer(&mut self, name: Arc<str>) -> bool {
         self.cancel_dead_ticks(&name);
         let is_set = self.is_set(&name);
         if is_set {
@@ -369,5 +372,9 @@ impl<P: Stored> Effects<P> for Staged {
 
     fn cancel_timer(&mut self, number: u64) -> bool {
         self.remove_timer(number)
+    }
+
+    fn cancel_named_timer(&mut self, name: &str) -> bool {
+        self.remove_named_timer(stored_name(name))
     }
 }

@@ -345,8 +345,7 @@ impl<P: Protocol> NamedTimer<'_, P> {
     pub fn cancel(self) -> bool {
         #[cfg(feature = "extend")]
         if let Some(effects) = self.ctx.effects() {
-            let number = effects.find_timer(&self.name.to_string());
-            return number.is_some_and(|number| effects.cancel_timer(number));
+            return effects.cancel_named_timer(&self.name.to_string());
         }
         self.ctx
             .parts_if_any()

@@ -29,6 +29,13 @@ pub trait Effects<P>: Any + Send {
     /// Cancels the timer with this number. Returns false if it is not set.
     fn cancel_timer(&mut self, number: u64) -> bool;
 
+    /// Cancels the timer with this name. Returns false if it is not set. Override this if a timer
+    /// that has fired can leave work behind.
+    fn cancel_named_timer(&mut self, name: &str) -> bool {
+        let number = self.find_timer(name);
+        number.is_some_and(|number| self.cancel_timer(number))
+    }
+
     /// Returns the value of [`Context::time`](crate::Context::time) in a durable actor, from the
     /// system's time.
     fn time(&self, now: SystemTime) -> SystemTime {

@@ -142,6 +142,18 @@ fn cancelled_timer_loses_its_dead_letters_after_a_restart() {
 }
 
 #[test]
+fn timer_that_is_cancelled_after_its_only_tick_loses_its_dead_letter() {
+    on_both(async |rig| {
+        let (store, notebooks) = rig.start_with(|it| it.max_attempts(1)).await;
+        let timers = ["t", "u"].map(|name| timer(name, MS, &[Fail]));
+        run(&notebooks, "a", &timers).await;
+        rig.sleep(SECOND).await;
+        run(&notebooks, "a", &[cancel("t")]).await;
+        assert_eq!(retry_all(&store).await, 1);
+    });
+}
+
+#[test]
 fn cancelled_timer_with_many_dead_letters_leaves_no_row() {
     on_file(async |rig| {
         let (store, notebooks) = rig.start_with(|it| it.max_attempts(1)).await;
