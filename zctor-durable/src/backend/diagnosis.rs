@@ -8,6 +8,8 @@ use crate::base::time::WallTime;
 
 pub(crate) trait Diagnosis: Send + Sync {
     fn cause(&self) -> Answer<Option<Cause>>;
+    /// Describes a lasting lock on a row that a commit has needed, with its holder and the remedy.
+    fn locked_row(&self) -> Option<String>;
     /// Returns the error of the last login, if it has failed.
     fn login_error(&self) -> Option<StoreError>;
     /// Returns why a replaced server cannot be recognized, with the remedy.

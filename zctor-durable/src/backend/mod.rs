@@ -25,6 +25,7 @@ pub(crate) mod postgres;
 pub(crate) mod recent;
 pub(crate) mod records;
 pub(crate) mod roster;
+pub(crate) mod row_id;
 pub(crate) mod seen;
 pub(crate) mod sqlite;
 pub(crate) mod table;
@@ -45,6 +46,7 @@ use self::jobs::Jobs;
 use self::lookup::Lookup;
 use self::records::{Address, Dead, Receipt, StateRow};
 use self::roster::Shards;
+use self::row_id::RowId;
 use self::table::layout::{Cells, KeyColumn, Table};
 use self::table::rename::Rename;
 use self::table::selection::Selection;
@@ -214,6 +216,8 @@ pub(crate) enum Failed {
     Exhausted(StoreError),
     /// This attempt was not applied, because the user's table with this name is locked, missing or changed.
     Table(String, StoreError),
+    /// This attempt was not applied, because other sessions have locked these rows. Each has the error for its writers.
+    Locked(BTreeMap<RowId, StoreError>, StoreError),
     /// This attempt may have been applied, or may still be.
     Unknown(StoreError),
 }
@@ -224,6 +228,7 @@ impl Failed {
         | Failed::Refused(error)
         | Failed::Exhausted(error)
         | Failed::Table(_, error)
+        | Failed::Locked(_, error)
         | Failed::Unknown(error)) = self;
         error
     }

@@ -231,6 +231,18 @@ impl<'a> Committer<'a> {
                 }
                 Err(Lost::Aborted(error))
             }
+            BatchResult::Locked(rows, error) => {
+                // Only a batch that has lost a transaction is repeated, so the repetitions end.
+                let mut has_shrunk = false;
+                for transaction in self.transactions.range_mut(..size) {
+                    has_shrunk |= !transaction.is_doomed() && transaction.block_rows(&rows);
+                }
+                if has_shrunk {
+                    return None;
+                }
+                self.engine.note_failure(&error, false);
+                Err(Lost::Aborted(error))
+            }
             BatchResult::Lost(lost) => Err(lost),
         })
     }

@@ -13,6 +13,7 @@
 //! the fence. They end with its first attempt, so a node that cannot commit is still taken over.
 //! Heartbeats could reach a token, so they begin only when the fence is past all of them.
 
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
@@ -28,6 +29,7 @@ use super::transaction::Lost;
 use crate::backend::batch::Batch;
 use crate::backend::records::Write;
 use crate::backend::roster::Change;
+use crate::backend::row_id::RowId;
 use crate::backend::{Commit, Failed, Fence, FenceMove, Heads};
 use crate::base::backoff::Backoff;
 use crate::base::error::StoreError;
@@ -54,6 +56,8 @@ pub(super) enum BatchResult {
     Exhausted(StoreError),
     /// The user's table with this name cannot be written.
     Blocked(String, StoreError),
+    /// Other sessions have locked these rows.
+    Locked(BTreeMap<RowId, StoreError>, StoreError),
     Lost(Lost),
 }
 
@@ -179,6 +183,7 @@ impl Fencing {
             BatchResult::Refused(_)
             | BatchResult::Exhausted(_)
             | BatchResult::Blocked(..)
+            | BatchResult::Locked(..)
             | BatchResult::Lost(_) => {}
         }
         outcome
@@ -215,7 +220,8 @@ impl Fencing {
                 BatchResult::Lost(lost) => return BatchResult::Lost(Lost::Aborted(lost.into())),
                 BatchResult::Refused(error)
                 | BatchResult::Exhausted(error)
-                | BatchResult::Blocked(_, error) => {
+                | BatchResult::Blocked(_, error)
+                | BatchResult::Locked(_, error) => {
                     return BatchResult::Lost(Lost::Aborted(error));
                 }
             }
@@ -289,6 +295,9 @@ impl Fencing {
                 Err(Failed::Table(name, error)) if !is_in_doubt => {
                     return BatchResult::Blocked(name, error);
                 }
+                Err(Failed::Locked(rows, error)) if !is_in_doubt => {
+                    return BatchResult::Locked(rows, error);
+                }
                 // This batch may never pass, but an earlier attempt might still land. An empty batch
                 // with another number either shuts that attempt out, or finds it.
                 Err(Failed::Refused(error)) if refusal.is_none() => {
@@ -299,6 +308,11 @@ impl Fencing {
                 Err(Failed::Table(name, error)) if refusal.is_none() => {
                     (batch, step.to) = (Arc::default(), barrier);
                     refusal = Some(BatchResult::Blocked(name, error));
+                    continue;
+                }
+                Err(Failed::Locked(rows, error)) if refusal.is_none() => {
+                    (batch, step.to) = (Arc::default(), barrier);
+                    refusal = Some(BatchResult::Locked(rows, error));
                     continue;
                 }
                 Err(failed @ (Failed::Exhausted(_) | Failed::Unknown(_)))

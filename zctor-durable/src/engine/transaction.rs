@@ -1,5 +1,6 @@
 //! [`Transaction`]: the writes of one message, and what follows when they are stored.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::sync::{Arc, OnceLock};
@@ -9,6 +10,7 @@ use zctor::extend::guard::catch;
 use super::tenure::Term;
 use crate::backend::records::Write;
 use crate::backend::roster::Change;
+use crate::backend::row_id::RowId;
 use crate::base::error::StoreError;
 
 /// The reason why a transaction is not known to be stored.
@@ -130,12 +132,27 @@ impl Transaction {
     pub(crate) fn block(&mut self, name: &str, error: &StoreError) {
         let writes_it = |write: &Write| matches!(write, Write::Table(table, _) | Write::Fill(_, table, _) if table.name == name);
         if self.writes.iter().any(writes_it) {
-            self.is_blocked = true;
-            self.chain
-                .get_or_insert_default()
-                .broken_by
-                .get_or_init(|| error.clone());
+            self.break_chain(error);
         }
+    }
+
+    /// Dooms it, with the rest of its chain, if it changes one of these rows. Returns true if so.
+    pub(crate) fn block_rows(&mut self, locked: &BTreeMap<RowId, StoreError>) -> bool {
+        let error = self
+            .writes
+            .iter()
+            .flat_map(RowId::of_write)
+            .find_map(|row| locked.get(&row));
+        if let Some(error) = error {
+            self.break_chain(error);
+        }
+        error.is_some()
+    }
+
+    fn break_chain(&mut self, error: &StoreError) {
+        self.is_blocked = true;
+        let chain = self.chain.get_or_insert_default();
+        chain.broken_by.get_or_init(|| error.clone());
     }
 
     pub(crate) fn is_doomed(&self) -> bool {

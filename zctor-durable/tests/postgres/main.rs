@@ -28,6 +28,7 @@ mod refusals;
 mod repairs;
 mod rig;
 mod round_trips;
+mod row_locks;
 mod rows;
 mod servers;
 #[allow(dead_code)]

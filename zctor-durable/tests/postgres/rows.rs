@@ -46,7 +46,7 @@ fn with_lock(
     server: &Server,
     nodes: &[Node; 2],
     shelves: &Durable<Shelf>,
-    sql: &str,
+    (sql, problem): (&str, &str),
     hold: Duration,
 ) {
     std::thread::scope(|scope| {
@@ -71,7 +71,7 @@ fn with_lock(
         eventually("the lock is reported", || {
             all_problems().contains("(migration, as postgres) has a lock")
         });
-        has(&all_problems(), &["the table `items` cannot be written"]);
+        has(&all_problems(), &[problem]);
         let end = nodes[0].system.now() + hold;
         for key in (0..).take_while(|key| *key < 20 || nodes[0].system.now() < end) {
             nodes[key % 2].deposit(&key.to_string(), 1);
@@ -92,13 +92,27 @@ fn lock_of_create_index_or_of_a_row_delays_only_its_enum() {
         let nodes = [(); 2].map(|()| Node::start(server.url()));
         let [shelves, _] = nodes.each_ref().map(|node| start::<Shelf>(node).unwrap());
         let seconds = std::env::var("ZCTOR_LOCK_SECONDS").map_or(6, |text| text.parse().unwrap());
-        for (sql, seconds) in [
-            ("CREATE INDEX ON zctor.items (item DESC)", seconds),
-            ("SELECT FROM zctor.items FOR UPDATE", 0),
+        for (sql, problem, seconds) in [
+            (
+                "CREATE INDEX ON zctor.items (item DESC)",
+                "the table `items` cannot be written",
+                seconds,
+            ),
+            (
+                "SELECT FROM zctor.items FOR UPDATE",
+                "a row of Shelf[1] in the table `items`",
+                0,
+            ),
         ] {
             edit(&shelves, 1, &[Add(1)]);
             assert_eq!(items(&server), "1:1");
-            with_lock(&server, &nodes, &shelves, sql, Duration::from_secs(seconds));
+            with_lock(
+                &server,
+                &nodes,
+                &shelves,
+                (sql, problem),
+                Duration::from_secs(seconds),
+            );
         }
         assert_eq!(server.sql("SELECT count(*) FROM zctor.notes"), "2");
         assert_eq!(

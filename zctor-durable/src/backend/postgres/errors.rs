@@ -9,6 +9,7 @@ use zctor::extend::guard::plain;
 
 use super::Target;
 use crate::backend::Failed;
+use crate::backend::row_id::RowId;
 use crate::base::error::{ErrorKind, StoreError};
 
 pub(super) const ISOLATION_REMEDY: &str = "a store needs read committed, so run `ALTER ROLE … SET \
@@ -47,6 +48,8 @@ pub(super) enum Fault {
     Busy(String),
     /// The user's table with this name is locked, missing or changed, and the database is unchanged.
     Table(String, String, ErrorKind),
+    /// Other sessions have locked these rows, as each text says, and the database is unchanged.
+    Locked(Vec<(RowId, String)>),
     Driver(Error),
     /// The server has sent nothing for so long.
     Silent(Duration),
@@ -86,6 +89,15 @@ impl Fault {
 
     pub(super) fn is_lock_timeout(&self) -> bool {
         self.rollback_code() == Some(LOCKED)
+    }
+
+    /// Returns true if a commit has given up its wait for a row or a table.
+    pub(super) fn has_met_lock(&self) -> bool {
+        self.is_lock_timeout()
+            || matches!(
+                self,
+                Fault::Busy(_) | Fault::Table(.., ErrorKind::Unavailable)
+            )
     }
 
     pub(super) fn is_statement_timeout(&self) -> bool {
@@ -167,6 +179,7 @@ impl Fault {
             | Fault::Unfit(_)
             | Fault::Busy(_)
             | Fault::Table(..)
+            | Fault::Locked(_)
             | Fault::Unreplicated => false,
             Fault::Driver(_) | Fault::Silent(_) => matches!(
                 self.rollback_code(),
@@ -180,6 +193,11 @@ impl Fault {
         let outcome = match (&self, self.rollback_code()) {
             (Fault::Table(name, ..), _) => {
                 return Failed::Table(name.clone(), self.explain("write to", target));
+            }
+            (Fault::Locked(rows), _) => {
+                let explain = |(row, cause)| (row, Fault::Busy(cause).explain("write to", target));
+                let errors = rows.iter().cloned().map(explain).collect();
+                return Failed::Locked(errors, self.explain("write to", target));
             }
             (Fault::Unsent(_) | Fault::Unfit(_) | Fault::Busy(_), _) => Failed::Unavailable,
             (_, Some(code)) if is_about_a_row(code) => Failed::Refused,
@@ -221,6 +239,7 @@ impl Fault {
         match self {
             Fault::Unsent(error) => error,
             Fault::Unfit(cause) | Fault::Busy(cause) | Fault::Table(_, cause, _) => failed(&cause),
+            Fault::Locked(_) => failed(LOCK_REMEDY),
             Fault::Silent(time) => failed(&format!("the server has not answered for {time:?}"))
                 .with_remedy("check the network, the server's load and its synchronous standbys"),
             Fault::Unreplicated => failed("the wait for a synchronous standby was cancelled")

@@ -37,6 +37,7 @@ mod process_id;
 mod published;
 mod reads;
 mod roaming;
+mod row_locks;
 pub(crate) mod schema;
 mod slots;
 mod statement;
@@ -68,6 +69,7 @@ use self::lineage::Lineage;
 use self::locked_reads::LongLocks;
 use self::pipeline::Pipeline;
 use self::pool::{ConnectionUse, Pool};
+use self::row_locks::RowLocks;
 use self::statement::Scope;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
@@ -104,6 +106,7 @@ struct Shared {
     /// For the users' tables, whose reads must not delay a load or a heartbeat. Without tables it stays empty.
     table_pool: Pool,
     long_locks: LongLocks,
+    row_locks: RowLocks,
     /// Quoted for SQL.
     schema: String,
     seen: Seen,
@@ -157,6 +160,7 @@ impl Postgres {
             pool: Pool::new(target.clone()),
             table_pool: Pool::new(target),
             long_locks: LongLocks::default(),
+            row_locks: RowLocks::default(),
             seen: Seen::default(),
             lineage: Lineage::default(),
             cursors: Mutex::default(),
@@ -301,7 +305,15 @@ impl Shared {
         step: FenceMove,
         batch: Arc<Batch>,
     ) -> Result<(Commit, Heads), Fault> {
-        let answer = writes::commit(on, &self.schema, step, &batch, &self.cursors).await?;
+        let probe = || self.row_locks.probe(on, &self.schema, step, &batch).boxed();
+        if self.row_locks.are_known() {
+            probe().await?;
+        }
+        let answer = writes::commit(on, &self.schema, step, &batch, &self.cursors).await;
+        if answer.as_ref().is_err_and(Fault::has_met_lock) {
+            probe().await?;
+        }
+        let answer = answer?;
         self.seen.answered(step, answer.0);
         Ok(answer)
     }
@@ -319,7 +331,8 @@ impl Backend for Postgres {
             ))));
         }
         let is_small = batch.rows() <= SMALL_ROWS && batch.bytes() <= SMALL_BYTES;
-        let is_one_statement = !batch.tables.iter().any(tables::statements::needs_check);
+        let is_one_statement = !shared.row_locks.are_known()
+            && !batch.tables.iter().any(tables::statements::needs_check);
         let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
@@ -340,6 +353,10 @@ impl Backend for Postgres {
     }
 
     fn window(&self) -> usize {
+        // A commit then waits for its probe, so a follower would only gather fewer calls.
+        if self.shared.row_locks.are_known() {
+            return 1;
+        }
         self.pipeline.window()
     }
 

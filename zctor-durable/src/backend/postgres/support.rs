@@ -83,6 +83,10 @@ impl Diagnosis for Postgres {
         })
     }
 
+    fn locked_row(&self) -> Option<String> {
+        self.shared.row_locks.describe()
+    }
+
     fn login_error(&self) -> Option<StoreError> {
         self.shared.pool.login_error()
     }

@@ -11,6 +11,7 @@ use zctor::extend::guard::lock;
 use super::ledger::{Ledger, commands};
 use crate::backend::batch::Batch;
 use crate::backend::memory::{Memory, Network};
+use crate::backend::row_id::RowId;
 use crate::backend::seen::Seen;
 use crate::backend::{Answer, Backend, Commit, Failed, Fence, FenceMove, Heads};
 use crate::base::error::StoreError;
@@ -134,11 +135,16 @@ impl Hostile {
         if !self.fails() {
             return self.apply(step, &batch);
         }
-        match self.below(10) {
+        match self.below(11) {
             0 | 1 => return Err(Failed::Unavailable(on_purpose())),
             2 => return Err(Failed::Refused(on_purpose())),
             3 => return Err(Failed::Exhausted(on_purpose())),
             4 => return Err(Failed::Table(String::new(), on_purpose())),
+            10 => {
+                let row = RowId::of_batch(&batch).pop_first();
+                let rows = row.into_iter().map(|row| (row, on_purpose()));
+                return Err(Failed::Locked(rows.collect(), on_purpose()));
+            }
             5 | 6 => drop(self.apply(step, &batch)),
             _ => lock(&self.strays).push((step, batch)),
         }

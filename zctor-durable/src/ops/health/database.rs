@@ -20,7 +20,7 @@ const LARGE_LOG: u64 = 512 << 20;
 const WRITES: Check = Check::new(
     "store_writes",
     "Durable store",
-    "statements fail or get no answer for 4 s, or commits recently took 0.5 s on average",
+    "statements fail or get no answer for 4 s, a row stays locked, or commits recently took 0.5 s on average",
 );
 const DEAD: Check = Check::new(
     "store_dead_letters",
@@ -102,6 +102,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
     let protocols = parts.traffic.all().into_values().map(|it| it.protocol);
     let problem = problem
         .map(|problem| protocols.fold(problem, Problem::explains))
+        .or_else(|| locked_rows(engine))
         .or_else(|| risk(engine, &counts, &survey));
     let (severity, status) = problem.as_ref().map_or((Severity::Ok, "well"), |problem| {
         (problem.severity, &problem.text)
@@ -216,6 +217,11 @@ fn slowness(counts: &Counts, now: Uptime) -> Option<Problem> {
         Problem::warning("an old snapshot slows the durable store")
             .detail(with_cause(cause, symptom)),
     )
+}
+
+fn locked_rows(engine: &Engine) -> Option<Problem> {
+    let detail = engine.backend.diagnosis()?.locked_row()?;
+    Some(Problem::warning("rows of the store are locked, so their keys wait").detail(detail))
 }
 
 /// Returns a problem that no caller feels yet.

@@ -29,6 +29,7 @@ pub(super) async fn run(parts: Arc<Parts>) {
     let mut known = None;
     let mut seen_at = Uptime::START;
     let mut logged = None;
+    let mut locked_row = None;
     while !engine.is_closed() && !engine.system.has_ended() {
         engine.system.sleep(TICK).await;
         let counts = engine.meters.counts();
@@ -66,6 +67,12 @@ pub(super) async fn run(parts: Arc<Parts>) {
                 engine.backend.name()
             ));
             logged = known.clone();
+        }
+        let before = std::mem::replace(&mut locked_row, database.locked_row());
+        if let (None, Some(lock)) = (before, &locked_row) {
+            engine.warn(format_args!(
+                "the commands of keys with locked rows wait: {lock}"
+            ));
         }
         record_loss(&parts, database).await;
     }

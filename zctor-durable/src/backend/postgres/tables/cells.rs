@@ -73,7 +73,7 @@ impl Cell<'_> {
     }
 
     /// Returns a string that the server casts to this value, whatever its settings are.
-    pub(super) fn text(&self) -> Option<String> {
+    pub(in crate::backend::postgres) fn text(&self) -> Option<String> {
         Some(match self.1 {
             Value::Null => return None,
             Value::Boolean(is_true) => is_true.to_string(),

@@ -82,6 +82,7 @@ fn errors_of_the_server_are_told_apart() {
             Failed::Refused(error) => ("refused", error),
             Failed::Exhausted(error) => ("exhausted", error),
             Failed::Table(_, error) => ("table", error),
+            Failed::Locked(_, error) => ("locked", error),
             Failed::Unknown(error) => ("unknown", error),
         }
     };

@@ -198,13 +198,15 @@ fn lock_behind_a_short_statement_timeout_is_no_fault_of_the_batch() {
     join(&url, 1).write(&[state("K", "a", "1")]);
     let node = join(&format!("{url}&options=-cstatement_timeout%3D2000"), 2);
     let states = format!("{schema}.zctor_states");
-    for lock in [
-        format!("LOCK {states} IN SHARE MODE"),
-        format!("SELECT FROM {states} FOR UPDATE"),
+    for (lock, is_on_row) in [
+        (format!("LOCK {states} IN SHARE MODE"), false),
+        (format!("SELECT FROM {states} FOR UPDATE"), true),
     ] {
         let _holder = Frozen::after(&SERVER, &lock);
         let failed = block_on(node.send(0, 0, &[state("K", "a", "2")]));
-        let Err(Failed::Unavailable(error)) = failed else {
+        let ((Err(Failed::Unavailable(error)), false) | (Err(Failed::Locked(_, error)), true)) =
+            (failed.clone(), is_on_row)
+        else {
             panic!("{lock}: {failed:?}");
         };
         assert_says(&error, &["holds a lock"]);

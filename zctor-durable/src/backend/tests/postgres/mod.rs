@@ -15,6 +15,7 @@ mod opening;
 mod plans;
 pub(super) mod rig;
 mod rights;
+mod row_locks;
 mod scans;
 mod schema_copies;
 mod table_locks;

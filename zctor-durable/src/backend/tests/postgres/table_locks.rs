@@ -14,10 +14,15 @@ fn locked_table_fails_only_its_commits_and_delays_no_start() {
     let node = join(&url, 1);
     node.start(&view);
     node.write(&[order(&view, 1, &[1])]);
-    for sql in ["LOCK TABLE ?", "CREATE INDEX ON ? (seq)", "DELETE FROM ?"] {
+    // A new row is invisible until its commit, so its lock is taken for one on the table.
+    for sql in [
+        "LOCK TABLE ?",
+        "CREATE INDEX ON ? (seq)",
+        "INSERT INTO ? VALUES (2, 0)",
+    ] {
         let holder = Frozen::after(&SERVER, &sql.replace('?', &format!("{schema}.orders")));
         node.start(&view);
-        let writes = [state("K", "1", "2"), order(&view, 1, &[2])];
+        let writes = [state("K", "1", "2"), order(&view, 2, &[2])];
         let Err(Failed::Table(_, error)) = block_on(node.send(node.fence().number.0, 0, &writes))
         else {
             panic!("the table was not blamed after {sql}");
