@@ -8,6 +8,8 @@ use crate::base::time::WallTime;
 
 pub(crate) trait Diagnosis: Send + Sync {
     fn cause(&self) -> Answer<Option<Cause>>;
+    /// Says whether the connection of commits is direct or pooled.
+    fn connection(&self) -> &'static str;
     /// Describes a lasting lock on a row that a commit has needed, with its holder and the remedy.
     fn locked_row(&self) -> Option<String>;
     /// Returns the error of the last login, if it has failed.

@@ -95,6 +95,23 @@ impl StoreBuilder {
         self
     }
 
+    /// Says that the URL leads to PostgreSQL without a pooler, so that commits are prepared and pipelined.
+    /// It does nothing on SQLite.
+    ///
+    /// A store detects most direct connections by itself. Call this if the inspector shows "pooled" behind
+    /// a proxy that gives each connection its own session, such as Neon's unpooled endpoint.
+    ///
+    /// The store checks this for each new connection, with one more login. If it finds a pooler, it logs a
+    /// warning and ignores the setting.
+    #[doc(alias = "neon", alias = "pooler", alias = "pgbouncer")]
+    pub fn direct_connection(self) -> Self {
+        #[cfg(feature = "postgres")]
+        if let Ok(Location::Postgres(target)) = &self.location {
+            target.claim_direct();
+        }
+        self
+    }
+
     /// Calls `fetch` for each new connection to PostgreSQL, and logs in with its result instead of
     /// the password of the URL. A line break at its end is ignored. A SQLite store never calls it.
     /// It needs the feature `postgres`.

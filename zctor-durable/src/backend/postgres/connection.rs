@@ -64,6 +64,8 @@ pub(super) struct Connection {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reach {
     Unknown,
+    /// Like `Unknown`, but a process ID that the login has made up is no sign of a pooler.
+    OwnSession,
     Direct,
     /// Each statement may go to another session, so none is prepared, and each waits for the one before.
     Pooled,
@@ -263,10 +265,11 @@ impl Connection {
 
     async fn prepare(&self, sql: String, types: &[Type]) -> Result<(), Fault> {
         let client = &self.session.client;
-        if *lock(&self.reach) == Reach::Unknown {
+        let before = *lock(&self.reach);
+        if matches!(before, Reach::Unknown | Reach::OwnSession) {
             // If the check fails, the connection stays on the safe side, and does not repeat the error.
             *lock(&self.reach) = Reach::Pooled;
-            if poolers::is_direct(self).await? {
+            if poolers::is_direct(self, before == Reach::OwnSession).await? {
                 *lock(&self.reach) = Reach::Direct;
             }
         }
@@ -282,6 +285,19 @@ impl Connection {
     /// Returns true if it is known to have one server process to itself.
     pub(super) fn is_direct(&self) -> bool {
         *lock(&self.reach) == Reach::Direct
+    }
+
+    pub(super) fn note_own_session(&self) {
+        *lock(&self.reach) = Reach::OwnSession;
+    }
+
+    /// Names the way to the server, once that is known.
+    pub(super) fn reach(&self) -> Option<&'static str> {
+        match *lock(&self.reach) {
+            Reach::Unknown | Reach::OwnSession => None,
+            Reach::Direct => Some("direct"),
+            Reach::Pooled => Some("pooled"),
+        }
     }
 
     /// Makes a round trip that gives the server no work.

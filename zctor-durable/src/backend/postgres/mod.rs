@@ -107,6 +107,8 @@ struct Shared {
     table_pool: Pool,
     long_locks: LongLocks,
     row_locks: RowLocks,
+    /// The way of the last commit to the server, for the health report.
+    reach: Mutex<Option<&'static str>>,
     /// Quoted for SQL.
     schema: String,
     seen: Seen,
@@ -161,6 +163,7 @@ impl Postgres {
             table_pool: Pool::new(target),
             long_locks: LongLocks::default(),
             row_locks: RowLocks::default(),
+            reach: Mutex::default(),
             seen: Seen::default(),
             lineage: Lineage::default(),
             cursors: Mutex::default(),

@@ -14,7 +14,7 @@ use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
-use zctor::extend::guard::catch;
+use zctor::extend::guard::{catch, lock};
 
 use super::connection::Connection;
 use super::errors::Fault;
@@ -128,6 +128,7 @@ impl Driver {
         }
         let failed = match turn.connection().await {
             Ok(connection) => {
+                *lock(&shared.reach) = connection.reach();
                 // While logins fail, the loads may need this connection too.
                 let may_overlap = connection.is_direct() && shared.pool.login_error().is_none();
                 if !may_overlap {

@@ -18,7 +18,7 @@ use zctor::extend::guard::lock;
 use super::connection::{CANCEL_WAIT, Connection, given_up};
 use super::errors::Fault;
 use super::slots::{OpenConnection, PATIENCE, PoolEntries};
-use super::{Target, io_thread};
+use super::{Target, io_thread, poolers};
 use crate::base::error::StoreError;
 
 /// A call that waits for a connection looks again after this time, because a login may be due.
@@ -195,6 +195,11 @@ impl Shared {
 
     async fn log_in(self: Arc<Self>, at: usize, generation: u64) {
         let opened = Connection::open(&self.target).await;
+        if let Ok(connection) = &opened
+            && self.target.claims_direct()
+        {
+            poolers::verify_claim(connection, &self.target).await;
+        }
         if self.change(|slots| slots.end_login(at, generation, opened)) {
             let target = &self.target;
             let news = format_args!("the store {target} has all of its connections again");

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use futures_util::FutureExt;
 use zctor::System;
+use zctor::extend::guard::lock;
 
 use super::pool::ConnectionUse;
 use super::{Postgres, Target, Via, diagnosis, lookup, opening};
@@ -81,6 +82,10 @@ impl Diagnosis for Postgres {
         self.query(Via::Spare, |connection, shared| {
             diagnosis::cause(connection, shared.pool.target.schema()).boxed()
         })
+    }
+
+    fn connection(&self) -> &'static str {
+        lock(&self.shared.reach).unwrap_or("not known yet")
     }
 
     fn locked_row(&self) -> Option<String> {

@@ -46,6 +46,7 @@ const STORE: Panel = Panel::new(
         "Rows per commit",
         "Dead letters",
         "Log",
+        "Connection",
     ],
 );
 const DATABASE: Panel = Panel::new(
@@ -111,6 +112,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
     let log = survey
         .log_bytes
         .map_or_else(String::new, |bytes| format!("{} MiB", bytes >> 20));
+    let diagnosis = engine.backend.diagnosis();
     let rows = format!("{:.1}", counts.recent_rows);
     report.row(
         STORE,
@@ -121,6 +123,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
             rows,
             dead_letters.to_string(),
             log,
+            diagnosis.map_or("", Diagnosis::connection).to_owned(),
         ],
     );
     report.row(
@@ -134,7 +137,6 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
         ],
     );
 
-    let diagnosis = engine.backend.diagnosis();
     if let Some(why) = diagnosis.and_then(Diagnosis::why_server_unchecked) {
         report.check(SERVER);
         report.unchecked.push((SERVER.id, why));

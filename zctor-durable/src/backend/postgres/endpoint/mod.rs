@@ -53,6 +53,8 @@ pub(crate) struct Target {
     /// Gets the warnings.
     system: Option<System>,
     has_warned_of_plain_text: Arc<AtomicBool>,
+    /// The program says that there is no pooler, and no login has shown otherwise.
+    claims_direct: Arc<AtomicBool>,
 }
 
 impl Target {
@@ -103,12 +105,26 @@ impl Target {
             password: None,
             system: None,
             has_warned_of_plain_text: Arc::default(),
+            claims_direct: Arc::default(),
         })
     }
 
     pub(crate) fn with_password(mut self, password: Password) -> Target {
         self.password = Some(password);
         self
+    }
+
+    pub(crate) fn claim_direct(&self) {
+        self.claims_direct.store(true, Relaxed);
+    }
+
+    pub(super) fn claims_direct(&self) -> bool {
+        self.claims_direct.load(Relaxed)
+    }
+
+    /// Returns false if the claim was withdrawn before.
+    pub(super) fn withdraw_direct_claim(&self) -> bool {
+        self.claims_direct.swap(false, Relaxed)
     }
 
     pub(crate) fn reporting_to(mut self, system: &System) -> Target {
