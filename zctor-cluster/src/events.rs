@@ -129,9 +129,26 @@ impl Subscribers {
             }
             ClusterEvent::Problem { .. } => LogEntry::warn("link"),
         };
+        self.report(entry, &event);
+        self.run(Step::Publish(event));
+    }
+
+    /// Publishes the end of a session. It is a warning only if neither node has announced it.
+    pub(crate) fn publish_left(&self, node: &Node, reason: String, is_orderly: bool) {
+        let event = ClusterEvent::Left {
+            node: node.clone(),
+            reason,
+        };
+        if !is_orderly {
+            return self.publish(event);
+        }
+        self.report(LogEntry::info("node_left").node(node.name()), &event);
+        self.run(Step::Publish(event));
+    }
+
+    fn report(&self, entry: LogEntry<'_>, event: &ClusterEvent) {
         self.system
             .report(entry.only_traced(), format_args!("{event}"));
-        self.run(Step::Publish(event));
     }
 
     pub(crate) fn subscribe(&self, to: &Recipient<ClusterEvent>) {

@@ -87,6 +87,11 @@ impl LaneTask {
                         conversation.closing();
                     }
                 }
+                Event::ShutsDown => {
+                    if let Some(conversation) = &mut self.conversation {
+                        conversation.shuts_down();
+                    }
+                }
                 Event::Ended(end) => {
                     if let Some(conversation) = self.conversation.take() {
                         conversation.left(end.to_string());

@@ -25,6 +25,9 @@ pub(crate) trait Conversation: Send {
     /// last, but it is called after the payloads that the peer had queued.
     fn closing(&mut self) {}
 
+    /// Learns that the peer's system shuts down, and will drop the lane without a goodbye.
+    fn shuts_down(&mut self) {}
+
     /// Ends the session. When the system ends, the conversation is dropped instead.
     fn left(self: Box<Self>, why: String);
 }

@@ -36,6 +36,7 @@ impl Upper for Sessions {
             directory: Arc::clone(&self.0),
             reader: Reader::new(peer),
             reason: "this system has ended".to_owned(),
+            shuts_down: false,
         })
     }
 
@@ -49,6 +50,8 @@ struct Session {
     reader: Reader,
     /// The reason of the end.
     reason: String,
+    /// True if the peer has announced its shutdown.
+    shuts_down: bool,
 }
 
 impl Conversation for Session {
@@ -63,6 +66,10 @@ impl Conversation for Session {
     fn closing(&mut self) {
         self.reader.is_closing = true;
         self.reader.peer.refuse_senders();
+    }
+
+    fn shuts_down(&mut self) {
+        self.shuts_down = true;
     }
 
     fn left(mut self: Box<Self>, why: String) {
@@ -80,10 +87,12 @@ impl Drop for Session {
             lists.theirs.remove(peer.name())
         });
         peer.close(&self.reason);
-        peer.host.events.publish(ClusterEvent::Left {
-            node: peer.node.clone(),
-            reason: std::mem::take(&mut self.reason),
-        });
+        let is_orderly =
+            self.reader.is_closing || self.shuts_down || peer.host.services.is_shutting_down();
+        let reason = std::mem::take(&mut self.reason);
+        peer.host
+            .events
+            .publish_left(&peer.node, reason, is_orderly);
     }
 }
 

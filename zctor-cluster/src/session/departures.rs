@@ -94,6 +94,12 @@ impl Departures {
         }
     }
 
+    /// Returns the time at which the node was stopped on purpose, unless it is back.
+    pub(super) fn stopped_at(&self, name: &str) -> Option<Duration> {
+        let record = self.records.iter().find(|record| record.name == name)?;
+        (record.manner == Manner::Orderly).then_some(record.time)
+    }
+
     /// Returns true if the node was stopped on purpose a short time ago, and is not back yet.
     pub(super) fn may_be_restarting(&self, now: Duration, name: &str) -> bool {
         (self.orderly_since(now)).any(|record| record.name == name)

@@ -465,7 +465,9 @@ impl Membership {
                 self.seed_problem(now, problem);
             }
             Origin::Target => {
-                let problem = self.targets.failed(now, address, end, &is_linked);
+                let problem = self
+                    .targets
+                    .failed(now, address, end, &is_linked, &self.departures);
                 self.problem(now, problem);
             }
         }

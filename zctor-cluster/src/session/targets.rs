@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::departures::MISSED_FOR;
+use super::departures::{Departures, MISSED_FOR};
 use super::end::End;
 use super::frame::{Contact, Hello};
 use super::limits::{MAX_DIALS, MAX_PEERS, Timing};
@@ -204,6 +204,7 @@ impl Targets {
         address: &str,
         end: &End,
         is_linked: IsLinked<'_>,
+        departures: &Departures,
     ) -> Option<Problem> {
         let later = self.count_later_losses(address);
         let target = self.by_address.get_mut(address)?;
@@ -230,7 +231,18 @@ impl Targets {
             target.retry.is_problem(now, self.timing.patience()) || *end == End::Itself;
         let is_expired = now >= target.expires();
         let is_over = is_expired || (is_problem && end.is_wrong_node()) || *end == End::Itself;
-        let source = (is_problem && !is_linked(&target.name))
+        // A node that was stopped on purpose need not answer, until it is listed again. A listing from just
+        // after its stop may be out of date. Another node at its address is still news.
+        let is_excused = !end.is_lasting()
+            && !end.is_wrong_node()
+            && departures.stopped_at(&target.name).is_some_and(|time| {
+                let last_stale_expiry = time + 3 * self.timing.handshake();
+                target
+                    .listing
+                    .as_ref()
+                    .is_none_or(|it| it.expires <= last_stale_expiry)
+            });
+        let source = (is_problem && !is_excused && !is_linked(&target.name))
             .then(|| target.report(now, end.is_lasting()))
             .flatten();
         let problem = source.map(|source| {

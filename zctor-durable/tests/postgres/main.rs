@@ -11,6 +11,7 @@ mod callers;
 mod chores;
 mod copy;
 mod delivery;
+mod departures;
 mod direct;
 mod large_keys;
 #[path = "../durable/meter.rs"]

@@ -1,9 +1,11 @@
 //! The reports of the other nodes after a node has left or died.
 
 use zctor::observe::EventKinds;
+use zctor::testing::Probe;
+use zctor_cluster::ClusterEvent;
 use zctor_health::collect;
 
-use super::fleet::{Fleet, on_fleet};
+use super::fleet::{Fleet, on_fleet, on_fleet_once};
 use crate::notebook::Step::Write;
 use crate::notebook::{lines, run, tell};
 use crate::{MS, SECOND};
@@ -69,5 +71,38 @@ fn node_whose_last_call_stays_open_still_leaves() {
         fleet.sleep(10 * MS).await;
         fleet.shut_down("a").await;
         assert!(fleet.database.live_fences("a").is_empty());
+    });
+}
+
+#[zctor::actor]
+enum Listener {
+    Heard(ClusterEvent),
+}
+
+#[test]
+fn node_that_has_shut_down_is_no_problem_until_it_is_listed_again() {
+    on_fleet_once(async |fleet| {
+        let cluster = fleet.cluster("a").await;
+        let listener = Probe::<Listener>::new(cluster.system());
+        cluster.subscribe(listener.actor().recipient(Listener::Heard));
+        let problems = || {
+            let events = std::iter::from_fn(|| listener.try_next());
+            events
+                .filter(|it| matches!(it.message(), Listener::Heard(ClusterEvent::Problem { .. })))
+                .count()
+        };
+        let address = fleet.cluster("b").await.address();
+        cluster.connect("b", &address);
+        cluster.wait_for_node("b").await.unwrap();
+        fleet.sleep(SECOND).await;
+        fleet.shut_down("b").await;
+        fleet.sleep(SECOND).await;
+        // As by a roster that is out of date.
+        cluster.connect("b", &address);
+        fleet.sleep(200 * SECOND).await;
+        assert_eq!(problems(), 0);
+        cluster.connect("b", &address);
+        fleet.sleep(20 * SECOND).await;
+        assert_eq!(problems(), 1);
     });
 }
