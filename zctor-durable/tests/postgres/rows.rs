@@ -68,10 +68,8 @@ fn with_lock(
             .timeout(HANG + hold);
         let delayed = scope.spawn(|| call.wait().unwrap());
         let all_problems = || problems(&nodes[0]) + &problems(&nodes[1]);
-        eventually("the lock is reported", || {
-            all_problems().contains("(migration, as postgres) has a lock")
-        });
-        has(&all_problems(), &[problem]);
+        eventually("the lock is reported", || all_problems().contains(problem));
+        has(&all_problems(), &["(migration, as postgres) has a lock"]);
         let end = nodes[0].system.now() + hold;
         for key in (0..).take_while(|key| *key < 20 || nodes[0].system.now() < end) {
             nodes[key % 2].deposit(&key.to_string(), 1);

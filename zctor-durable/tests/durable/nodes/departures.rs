@@ -1,7 +1,7 @@
 //! The reports of the other nodes after a node has left or died.
 
 use zctor::observe::EventKinds;
-use zctor::testing::Probe;
+use zctor::test::Probe;
 use zctor_cluster::ClusterEvent;
 use zctor_health::collect;
 
