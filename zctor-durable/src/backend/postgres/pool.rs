@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, Either, join, select};
 use tokio::sync::{self, Notify, oneshot, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
@@ -23,6 +23,9 @@ use crate::base::error::StoreError;
 
 /// A call that waits for a connection looks again after this time, because a login may be due.
 const TICK: Duration = Duration::from_millis(100);
+
+/// The least pause after a failed login. Each costs the server a process, and many calls may be failing.
+const LOGIN_PAUSE: Duration = Duration::from_millis(100);
 
 /// While logins fail, a call waits at most so long for a connection that another call uses.
 const LONGEST_WAIT: Duration = Duration::from_secs(10);
@@ -72,6 +75,8 @@ pub(super) struct Lease<'a> {
     shared: &'a Arc<Shared>,
     purpose: ConnectionUse,
     is_for_timers: bool,
+    /// The time at which the call began to wait for its turn.
+    requested: Instant,
     rests: sync::MutexGuard<'a, Rests>,
     /// The connection, its slot, and the time at which it was taken.
     taken: Option<(OpenConnection, usize, Instant)>,
@@ -94,16 +99,17 @@ impl Pool {
     }
 
     pub(super) async fn turn(&self, purpose: ConnectionUse) -> Lease<'_> {
+        let requested = Instant::now();
         let _gate = match purpose {
             ConnectionUse::Survey => Some(self.survey_gate.lock().await),
             ConnectionUse::Write | ConnectionUse::Load => None,
         };
-        self.enqueue(purpose).await
+        self.enqueue(purpose, requested).await
     }
 
     /// Returns the turn of surveys, ahead of all but one of the ordinary calls that wait for it.
     pub(super) async fn urgent_turn(&self) -> Lease<'_> {
-        self.enqueue(ConnectionUse::Survey).await
+        self.enqueue(ConnectionUse::Survey, Instant::now()).await
     }
 
     /// Like `urgent_turn`, and regardless of how slow other surveys were.
@@ -113,11 +119,12 @@ impl Pool {
         turn
     }
 
-    async fn enqueue(&self, purpose: ConnectionUse) -> Lease<'_> {
+    async fn enqueue(&self, purpose: ConnectionUse, requested: Instant) -> Lease<'_> {
         Lease {
             shared: &self.shared,
             purpose,
             is_for_timers: false,
+            requested,
             rests: self.turns[purpose as usize].lock().await,
             taken: None,
         }
@@ -194,6 +201,10 @@ impl Shared {
     }
 
     async fn log_in(self: Arc<Self>, at: usize, generation: u64) {
+        let failed_at = lock(&self.slots).failed_at();
+        if let Some(time) = failed_at {
+            sleep_until(time + LOGIN_PAUSE).await;
+        }
         let opened = Connection::open(&self.target).await;
         if let Ok(connection) = &opened
             && self.target.claims_direct()
@@ -253,6 +264,8 @@ impl Lease<'_> {
                     return Err(Fault::Busy(cause.into()));
                 }
                 slots.remove_ended();
+                // The calls that have waited behind a failed login share its error, instead of pausing one by one.
+                has_tried |= slots.failed_at() > Some(self.requested);
                 let has_failed = has_tried && slots.count() == 0 && !slots.is_opening(own);
                 if !has_failed || slots.failure().is_none() {
                     shared.tend(&mut slots, own);

@@ -98,6 +98,11 @@ impl PoolEntries {
         self.failed.as_ref().map(|failed| &failed.error)
     }
 
+    /// Returns the time of the last login, if it has failed.
+    pub(super) fn failed_at(&self) -> Option<Instant> {
+        self.failed.as_ref().map(|failed| failed.time)
+    }
+
     /// Like `failure`, but only once until all connections are back.
     pub(super) fn unreported_failure(&mut self) -> Option<&StoreError> {
         let error = &self.failed.as_ref()?.error;
@@ -153,7 +158,7 @@ impl PoolEntries {
         let has_paused = self.failed.as_ref().is_none_or(|failed| {
             failed.time.elapsed() >= if has_working { failed.pause } else { PATIENCE }
         });
-        // Without any connection, each call logs in for itself, and its caller sets the pace.
+        // Without any connection, each call logs in for itself, after the pool's short pause.
         let has_none = self.count() == 0;
         let mut due = Vec::new();
         for (at, slot) in self.slots.iter_mut().enumerate() {

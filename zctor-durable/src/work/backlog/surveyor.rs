@@ -210,7 +210,8 @@ impl CommitHook for Surveyor {
 /// of the last two that succeeded.
 fn pause_after_survey(took: Duration, has_failed: bool, last_took: &mut Duration) -> Duration {
     if has_failed {
-        RETRY.min(4 * took)
+        // A failure can be immediate, and each commit may request another survey.
+        (4 * took).clamp(Duration::from_millis(100), RETRY)
     } else {
         4 * took.min(std::mem::replace(last_took, took))
     }
@@ -226,6 +227,7 @@ mod tests {
         let mut pause = |took, has_failed| {
             pause_after_survey(Duration::from_millis(took), has_failed, &mut last_took).as_millis()
         };
+        assert_eq!(pause(0, true), 100);
         assert_eq!(pause(3_000, true), 3_000);
         assert_eq!(pause(2_900, false), 20);
         // Now the store is large.
