@@ -31,6 +31,14 @@ pub(crate) async fn claim(
     settings: Settings,
     tables: fn() -> Result<Tables, StoreError>,
 ) -> Result<Arc<KindState>, StoreError> {
+    // If the database is away, the enum starts, and its calls wait.
+    if let Some(database) = store.engine.backend.diagnosis()
+        && let Ok(Some(grants)) = database.missing_grants().await
+    {
+        return Err(StoreError::configuration(format_args!(
+            "the store's role lacks rights that `{protocol}` needs; have an administrator run `{grants}`"
+        )));
+    }
     // Only the real store knows whether a key column was widened.
     let backend: &dyn Backend = match &store.checked {
         Some(program) => &*program.pages,

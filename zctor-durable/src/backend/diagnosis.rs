@@ -8,6 +8,8 @@ use crate::base::time::WallTime;
 
 pub(crate) trait Diagnosis: Send + Sync {
     fn cause(&self) -> Answer<Option<Cause>>;
+    /// Returns the SQL for the rights that this node lacks to run any key.
+    fn missing_grants(&self) -> Answer<Option<String>>;
     /// Says whether the connection of commits is direct or pooled.
     fn connection(&self) -> &'static str;
     /// Describes a lasting lock on a row that a commit has needed, with its holder and the remedy.

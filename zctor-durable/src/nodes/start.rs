@@ -37,6 +37,9 @@ use crate::ops::admin::repair::OnOwner;
 use crate::ops::parts::Parts;
 use crate::watch::owner::publisher::Publisher;
 
+/// A start waits so long for a sign that it has the same database as the other nodes.
+const LONGEST_COMPARISON: Duration = Duration::from_secs(60);
+
 /// A node's ways to the owners of keys: for watches, for calls and for repairs.
 pub(crate) struct StartedNode {
     pub(crate) parts: Arc<Parts>,
@@ -249,6 +252,7 @@ async fn check_copy(
     let system = &node.engine.system;
     node.begin_comparison();
     let (mut numbers, mut worked_at) = (HashMap::new(), system.now());
+    let (limit, mut waited) = (LONGEST_COMPARISON.max(2 * failure_timeout), Duration::ZERO);
     loop {
         // A node that finds another copy leaves its server, which can fail this read.
         let refusal = || lock(&node.status).refusal().map(StoreError::unavailable);
@@ -284,7 +288,19 @@ async fn check_copy(
             }
             Some(_) => {}
         }
-        let _ = system.timeout(TICK, changed).await;
+        if waited >= limit {
+            let cause = node.engine.meters.error().unwrap_or_else(|| {
+                StoreError::unavailable(
+                    "the nodes that run the store's actors neither commit to its database, nor can be taken \
+                     over; read their logs, and look for a lock on `zctor_nodes`",
+                )
+            });
+            return Err(cause.context(format!("this node gives up its start after {limit:?}")));
+        }
+        // This leaves out the time for which the process was frozen.
+        if system.timeout(TICK, changed).await.is_err() {
+            waited += TICK;
+        }
     }
 }
 

@@ -36,6 +36,7 @@ mod prepared;
 mod process_id;
 mod published;
 mod reads;
+mod rights;
 mod roaming;
 mod row_locks;
 pub(crate) mod schema;

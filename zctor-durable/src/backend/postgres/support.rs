@@ -7,7 +7,7 @@ use zctor::System;
 use zctor::extend::guard::lock;
 
 use super::pool::ConnectionUse;
-use super::{Postgres, Target, Via, diagnosis, lookup, opening};
+use super::{Postgres, Target, Via, diagnosis, lookup, opening, rights};
 use crate::backend::Answer;
 use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup, Matches, SentJobs, Summary};
@@ -81,6 +81,12 @@ impl Diagnosis for Postgres {
     fn cause(&self) -> Answer<Option<Cause>> {
         self.query(Via::Spare, |connection, shared| {
             diagnosis::cause(connection, shared.pool.target.schema()).boxed()
+        })
+    }
+
+    fn missing_grants(&self) -> Answer<Option<String>> {
+        self.query(Via::Spare, |connection, shared| {
+            rights::missing_grants(connection, shared.pool.target.schema()).boxed()
         })
     }
 
