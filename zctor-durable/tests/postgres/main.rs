@@ -12,6 +12,8 @@ mod callers;
 mod chores;
 mod copy;
 mod delivery;
+mod departures;
+mod direct;
 mod failing;
 mod intake;
 mod large_keys;
@@ -32,6 +34,7 @@ mod refusals;
 mod repairs;
 mod rig;
 mod round_trips;
+mod row_locks;
 mod rows;
 mod servers;
 #[allow(dead_code)]

@@ -37,7 +37,9 @@ mod prepared;
 mod process_id;
 mod published;
 mod reads;
+mod rights;
 mod roaming;
+mod row_locks;
 pub(crate) mod schema;
 mod slots;
 mod statement;
@@ -69,6 +71,7 @@ use self::lineage::Lineage;
 use self::locked_reads::LongLocks;
 use self::pipeline::Pipeline;
 use self::pool::{ConnectionUse, Pool};
+use self::row_locks::RowLocks;
 use self::statement::Scope;
 use super::batch::Batch;
 use super::delivery::{LanePage, LaneRead, Scan, ScanIndex, ScanPage};
@@ -106,6 +109,9 @@ struct Shared {
     /// For the users' tables, whose reads must not delay a load or a heartbeat. Without tables it stays empty.
     table_pool: Pool,
     long_locks: LongLocks,
+    row_locks: RowLocks,
+    /// The way of the last commit to the server, for the health report.
+    reach: Mutex<Option<&'static str>>,
     /// Quoted for SQL.
     schema: String,
     seen: Seen,
@@ -161,6 +167,8 @@ impl Postgres {
             pool: Pool::new(target.clone()),
             table_pool: Pool::new(target),
             long_locks: LongLocks::default(),
+            row_locks: RowLocks::default(),
+            reach: Mutex::default(),
             seen: Seen::default(),
             lineage: Lineage::default(),
             cursors: Mutex::default(),
@@ -306,7 +314,15 @@ impl Shared {
         step: FenceMove,
         batch: Arc<Batch>,
     ) -> Result<(Commit, Heads), Fault> {
-        let answer = writes::commit(on, &self.schema, step, &batch, &self.cursors).await?;
+        let probe = || self.row_locks.probe(on, &self.schema, step, &batch).boxed();
+        if self.row_locks.are_known() {
+            probe().await?;
+        }
+        let answer = writes::commit(on, &self.schema, step, &batch, &self.cursors).await;
+        if answer.as_ref().is_err_and(Fault::has_met_lock) {
+            probe().await?;
+        }
+        let answer = answer?;
         self.seen.answered(step, answer.0);
         Ok(answer)
     }
@@ -324,7 +340,8 @@ impl Backend for Postgres {
             ))));
         }
         let is_small = batch.rows() <= SMALL_ROWS && batch.bytes() <= SMALL_BYTES;
-        let is_one_statement = !batch.tables.iter().any(tables::statements::needs_check);
+        let is_one_statement = !shared.row_locks.are_known()
+            && !batch.tables.iter().any(tables::statements::needs_check);
         let work = erase::<(Commit, Heads)>(move |connection, shared| {
             shared.commit(connection, step, batch).boxed()
         });
@@ -345,6 +362,10 @@ impl Backend for Postgres {
     }
 
     fn window(&self) -> usize {
+        // A commit then waits for its probe, so a follower would only gather fewer calls.
+        if self.shared.row_locks.are_known() {
+            return 1;
+        }
         self.pipeline.window()
     }
 

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use futures_util::FutureExt;
 use zctor::System;
+use zctor::extend::guard::lock;
 
 use super::pool::ConnectionUse;
-use super::{Postgres, Target, Via, diagnosis, lookup, opening};
+use super::{Postgres, Target, Via, diagnosis, lookup, opening, rights};
 use crate::backend::Answer;
 use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::backend::lookup::{
@@ -94,6 +95,20 @@ impl Diagnosis for Postgres {
         self.query(Via::Spare, |connection, shared| {
             diagnosis::cause(connection, shared.pool.target.schema()).boxed()
         })
+    }
+
+    fn missing_grants(&self) -> Answer<Option<String>> {
+        self.query(Via::Spare, |connection, shared| {
+            rights::missing_grants(connection, shared.pool.target.schema()).boxed()
+        })
+    }
+
+    fn connection(&self) -> &'static str {
+        lock(&self.shared.reach).unwrap_or("not known yet")
+    }
+
+    fn locked_row(&self) -> Option<String> {
+        self.shared.row_locks.describe()
     }
 
     fn login_error(&self) -> Option<StoreError> {

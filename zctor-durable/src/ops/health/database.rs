@@ -20,7 +20,7 @@ const LARGE_LOG: u64 = 512 << 20;
 const WRITES: Check = Check::new(
     "store_writes",
     "Durable store",
-    "statements fail or get no answer for 4 s, or commits recently took 0.5 s on average",
+    "statements fail or get no answer for 4 s, a row stays locked, or commits recently took 0.5 s on average",
 );
 const DEAD: Check = Check::new(
     "store_dead_letters",
@@ -46,6 +46,7 @@ const STORE: Panel = Panel::new(
         "Rows per commit",
         "Dead letters",
         "Log",
+        "Connection",
     ],
 );
 const DATABASE: Panel = Panel::new(
@@ -102,6 +103,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
     let protocols = parts.traffic.all().into_values().map(|it| it.protocol);
     let problem = problem
         .map(|problem| protocols.fold(problem, Problem::explains))
+        .or_else(|| locked_rows(engine))
         .or_else(|| risk(engine, &counts, &survey));
     let (severity, status) = problem.as_ref().map_or((Severity::Ok, "well"), |problem| {
         (problem.severity, &problem.text)
@@ -110,6 +112,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
     let log = survey
         .log_bytes
         .map_or_else(String::new, |bytes| format!("{} MiB", bytes >> 20));
+    let diagnosis = engine.backend.diagnosis();
     let rows = format!("{:.1}", counts.recent_rows);
     report.row(
         STORE,
@@ -120,6 +123,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
             rows,
             dead_letters.to_string(),
             log,
+            diagnosis.map_or("", Diagnosis::connection).to_owned(),
         ],
     );
     report.row(
@@ -133,7 +137,6 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
         ],
     );
 
-    let diagnosis = engine.backend.diagnosis();
     if let Some(why) = diagnosis.and_then(Diagnosis::why_server_unchecked) {
         report.check(SERVER);
         report.unchecked.push((SERVER.id, why));
@@ -216,6 +219,11 @@ fn slowness(counts: &Counts, now: Uptime) -> Option<Problem> {
         Problem::warning("an old snapshot slows the durable store")
             .detail(with_cause(cause, symptom)),
     )
+}
+
+fn locked_rows(engine: &Engine) -> Option<Problem> {
+    let detail = engine.backend.diagnosis()?.locked_row()?;
+    Some(Problem::warning("rows of the store are locked, so their keys wait").detail(detail))
 }
 
 /// Returns a problem that no caller feels yet.
