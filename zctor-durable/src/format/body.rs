@@ -148,6 +148,12 @@ pub(crate) fn job_key(now: WallTime, id: MessageId) -> Arc<str> {
     format!("{:013}-{:016x}", now.0, id.0).into()
 }
 
+/// Returns the time in the key of the job with this ID, or None for another key.
+pub(crate) fn time_of_job(key: &str, id: MessageId) -> Option<WallTime> {
+    let (time, _) = key.split_once('-').filter(|_| is_job_key(key, id))?;
+    time.parse().ok().map(WallTime)
+}
+
 /// Returns true if this is the key of the job with this ID.
 pub(crate) fn is_job_key(key: &str, id: MessageId) -> bool {
     key.split_once('-')

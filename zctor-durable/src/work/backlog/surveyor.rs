@@ -12,14 +12,16 @@ use super::ages::Ages;
 use super::kinds::Kinds;
 use super::lateness::Lateness;
 use crate::backend::batch::Batch;
+use crate::backend::lookup::{Matches, start_of_kind};
 use crate::backend::records::Address;
-use crate::backend::{Head, Survey};
+use crate::backend::{Head, KindSurvey, LATE, Survey};
+use crate::base::ids::{IdClock, MessageId};
 use crate::base::time::{Uptime, WallTime, millis};
 use crate::engine::hook::CommitHook;
 use crate::engine::meters::Activity;
 use crate::engine::queue::Queue;
 use crate::engine::shared::Engine;
-use crate::format::body::NEVER;
+use crate::format::body::{NEVER, time_of_job};
 
 /// The time in which a program is expected to start all its durable enums.
 const GRACE: Duration = Duration::from_secs(30);
@@ -153,7 +155,8 @@ impl Surveyor {
                 .meters
                 .surveyed(survey.as_ref().err(), engine.uptime());
             let has_failed = survey.is_err();
-            if let Ok(survey) = survey {
+            if let Ok(mut survey) = survey {
+                self.date_scheduled_jobs(&mut survey, now).await;
                 if !is_starting {
                     self.report_unclaimed(&survey);
                 }
@@ -166,6 +169,28 @@ impl Surveyor {
             let pause = pause_after_survey(took, has_failed, &mut last_took);
             if !pause.is_zero() {
                 engine.system.sleep(pause).await;
+            }
+        }
+    }
+
+    /// A job with a start time keeps the ID from when it was stored, and would seem to have waited since then. Its
+    /// key has the time at which it became due, so an old ID is raised to the time in the worker's first key.
+    async fn date_scheduled_jobs(&self, survey: &mut Survey, now: WallTime) {
+        for KindSurvey { kind, oldest, .. } in &mut survey.kinds {
+            let Some(oldest) = oldest.as_mut().filter(|id| id.sent_at() < now - LATE) else {
+                continue;
+            };
+            let first =
+                self.engine
+                    .backend
+                    .sent(Arc::default(), start_of_kind(Arc::clone(kind)), 0);
+            if let Ok(Matches {
+                next: Some((lane, id)),
+                ..
+            }) = first.await
+                && let Some(due) = time_of_job(&lane.to.key, id)
+            {
+                *oldest = MessageId::new(IdClock::at(due), 0).max(*oldest);
             }
         }
     }

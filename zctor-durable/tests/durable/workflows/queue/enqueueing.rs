@@ -10,6 +10,7 @@ use zctor_durable::{Enqueue, ErrorKind};
 
 use super::costs::commits;
 use super::crew::{Crew, NAMES, Release, between};
+use crate::health::sample;
 use crate::nodes::fleet::{on_fleet, on_fleets};
 use crate::notebook::{Notebook, Step, lines};
 use crate::rig::{fails_with, in_memory, in_memory_once, on_both};
@@ -107,6 +108,17 @@ fn job_with_a_start_time_starts_then_and_is_no_backlog() {
         for attempt in office.site.attempts() {
             assert!(between(begun + attempt.tag * SECOND, attempt.began) < 100 * MS);
         }
+    });
+}
+
+#[test]
+fn age_of_a_scheduled_job_counts_from_its_start_time() {
+    in_memory(async |rig| {
+        let job = rig.office().await.store.job::<Workshop>();
+        job.work(1, HOUR, End::Reply).after(HOUR).await.unwrap();
+        rig.sleep(HOUR + 20 * SECOND).await;
+        let age = sample(&rig.report().await, "zctor_durable_oldest_waiting_seconds");
+        assert!((20.0..25.0).contains(&age), "{age}");
     });
 }
 
