@@ -33,7 +33,8 @@ pub(crate) const NEVER: WallTime = WallTime(1 << 60);
 pub(crate) struct Header {
     /// Set in a request that wants an answer.
     pub(crate) asker: Option<Asker>,
-    /// No attempt of a request begins from this time on.
+    /// No attempt of a request begins from this time on. The databases index its bytes, so `answers` must follow it:
+    /// see `backend/jobs/deadline.rs`.
     pub(crate) deadline: Option<WallTime>,
     /// Set in an answer, to the ID of its request.
     pub(crate) answers: Option<MessageId>,

@@ -70,6 +70,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("AND lane = ?2 AND key > ?3", &["messages (kind=? AND lane=? AND key>?)"]),
     ("AND +lane = ?2 AND key > ?3", &["messages (kind=? AND timer=? AND key>?)"]),
     ("ORDER BY lane DESC", &["messages (kind=? AND lane<?)"]),
+    ("ORDER BY deadline", &["m (kind=? AND <expr>>?)", "f (rowid=?)"]),
     ("m.id = m.position", &["m (kind=? AND timer=? AND key=? AND lane=? AND position=?)", "f (rowid=?)"]),
     // Chores, whose pages end early too.
     ("UPDATE zctor_states", &["states (kind=? AND key=?)"]),

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use super::CLAIMED;
 use super::change::{
-    Action, Answers, Condition, IfClaimed, JobChange, Rate, SharedLimits, Verdict, Version,
+    Action, Answers, Condition, IfClaimed, JobChange, SharedLimits, Verdict, Version,
 };
+use super::rate::Rate;
 use crate::backend::batch::Batch;
 use crate::backend::records::{Address, Dead, Failure, Message, MessageKey, Receipt, RunningOn};
 use crate::base::error::StoreError;
@@ -21,7 +22,7 @@ pub(in crate::backend) trait JobRows<E> {
     fn is_live(&self, node: NodeId) -> Result<bool, E>;
     /// Counts the claims that are held as `Begun`.
     fn running(&self, kind: &Arc<str>) -> Result<u32, E>;
-    fn digest(&self, of: &Address, id: &str) -> Result<Option<i64>, E>;
+    fn receipt(&self, of: &Address, id: &str) -> Result<Option<Receipt>, E>;
     fn set_tell(&mut self, slot: &MessageKey, tell: Option<&Message>) -> Result<(), E>;
     fn set_attempts(&mut self, job: &MessageKey, attempts: u32, due: WallTime) -> Result<(), E>;
     fn set_record(&mut self, id: MessageId, record: Option<&Failure>) -> Result<(), E>;
@@ -152,7 +153,7 @@ impl<E> Changes<'_, E> {
                 self.rows.set_attempts(slot, *attempts, record.due)?;
             }
             Action::Record(record) => self.replace(&before, record.as_ref())?,
-            Action::Begin(claim, limits) => return self.begin(&before, claim, *limits),
+            Action::Begin(claim, limits) => return self.begin(&before, claim, limits),
         }
         Ok(Verdict::Applied)
     }
@@ -212,7 +213,7 @@ impl<E> Changes<'_, E> {
         &mut self,
         before: &Before<'_>,
         claim: &Failure,
-        limits: SharedLimits,
+        limits: &SharedLimits,
     ) -> Result<Verdict, E> {
         let kind = &before.slot.0.to.kind;
         let is_repeated = before.is_running() && before.holder == Some(self.node);
@@ -226,8 +227,8 @@ impl<E> Changes<'_, E> {
         Ok(Verdict::Applied)
     }
 
-    /// Charges the rate for one start, or returns the verdict that refuses it.
-    fn admit(&mut self, kind: &Arc<str>, limits: SharedLimits) -> Result<Option<Verdict>, E> {
+    /// Charges the rate and the quotas for one start, or returns the verdict that refuses it.
+    fn admit(&mut self, kind: &Arc<str>, limits: &SharedLimits) -> Result<Option<Verdict>, E> {
         if let Some(most) = limits.concurrency {
             if !self.running.contains_key(kind) {
                 self.running
@@ -237,18 +238,25 @@ impl<E> Changes<'_, E> {
                 return Ok(Some(Verdict::Full));
             }
         }
-        if let Some(rate) = limits.rate {
-            let worker = Address::new(Arc::clone(kind), "");
-            let expected = match rate.admit(self.rows.digest(&worker, Rate::RECEIPT)?, self.now) {
-                Ok(expected) => expected,
+        let Some(rate) = limits.rate else {
+            return Ok(None);
+        };
+        let worker = Address::new(Arc::clone(kind), "");
+        let state = |id: &str| self.rows.receipt(&worker, id);
+        let mut charged = Vec::new();
+        for quota in &limits.quotas {
+            let id = quota.receipt();
+            match quota.admit(state(&id)?.as_ref(), self.now) {
+                Ok(receipt) => charged.push((id, receipt)),
                 Err(from) => return Ok(Some(Verdict::Early(from))),
-            };
-            let receipt = Receipt {
-                digest: expected,
-                reply: Arc::default(),
-                expires: Rate::expiry(expected),
-            };
-            self.rows.set_receipt(&worker, Rate::RECEIPT, &receipt)?;
+            }
+        }
+        match rate.admit(state(Rate::RECEIPT)?.as_ref(), self.now) {
+            Ok(receipt) => self.rows.set_receipt(&worker, Rate::RECEIPT, &receipt)?,
+            Err(from) => return Ok(Some(Verdict::Early(from))),
+        }
+        for (id, receipt) in charged {
+            self.rows.set_receipt(&worker, &id, &receipt)?;
         }
         Ok(None)
     }

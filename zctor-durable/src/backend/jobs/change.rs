@@ -3,8 +3,8 @@
 //! A batch applies its changes of jobs after its messages and dead letters, each under a lock on the job's row.
 
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 
+use super::rate::{Quota, Rate};
 use crate::backend::records::{Dead, Failure, Message, MessageKey, RunningOn};
 use crate::base::time::WallTime;
 
@@ -105,55 +105,13 @@ pub(crate) struct Answers {
 }
 
 /// The limits of one worker on all nodes. They are checked under a lock for that worker.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SharedLimits {
     /// The most claims that are held as `Begun`.
     pub(crate) concurrency: Option<u32>,
     pub(crate) rate: Option<Rate>,
-}
-
-/// The generic cell rate algorithm, in microseconds.
-///
-/// Its state is the time at which the next start is expected. That is stored as the `digest` of the worker's receipt
-/// with an empty key and the ID [`Rate::RECEIPT`], so it needs no table, and is purged when it no longer matters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Rate {
-    pub(crate) interval: i64,
-    /// A start may be so much earlier than expected.
-    pub(crate) tolerance: i64,
-}
-
-impl Rate {
-    pub(crate) const RECEIPT: &str = "#rate";
-
-    /// Returns a rate that allows at most so many starts in any period that is 2% longer than `per`, or None for
-    /// zero. Its tolerance lets a commit make up for the time that the one before has taken.
-    pub(crate) fn new(jobs: u32, per: Duration) -> Option<Rate> {
-        let micros = per.as_micros().min(1 << 55) as i64;
-        let tolerance = micros / 50;
-        let interval = (micros + 2 * tolerance).checked_div(jobs.into())? + 1;
-        (!per.is_zero()).then_some(Rate {
-            interval,
-            tolerance,
-        })
-    }
-
-    /// Returns the state after a start at the batch's time, or the time from which a start is allowed.
-    pub(crate) fn admit(self, expected: Option<i64>, now: WallTime) -> Result<i64, WallTime> {
-        let now = now.0 * 1_000;
-        // A later time is from a lower rate, or from a clock that was far ahead.
-        let latest = now + self.interval + self.tolerance + 60_000_000;
-        let expected = expected.filter(|it| *it <= latest).unwrap_or(now).max(now);
-        match expected - self.tolerance {
-            from if from <= now => Ok(expected + self.interval),
-            from => Err(WallTime((from + 999) / 1_000)),
-        }
-    }
-
-    /// Returns the expiry of the receipt. It is indexed, so it changes only once in a minute.
-    pub(crate) fn expiry(expected: i64) -> WallTime {
-        WallTime((expected / 60_000_000 + 2) * 60_000)
-    }
+    /// Empty without a rate.
+    pub(crate) quotas: Vec<Quota>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,7 +125,7 @@ pub(crate) enum Verdict {
     Claimed,
     /// The limit of concurrency is reached.
     Full,
-    /// The rate allows no start before this time.
+    /// The rate or a quota allows no start before this time.
     Early(WallTime),
 }
 

@@ -6,11 +6,14 @@
 
 pub(super) mod apply;
 pub(crate) mod change;
+pub(crate) mod deadline;
+pub(crate) mod rate;
 pub(crate) mod search;
 pub(super) mod walk;
 
 use std::sync::Arc;
 
+use self::deadline::{DeadlineSearch, Deadlines};
 use self::search::{Candidates, ClaimRow, JobSearch};
 use super::Answer;
 use super::records::Failure;
@@ -28,6 +31,12 @@ pub(crate) trait Jobs: Send + Sync + 'static {
     fn prepare_jobs(&self) -> Answer<()> {
         Box::pin(std::future::ready(Ok(())))
     }
+    /// Makes sure that the store can take claims with quotas.
+    fn prepare_quotas(&self) -> Answer<()> {
+        Box::pin(std::future::ready(Ok(())))
+    }
+    /// Returns jobs that have a deadline and no claim as `Begun`, or None while the index of deadlines is missing.
+    fn deadlines(&self, search: DeadlineSearch) -> Answer<Option<Deadlines>>;
     fn candidates(&self, search: JobSearch) -> Answer<Candidates>;
     /// Returns all claims on the jobs of a worker, in the order of their IDs.
     fn claims(&self, kind: Arc<str>) -> Answer<Vec<ClaimRow>>;

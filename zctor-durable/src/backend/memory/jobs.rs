@@ -1,6 +1,7 @@
 //! The jobs of the database in memory.
 
 use std::convert::Infallible;
+use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
 use zctor::extend::guard::lock;
@@ -10,6 +11,7 @@ use super::records::Records;
 use crate::backend::Answer;
 use crate::backend::delivery::Waiting;
 use crate::backend::jobs::apply::{JobRows, claimant};
+use crate::backend::jobs::deadline::{DeadlineSearch, Deadlines};
 use crate::backend::jobs::search::{Candidates, ClaimRow, JobSearch, SMALL_BODY};
 use crate::backend::jobs::walk::{JobEntry, JobIndexes, VisitJob, VisitRecord, find_candidates};
 use crate::backend::jobs::{CLAIMED, Jobs};
@@ -19,6 +21,7 @@ use crate::backend::records::{
 };
 use crate::base::ids::{MessageId, NodeId};
 use crate::base::time::WallTime;
+use crate::format::body::Body;
 
 type Result<T> = std::result::Result<T, Infallible>;
 
@@ -29,6 +32,24 @@ impl Jobs for Memory {
             let kind = &search.kind;
             let Ok(found) = find_candidates(&Worker { rows, kind }, &search);
             found
+        })
+    }
+
+    fn deadlines(&self, search: DeadlineSearch) -> Answer<Option<Deadlines>> {
+        lock(&self.tables).job_reads += 1;
+        self.query_on(false, move |rows| {
+            let is_begun =
+                |it: &Failure| it.due == CLAIMED && matches!(it.running_on, RunningOn::Begun(_));
+            let after = (Arc::clone(&search.kind), search.after.0, search.after.1);
+            let mut found = Deadlines::new();
+            for ((kind, at, id), lane) in rows.deadlines.range((Excluded(after), Unbounded)) {
+                if *kind != search.kind || search.is_complete(&found) {
+                    break;
+                } else if !rows.failures.get(id).is_some_and(is_begun) {
+                    found.push((*at, (lane.clone(), *id)));
+                }
+            }
+            Some(found)
         })
     }
 
@@ -50,6 +71,19 @@ impl Jobs for Memory {
 }
 
 impl Records {
+    pub(super) fn index_deadline(&mut self, old: Option<&Message>, new: Option<&Message>) {
+        let entry = |job: &Message| {
+            let deadline = Body::parse(&job.body).header.deadline;
+            // The other databases have no entry for a later one.
+            let at = deadline.filter(|at| at.0 < 1 << 48)?;
+            Some(((job.lane.to.kind.clone(), at, job.id), job.lane.clone()))
+        };
+        if let Some((key, _)) = old.and_then(entry) {
+            self.deadlines.remove(&key);
+        }
+        self.deadlines.extend(new.and_then(entry));
+    }
+
     fn records_between(
         &self,
         kind: &Arc<str>,
@@ -85,9 +119,8 @@ impl JobRows<Infallible> for Records {
         Ok(begun.filter(|(_, claim)| self.is_held(claim)).count() as u32)
     }
 
-    fn digest(&self, of: &Address, id: &str) -> Result<Option<i64>> {
-        let receipt = self.receipts.get(&(of.clone(), id.into()));
-        Ok(receipt.map(|receipt| receipt.digest))
+    fn receipt(&self, of: &Address, id: &str) -> Result<Option<Receipt>> {
+        Ok(self.receipts.get(&(of.clone(), id.into())).cloned())
     }
 
     fn set_tell(&mut self, slot: &MessageKey, tell: Option<&Message>) -> Result<()> {

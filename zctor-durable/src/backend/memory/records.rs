@@ -32,6 +32,8 @@ pub(crate) struct Records {
     pub(crate) tells: BTreeMap<MessageKey, Message>,
     /// The index of senders, for each kind.
     pub(super) senders: BTreeMap<Arc<str>, BTreeSet<SenderEntry>>,
+    /// The index of deadlines: the lane of each job by its kind, its deadline and its ID.
+    pub(super) deadlines: BTreeMap<(Arc<str>, WallTime, MessageId), Lane>,
     pub(crate) timers: BTreeMap<Lane, Message>,
     /// The timers by kind and time.
     pub(super) due: BTreeSet<DueEntry>,
@@ -142,10 +144,11 @@ impl Records {
     }
 
     pub(super) fn put_tell(&mut self, slot: &MessageKey, tell: Option<&Message>) {
-        put(&mut self.tells, slot, tell);
+        let old = put(&mut self.tells, slot, tell);
         let (Lane { to, name, .. }, id) = slot;
         // The form of a job's key, as the other databases test it.
         if to.key.chars().nth(13) == Some('-') && to.key.chars().count() == 30 {
+            self.index_deadline(old.as_ref(), tell);
             let index = self.senders.entry(to.kind.clone()).or_default();
             let entry = (name.clone(), to.key.clone(), *id);
             match tell {

@@ -111,6 +111,8 @@ struct Shared {
     cursors: Mutex<Cursors>,
     /// `prepare_jobs` has succeeded.
     has_jobs: AtomicBool,
+    /// The last search for deadlines has found its function.
+    has_deadlines: AtomicBool,
     /// Stored with each fence row.
     own_key: OnceLock<NodeKey>,
 }
@@ -161,6 +163,7 @@ impl Postgres {
             lineage: Lineage::default(),
             cursors: Mutex::default(),
             has_jobs: AtomicBool::new(false),
+            has_deadlines: AtomicBool::new(false),
             own_key: OnceLock::new(),
         });
         let thread = IoThread::start().await?;
@@ -330,8 +333,8 @@ impl Backend for Postgres {
             let target = &shared.pool.target;
             result.map_err(|fault| {
                 // A node without workers may withdraw a job. That must not fail the rest of the batch.
-                if jobs::changes::lacks_functions(&fault) {
-                    let fault = opening::without_jobs(target, "its functions are missing");
+                if let Some(need) = jobs::changes::unmet_need(&fault) {
+                    let fault = opening::without(need, target, "its functions are missing");
                     return Failed::Refused(fault.explain("write to", target));
                 }
                 fault.into_failed(target)

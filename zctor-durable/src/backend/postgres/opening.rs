@@ -8,7 +8,9 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::{Fault, ISOLATION_REMEDY};
-use super::migrations::{MIGRATIONS, SENDERS, is_optional, required, risk_without};
+use super::migrations::{
+    FOR_JOBS, MIGRATIONS, Need, is_for_workers, is_optional, required, risk_without,
+};
 use super::schema::{
     self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, TURN, fill_in, identifier, in_turn,
 };
@@ -97,37 +99,53 @@ pub(super) async fn prepare(
     }
     callers::restrict(connection, target, wait).await?;
     flaws::check(connection, target).await?;
-    let wanted = migrations.iter().filter(|it| it.name != SENDERS.name);
+    let wanted = migrations.iter().filter(|it| !is_for_workers(it));
     indexes::complete(connection, target, wanted.filter_map(Index::of).collect()).await?;
     Ok(risks)
 }
 
-/// Applies the migration for jobs if the start has skipped it, and begins to build the index of senders.
+/// Applies the migration for jobs if the start has skipped it, and begins to build the indexes of workers.
 pub(super) async fn prepare_jobs(connection: &Connection, target: &Target) -> Result<(), Fault> {
+    require(&FOR_JOBS, connection, target).await?;
+    let wanted = MIGRATIONS.iter().filter(|it| is_for_workers(it));
+    indexes::complete(connection, target, wanted.filter_map(Index::of).collect()).await
+}
+
+/// Applies an optional migration that the start has skipped, or fails with the remedy.
+pub(super) async fn require(
+    need: &Need,
+    connection: &Connection,
+    target: &Target,
+) -> Result<(), Fault> {
     let schema = target.schema();
-    let select = Statement::new(fill_in("SELECT {has_jobs}, {may_migrate}", schema));
+    let may_migrate = fill_in("{may_migrate}", schema);
+    let select = Statement::new(format!(
+        "SELECT {}, {may_migrate}",
+        schema::meets(schema, need)
+    ));
     let found = connection.query_one(&select).await?;
     match (found.try_get(0)?, found.try_get(1)?) {
-        (true, _) => {}
-        (false, false) => return Err(without_jobs(target, "this role may not change the schema")),
+        (true, _) => Ok(()),
+        (false, false) => Err(without(need, target, "this role may not change the schema")),
         (false, true) => {
-            let sql = in_turn(&schema::sql(schema), TURN);
+            // A later migration could fail, and would undo this one.
+            let count = MIGRATIONS.partition_point(|it| it.name <= need.migration);
+            let sql = in_turn(&schema::migrate(schema, &MIGRATIONS[..count]), TURN);
             let change = Box::pin(run_migration(connection, &sql));
             match published::watch(connection, target, change).await {
                 Err(fault) if fault.kind() != ErrorKind::Unavailable => {
                     let cause = fault.explain("migrate", target).to_string();
-                    return Err(without_jobs(target, &cause));
+                    Err(without(need, target, &cause))
                 }
-                result => result?,
+                result => result,
             }
         }
     }
-    indexes::complete(connection, target, Vec::from_iter(Index::of(&SENDERS))).await
 }
 
-pub(super) fn without_jobs(target: &Target, cause: &str) -> Fault {
+pub(super) fn without(Need { of, migration, .. }: &Need, target: &Target, cause: &str) -> Fault {
     Fault::Unfit(format!(
-        "jobs need the migration `0005_jobs` ({cause}); have an administrator run the SQL that \
+        "{of} need the migration `{migration}` ({cause}); have an administrator run the SQL that \
          `zctor-durable schema {}` prints, which disturbs no running node, and try again",
         plain(target.schema())
     ))

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use super::migrations::{MIGRATIONS, required};
+use super::migrations::{FOR_JOBS, MIGRATIONS, Need, required};
 use crate::backend::jobs::CLAIMED;
 use crate::backend::migration::{Migration, values};
 
@@ -62,18 +62,23 @@ pub(super) struct Index {
 }
 
 impl Index {
-    /// Returns the index of a migration that is one `CREATE INDEX CONCURRENTLY`.
+    /// Returns the index of a migration that ends with a `CREATE INDEX CONCURRENTLY`.
     pub(super) fn of(migration: &Migration) -> Option<Index> {
-        let lines = migration.sql.lines().filter(|line| !line.starts_with("--"));
-        let sql = Vec::from_iter(lines.map(str::trim)).join(" ");
-        let rest = sql.trim().strip_prefix("CREATE INDEX CONCURRENTLY ")?;
+        Some(Index::split_off(migration)?.1)
+    }
+
+    /// Also returns the SQL before that statement.
+    fn split_off(migration: &Migration) -> Option<(&'static str, Index)> {
+        let (before, rest) = migration.sql.rsplit_once("CREATE INDEX CONCURRENTLY ")?;
+        let rest = Vec::from_iter(rest.trim().lines().map(str::trim)).join(" ");
         let (name, rest) = rest.split_once(" ON {schema}.")?;
         let (table, keys) = rest.strip_suffix(';')?.split_once(' ')?;
-        Some(Index {
+        let index = Index {
             name: name.to_owned(),
             table: table.to_owned(),
             keys: keys.to_owned(),
-        })
+        };
+        Some((before.trim_end(), index))
     }
 
     /// Returns the end of a `CREATE INDEX`.
@@ -104,8 +109,10 @@ pub(crate) fn sql(schema: &str) -> String {
 pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> String {
     let mut steps = String::new();
     for (number, migration) in (1..).zip(migrations) {
-        let index = Index::of(migration).map(|index| index.step(schema));
-        let sql = index.as_deref().unwrap_or(migration.sql);
+        let sql = match Index::split_off(migration) {
+            Some((before, index)) => format!("{before}\n{}", index.step(schema)),
+            None => migration.sql.to_owned(),
+        };
         let name = migration.name;
         let _ = writeln!(
             steps,
@@ -179,7 +186,7 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     let functions = catalogue.find("IF NOT {has_functions}").unwrap_or_default();
     let catalogue_functions =
         catalogue[functions..].replace("{has_functions}", &has(schema, "zctor_select_1"));
-    let has_jobs = has_using(schema, "zctor_check_tells_1", "zctor_lock_tells_");
+    let has_jobs = meets(schema, &FOR_JOBS);
     sql.replace("{catalogue_functions}", &catalogue_functions)
         .replace("{callers}", &restricting_block("false"))
         .replace("{users}", concat!("\n", include_str!("sql/users.sql")))
@@ -239,6 +246,11 @@ fn holds(schema: &str, name: &str, test: &str) -> String {
 /// Returns the condition that the schema has this function, and that it uses the schema's own tables.
 pub(super) fn has(schema: &str, function: &str) -> String {
     has_using(schema, function, "zctor_")
+}
+
+/// Returns the condition that the schema has the migration that a feature needs.
+pub(super) fn meets(schema: &str, need: &Need) -> String {
+    has_using(schema, need.sign.0, need.sign.1)
 }
 
 /// `used` is the start of the name of an object in the same schema.

@@ -52,12 +52,18 @@ impl JobRows<rusqlite::Error> for &Connection {
         select.query_row((kind, CLAIMED.0), |row| small_count(row, 0))
     }
 
-    fn digest(&self, of: &Address, id: &str) -> Result<Option<i64>> {
+    fn receipt(&self, of: &Address, id: &str) -> Result<Option<Receipt>> {
         let mut select = self.prepare_cached(
-            "SELECT digest FROM zctor_receipts WHERE kind = ? AND key = ? AND id = ?",
+            "SELECT digest, reply, expires FROM zctor_receipts WHERE kind = ? AND key = ? AND id = ?",
         )?;
-        let digest = select.query_row((&of.kind, &of.key, id), |row| row.get(0));
-        digest.optional()
+        let receipt = select.query_row((&of.kind, &of.key, id), |row| {
+            Ok(Receipt {
+                digest: row.get(0)?,
+                reply: row.get::<_, Vec<u8>>(1)?.into(),
+                expires: row.get(2)?,
+            })
+        });
+        receipt.optional()
     }
 
     fn set_tell(&mut self, slot: &MessageKey, tell: Option<&Message>) -> Result<()> {

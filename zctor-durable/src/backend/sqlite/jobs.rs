@@ -10,11 +10,12 @@ use rusqlite::{Connection, OptionalExtension, Result, Row, Rows};
 use super::Sqlite;
 use super::delivery::{failure, waiting};
 use super::job_changes::attempts;
-use super::migrations::has_senders;
+use super::migrations::{has_deadlines, has_senders};
 use super::reads::count;
 use super::writes::fence;
 use crate::backend::Answer;
 use crate::backend::jobs::apply::claimant;
+use crate::backend::jobs::deadline::{self, DeadlineSearch, Deadlines};
 use crate::backend::jobs::search::{Candidates, ClaimRow, JobSearch, SMALL_BODY};
 use crate::backend::jobs::walk::{JobEntry, JobIndexes, VisitJob, VisitRecord, find_candidates};
 use crate::backend::jobs::{CLAIMED, Jobs};
@@ -31,12 +32,48 @@ impl Jobs for Sqlite {
         })
     }
 
+    fn deadlines(&self, search: DeadlineSearch) -> Answer<Option<Deadlines>> {
+        self.query(&self.reader, move |file, _| {
+            match deadlines(file, &search) {
+                Err(_) if !has_deadlines(file)? => Ok(None),
+                found => found.map(Some),
+            }
+        })
+    }
+
     fn claims(&self, kind: Arc<str>) -> Answer<Vec<ClaimRow>> {
         self.query(&self.reader, move |connection, _| {
             let file = &connection.unchecked_transaction()?;
             Worker { file, kind: &kind }.claims()
         })
     }
+}
+
+fn deadlines(file: &Connection, search: &DeadlineSearch) -> Result<Deadlines> {
+    let mut select = file.prepare_cached(
+        "SELECT key, lane, position, substr(body, instr(body, x'a7616e7377657273c0') - 8, 8) AS deadline
+         FROM zctor_messages m INDEXED BY zctor_deadlines
+         WHERE timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-' AND substr(body, 1, 2) = x'0bff'
+         AND substr(body, instr(body, x'a7616e7377657273c0') - 9, 3) = x'cf0000'
+         AND kind = ? AND deadline >= ? AND +id = +position
+         AND NOT EXISTS (SELECT 1 FROM zctor_failures f WHERE f.id = m.id AND f.due = ? AND f.running_on > 0)
+         ORDER BY deadline, position",
+    )?;
+    let from = search.after.0.0.to_be_bytes();
+    let mut rows = select.query((&search.kind, &from[..], CLAIMED.0))?;
+    let mut found = Deadlines::new();
+    while !search.is_complete(&found)
+        && let Some(row) = rows.next()?
+    {
+        let (id, at) = (row.get(2)?, deadline::decode(&row.get::<_, Vec<u8>>(3)?));
+        if let Some(((key, sender), at)) = key_and_lane(row)?.zip(at)
+            && (at, id) > search.after
+        {
+            let to = Address::new(Arc::clone(&search.kind), key);
+            found.push((at, (Lane::of_tells(to, sender.into()), id)));
+        }
+    }
+    Ok(found)
 }
 
 struct Worker<'a> {

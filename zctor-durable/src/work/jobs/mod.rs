@@ -5,6 +5,7 @@
 //! the sender's commit claims a job for which a slot is free (`shared.rs`), and the commit of a result claims the next
 //! job (`claim.rs`). A claim lasts as long as its node's fence, so one that outlives it shows a crash (`suspects.rs`).
 //! If the asker is on this node, its next transaction is that commit of the result (`handoff.rs`).
+//! A job that waits beyond its deadline gives up without a claim (`expiry.rs`).
 //!
 //! A worker has shards like any enum, but they are only a preference, which keeps busy nodes from competing for the
 //! same jobs. Beside a node of 0.1.3, which ignores claims, each node keeps to its shards (`hosts.rs`).
@@ -13,6 +14,7 @@
 
 pub(crate) mod claim;
 mod cursor;
+pub(crate) mod expiry;
 pub(crate) mod handoff;
 pub(crate) mod hosts;
 mod review;

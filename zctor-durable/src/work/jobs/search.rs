@@ -32,6 +32,7 @@ struct Running {
     at: Moment,
     limit: usize,
     has_senders: bool,
+    from: Arc<str>,
 }
 
 #[derive(Default)]
@@ -111,6 +112,7 @@ impl Searcher {
         ended.clear();
         state.search_at = None;
         self.running = Some(Running {
+            from: Arc::clone(&search.from),
             answer: queue.engine.backend.candidates(search),
             at,
             limit,
@@ -145,6 +147,8 @@ impl Searcher {
         self.cursor().end(&found, at.time, took, now);
         let has_more = found.stopped_at.is_some() || found.retries.len() >= search.limit;
         let has_found = !found.oldest.is_empty() || !found.retries.is_empty();
+        // Another node may have stored these records without a notice.
+        state.has_unseen_deadlines |= !found.retries.is_empty() || found.next_due.is_some();
         if !has_more && self.keeps_to_shards && at.now < state.contended_until {
             state.contended_until = now;
             state.search_from(now + OWNER_FIRST);
@@ -186,6 +190,9 @@ impl Searcher {
         state.next_retry = state.next_retry.into_iter().chain(found.next_due).min();
         if has_more && has_found && state.window.is_empty() {
             self.paused_until = now + OWNER_FIRST;
+        } else if !has_found && found.stopped_at.as_ref() == Some(&search.from) {
+            // An enum that has become a worker can have more tells under one key than a search passes over.
+            self.paused_until = now + PAUSE;
         }
     }
 }

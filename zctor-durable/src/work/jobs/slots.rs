@@ -1,6 +1,8 @@
 //! [`Slots`]: how many jobs a node may claim now, by its own concurrency and by the verdicts on its last claims.
 
-use crate::base::time::Uptime;
+use crate::base::time::{Millis, Uptime};
+
+const MAX_LOCK_PAUSE: Millis = 250;
 
 /// A limit that holds on all nodes together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,6 +19,8 @@ pub(super) struct Slots {
     /// The most pending claims. It falls to 1 at a limit, and then doubles with each commit.
     quota: usize,
     pub(super) paused_until: Uptime,
+    /// The time since which each claim has met a lock.
+    locked_since: Option<Uptime>,
     /// The last limit that has refused a claim, until the node is full or idle.
     pub(super) limit: Option<Limit>,
 }
@@ -29,6 +33,7 @@ impl Slots {
             pending: 0,
             quota: total,
             paused_until: Uptime::START,
+            locked_since: None,
             limit: None,
         }
     }
@@ -61,6 +66,7 @@ impl Slots {
 
     pub(super) fn confirm(&mut self) {
         self.pending -= 1;
+        self.locked_since = None;
         self.quota = self.quota.saturating_add(1);
         if self.running() >= self.total {
             self.limit = None;
@@ -76,7 +82,33 @@ impl Slots {
         }
     }
 
+    /// The pause grows, because another node's commit soon ends, but an administrator's lock can stay for hours.
+    pub(super) fn meet_lock(&mut self, now: Uptime, random: u64) {
+        let waited = now - *self.locked_since.get_or_insert(now);
+        self.paused_until = now + 1 + (random % 8).cast_signed() + (waited / 4).min(MAX_LOCK_PAUSE);
+    }
+
     pub(super) fn meet(&mut self, limit: Limit, until: Uptime) {
         (self.limit, self.quota, self.paused_until) = (Some(limit), 1, until);
+        self.locked_since = None;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lasting_lock_slows_claims_until_one_succeeds() {
+        let mut slots = Slots::new(1);
+        for _ in 0..64 {
+            slots.meet_lock(slots.paused_until, 0);
+        }
+        let now = slots.paused_until;
+        assert!((5_000..16_000).contains(&(now - Uptime::START)));
+        slots.reserve();
+        slots.confirm();
+        slots.meet_lock(now, 0);
+        assert_eq!(slots.paused_until, now + 1);
     }
 }

@@ -97,6 +97,8 @@ pub(super) struct State {
     /// The time since which some job has always been waiting.
     pub(super) waiting_since: Option<Uptime>,
     pub(super) next_retry: Option<WallTime>,
+    /// Set if jobs may have begun to wait since the index of deadlines was read.
+    pub(super) has_unseen_deadlines: bool,
 }
 
 /// The surroundings of one round of choices.
@@ -118,6 +120,11 @@ impl Moment {
             owned,
             term,
         })
+    }
+
+    pub(super) fn is_too_late_for(&self, job: &Listed) -> bool {
+        let deadline = Body::parse(&job.message.body).header.deadline;
+        deadline.is_some_and(|end| end <= self.time)
     }
 
     pub(super) fn owns(&self, job: &Listed) -> bool {
@@ -149,6 +156,7 @@ impl State {
             failures: (0, Uptime::START),
             waiting_since: None,
             next_retry: None,
+            has_unseen_deadlines: true,
         }
     }
 
@@ -213,6 +221,17 @@ impl State {
         self.ended.insert(id);
     }
 
+    /// Drops waiting jobs that have given up.
+    pub(super) fn forget(&mut self, gone: &HashSet<MessageId>) {
+        let waits = |job: &Listed| !gone.contains(&job.message.id);
+        self.window.retain(waits);
+        self.refused.retain(waits);
+        for (suspect, _) in self.suspects.extract_if(.., |(it, _)| !waits(&it.job)) {
+            self.taken.remove(&suspect.job.message.id);
+        }
+        self.search_from(Uptime::START);
+    }
+
     /// Chooses a job for each free slot.
     pub(super) fn choose(&mut self, at: &Moment, isolation: &Isolation) -> Vec<Choice> {
         let mut chosen = self.choose_probes(at.now, isolation);
@@ -226,6 +245,11 @@ impl State {
             }
             let next = match self.refused.pop_front() {
                 None if !self.is_stale(at.now) => self.window.next(),
+                // It may have given up on another node, and be back from the dead letters without its deadline.
+                Some(job) if at.is_too_late_for(&job) => {
+                    self.search_from(Uptime::START);
+                    continue;
+                }
                 refused => refused,
             };
             let Some(job) = next else { break };

@@ -1,4 +1,4 @@
-//! The task of one worker: its searches, its reviews, and the time that a shutdown gives its jobs.
+//! The task of one worker: its searches, its reviews, its deadlines, and the time that a shutdown gives its jobs.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -10,6 +10,7 @@ use zctor::extend::guard::plain;
 use zctor::extend::{ShutdownHook, ShutdownPhase};
 
 use super::claim::Claim;
+use super::expiry::{Expiry, Overdue};
 use super::review::review;
 use super::search::{DEFERENCE, MIN_WINDOW, Searcher};
 use super::shared::Queues;
@@ -50,6 +51,7 @@ struct Task {
     queues: Arc<Queues>,
     events: Arc<Queue<Event>>,
     searcher: Searcher,
+    expiry: Expiry,
     review: Option<(Review, Uptime)>,
     reviewed_at: Uptime,
     /// Keeps reviews to a small share of the time.
@@ -64,7 +66,7 @@ struct Task {
     is_reported: bool,
 }
 
-/// Runs a worker's queue until the shutdown. `run` must not block, because the writer's task calls it.
+/// Runs a worker's queue until the shutdown. `run` and `give_up` must not block, because the store's tasks call them.
 pub(crate) fn spawn(
     queues: &Arc<Queues>,
     delivery: &Arc<Delivery>,
@@ -72,15 +74,17 @@ pub(crate) fn spawn(
     concurrency: usize,
     limits: SharedLimits,
     run: Box<dyn Fn(Claim) + Send + Sync>,
+    give_up: Box<dyn Fn(Overdue) + Send + Sync>,
 ) {
     let engine = &delivery.engine;
     let queue = Arc::new(JobQueue {
         engine: Arc::clone(engine),
         delivery: Arc::clone(delivery),
         kind: Arc::clone(kind),
-        limits,
         bell: Queue::default(),
         state: Mutex::new(State::new(concurrency, limits != SharedLimits::default())),
+        limits,
+        give_up,
         start: Box::new(move |queue, choice, stopped| run(Claim::new(queue, choice, stopped))),
     });
     queues.add(&queue);
@@ -90,6 +94,7 @@ pub(crate) fn spawn(
         queues: Arc::clone(queues),
         events: delivery.add(kind),
         searcher: Searcher::default(),
+        expiry: Expiry::default(),
         review: None,
         reviewed_at: now,
         review_pause: 0,
@@ -181,6 +186,7 @@ impl Task {
             self.begin_review(state, now),
             self.call_for_help(state, may_take, now),
             self.note_waiting(state, now),
+            self.expire(state, may_take, now),
             Some(state.slots.paused_until).filter(|at| *at > now),
             (!state.suspects.is_empty()).then_some(now + STEP),
             engine.is_shared().then_some(now + TICK / 2),
@@ -227,6 +233,7 @@ impl Task {
             && !self.searcher.is_running();
         let is_due = state.next_retry.take_if(|due| *due <= at.time).is_some();
         let looks_again = self.looks_again(is_due && state.hosts.rivals().next().is_some(), now);
+        state.has_unseen_deadlines |= is_due;
         if is_due || looks_again || polls {
             self.sweep(state);
         }
@@ -286,6 +293,16 @@ impl Task {
             || state.search_at.is_some_and(|at| at <= now)
     }
 
+    fn expire(&mut self, state: &mut State, may_take: bool, now: Uptime) -> Option<Uptime> {
+        let has_waiting = state.waiting_since.is_some()
+            || state.next_retry.is_some()
+            || !state.suspects.is_empty()
+            || self.second_looks.is_some()
+            || self.has_work(state, now);
+        self.expiry
+            .step(&self.queue, state, may_take && has_waiting, now)
+    }
+
     /// Wakes the other nodes if jobs have arrived that cannot start here, or that should start elsewhere.
     fn call_for_help(&mut self, state: &mut State, may_take: bool, now: Uptime) -> Option<Uptime> {
         self.has_arrivals &= self.has_work(state, now);
@@ -334,6 +351,7 @@ impl Task {
             let mut has_news = queue.bell.poll_all(cx).is_ready();
             has_news |= hook.as_mut().is_some_and(|it| it.poll_due(cx).is_ready());
             has_news |= self.searcher.poll(&queue, cx).is_ready();
+            has_news |= self.expiry.poll(&queue, cx).is_ready();
             if let Some((review, begun)) = &mut self.review
                 && let Poll::Ready(lent) = review.as_mut().poll(cx)
             {
@@ -366,6 +384,7 @@ impl Task {
     }
 
     fn take(&mut self, event: Event, state: &mut State) {
+        state.has_unseen_deadlines = true;
         match event {
             Event::Stored(stored) => {
                 stored

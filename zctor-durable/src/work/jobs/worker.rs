@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use zctor::extend::guard::{lock, plain};
 
+use super::expiry::Overdue;
 use super::slots::Limit;
 use super::state::{Choice, Moment, State};
 use crate::backend::jobs::change::{Action, Condition, JobChange, SharedLimits, Verdict, Version};
@@ -38,6 +39,7 @@ pub(super) struct JobQueue {
     pub(super) bell: Queue<()>,
     pub(super) state: Mutex<State>,
     pub(super) start: Start,
+    pub(super) give_up: Box<dyn Fn(Overdue) + Send + Sync>,
 }
 
 impl JobQueue {
@@ -82,7 +84,7 @@ impl JobQueue {
         } else if choice.is_exempt {
             Action::Begin(record, SharedLimits::default())
         } else {
-            Action::Begin(record, self.limits)
+            Action::Begin(record, self.limits.clone())
         };
         let change = JobChange::new(
             message.message_key(),
@@ -174,8 +176,7 @@ impl JobQueue {
                 state.meet(Limit::Rate, now + wait, job);
             }
             Some(Verdict::Locked) if self.is_limited() || job.is_none() => {
-                state.slots.paused_until =
-                    now + 1 + (self.engine.system.random() % 8).cast_signed();
+                state.slots.meet_lock(now, self.engine.system.random());
                 job.into_iter().for_each(|job| state.window.push(job));
             }
             Some(verdict) => {

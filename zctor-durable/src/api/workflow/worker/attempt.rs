@@ -3,10 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor::extend::LogEntry;
-use zctor::extend::guard::plain;
-
-use crate::actor::attempts::{FailedAttempt, MAX_ERROR, Remains, StoredAttempt};
+use super::ending;
+use crate::actor::attempts::{FailedAttempt, MAX_ERROR, StoredAttempt};
 use crate::actor::shared::KindState;
 use crate::actor::staged::Staged;
 use crate::backend::jobs::NodeSet;
@@ -217,36 +215,15 @@ impl<'a> JobAttempt<'a> {
     }
 
     fn give_up(&self, attempts: u32, error: String) -> Action {
-        if !self
-            .policy
-            .kind
-            .parts
-            .queues
-            .records_attempts(&self.job.message)
-        {
-            self.tenure.doubt_up_to(self.job.message.id);
-        }
-        let (remains, failure) = self.stored.conclude(attempts, error);
+        let (kind, stored) = (&self.policy.kind, &self.stored);
+        let (action, failure) =
+            ending::conclude(kind, self.job, self.tenure, stored, attempts, error);
         self.report(Some(&failure));
-        let (answer, dead) = match remains {
-            Remains::Answer(body) => (self.stored.to_asker(body), None),
-            Remains::Letter(letter) => (None, Some(Box::new(letter))),
-        };
-        Action::Finish { answer, dead }
+        action
     }
 
     fn report(&self, failure: Option<&FailedAttempt>) {
-        let kind = &self.policy.kind;
-        if let Some(variant) = self.variant {
-            self.stored.record(variant, failure);
-        }
-        if let Some(failure) = failure {
-            kind.engine.traces.failed();
-            let variant = plain(self.variant.unwrap_or_else(|| self.stored.body.variant()));
-            let (name, verb) = (kind.traffic.protocol, failure.verb);
-            let text = format_args!("worker {name} {verb} the job `{variant}`, which {failure}");
-            kind.engine.system.report(LogEntry::error("durable"), text);
-        }
+        ending::report(&self.policy.kind, &self.stored, self.variant, failure);
     }
 
     /// Returns the tenure of the asker's shard, if the asker may commit this result.

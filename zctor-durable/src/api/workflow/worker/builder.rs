@@ -1,5 +1,6 @@
 //! The ways to start a worker.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -9,9 +10,11 @@ use zctor::Protocol;
 
 use super::RunBy;
 use super::attempt::Policy;
+use super::ending;
 use super::runner::Runner;
 use crate::actor::shared::{KindState, Settings};
-use crate::backend::jobs::change::{Rate, SharedLimits};
+use crate::backend::jobs::change::SharedLimits;
+use crate::backend::jobs::rate::{Quota, Rate};
 use crate::base::error::{Pending, StoreError};
 use crate::base::time::millis;
 use crate::changes::check::program::{Role, check_message};
@@ -44,7 +47,7 @@ pub trait SpawnWorker: Protocol {
         WorkerBuilder {
             concurrency: 16,
             total_concurrency: None,
-            rate: None,
+            rates: BTreeMap::new(),
             max_attempts: None,
             retry_for: None,
             settings: Settings {
@@ -65,7 +68,8 @@ impl<W: Protocol> SpawnWorker for W {}
 pub struct WorkerBuilder<W> {
     concurrency: usize,
     total_concurrency: Option<usize>,
-    rate: Option<(u32, Duration)>,
+    /// The most starts in each period.
+    rates: BTreeMap<Duration, u32>,
     max_attempts: Option<u32>,
     retry_for: Option<Duration>,
     settings: Settings,
@@ -97,9 +101,17 @@ impl<W> WorkerBuilder<W> {
     /// The starts are spread evenly, so with 60 in a minute, one job starts in each second. They stay 4% below the
     /// limit, because the way to a provider takes different times. Give all nodes the same limit. If either
     /// argument is zero, [`build`](WorkerBuilder::build) fails.
+    ///
+    /// Call it once for each period that the provider limits. All limits hold, and only the one with the shortest
+    /// period spreads the starts. So with 3 in a second and 2,000 in a day, about 3 jobs start in each second until
+    /// 2,000 have started within the last day. A call with the same period replaces the earlier limit.
+    ///
+    /// On PostgreSQL, more than one limit needs the migration `0008_job_limits`. If that is missing and this role may
+    /// not apply it, `build` fails.
+    #[doc(alias = "quota")]
     #[doc(alias = "throttle")]
     pub fn rate_limit(mut self, jobs: u32, per: Duration) -> Self {
-        self.rate = Some((jobs, per));
+        self.rates.insert(per, jobs);
         self
     }
 
@@ -119,6 +131,9 @@ impl<W> WorkerBuilder<W> {
 
     /// Tries a failing job again for this long after its first attempt began, instead of 12 times. If you also set
     /// [`max_attempts`](WorkerBuilder::max_attempts), the job gives up at whichever comes first.
+    ///
+    /// The last attempt is due at the end of this time, and is made even if it must wait for a slot or for the
+    /// rate. For a time after which no attempt begins, use [`within`](crate::Job::within).
     #[doc(alias = "within")]
     pub fn retry_for(mut self, time: Duration) -> Self {
         self.retry_for = Some(time);
@@ -133,12 +148,15 @@ impl<W> WorkerBuilder<W> {
         } else if self.total_concurrency == Some(0) {
             return Err("total_concurrency");
         }
-        let rate = self
-            .rate
-            .map(|(jobs, per)| Rate::new(jobs, per).ok_or("rate_limit"));
+        let mut rates = self.rates.iter();
+        let rate = rates
+            .next()
+            .map(|(per, jobs)| Rate::new(*jobs, *per).ok_or("rate_limit"));
+        let quotas = rates.map(|(per, jobs)| Quota::new(*jobs, *per).ok_or("rate_limit"));
         Ok(SharedLimits {
             concurrency: self.total_concurrency.map(|jobs| jobs.min(1 << 30) as u32),
             rate: rate.transpose()?,
+            quotas: quotas.collect::<Result<_, _>>()?,
         })
     }
 
@@ -159,6 +177,9 @@ impl<W> WorkerBuilder<W> {
             })?;
             self.settings.max_attempts = self.max_attempts.unwrap_or(self.settings.max_attempts);
             owned.engine.backend.prepare_jobs().await?;
+            if !limits.quotas.is_empty() {
+                owned.engine.backend.prepare_quotas().await?;
+            }
             let kind = KindState::claim(
                 &owned,
                 W::KIND,
@@ -193,6 +214,7 @@ impl<W> WorkerBuilder<W> {
                 self.concurrency,
                 limits,
                 start,
+                ending::of_overdue(Arc::clone(&kind), zctor_codec::tags::<W>()),
             );
             parts.surveyor.request();
             if let Access::Shared(router) = owned.access {

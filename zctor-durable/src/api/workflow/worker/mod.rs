@@ -5,6 +5,7 @@
 
 mod attempt;
 pub(crate) mod builder;
+mod ending;
 mod runner;
 
 use std::any::Any;

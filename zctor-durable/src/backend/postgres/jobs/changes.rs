@@ -1,5 +1,6 @@
 //! [`JobCalls`]: a batch's changes of jobs, as calls in the statement of its commit.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use tokio_postgres::{Error, Row};
@@ -10,10 +11,12 @@ use crate::backend::jobs::CLAIMED;
 use crate::backend::jobs::change::{
     Action, Condition, IfClaimed, JobChange, SharedLimits, Verdict, Version,
 };
+use crate::backend::jobs::rate::{Quota, Rate};
 use crate::backend::postgres::errors::Fault;
+use crate::backend::postgres::migrations::{FOR_JOBS, FOR_QUOTAS, Need};
 use crate::backend::postgres::statement::{Scope, Statement, escape};
 use crate::backend::records::{Dead, Failure, Message, RunningOn};
-use crate::base::time::WallTime;
+use crate::base::time::{Millis, WallTime};
 use crate::format::json::shard_of;
 
 /// The first two lists go to `bulk.sql`. They only have changes that may overtake the others.
@@ -32,7 +35,8 @@ impl<'a> JobCalls<'a> {
         ids.sort_unstable();
         let repeated = ids.windows(2).filter(|pair| pair[0] == pair[1]);
         let repeated = BTreeSet::from_iter(repeated.map(|pair| pair[0]));
-        let limited = jobs().filter(|job| limits(job) != SharedLimits::default());
+        let limited =
+            jobs().filter(|job| limits(job).is_some_and(|it| *it != SharedLimits::default()));
         let limited = BTreeSet::from_iter(limited.map(kind));
         let is_first = |claim: &Failure| {
             (claim.due, claim.running_on) == (CLAIMED, RunningOn::Begun(step.node))
@@ -55,7 +59,7 @@ impl<'a> JobCalls<'a> {
             }
         }
         // The server reads the limits again whenever the worker changes.
-        others.sort_by_key(|job| kind(job));
+        others.sort_by_key(|job| (own_call(job).is_some(), kind(job)));
         JobCalls {
             finished,
             begun,
@@ -63,6 +67,11 @@ impl<'a> JobCalls<'a> {
             step,
             now: batch.now,
         }
+    }
+
+    /// Returns the changes of each call that follows the two of `bulk.sql`.
+    fn other_calls(&self) -> impl DoubleEndedIterator<Item = &[&'a JobChange]> {
+        self.others.chunk_by(|a, b| own_call(a) == own_call(b))
     }
 
     /// Makes the commit wait for the jobs that it withdraws, before it takes locks that their holders may need.
@@ -97,15 +106,27 @@ impl<'a> JobCalls<'a> {
             call.sparse(jobs, |job| job.is_required().then_some(true));
         });
         add("zctor_begin_jobs_1", &self.begun, &first_claims);
-        add("zctor_change_jobs_1", &self.others, &|call, jobs| {
-            any_changes(call, jobs, self.now)
-        });
+        for jobs in self.other_calls() {
+            let (now, lead) = (self.now, lead(jobs[0]));
+            match limits(jobs[0]).map_or(&[][..], |it| &it.quotas) {
+                [] => add("zctor_change_jobs_1", jobs, &|call, jobs| {
+                    any_changes(call, jobs, now + lead);
+                    remains(call, jobs);
+                }),
+                all => add("zctor_ration_jobs_1", jobs, &|call, jobs| {
+                    any_changes(call, jobs, now + lead);
+                    quotas(call.bind(lead), all, now);
+                }),
+            }
+        }
     }
 
     /// Takes the result of a commit that was applied and acknowledged.
     pub(in crate::backend::postgres) fn set_verdicts(&self, row: &Row) -> Result<(), Error> {
-        let lists = [&self.finished, &self.begun, &self.others].into_iter();
-        let called = lists.filter(|jobs| !jobs.is_empty());
+        let lists = [&self.finished[..], &self.begun].into_iter();
+        let called = lists
+            .filter(|jobs| !jobs.is_empty())
+            .chain(self.other_calls());
         for (jobs, column) in called.rev().zip((0..row.len()).rev()) {
             for (job, code) in jobs.iter().zip(row.try_get::<_, Vec<i64>>(column)?) {
                 let _ = job.verdict.set(match code {
@@ -114,7 +135,7 @@ impl<'a> JobCalls<'a> {
                     -2 => Verdict::Locked,
                     -3 => Verdict::Claimed,
                     -4 => Verdict::Full,
-                    time => Verdict::Early(WallTime(time)),
+                    time => Verdict::Early(WallTime(time) - lead(job)),
                 });
             }
         }
@@ -122,9 +143,14 @@ impl<'a> JobCalls<'a> {
     }
 }
 
-/// Returns true if a commit has failed because the store lacks the functions for jobs.
-pub(in crate::backend::postgres) fn lacks_functions(fault: &Fault) -> bool {
-    fault.is_missing_function() && fault.mentions("_jobs_1(")
+/// Returns the migration for whose lack a commit has failed.
+pub(in crate::backend::postgres) fn unmet_need(fault: &Fault) -> Option<&'static Need> {
+    let lacks = |name| fault.is_missing_function() && fault.mentions(name);
+    if lacks("zctor_ration_jobs_1(") {
+        Some(&FOR_QUOTAS)
+    } else {
+        lacks("_jobs_1(").then_some(&FOR_JOBS)
+    }
 }
 
 fn slots<'a>(call: &mut Statement<'a>, jobs: &[&'a JobChange]) {
@@ -160,9 +186,20 @@ fn any_changes<'a>(call: &mut Statement<'a>, jobs: &[&'a JobChange], now: WallTi
         .sparse(jobs, |job| Some(record(job)?.uptime))
         .sparse(jobs, |job| Some(escape(&record(job)?.error)))
         .bind(now.0.saturating_mul(1_000))
-        .sparse(jobs, |job| limits(job).concurrency.map(i64::from))
-        .sparse(jobs, |job| Some(limits(job).rate?.interval))
-        .sparse(jobs, |job| Some(limits(job).rate?.tolerance));
+        .sparse(jobs, |job| limits(job)?.concurrency.map(i64::from))
+        .sparse(jobs, |job| Some(rate(job)?.interval))
+        .sparse(jobs, |job| Some(rate(job)?.tolerance));
+}
+
+fn quotas(call: &mut Statement<'_>, quotas: &[Quota], now: WallTime) {
+    call.column(quotas, |it| Cow::from(it.receipt()))
+        .column(quotas, |it| i64::from(it.jobs))
+        .column(quotas, |it| it.end(now).0)
+        .column(quotas, |it| it.horizon(now).0);
+}
+
+/// Binds the answers and the dead letters that replace jobs.
+fn remains<'a>(call: &mut Statement<'a>, jobs: &[&'a JobChange]) {
     answers(call, jobs);
     call.sparse(jobs, |job| match &job.action {
         Action::Withdraw { answers, .. } => Some(&*answers.as_ref()?.untouched),
@@ -239,11 +276,26 @@ fn record(job: &JobChange) -> Option<&Failure> {
     }
 }
 
-fn limits(job: &JobChange) -> SharedLimits {
-    match job.action {
-        Action::Begin(_, limits) => limits,
-        _ => SharedLimits::default(),
+fn limits(job: &JobChange) -> Option<&SharedLimits> {
+    match &job.action {
+        Action::Begin(_, limits) => Some(limits),
+        _ => None,
     }
+}
+
+fn rate(job: &JobChange) -> Option<Rate> {
+    limits(job)?.rate
+}
+
+fn lead(job: &JobChange) -> Millis {
+    rate(job).map_or(0, |rate| rate.lead)
+}
+
+/// Returns the worker and the limits of a claim that can share a call only with its like, because a call has one
+/// time and one list of quotas.
+fn own_call(job: &JobChange) -> Option<(&str, &SharedLimits)> {
+    let limits = limits(job).filter(|it| lead(job) > 0 || !it.quotas.is_empty())?;
+    Some((kind(job), limits))
 }
 
 fn dead(job: &JobChange) -> Option<&Dead> {

@@ -1,4 +1,5 @@
-//! The queue of jobs, which needs the optional migration `0005_jobs`.
+//! The queue of jobs, which needs the optional migration `0005_jobs`. Quotas and the search for deadlines need
+//! `0008_job_limits`.
 
 pub(super) mod changes;
 mod search;
@@ -9,9 +10,12 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::FutureExt;
 
-use super::{Postgres, Via, opening};
+use super::migrations::FOR_QUOTAS;
+use super::statement::Statement;
+use super::{Postgres, Via, opening, schema};
 use crate::backend::Answer;
 use crate::backend::jobs::Jobs;
+use crate::backend::jobs::deadline::{DeadlineSearch, Deadlines};
 use crate::backend::jobs::search::{Candidates, ClaimRow, JobSearch};
 
 impl Jobs for Postgres {
@@ -27,6 +31,31 @@ impl Jobs for Postgres {
                     shared.has_jobs.store(true, Relaxed);
                 }
                 Ok(())
+            })
+        })
+    }
+
+    fn prepare_quotas(&self) -> Answer<()> {
+        self.ask(Via::Urgent, "prepare jobs in", |connection, shared| {
+            opening::require(&FOR_QUOTAS, connection, &shared.pool.target).boxed()
+        })
+    }
+
+    fn deadlines(&self, search: DeadlineSearch) -> Answer<Option<Deadlines>> {
+        // It may pass over many deleted rows, so it must not delay loads.
+        self.query(Via::Urgent, |connection, shared| {
+            Box::pin(async {
+                // An administrator may apply the migration at any time, and a restore may undo it.
+                if !shared.has_deadlines.load(Relaxed) {
+                    let exists = schema::has(shared.pool.target.schema(), "zctor_deadlines_1");
+                    let select = Statement::new(format!("SELECT {exists}"));
+                    if !connection.query_one(&select).await?.try_get::<_, bool>(0)? {
+                        return Ok(None);
+                    }
+                }
+                let found = search::deadlines(connection, shared.scope(), search).await;
+                shared.has_deadlines.store(found.is_ok(), Relaxed);
+                found
             })
         })
     }

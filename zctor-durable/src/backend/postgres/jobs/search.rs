@@ -1,9 +1,10 @@
-//! The queries that find jobs and claims. Each calls a function of `search.sql`.
+//! The queries that find jobs and claims. Each calls a function of `search.sql` or `deadlines.sql`.
 
 use std::sync::Arc;
 
 use tokio_postgres::{Error, Row};
 
+use crate::backend::jobs::deadline::{self, DeadlineSearch, Deadlines};
 use crate::backend::jobs::search::{Candidates, ClaimRow, JobSearch, PASSED, SMALL_BODY};
 use crate::backend::lookup::Listed;
 use crate::backend::postgres::connection::Connection;
@@ -74,6 +75,29 @@ pub(super) async fn claims(
         })
     };
     rows.iter().map(claim).collect()
+}
+
+pub(super) async fn deadlines(
+    connection: &Connection,
+    scope: Scope<'_>,
+    search: DeadlineSearch,
+) -> Result<Option<Deadlines>, Fault> {
+    let [after, due_by] = [search.after.0, search.due_by].map(|time| time.0.to_be_bytes());
+    let mut call = Statement::call(scope, "zctor_deadlines_1");
+    call.bind(&*search.kind)
+        .bind(&after[..])
+        .bind(search.after.1)
+        .bind(&due_by[..])
+        .bind(bigint(search.limit));
+    let mut found = Deadlines::new();
+    for row in connection.query(&call).await? {
+        let Some(bytes) = row.try_get(0)? else {
+            return Ok(None);
+        };
+        let slot = (lane(&search.kind, &row, 1)?, row.try_get(3)?);
+        found.extend(deadline::decode(bytes).map(|at| (at, slot)));
+    }
+    Ok(Some(found))
 }
 
 /// Reads a key and a sender, from the column `first` on.

@@ -8,19 +8,40 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0003_versions"),
     migration!("0004_operations": "rights", "statements"),
     migration!("0005_jobs": "locks", "changes", "bulk", "search", "survey"),
-    SENDERS,
+    migration!("0006_senders"),
     migration!("0007_node_keys"),
+    migration!("0008_job_limits": "quotas", "deadlines"),
 ];
 
-/// Only workers use this index, so an existing store gets it when the first one starts.
-pub(super) const SENDERS: Migration = migration!("0006_senders");
+/// An optional migration without which a feature cannot work. `opening::require` applies it on demand.
+pub(super) struct Need {
+    /// The feature, in the plural, for the error.
+    pub(super) of: &'static str,
+    pub(super) migration: &'static str,
+    /// A function that shows the migration, and the start of the name of an object of the store in its body.
+    pub(super) sign: (&'static str, &'static str),
+}
+
+pub(super) const FOR_JOBS: Need = Need {
+    of: "jobs",
+    migration: "0005_jobs",
+    sign: ("zctor_check_tells_1", "zctor_lock_tells_"),
+};
+
+pub(super) const FOR_QUOTAS: Need = Need {
+    of: "workers with more than one `rate_limit`",
+    migration: "0008_job_limits",
+    sign: ("zctor_ration_jobs_1", "zctor_"),
+};
+
+/// Only workers use the index of this migration, so an existing store gets it when the first one starts.
+pub(super) fn is_for_workers(migration: &Migration) -> bool {
+    matches!(migration.name, "0006_senders" | "0008_job_limits")
+}
 
 /// A node starts without this migration if it cannot apply it.
 pub(super) fn is_optional(migration: &Migration) -> bool {
-    matches!(
-        migration.name,
-        "0003_versions" | "0004_operations" | "0005_jobs" | "0006_senders" | "0007_node_keys"
-    )
+    MIGRATIONS[2..].iter().any(|it| it.name == migration.name)
 }
 
 /// Returns what a store risks without this optional migration.
@@ -31,6 +52,7 @@ pub(super) fn risk_without(migration: &Migration) -> &'static str {
         }
         "0004_operations" => "calls could be applied twice if you partition `zctor_receipts`",
         "0007_node_keys" => "any process of this machine can call the actors of `Store::open`",
+        "0008_job_limits" => "jobs in a backlog give up long after their deadlines",
         _ => "workers may be unable to start",
     }
 }

@@ -22,10 +22,11 @@ pub(in crate::backend::postgres) fn is_partitioned(table: &str) -> String {
 /// Returns the array of the table's valid, plain indexes, each written like `Index::keys`. The indexes of a
 /// partitioned table are recognized by this, because `CREATE TABLE … LIKE` gives them new names.
 pub(super) fn index_keys(table: &str) -> String {
-    keys_of(table, false)
+    keys_of(table, false, 0)
 }
 
-fn keys_of(table: &str, is_partial: bool) -> String {
+/// Lists only the indexes with so many expressions among their keys, and leaves the expressions out.
+fn keys_of(table: &str, is_partial: bool, expressions: u8) -> String {
     let predicate = if is_partial { "NOT NULL" } else { "NULL" };
     format!(
         r#"ARRAY(
@@ -37,14 +38,18 @@ fn keys_of(table: &str, is_partial: bool) -> String {
     JOIN pg_opclass o ON o.oid = i.indclass[place] AND o.opcdefault
     JOIN pg_am m ON m.oid = o.opcmethod AND m.amname = 'btree'
     WHERE i.indrelid = {table} AND i.indisvalid AND NOT i.indisunique AND i.indpred IS {predicate} AND i.indoption[place] IN (0, 2)
-    GROUP BY i.indexrelid, i.indnatts HAVING count(*) = i.indnatts
+    GROUP BY i.indexrelid, i.indnatts HAVING count(*) + {expressions} = i.indnatts
 )"#
     )
 }
 
-/// It does not compare the conditions of partial indexes, because `pg_get_expr` waits for locks.
+/// It compares neither the condition of a partial index nor an expression, because `pg_get_expr` waits for locks.
+/// Only a partial index may have an expression, in parentheses between two columns.
 pub(in crate::backend::postgres) fn has_index(table: &str, keys: &str) -> String {
     let columns = keys.split_once(" WHERE ").map(|(columns, _)| columns);
-    let present = keys_of(table, columns.is_some());
-    format!("({} = ANY ({present}))", literal(columns.unwrap_or(keys)))
+    let around = columns.and_then(|it| it.split_once(", (").zip(it.rsplit_once("), ")));
+    let plain = around.map(|((before, _), (_, after))| format!("{before}, {after}"));
+    let present = keys_of(table, columns.is_some(), plain.is_some().into());
+    let wanted = plain.as_deref().or(columns).unwrap_or(keys);
+    format!("({} = ANY ({present}))", literal(wanted))
 }

@@ -8,6 +8,7 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0001_store"),
     migration!("0002_failures"),
     migration!("0003_senders"),
+    migration!("0004_deadlines"),
 ];
 
 /// Applies and records the migrations that the file lacks.
@@ -43,6 +44,11 @@ pub(super) fn has_store(file: &Connection) -> Result<bool> {
 /// Returns false if someone has dropped the index of senders.
 pub(super) fn has_senders(file: &Connection) -> Result<bool> {
     has(file, "zctor_senders")
+}
+
+/// Returns false if someone has dropped the index of deadlines.
+pub(super) fn has_deadlines(file: &Connection) -> Result<bool> {
+    has(file, "zctor_deadlines")
 }
 
 /// Gives the store its one row, unless it has it.

@@ -1,9 +1,12 @@
 //! The limits of concurrency and rate.
 
+use std::time::Duration;
+
 use super::rig::{NOW, at_most, finish, job, paced, store, withdraw};
 use crate::backend::jobs::change::Condition::{Always, Own};
 use crate::backend::jobs::change::Verdict::{Applied, Early, Full, Stale};
-use crate::backend::jobs::change::{Action, IfClaimed, JobChange, Rate, SharedLimits};
+use crate::backend::jobs::change::{Action, IfClaimed, JobChange, SharedLimits};
+use crate::backend::jobs::rate::{Quota, Rate};
 use crate::backend::records::{Failure, Write};
 use crate::backend::tests::rig::{Join, at, put, receipt, tell};
 use crate::backend::{Found, Read};
@@ -18,6 +21,34 @@ suite! {
     only_a_new_start_uses_the_limits,
     rate_ignores_a_time_that_is_far_ahead,
     each_worker_has_separate_limits,
+    long_period_allows_no_burst_and_shares_its_state_with_an_earlier_release,
+    each_quota_counts_the_starts_of_its_last_period,
+    only_a_new_start_uses_a_quota,
+    quota_keeps_its_count_if_its_limit_changes_but_not_from_a_wrong_clock,
+}
+
+const DAY: Duration = Duration::from_secs(86_400);
+
+/// Has a quota for each number of jobs and of seconds.
+fn rationed(burst: i64, quotas: &[(u32, u64)]) -> SharedLimits {
+    let quota = |&(jobs, seconds)| Quota::new(jobs, Duration::from_secs(seconds)).unwrap();
+    SharedLimits {
+        quotas: quotas.iter().map(quota).collect(),
+        ..paced(burst)
+    }
+}
+
+/// Returns 100 starts in a day as 0.1.4 computes them, with bursts of two.
+fn released() -> SharedLimits {
+    let (interval, tolerance) = (898_560_001, 1_728_000_000);
+    SharedLimits {
+        rate: Some(Rate {
+            interval,
+            tolerance,
+            lead: 0,
+        }),
+        ..SharedLimits::default()
+    }
 }
 
 fn concurrency_counts_only_claims_that_are_held_as_begun(join: Join) {
@@ -117,7 +148,11 @@ fn each_worker_has_separate_limits(join: Join) {
         lane: other.lane.clone(),
         ..node.begun(3)
     };
-    let begin = JobChange::new(other.message_key(), Always, Action::Begin(claim, limits));
+    let begin = JobChange::new(
+        other.message_key(),
+        Always,
+        Action::Begin(claim, limits.clone()),
+    );
     let writes = [
         put(other),
         node.begin_within(1, limits),
@@ -126,4 +161,100 @@ fn each_worker_has_separate_limits(join: Join) {
     ];
     assert_eq!(node.verdicts(&writes), [Applied, Applied, Full]);
     assert_eq!(node.claimed(), [(1, true, Some(0))]);
+}
+
+fn long_period_allows_no_burst_and_shares_its_state_with_an_earlier_release(join: Join) {
+    let node = join().with_jobs(6);
+    let limits = SharedLimits {
+        rate: Rate::new(100, DAY),
+        ..SharedLimits::default()
+    };
+    let new = |id| node.begin_within(id, limits.clone());
+    let old = |id| node.begin_within(id, released());
+    let early = Early(WallTime(899_461));
+    assert_eq!(
+        node.verdicts(&[new(1), node.begin_job(6), new(2)]),
+        [Applied, Applied, early]
+    );
+    assert_eq!(node.verdicts(&[old(2)]), [early]);
+
+    let (later, early) = (10_000_000, Early(WallTime(10_069_121)));
+    assert_eq!(
+        node.verdicts_at(later, &[2, 3, 4].map(old)),
+        [Applied, Applied, early]
+    );
+    assert_eq!(node.verdicts_at(later, &[new(4)]), [early]);
+    assert_eq!(node.verdicts_at(10_069_121, &[new(4)]), [Applied]);
+}
+
+fn each_quota_counts_the_starts_of_its_last_period(join: Join) {
+    let node = join().with_jobs(8);
+    let mut limits = rationed(2, &[(3, 10), (6, 100)]);
+    limits.rate.as_mut().unwrap().lead = 7_000;
+    let early = |time| Early(WallTime(time));
+    for (now, first, expected) in [
+        (1_000, 1, &[Applied, Applied, early(1_100)][..]),
+        (5_000, 3, &[Applied, early(11_300)]),
+        (11_299, 4, &[early(11_300)]),
+        (11_300, 4, &[Applied, Applied, early(15_300)]),
+        (50_000, 6, &[Applied, early(104_000)]),
+        (104_000, 7, &[Applied, Applied]),
+    ] {
+        let writes = (first..).map(|id| node.begin_within(id, limits.clone()));
+        let writes = Vec::from_iter(writes.take(expected.len()));
+        assert_eq!(node.verdicts_at(now, &writes), expected, "at {now}");
+        // This purges the receipts that have expired.
+        node.verdicts_at(now, &[receipt("a", "other", i64::MAX)]);
+    }
+}
+
+fn only_a_new_start_uses_a_quota(join: Join) {
+    let node = join().with_jobs(3);
+    let limits = SharedLimits {
+        concurrency: Some(1),
+        ..rationed(9, &[(2, 10)])
+    };
+    let begin = |id| node.begin_within(id, limits.clone());
+    assert_eq!(
+        node.verdicts(&[9, 1, 1, 2].map(begin)),
+        [Stale, Applied, Applied, Full]
+    );
+    assert_eq!(node.verdicts(&[finish(1, Own), begin(2)]), [Applied; 2]);
+    assert_eq!(node.verdicts(&[begin(2)]), [Applied]);
+    assert_eq!(
+        node.verdicts(&[finish(2, Own), begin(3)]),
+        [Applied, Early(WallTime(11_300))]
+    );
+}
+
+fn quota_keeps_its_count_if_its_limit_changes_but_not_from_a_wrong_clock(join: Join) {
+    let node = join().with_jobs(4);
+    let begin = |id, jobs| node.begin_within(id, rationed(9, &[(jobs, 10)]));
+    node.verdicts_at(1 << 40, &[begin(1, 1)]);
+    assert_eq!(node.verdicts(&[begin(2, 1)]), [Applied]);
+    assert_eq!(
+        node.verdicts(&[begin(3, 2), begin(4, 2)]),
+        [Applied, Early(WallTime(11_300))]
+    );
+}
+
+#[cfg(all(unix, feature = "postgres"))]
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn earlier_release_that_keeps_one_of_several_limits_gets_no_further_start() {
+    crate::backend::tests::postgres::rig::on_postgres(|join| {
+        let node = join().with_jobs(6);
+        let new = |id| node.begin_within(id, rationed(1, &[(100, 86_400)]));
+        let early = |time| Early(WallTime(time));
+        assert_eq!(node.verdicts(&[node.begin_within(1, paced(1))]), [Applied]);
+        assert_eq!(node.verdicts(&[new(2)]), [early(1_100)]);
+
+        let old = |id| node.begin_within(id, released());
+        assert_eq!(node.verdicts(&[2, 3].map(old)), [Applied; 2]);
+        assert_eq!(node.verdicts(&[new(4)]), [Applied]);
+        assert_eq!(
+            node.verdicts(&[new(5), old(6)]),
+            [early(1_100), early(70_221)]
+        );
+    });
 }

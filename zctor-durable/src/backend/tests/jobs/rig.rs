@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use crate::backend::jobs::change::{
-    Action, Condition, IfClaimed, JobChange, Rate, SharedLimits, Verdict, Version,
+    Action, Condition, IfClaimed, JobChange, SharedLimits, Verdict, Version,
 };
+use crate::backend::jobs::rate::Rate;
 use crate::backend::jobs::search::{Candidates, JobSearch, RetrySearch, SenderSearch};
 use crate::backend::jobs::{CLAIMED, NodeSet};
 use crate::backend::lookup::{Listed, WHOLE_BODY};
@@ -94,6 +95,7 @@ pub(super) fn at_most(jobs: u32) -> SharedLimits {
     SharedLimits {
         concurrency: Some(jobs),
         rate: None,
+        quotas: Vec::new(),
     }
 }
 
@@ -102,10 +104,12 @@ pub(super) fn paced(burst: i64) -> SharedLimits {
     let rate = Rate {
         interval: 100_000,
         tolerance: (burst - 1) * 100_000,
+        lead: 0,
     };
     SharedLimits {
         concurrency: None,
         rate: Some(rate),
+        quotas: Vec::new(),
     }
 }
 

@@ -6,8 +6,9 @@ use super::rig::{Frozen, SERVER, eventually, join, new_store};
 use crate::backend::jobs::CLAIMED;
 use crate::backend::jobs::change::Verdict::{Applied, Claimed, Full, Locked, Stale};
 use crate::backend::jobs::change::{
-    Action, Condition, IfClaimed, JobChange, Rate, SharedLimits, Verdict, Version,
+    Action, Condition, IfClaimed, JobChange, SharedLimits, Verdict, Version,
 };
+use crate::backend::jobs::rate::{Quota, Rate};
 use crate::backend::postgres::Postgres;
 use crate::backend::records::{Failure, Message, RunningOn, Write};
 use crate::backend::tests::rig::{Node, block_on, failed, put, receipt, tell};
@@ -21,6 +22,7 @@ type Peer = Node<'static, Postgres>;
 pub(super) const UNLIMITED: SharedLimits = SharedLimits {
     concurrency: None,
     rate: None,
+    quotas: Vec::new(),
 };
 
 pub(super) const LIMITED: SharedLimits = SharedLimits {
@@ -28,8 +30,19 @@ pub(super) const LIMITED: SharedLimits = SharedLimits {
     rate: Some(Rate {
         interval: 1,
         tolerance: 999,
+        lead: 0,
     }),
+    quotas: Vec::new(),
 };
+
+/// Allows so many starts in a day, at any pace.
+pub(super) fn daily(jobs: u32) -> SharedLimits {
+    SharedLimits {
+        concurrency: None,
+        quotas: Vec::from_iter(Quota::new(jobs, std::time::Duration::from_secs(86_400))),
+        ..LIMITED
+    }
+}
 
 pub(super) fn job(id: i64) -> Message {
     tell("K", &job_key(WallTime(id), MessageId(id)), "s", id)
@@ -259,4 +272,21 @@ fn commit_that_fails_after_its_result_sets_no_verdict() {
     let writes = [withdraw(1)];
     send(&race.first, &writes).join().unwrap().unwrap_err();
     assert_eq!(verdicts(&writes), []);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn quota_waits_for_no_other_claim_and_no_purge() {
+    let race @ Race { first, second, .. } = &Race::new();
+    let claim = || apply(second, &[begin(second, 2, daily(1))]);
+    assert_eq!(race.during(&[begin(first, 1, daily(1))], claim), [Locked]);
+    assert!(matches!(claim()[..], [Verdict::Early(_)]));
+    let delete = format!(
+        "DELETE FROM {}.zctor_receipts WHERE id <> '#rate'",
+        race.schema
+    );
+    let purge = Frozen::after(&SERVER, &delete);
+    assert_eq!(claim(), [Locked]);
+    assert!(purge.runs("COMMIT"));
+    assert_eq!(claim(), [Applied]);
 }

@@ -1,6 +1,6 @@
-//! The start of a worker on a store that lacks the functions for jobs, or the index of senders.
+//! The start of a worker on a store that lacks the functions for jobs, or their indexes.
 
-use super::job_races::{UNLIMITED, apply, begin, finish, job, withdraw};
+use super::job_races::{LIMITED, UNLIMITED, apply, begin, daily, finish, job, withdraw};
 use super::migrations::restore;
 use super::rig::{
     SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
@@ -12,6 +12,7 @@ use crate::backend::jobs::{Jobs, NodeSet};
 use crate::backend::postgres::migrations::MIGRATIONS;
 use crate::backend::postgres::{Postgres, schema};
 use crate::backend::roster::Shards;
+use crate::backend::tests::jobs::deadlines::ending;
 use crate::backend::tests::rig::{Node, block_on, put};
 use crate::base::time::WallTime;
 
@@ -87,7 +88,8 @@ fn worker_repeats_the_migration_if_its_corrections_were_reverted() {
 fn partitioned_messages_get_the_index_and_lose_only_finished_jobs() {
     let (name, url) = new_store();
     SERVER.sql(&format!(
-        "{} SET search_path = {name}; DROP INDEX zctor_senders; ALTER TABLE zctor_messages RENAME TO former;
+        "{} SET search_path = {name}; DROP INDEX zctor_senders, zctor_deadlines;
+         ALTER TABLE zctor_messages RENAME TO former;
          CREATE TABLE zctor_messages (LIKE former INCLUDING ALL) PARTITION BY LIST (position); DROP TABLE former;
          CREATE TABLE low PARTITION OF zctor_messages FOR VALUES IN (1, 2);
          CREATE TABLE high PARTITION OF zctor_messages DEFAULT",
@@ -100,4 +102,38 @@ fn partitioned_messages_get_the_index_and_lose_only_finished_jobs() {
     assert_eq!(apply(&node, &[1, 4].map(finish)), [Applied; 2]);
     assert_eq!(node.tells(), [2, 3]);
     eventually(|| search(&node).by_sender.len() == 2);
+    node.write(&[put(ending(job(5), 7))]);
+    eventually(|| node.deadlines((0, 0), 9, 9) == Some(vec![(7, 5)]));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn role_without_rights_keeps_one_limit_and_gets_quotas_and_deadlines_without_a_restart() {
+    let name = new_schema();
+    let url = url_of_new_role(&name);
+    SERVER.sql(&schema::migrate(&name, &MIGRATIONS[..7]));
+    grant(&name);
+    let node = join(&url, 1);
+    node.wait(node.backend.prepare_jobs());
+    node.write(&[job(1), job(2), ending(job(3), 7)].map(put));
+    let mut spread = LIMITED;
+    spread.rate.as_mut().unwrap().lead = 999_000;
+    assert_eq!(apply(&node, &[begin(&node, 1, spread)]), [Applied]);
+    assert_eq!(node.deadlines((0, 0), 9, 9), None);
+    let remedy = ["`rate_limit`", "`0008_job_limits`", "`zctor-durable schema"];
+    assert_says(
+        &block_on(node.backend.prepare_quotas()).unwrap_err(),
+        &remedy,
+    );
+
+    let sql = schema::sql(&name);
+    SERVER.sql(&sql);
+    node.wait(node.backend.prepare_quotas());
+    assert_eq!(apply(&node, &[begin(&node, 2, daily(1))]), [Applied]);
+    assert_eq!(node.deadlines((0, 0), 9, 9), None);
+    let build = sql
+        .lines()
+        .find(|line| line.contains("CONCURRENTLY \"zctor_deadlines"));
+    SERVER.sql(&build.unwrap()[3..]);
+    assert_eq!(node.deadlines((0, 0), 9, 9), Some(vec![(7, 3)]));
 }

@@ -1,6 +1,6 @@
 //! The work of the server, counted in rows so that the machine's speed does not matter.
 
-use super::job_races::{LIMITED, UNLIMITED, begin, finish, job, withdraw};
+use super::job_races::{LIMITED, UNLIMITED, begin, daily, finish, job, withdraw};
 use super::job_starts::search;
 use super::rig::{SERVER, eventually, join, new_store};
 use crate::backend::delivery::{Position, Scan, ScanIndex};
@@ -88,7 +88,10 @@ fn use_each_statement(node: &Node<'_, Postgres>) {
     node.write(&[501, 502, 503, 504].map(job).map(put));
     node.write(&[begin(node, 501, LIMITED)]);
     node.write(&[501, 502, 505].map(|id| begin(node, id, UNLIMITED)));
+    node.write(&[put(job(506)), begin(node, 506, daily(9))]);
+    node.write(&[finish(506)]);
     search(node);
+    node.deadlines((0, 0), 9, 2).unwrap();
     node.wait(node.backend.claims("K".into()));
     node.write(&[finish(501), finish(502), withdraw(503), withdraw(504)]);
 }

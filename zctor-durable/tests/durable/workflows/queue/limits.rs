@@ -90,6 +90,62 @@ fn rate_limit_counts_retries_and_outlasts_restarts() {
 }
 
 #[test]
+fn shortest_limit_sets_the_pace_until_a_longer_one_is_used_up() {
+    on_both(async |rig| {
+        let (site, day) = (Arc::default(), 24 * HOUR);
+        let set: Settings = |it| {
+            it.rate_limit(9, SECOND)
+                .rate_limit(20, 24 * HOUR)
+                .rate_limit(3, SECOND)
+        };
+        for (new, time, starts) in [
+            (10, 4 * SECOND, 10),
+            (0, day / 2, 10),
+            (35, 5 * SECOND, 20),
+            (0, 11 * HOUR, 20),
+            (0, 80 * MINUTE, 30),
+            (0, day / 2, 40),
+        ] {
+            let office = rig.office_with(&site, set).await;
+            office.plan(&detached(new, MS)).await;
+            rig.sleep(time).await;
+            assert_eq!(site.attempts().len(), starts);
+            rig.stop().await;
+        }
+        assert_eq!((site.most_starts(SECOND), site.most_starts(day)), (3, 20));
+    });
+}
+
+#[test]
+fn several_limits_are_kept_and_used_during_a_deployment() {
+    on_fleet(async |fleet| {
+        let set: Settings = |it| it.rate_limit(20, SECOND).rate_limit(40, 4 * SECOND);
+        let mut crew = Crew::of_three(&fleet, set).await;
+        run_during_deployment(&mut crew, 110, 30 * MS).await;
+        assert_eq!(
+            [1, 4].map(|it| crew.site.most_starts(it * SECOND)),
+            [20, 40]
+        );
+    });
+}
+
+#[test]
+fn only_limit_is_spread_evenly_however_long_its_period() {
+    on_both(async |rig| {
+        let site = Arc::default();
+        let office = rig
+            .office_with(&site, |it| it.rate_limit(2_000, 24 * HOUR))
+            .await;
+        office.plan(&detached(50, MS)).await;
+        rig.sleep(10 * MINUTE).await;
+        assert_eq!(
+            (site.attempts().len(), site.most_starts(43 * SECOND)),
+            (14, 1)
+        );
+    });
+}
+
+#[test]
 fn expired_jobs_use_none_of_the_rate() {
     in_memory_once(async |rig| {
         let office = rig
@@ -126,6 +182,10 @@ fn limit_of_zero_fails_the_start_and_a_corrected_one_does_not() {
             start(|it| it.rate_limit(1, Duration::ZERO)).await,
             &["`rate_limit`"],
         );
+        fails_with(
+            start(|it| it.rate_limit(0, HOUR).rate_limit(1, SECOND)).await,
+            &["`rate_limit`"],
+        );
         start(|it| it.total_concurrency(1).rate_limit(1, SECOND))
             .await
             .unwrap();
@@ -134,7 +194,7 @@ fn limit_of_zero_fails_the_start_and_a_corrected_one_does_not() {
 
 #[test]
 fn extreme_limits_do_not_overflow() {
-    let cases: [(Settings, usize); 5] = [
+    let cases: [(Settings, usize); 6] = [
         (
             |it| it.concurrency(usize::MAX).total_concurrency(usize::MAX),
             5,
@@ -144,7 +204,14 @@ fn extreme_limits_do_not_overflow() {
             5,
         ),
         (|it| it.rate_limit(u32::MAX, Duration::from_nanos(1)), 5),
-        (|it| it.rate_limit(u32::MAX, Duration::MAX), 5),
+        (|it| it.rate_limit(u32::MAX, Duration::MAX), 1),
+        (
+            |it| {
+                it.rate_limit(99, SECOND)
+                    .rate_limit(u32::MAX, Duration::MAX)
+            },
+            5,
+        ),
         (|it| it.rate_limit(1, Duration::MAX), 1),
     ];
     for (set, replies) in cases {

@@ -3,6 +3,7 @@
 mod costs;
 mod crashes;
 mod crew;
+mod deadlines;
 mod exploration;
 mod health;
 mod limits;
