@@ -72,6 +72,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("AND +lane = ?2 AND key > ?3", &["messages (kind=? AND timer=? AND key>?)"]),
     ("WHERE lane = ?2 AND kind = ?1", &["all of dead_letters", "USE TEMP B-TREE FOR ORDER BY"]),
     ("ORDER BY lane DESC", &["messages (kind=? AND lane<?)"]),
+    ("ORDER BY deadline", &["m (kind=? AND <expr>>?)", "f (rowid=?)"]),
     ("m.id = m.position", &["m (kind=? AND timer=? AND key=? AND lane=? AND position=?)", "f (rowid=?)"]),
     // Chores, whose pages end early too.
     ("UPDATE zctor_states", &["states (kind=? AND key=?)"]),

@@ -5,13 +5,14 @@ use std::future::ready;
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::Relaxed;
 
-use zctor::extend::guard::{lock, plain};
+use zctor::extend::guard::lock;
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::schema::has;
+use super::migrations::FOR_INTAKE;
+use super::schema::meets;
 use super::statement::{Scope, Statement, bigint, escape};
-use super::{Postgres, Shared, Via};
+use super::{Postgres, Shared, Via, opening};
 use crate::backend::batch::Batch;
 use crate::backend::delivery::READ_BYTES;
 use crate::backend::intake::{IntakePage, IntakeTable};
@@ -38,16 +39,11 @@ impl IntakeTable for Postgres {
         if self.shared.has_intake.load(Relaxed) {
             return Box::pin(ready(Ok(())));
         }
-        self.query(Via::Prompt, |connection, shared| {
+        self.ask(Via::Urgent, "prepare jobs in", |connection, shared| {
             Box::pin(async {
-                if exists(connection, shared).await? {
-                    return Ok(());
-                }
-                Err(Fault::Unfit(format!(
-                    "it lacks the migration `0009_intake`; have an administrator run the SQL that \
-                     `zctor-durable schema {}` prints, which disturbs no running node, and try again",
-                    plain(shared.pool.target.schema())
-                )))
+                opening::require(&FOR_INTAKE, connection, &shared.pool.target).await?;
+                shared.has_intake.store(true, Relaxed);
+                Ok(())
             })
         })
     }
@@ -83,7 +79,7 @@ async fn exists(connection: &Connection, shared: &Shared) -> Result<bool, Fault>
     if shared.has_intake.load(Relaxed) {
         return Ok(true);
     }
-    let has_function = has(shared.pool.target.schema(), "zctor_admit_1");
+    let has_function = meets(shared.pool.target.schema(), &FOR_INTAKE);
     let select = Statement::new(format!("SELECT {has_function}"));
     let exists = connection.query_one(&select).await?.try_get(0)?;
     shared.has_intake.store(exists, Relaxed);
