@@ -70,7 +70,7 @@ const PLANS: &[(&str, &[&str])] = &[
     ("lane = ? AND key >= ? AND id = position", &["m (kind=? AND lane=? AND key>?)", "f (rowid=?)"]),
     ("AND lane = ?2 AND key > ?3", &["messages (kind=? AND lane=? AND key>?)"]),
     ("AND +lane = ?2 AND key > ?3", &["messages (kind=? AND timer=? AND key>?)"]),
-    ("WHERE lane = ?2 AND kind = ?1", &["all of dead_letters", "USE TEMP B-TREE FOR ORDER BY"]),
+    ("WHERE lane = ?2 AND kind = ?1", &["dead_letters (kind=? AND lane=? AND key>?)"]),
     ("ORDER BY lane DESC", &["messages (kind=? AND lane<?)"]),
     ("ORDER BY deadline", &["m (kind=? AND <expr>>?)", "f (rowid=?)"]),
     ("m.id = m.position", &["m (kind=? AND timer=? AND key=? AND lane=? AND position=?)", "f (rowid=?)"]),

@@ -123,7 +123,7 @@ pub(super) async fn jobs(
               WHERE {condition} ORDER BY lane, key LIMIT {limit})
              UNION ALL
              (SELECT key, id, body, true FROM {schema}.zctor_dead_letters
-              WHERE {with_letters} AND {condition} ORDER BY key LIMIT {limit})
+              WHERE {with_letters} AND {condition} ORDER BY lane, key LIMIT {limit})
          ) jobs",
         schema = scope.schema,
         with_letters = search.with_letters,

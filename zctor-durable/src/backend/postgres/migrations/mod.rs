@@ -12,6 +12,7 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0007_node_keys"),
     migration!("0008_job_limits": "quotas", "deadlines"),
     migration!("0009_intake"),
+    migration!("0010_dead_jobs"),
 ];
 
 /// An optional migration without which a feature cannot work. `opening::require` applies it on demand.
@@ -43,7 +44,10 @@ pub(super) const FOR_INTAKE: Need = Need {
 
 /// Only workers use the index of this migration, so an existing store gets it when the first one starts.
 pub(super) fn is_for_workers(migration: &Migration) -> bool {
-    matches!(migration.name, "0006_senders" | "0008_job_limits")
+    matches!(
+        migration.name,
+        "0006_senders" | "0008_job_limits" | "0010_dead_jobs"
+    )
 }
 
 /// A node starts without this migration if it cannot apply it.
@@ -61,6 +65,7 @@ pub(super) fn risk_without(migration: &Migration) -> &'static str {
         "0007_node_keys" => "any process of this machine can call the actors of `Store::open`",
         "0008_job_limits" => "jobs in a backlog give up long after their deadlines",
         "0009_intake" => "`store.tell` fails, as does `store.job` with an ID or in a transaction",
+        "0010_dead_jobs" => "each cancellation of a job reads all dead letters",
         _ => "workers may be unable to start",
     }
 }

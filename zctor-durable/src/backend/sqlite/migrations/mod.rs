@@ -9,6 +9,7 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0002_failures"),
     migration!("0003_senders"),
     migration!("0004_deadlines"),
+    migration!("0005_dead_jobs"),
 ];
 
 /// Applies and records the migrations that the file lacks.

@@ -130,6 +130,7 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
         worker.wait(worker.backend.prepare_jobs());
         eventually(|| validity_of(name, "zctor_senders") == "t");
         eventually(|| validity_of(name, "zctor_deadlines") == "t");
+        eventually(|| validity_of(name, "zctor_dead_jobs") == "t");
         assert_eq!(catalogue(name), expected, "{release}");
     }
 }
