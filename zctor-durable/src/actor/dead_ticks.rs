@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::staged::{Refusal, Staged};
+use super::staged::{Origin, Refusal, Staged};
 use crate::backend::lookup::{LetterSearch, start_of};
 use crate::backend::records::{Address, Lane, Message, Write};
 use crate::base::error::StoreError;
@@ -30,6 +30,7 @@ const MAX_REVIVED: usize = 1_024;
 impl Staged {
     /// Sets the marker if this new dead letter is a tick.
     pub(super) fn note_dead_letter(&mut self, lane: &Lane) {
+        self.dead_ticks = None;
         if (lane.is_timer || retried_timer(lane).is_some()) && !self.is_set(HAS_DEAD_TICKS) {
             let lane = Lane::of_timer(self.address.clone(), HAS_DEAD_TICKS.into());
             let marker = Message {
@@ -42,7 +43,13 @@ impl Staged {
 
     /// Takes the stored name of a timer, or `#` and the ID of a tick.
     pub(super) fn cancel_dead_ticks(&mut self, timer: &str) {
-        if self.is_set(HAS_DEAD_TICKS) {
+        // A tick that cancels its own timer ends a series, such as instalments, whose failed ticks are still owed.
+        let is_own = matches!(&self.origin, Some(Origin::Stored { timer: Some(own), .. }) if **own == *timer);
+        let may_have_some = self
+            .dead_ticks
+            .as_ref()
+            .is_none_or(|known| known.contains(timer));
+        if !is_own && may_have_some && self.is_set(HAS_DEAD_TICKS) {
             self.changes.cancelled_timers.insert(timer.to_owned());
         }
     }
@@ -64,11 +71,9 @@ impl Staged {
                 return;
             }
         };
+        self.dead_ticks = Some(ticks.values().flat_map(names_of).collect());
         let (names, all) = (&self.changes.cancelled_timers, ticks.len());
-        ticks.retain(|id, tick| {
-            retried_timer(&tick.lane).is_some_and(|name| names.contains(name))
-                || names.contains(&format!("#{}", id.0))
-        });
+        ticks.retain(|_, tick| names_of(tick).any(|name| names.contains(&name)));
         let count = ticks.len();
         if count == all {
             self.put_timer(HAS_DEAD_TICKS.into(), None);
@@ -97,6 +102,12 @@ impl Staged {
             }));
         }
     }
+}
+
+/// Returns the names by which a dead tick can be cancelled.
+fn names_of(tick: &Message) -> impl Iterator<Item = String> {
+    let timer = retried_timer(&tick.lane).map(str::to_owned);
+    timer.into_iter().chain([format!("#{}", tick.id.0)])
 }
 
 /// Returns all dead ticks of a key as tells without bodies. A retry turns a letter into a tell, and only the key

@@ -17,6 +17,7 @@ use crate::base::time::{WallTime, millis, millis_up};
 use crate::format::body::{Asker, Body, Header, NEVER, job_key, marker};
 use crate::format::limits::check_name;
 use crate::format::messages;
+use crate::ops::admin::letters::retried_timer;
 
 /// The most timers and open asks of one key. Their names are in memory while the key is active.
 const MAX_TIMERS: usize = 100_000;
@@ -64,6 +65,8 @@ pub(crate) enum Origin {
     Stored {
         id: MessageId,
         due: Option<WallTime>,
+        /// The name of its timer, even if it is a dead tick that was retried.
+        timer: Option<Arc<str>>,
         /// For `Traces::stamp`.
         hops: u8,
     },
@@ -73,7 +76,16 @@ pub(crate) enum Origin {
 impl Origin {
     pub(super) fn of(message: &Message, hops: u8) -> Origin {
         let (id, due) = (message.id, message.lane.is_timer.then_some(message.due));
-        Origin::Stored { id, due, hops }
+        let lane = &message.lane;
+        let timer = due
+            .map(|_| Arc::clone(&lane.name))
+            .or_else(|| retried_timer(lane).map(Arc::from));
+        Origin::Stored {
+            id,
+            due,
+            timer,
+            hops,
+        }
     }
 }
 
@@ -82,6 +94,8 @@ pub(crate) struct Staged {
     pub(crate) address: Address,
     pub(crate) origin: Option<Origin>,
     pub(crate) changes: Changes,
+    /// The timers and IDs of the dead ticks at the last search, unless a tick has died since.
+    pub(super) dead_ticks: Option<BTreeSet<String>>,
     /// The timers of the key, as they will be when all its transactions are stored.
     timers: BTreeMap<Arc<str>, SetTimer>,
     names: BTreeMap<MessageId, Arc<str>>,
@@ -100,6 +114,7 @@ impl Staged {
             address,
             origin: None,
             changes: Changes::default(),
+            dead_ticks: None,
             names: timers
                 .iter()
                 .map(|(name, id)| (*id, Arc::clone(name)))

@@ -226,3 +226,15 @@ fn letters_outlast_a_deletion_a_new_timer_and_the_purge_of_their_sender() {
         assert_eq!(notebooks.inspect("purged").await.unwrap().state, None);
     });
 }
+
+#[test]
+fn tick_that_cancels_its_own_timer_keeps_the_earlier_dead_letters() {
+    on_both(async |rig| {
+        let (store, notebooks) = rig.start_with(|it| it.max_attempts(1)).await;
+        for step in [Fail, cancel("t")] {
+            run(&notebooks, "a", &[timer("t", MS, &[step])]).await;
+            rig.sleep(SECOND).await;
+        }
+        assert_eq!(retry_all(&store).await, 1);
+    });
+}
