@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use zctor::extend::guard::catch;
 
 use super::tenure::Term;
+use crate::backend::jobs::change::{Action, Verdict};
 use crate::backend::records::Write;
 use crate::backend::roster::Change;
 use crate::backend::row_id::RowId;
@@ -136,8 +137,24 @@ impl Transaction {
         }
     }
 
-    /// Dooms it, with the rest of its chain, if it changes one of these rows. Returns true if so.
+    /// Dooms it, with the rest of its chain, if it changes one of these rows. Returns true if a batch would now
+    /// have fewer writes.
     pub(crate) fn block_rows(&mut self, locked: &BTreeMap<RowId, StoreError>) -> bool {
+        // One transaction has the claims of many jobs, so a change that may be skipped leaves alone.
+        let count = self.writes.len();
+        self.writes.retain(|write| match write {
+            Write::Job(change)
+                if !change.is_required()
+                    && !matches!(change.action, Action::Withdraw { .. })
+                    && RowId::of_write(write)
+                        .iter()
+                        .any(|row| locked.contains_key(row)) =>
+            {
+                change.verdict.get_or_init(|| Verdict::Locked);
+                false
+            }
+            _ => true,
+        });
         let error = self
             .writes
             .iter()
@@ -146,7 +163,7 @@ impl Transaction {
         if let Some(error) = error {
             self.break_chain(error);
         }
-        error.is_some()
+        error.is_some() || self.writes.len() < count
     }
 
     fn break_chain(&mut self, error: &StoreError) {

@@ -75,10 +75,14 @@ impl RowLocks {
             }
         };
         needed.retain(|row| holders.contains_key(row));
+        let withdrawals = batch
+            .jobs
+            .iter()
+            .filter(|it| matches!(it.action, Action::Withdraw { .. }));
+        let withdrawn = BTreeSet::from_iter(withdrawals.map(|it| it.slot.1));
         for job in &batch.jobs {
             // Only a withdrawal waits for a locked job. Other changes skip it, and its record too.
-            if !matches!(job.action, Action::Withdraw { .. })
-                && needed.remove(&RowId::Message(job.slot.clone()))
+            if !withdrawn.contains(&job.slot.1) && needed.remove(&RowId::Message(job.slot.clone()))
             {
                 needed.remove(&RowId::Failure(job.slot.1));
             }

@@ -75,6 +75,7 @@ struct Passed {
 #[derive(Default)]
 pub(super) struct Expiry {
     pass: Option<Pin<Box<dyn Future<Output = Passed> + Send>>>,
+    begun: Uptime,
     /// None while no job waits.
     rests_until: Option<Uptime>,
     next_deadline: Option<WallTime>,
@@ -108,7 +109,7 @@ impl Expiry {
         if now < due {
             return Some(due);
         }
-        state.has_unseen_deadlines = false;
+        (state.has_unseen_deadlines, self.begun) = (false, now);
         let queue = Arc::clone(queue);
         self.pass = Some(Box::pin(async move {
             let passed = pass(&queue).await;
@@ -127,7 +128,9 @@ impl Expiry {
         let pause = RETRIES.after(self.retry.map(|(_, last)| last));
         *self = Expiry {
             pass: None,
-            rests_until: Some(now + REST),
+            begun: now,
+            // While an old snapshot is open, each pass reads the deadlines of all jobs that have ended since.
+            rests_until: Some(now + (4 * (now - self.begun)).clamp(REST, 4 * REST)),
             next_deadline: passed.next_deadline,
             retry: (!passed.is_complete).then(|| (now + millis(pause), pause)),
         };
