@@ -133,7 +133,7 @@ impl Store {
     fn take_dead_letter(
         &self,
         id: u64,
-        take: fn(Message) -> Vec<Write>,
+        take: fn(Message) -> Result<Vec<Write>, StoreError>,
         verb: &'static str,
     ) -> Pending<bool> {
         let name = format!("the change of dead letter {id}");

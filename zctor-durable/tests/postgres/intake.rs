@@ -260,6 +260,8 @@ fn other_role_needs_a_grant_and_its_bad_bytes_become_dead_letters() {
     let letters = node.store.dead_letters(None, 9).wait().unwrap();
     assert_eq!(letters.len(), 2);
     has(&letters[0].error, &["zctor_intake", "checksum"]);
+    let retried = node.store.retry_dead_letter(letters[0].id).wait();
+    has(&retried.unwrap_err().to_string(), &["discard it"]);
     assert!(
         node.store
             .discard_dead_letter(letters[0].id)

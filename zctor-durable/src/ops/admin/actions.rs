@@ -155,7 +155,7 @@ impl Admin {
     pub(crate) async fn change_letter(
         &self,
         id: MessageId,
-        take: fn(Message) -> Vec<Write>,
+        take: fn(Message) -> Result<Vec<Write>, StoreError>,
         verb: &str,
     ) -> Result<bool, StoreError> {
         let taken = self.letters.take(&self.engine, id, take).await?;
@@ -191,8 +191,9 @@ impl Admin {
                 if run[0].is_whole() {
                     let writes = run
                         .iter()
-                        .flat_map(|letter| letters::revive(letter.message.clone()));
-                    self.engine.commit(None, writes.collect()).await?;
+                        .map(|letter| letters::revive(letter.message.clone()))
+                        .collect::<Result<Vec<_>, _>>()?;
+                    self.engine.commit(None, writes.concat()).await?;
                 } else {
                     self.letters
                         .take(&self.engine, run[0].message.id, letters::revive)

@@ -13,6 +13,7 @@ use crate::base::time::WallTime;
 use crate::engine::shared::Engine;
 use crate::engine::transaction::{Lost, Transaction};
 use crate::format::body::{Body, marker};
+use crate::work::intake::rows::TABLE;
 
 /// A stored tell, timer, outcome or detached job that is not tried any more, because its handler has failed
 /// [`max_attempts`](crate::DurableBuilder::max_attempts) times, or keeps ending the process. See
@@ -57,8 +58,13 @@ impl From<Dead> for DeadLetter {
 }
 
 /// Returns the writes that store a dead letter as a tell again.
-pub(crate) fn revive(message: Message) -> Vec<Write> {
-    vec![Write::Revive(as_tell(message))]
+pub(crate) fn revive(message: Message) -> Result<Vec<Write>, StoreError> {
+    if *message.lane.to.kind == *TABLE {
+        return Err(StoreError::invalid_input(format_args!(
+            "this dead letter is a damaged row of `{TABLE}`, so it has no receiver; discard it"
+        )));
+    }
+    Ok(vec![Write::Revive(as_tell(message))])
 }
 
 /// Returns the tell that a retry makes of a dead letter.
@@ -78,16 +84,16 @@ pub(crate) fn retried_timer(lane: &Lane) -> Option<&str> {
     lane.name.strip_prefix('/').filter(|_| !lane.is_timer)
 }
 
-pub(crate) fn delete(message: Message) -> Vec<Write> {
+pub(crate) fn delete(message: Message) -> Result<Vec<Write>, StoreError> {
     // The marker of an outcome has stayed, so that a retry could tell whether its key was deleted.
     let marker = Body::parse(&message.body).header.answers.map(|request| {
         let lane = Lane::of_timer(message.lane.to.clone(), marker(request));
         Write::Message((lane, MessageId::ANY_TIMER), None)
     });
-    marker
+    Ok(marker
         .into_iter()
         .chain([Write::Dead(message.id, None)])
-        .collect()
+        .collect())
 }
 
 /// The dead letters that are being retried or discarded.
@@ -100,7 +106,7 @@ impl Letters {
         &self,
         engine: &Engine,
         id: MessageId,
-        take: fn(Message) -> Vec<Write>,
+        take: fn(Message) -> Result<Vec<Write>, StoreError>,
     ) -> Result<Option<Message>, StoreError> {
         // Two retries at once would else both find it, and both return true.
         let Some(claim) = LetterLock::new(Arc::clone(&self.0), id) else {
@@ -113,7 +119,7 @@ impl Letters {
         let (done, outcome) = oneshot::async_channel();
         engine.submit(Transaction::new(
             None,
-            take(dead.message.clone()),
+            take(dead.message.clone())?,
             move |stored| {
                 drop(claim);
                 let _ = done.send(stored);
