@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
+use zctor_durable::prelude::*;
+
 use crate::delivery::Host;
 use crate::notebook::Step::Write;
 use crate::notebook::{tell, timer};
-use crate::postgres::{Bouncer, Server};
-use crate::rig::has;
+use crate::postgres::{Bouncer, Folder, Server};
+use crate::printer::{Printer, PrinterState};
+use crate::rig::{Node, has};
 use crate::support::{HANG, eventually, within};
 
 fn locked_keys_wait_alone(server: &Server, url: &str) {
@@ -69,4 +72,30 @@ fn locked_rows_are_found_behind_a_pooler() {
         let server = server();
         locked_keys_wait_alone(&server, &Bouncer::start(&server).url());
     });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn locked_record_of_a_retry_delays_no_other_job() {
+    let (server, folder) = (server(), Folder::new());
+    let (node, printer) = (Node::start(server.url()), PrinterState::in_folder(&folder));
+    for number in 1..=3 {
+        node.store
+            .job::<Printer>()
+            .print(number)
+            .timeout(HANG)
+            .wait()
+            .unwrap();
+    }
+    server.sql(
+        "INSERT INTO zctor.zctor_failures SELECT id, kind, timer, key, lane, shard, 1, 0, 1, 0, 0, 0, 'failed'
+        FROM zctor.zctor_messages ORDER BY id LIMIT 1;
+        BEGIN; SELECT FROM zctor.zctor_failures FOR UPDATE; PREPARE TRANSACTION 'forgotten'",
+    );
+    Printer::worker(&node.store, printer.clone())
+        .wait()
+        .unwrap();
+    eventually("the other jobs run", || printer.numbers() == [2, 3]);
+    server.sql("ROLLBACK PREPARED 'forgotten'");
+    eventually("the retry runs", || printer.numbers() == [1, 2, 3]);
 }

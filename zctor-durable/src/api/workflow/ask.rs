@@ -132,9 +132,10 @@ pub trait WorkflowContext<P: Protocol> {
     ///
     /// A waiting job never runs. A running one is dropped at an `.await` when its node notices, so it may have
     /// acted. The outcome is [`GaveUp`](crate::OutcomeError::GaveUp), whose text says if an attempt may have begun.
-    /// A detached job leaves no dead letter. A job whose result is already stored keeps that result.
+    /// A detached job leaves no dead letter, even if it had become one before.
+    /// A job whose result is already stored keeps that result.
     ///
-    /// After the handler, the key waits for its earlier commits, and for a search among its own jobs.
+    /// After the handler, the key waits for its earlier commits, and for a search among its own jobs and their letters.
     #[doc(alias = "abort")]
     fn cancel_job<W: DurableWorker>(&mut self, name: impl AsRef<str>)
     where
@@ -336,7 +337,8 @@ pub struct Job<'a, P: Protocol, T, E = NoError>(Request<'a, P>, PhantomData<fn()
 
 impl<P: Protocol, T, E> Job<'_, P, T, E> {
     /// Lets no attempt begin later than `limit` from now, like [`StoredAsk::within`]. An attempt that has
-    /// begun runs to its end.
+    /// begun runs to its end. A job that still waits then gives up within about a second, even behind a backlog, if
+    /// any node runs its worker.
     #[doc(alias = "deadline")]
     #[doc(alias = "timeout")]
     pub fn within(self, limit: Duration) -> Self {

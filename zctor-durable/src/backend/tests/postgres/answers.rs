@@ -63,11 +63,11 @@ fn each_read_fails_on_a_server_that_lacks_the_last_commit() {
 fn row_security_on_any_table_fails_each_call() {
     let (schema, node) = node_of_a_service();
     let tables = format!("SELECT tablename FROM pg_tables WHERE schemaname = '{schema}'");
-    // Only the read of the nodes' keys checks their table, so that commits do not pay for it.
+    // Only their own reads check the nodes' keys and the intake, so that commits do not pay for it.
     for table in SERVER
         .sql(&tables)
         .lines()
-        .filter(|it| *it != "zctor_node_keys")
+        .filter(|it| !matches!(*it, "zctor_node_keys" | "zctor_intake"))
     {
         SERVER.sql(&format!(
             "ALTER TABLE {schema}.{table} ENABLE ROW LEVEL SECURITY"
@@ -91,6 +91,11 @@ fn row_security_on_any_table_fails_each_call() {
         ));
     }
     assert_eq!(node.keys(None, 9), "a");
+    SERVER.sql(&format!(
+        "ALTER TABLE {schema}.zctor_intake ENABLE ROW LEVEL SECURITY"
+    ));
+    let error = block_on(node.backend.intake().unwrap().page(false)).err();
+    assert_says(&error.unwrap(), &["row-level security", "zctor_intake"]);
 }
 
 #[test]

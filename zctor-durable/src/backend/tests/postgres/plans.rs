@@ -2,7 +2,7 @@
 
 use super::job_races::{LIMITED, UNLIMITED, begin, daily, finish, job, withdraw};
 use super::job_starts::search;
-use super::rig::{SERVER, eventually, join, new_store};
+use super::rig::{eventually, join, new_schema};
 use crate::backend::delivery::{Position, Scan, ScanIndex};
 use crate::backend::jobs::Jobs;
 use crate::backend::lookup::{LetterSearch, Lookup, start_of};
@@ -114,8 +114,11 @@ fn plans_for_tiny_tables_stay_right_when_the_tables_are_large() {
              FROM numbers ON CONFLICT DO NOTHING;"
         )
     };
+    // On the shared server, another test's open transaction would keep deleted rows in the indexes.
+    let server = zctor_rig::Server::start_with(&[("fsync", "on")]);
     for analyzed_rows in [None, Some(0), Some(1)] {
-        let (schema, url) = new_store();
+        let schema = new_schema();
+        let url = format!("{}?schema={schema}", server.url());
         let node = join(&format!("{url}&application_name={schema}"), 1);
         let tables = ["states", "messages", "failures", "receipts", "dead_letters"];
         let each = |sql: &str| {
@@ -123,22 +126,22 @@ fn plans_for_tiny_tables_stay_right_when_the_tables_are_large() {
                 tables.map(|name| sql.replace('?', &format!("{schema}.zctor_{name}"))),
             )
         };
-        SERVER.sql(&each("ALTER TABLE ? SET (autovacuum_enabled = false);"));
+        server.sql(&each("ALTER TABLE ? SET (autovacuum_enabled = false);"));
         if let Some(rows) = analyzed_rows {
-            SERVER.sql(&(rows_in(&schema, rows) + &each("VACUUM ANALYZE ?;")));
+            server.sql(&(rows_in(&schema, rows) + &each("VACUUM ANALYZE ?;")));
         }
         use_each_statement(&node);
-        SERVER.sql(&rows_in(&schema, 5_000));
+        server.sql(&rows_in(&schema, 5_000));
         use_each_statement(&node);
 
         // A session reports its counts when it ends.
         drop(node);
         let sessions =
             format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{schema}'");
-        eventually(|| SERVER.sql(&sessions) == "0");
+        eventually(|| server.sql(&sessions) == "0");
         let sum = |column: &str, view: &str| -> u64 {
             let sum = format!("SELECT sum({column}) FROM {view} WHERE schemaname = '{schema}'");
-            SERVER.sql(&sum).parse().unwrap()
+            server.sql(&sum).parse().unwrap()
         };
         eventually(|| sum("idx_scan", "pg_stat_user_tables") > 500);
         let rows = sum("seq_tup_read", "pg_stat_user_tables")
@@ -152,7 +155,7 @@ fn plans_for_tiny_tables_stay_right_when_the_tables_are_large() {
         );
         // The open transaction of another test can keep the page from being pruned.
         assert!(
-            SERVER.sql(&moved).parse::<u32>().unwrap() < 5,
+            server.sql(&moved).parse::<u32>().unwrap() < 5,
             "the fence's updates are HOT"
         );
     }

@@ -96,6 +96,7 @@ fn new_table_is_closed_to_roles_with_a_part_of_the_store() {
         "zctor_tables",
         "zctor_views",
         "zctor_migrations",
+        "zctor_intake",
         "zctor_node_keys",
         "zctor_node_versions",
     ] {
