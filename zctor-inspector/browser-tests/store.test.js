@@ -157,7 +157,7 @@ browserTest("action is sent only after its consequence is confirmed", async (sta
   await sees(page, "[aria-label='Open asks']", "none");
   await confirm(page.getByLabel("Jobs"), "Retry now", "runs again", "Retry");
   await sees(page, ".toast", "gone already");
-  await page.getByRole("link", { name: "Dead letters" }).click();
+  await page.getByRole("link", { name: "Failed work" }).click();
   await page.getByText("Show 1 of 200").click();
   await assertFits(page, "causes");
   await confirm(page.locator("#lookup"), "Retry all", "200 dead letters of Mail.Send", "Retry all");

@@ -68,7 +68,7 @@ function view(lookup) {
       h(
         "div",
         {},
-        h("h2", {}, "key" in place ? keyName(place) : "Dead letters and failing jobs"),
+        h("h2", {}, "key" in place ? keyName(place) : "Failed work"),
         h("p.dim", {}, owner && `Owned by ${visible(owner)} · `, isLoading ? "Waiting for the store…" : read),
       ),
       h("button.button", { onclick: () => isLoading || load(place) }, "Refresh"),

@@ -77,7 +77,7 @@ function keyForm() {
       "div.tools",
       {},
       state.lookup && h("a.button", { key: "back", href: "#" }, "Overview"),
-      h("a.button", { href: fragmentOf({ store }) }, "Dead letters and failing jobs"),
+      h("a.button", { href: fragmentOf({ store }) }, "Failed work"),
     ),
   );
 }
