@@ -12,6 +12,8 @@ pub struct LinkError {
     message: Arc<str>,
     /// True if the peer has refused the certificate of this node.
     pub(crate) blames_own_certificate: bool,
+    /// True if the link no longer has a key or an address for the dialed node, or never had one.
+    pub(crate) is_peer_unknown: bool,
     /// The caller whose handshake has failed, if the error is one of accepting.
     pub(crate) caller: Option<Caller>,
 }
@@ -53,6 +55,7 @@ impl LinkError {
             kind,
             message: plain(&message).into(),
             blames_own_certificate: false,
+            is_peer_unknown: false,
             caller: None,
         }
     }

@@ -208,6 +208,11 @@ impl Targets {
     ) -> Option<Problem> {
         let later = self.count_later_losses(address);
         let target = self.by_address.get_mut(address)?;
+        // The store has dropped this node's key, so no dial can succeed. If the node returns, it is listed again.
+        if matches!(end, End::Link(error) if error.is_peer_unknown) && !target.is_listed(now) {
+            self.by_address.remove(address);
+            return None;
+        }
         let mut longest = self.timing.longest_backoff();
         target.queue = match later / LATEST {
             _ if target.is_listed(now) && target.loss.is_none() => Queue::Listed,

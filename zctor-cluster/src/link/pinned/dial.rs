@@ -43,7 +43,9 @@ pub(super) async fn dial(local: Local, name: String) -> LaneResult {
             Dial::Refused { .. } => LinkErrorKind::Authentication,
             _ => LinkErrorKind::Unreachable,
         };
-        LinkError::new(kind, &*result)
+        let mut error = LinkError::new(kind, &*result);
+        error.is_peer_unknown = dialing.peers.is_empty();
+        error
     })
 }
 

@@ -81,6 +81,22 @@ fn dead_nodes_are_each_named_and_their_dials_do_not_grow_with_their_number() {
 }
 
 #[test]
+fn dead_nodes_whose_keys_are_dropped_are_forgotten_until_they_are_listed_again() {
+    let mut net = survivors(40);
+    net.unknown = std::mem::take(&mut net.silent);
+    net.run(MINUTE * 2);
+    let costs = |net: &Network| (net.hosts[0].dials, net.hosts[0].problems.len());
+    let before = costs(&net);
+    net.run(MINUTE * 5);
+    assert_eq!(costs(&net), before);
+
+    net.refusing.insert("b".to_owned());
+    net.start("job-0", "job-0", &["c"]);
+    net.run(TIMEOUT * 4);
+    net.assert_full_mesh();
+}
+
+#[test]
 fn node_that_was_cut_off_before_many_others_died_is_dialed_as_soon_as_a_peer_lists_it() {
     let mut net = survivors(0);
     net.blocked.extend([(0, 1), (1, 0)]);

@@ -25,6 +25,8 @@ pub struct Network {
     pub blocked: BTreeSet<(usize, usize)>,
     /// The addresses that refuse new connections.
     pub refusing: BTreeSet<String>,
+    /// The addresses of dead nodes whose keys the links have dropped.
+    pub unknown: BTreeSet<String>,
     /// The addresses at which new connections get no answer.
     pub silent: BTreeSet<String>,
     /// The payloads that were handled after their sender had declared the receiver dead.
@@ -81,6 +83,7 @@ impl Network {
             sockets: Vec::new(),
             blocked: BTreeSet::new(),
             refusing: BTreeSet::new(),
+            unknown: BTreeSet::new(),
             silent: BTreeSet::new(),
             stale: 0,
         }
@@ -231,7 +234,9 @@ impl Network {
                     self.hosts[at].lanes.insert(lane, (session, socket));
                     self.hosts[to].backlog.push(socket ^ 1);
                 } else {
-                    let end = End::Link(LinkError::new(LinkErrorKind::Unreachable, "refused"));
+                    let mut error = LinkError::new(LinkErrorKind::Unreachable, "refused");
+                    error.is_peer_unknown = self.unknown.contains(&address);
+                    let end = End::Link(error);
                     let host = &mut self.hosts[at];
                     host.membership.event(self.now, lane, Event::Ended(end));
                     host.membership.closed(self.now, lane);
