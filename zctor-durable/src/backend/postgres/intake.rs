@@ -7,12 +7,10 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::extend::guard::lock;
 
-use super::connection::Connection;
-use super::errors::Fault;
+use super::calls::Via;
 use super::migrations::FOR_INTAKE;
-use super::schema::meets;
 use super::statement::{Scope, Statement, bigint, escape};
-use super::{Postgres, Shared, Via, opening};
+use super::{Postgres, opening};
 use crate::backend::batch::Batch;
 use crate::backend::delivery::READ_BYTES;
 use crate::backend::intake::{IntakePage, IntakeTable};
@@ -51,7 +49,10 @@ impl IntakeTable for Postgres {
     fn page(&self, skips_locked: bool) -> Answer<IntakePage> {
         self.query(Via::Prompt, move |connection, shared| {
             Box::pin(async move {
-                if !exists(connection, shared).await? {
+                let schema = shared.pool.target.schema();
+                if !shared.has_intake.load(Relaxed)
+                    && !opening::has_function(connection, schema, "zctor_intake_1").await?
+                {
                     return Ok(IntakePage::default());
                 }
                 let mut call = Statement::call(shared.scope(), "zctor_intake_1");
@@ -72,18 +73,6 @@ impl IntakeTable for Postgres {
             })
         })
     }
-}
-
-/// An administrator or another node may apply the migration at any time, so only a yes is remembered.
-async fn exists(connection: &Connection, shared: &Shared) -> Result<bool, Fault> {
-    if shared.has_intake.load(Relaxed) {
-        return Ok(true);
-    }
-    let has_function = meets(shared.pool.target.schema(), &FOR_INTAKE);
-    let select = Statement::new(format!("SELECT {has_function}"));
-    let exists = connection.query_one(&select).await?.try_get(0)?;
-    shared.has_intake.store(exists, Relaxed);
-    Ok(exists)
 }
 
 /// Lets the batch's admissions precede its commit. They may wait for a receipt, so they must come after the locks

@@ -9,9 +9,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use zctor::extend::guard::lock;
 
+use super::Postgres;
+use super::calls::{Via, erase};
 use super::errors::Fault;
 use super::tables::statements;
-use super::{Postgres, Via, erase};
 use crate::backend::Answer;
 use crate::backend::erased::Erased;
 use crate::backend::table::layout::Cells;

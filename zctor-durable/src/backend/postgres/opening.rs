@@ -282,3 +282,14 @@ fn check_server(version: i32, encoding: &str, isolation: &str) -> Result<(), Fau
         return Ok(());
     }))
 }
+
+/// Returns true if the store has this function of an optional migration. The answer can change while a node runs,
+/// because an administrator or another node may apply the migration, and a restore may undo it.
+pub(super) async fn has_function(
+    connection: &Connection,
+    schema: &str,
+    function: &str,
+) -> Result<bool, Fault> {
+    let select = Statement::new(format!("SELECT {}", schema::has(schema, function)));
+    Ok(connection.query_one(&select).await?.try_get(0)?)
+}

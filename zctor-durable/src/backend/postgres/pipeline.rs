@@ -16,12 +16,13 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 use zctor::extend::guard::{catch, lock};
 
+use super::calls::Call;
 use super::connection::Connection;
 use super::errors::Fault;
 use super::io_thread::IoThread;
 use super::pool::ConnectionUse;
 use super::window::Window;
-use super::{Call, Shared, roaming};
+use super::{Shared, roaming};
 use crate::backend::Answer;
 use crate::backend::erased::Erased;
 use crate::base::error::StoreError;

@@ -6,11 +6,12 @@ use std::time::Duration;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
 
+use super::Target;
+use super::calls::Work;
 use super::connection::Connection;
 use super::errors::Fault;
 use super::schema::fill_in;
 use super::statement::Statement;
-use super::{Target, Work};
 
 /// The view can wait for a lock on any published table.
 const PUBLICATIONS: &str = "/*NO LOAD BALANCE*/ SELECT set_config('lock_timeout', '500ms', true);

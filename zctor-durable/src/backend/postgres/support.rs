@@ -6,8 +6,9 @@ use futures_util::FutureExt;
 use zctor::System;
 use zctor::extend::guard::lock;
 
+use super::calls::Via;
 use super::pool::ConnectionUse;
-use super::{Postgres, Target, Via, diagnosis, lookup, opening, rights};
+use super::{Postgres, Target, diagnosis, lookup, opening, rights};
 use crate::backend::Answer;
 use crate::backend::diagnosis::{Cause, Diagnosis};
 use crate::backend::lookup::{

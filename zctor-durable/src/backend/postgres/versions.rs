@@ -4,14 +4,13 @@ use tokio_postgres::{Error, Row};
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::schema::{has, identifier};
+use super::opening::has_function;
+use super::schema::identifier;
 use super::statement::{Scope, Statement};
 use crate::backend::roster::{Roster, VersionRecord};
 
-/// The answer can change while a node runs, because an administrator or another node may apply the migration.
 pub(super) async fn are_kept(connection: &Connection, schema: &str) -> Result<bool, Fault> {
-    let select = Statement::new(format!("SELECT {}", has(schema, "zctor_roster_3")));
-    Ok(connection.query_one(&select).await?.try_get(0)?)
+    has_function(connection, schema, "zctor_roster_3").await
 }
 
 pub(super) async fn record(

@@ -10,9 +10,9 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use futures_util::FutureExt;
 
+use super::calls::Via;
 use super::migrations::FOR_QUOTAS;
-use super::statement::Statement;
-use super::{Postgres, Via, opening, schema};
+use super::{Postgres, opening};
 use crate::backend::Answer;
 use crate::backend::jobs::Jobs;
 use crate::backend::jobs::deadline::{DeadlineSearch, Deadlines};
@@ -45,13 +45,11 @@ impl Jobs for Postgres {
         // It may pass over many deleted rows, so it must not delay loads.
         self.query(Via::Urgent, |connection, shared| {
             Box::pin(async {
-                // An administrator may apply the migration at any time, and a restore may undo it.
-                if !shared.has_deadlines.load(Relaxed) {
-                    let exists = schema::has(shared.pool.target.schema(), "zctor_deadlines_1");
-                    let select = Statement::new(format!("SELECT {exists}"));
-                    if !connection.query_one(&select).await?.try_get::<_, bool>(0)? {
-                        return Ok(None);
-                    }
+                let schema = shared.pool.target.schema();
+                if !shared.has_deadlines.load(Relaxed)
+                    && !opening::has_function(connection, schema, "zctor_deadlines_1").await?
+                {
+                    return Ok(None);
                 }
                 let found = search::deadlines(connection, shared.scope(), search).await;
                 shared.has_deadlines.store(found.is_ok(), Relaxed);
