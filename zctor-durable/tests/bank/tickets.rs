@@ -3,6 +3,7 @@
 
 mod inspector_page;
 mod next_release;
+mod outside_jobs;
 mod provider_limits;
 mod releases;
 mod rollout;

@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, LazyLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use zctor_durable::prelude::*;
 use zctor_durable::{Enqueue, ErrorKind};
@@ -347,4 +347,23 @@ fn committed_tell_does_not_outlast_a_purge() {
     }
     wait_until_all_is_handled(&server);
     assert_eq!(server.sql("SELECT count(*) FROM zctor.zctor_states"), "0");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn shutdown_takes_the_last_rows_or_tries_for_a_second() {
+    let server = Server::start();
+    let mut session = Session::open(&server.url());
+    for number in 0..5 {
+        let node = Node::start(server.url());
+        session.add(print(&node, number)).run("commit");
+        let begun = Instant::now();
+        node.stop();
+        let took = begun.elapsed();
+        let left = server.sql("SELECT count(*) FROM zctor.zctor_intake");
+        assert!(
+            left == "0" || took >= Duration::from_secs(1),
+            "{left} rows after {took:?}"
+        );
+    }
 }

@@ -1,0 +1,62 @@
+//! Today's `store.job` feeds the workers of the last release, as in a rollout or a rollback.
+
+use std::time::Duration;
+
+use zctor::prelude::*;
+use zctor_durable::prelude::*;
+use zctor_rig::{Server, patience, wait_until};
+
+use super::{SEATS, Shop, TICKETS};
+use crate::setup::LAST_RELEASE;
+
+#[actor(durable, worker)]
+pub enum Mail {
+    Send { to: String, subject: String },
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn last_release_runs_jobs_from_outside_of_handlers() {
+    let released = TICKETS.released(LAST_RELEASE, &["bank"], "ZCTOR_LAST_TICKETS");
+    let mut shop = Shop::start(&released, SEATS, Server::start(), &[]);
+    let system = System::builder()
+        .shutdown_limit(patience())
+        .build()
+        .unwrap();
+    let store = Store::builder(shop.server.url())
+        .on_private_network()
+        .open(&system)
+        .wait()
+        .unwrap();
+    let mail = |to: &str| {
+        store
+            .job::<Mail>()
+            .send(to.to_owned(), String::new())
+            .timeout(patience())
+    };
+    let has_mail = |shop: &Shop, to: &str| shop.logs().contains(&format!("mail to {to:?}"));
+
+    mail("plain").wait().unwrap();
+    mail("first").id(1).wait().unwrap();
+    mail("repeated").id(1).wait().unwrap();
+    mail("delayed")
+        .after(Duration::from_secs(1))
+        .wait()
+        .unwrap();
+    let (sql, bytes) = mail("inserted").to_sql().unwrap();
+    let hex = String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")));
+    shop.server.sql(&sql.replace("$1", &format!("'\\x{hex}'")));
+    for to in ["plain", "first", "inserted"] {
+        wait_until(&format!("`{to}` has its mail"), || has_mail(&shop, to));
+    }
+    system.shutdown().wait().unwrap();
+
+    // As the upgrade page says, version 0.1.4 looks for delayed jobs only if some wait at its start.
+    for node in &mut shop.nodes {
+        node.terminate();
+        node.start(&released, &shop.server.url());
+    }
+    wait_until("the delayed job runs", || has_mail(&shop, "delayed"));
+    shop.audit();
+    assert!(!has_mail(&shop, "repeated"));
+}
