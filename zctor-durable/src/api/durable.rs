@@ -166,10 +166,10 @@ impl<P: DurableActor> Durable<P> {
     ///
     /// # Errors
     ///
-    /// Fails if the store or the key's node stays unavailable, or if that node runs an earlier release. The purge
-    /// takes several commits, so call it again after an error, or after you have dropped its future. If a handler
-    /// of the same key awaits the purge itself, it fails immediately as invalid input. A handler that awaits another
-    /// task's purge of its key stalls until its timeout.
+    /// Fails if the store or the key's node stays unavailable. The purge takes several commits, so call it again
+    /// after an error, or after you have dropped its future. If a handler of the same key awaits the purge itself,
+    /// it fails immediately as invalid input. A handler that awaits another task's purge of its key stalls until its
+    /// timeout.
     #[doc(alias = "erase", alias = "gdpr", alias = "forget")]
     pub fn purge(&self, key: impl AsKey<P::Key>) -> Pending<Purged> {
         let key = address(&self.0.kind, &key.into_key()).map_err(StoreError::invalid_input);
@@ -195,7 +195,7 @@ impl<P: DurableActor> Durable<P> {
     /// | [kind](StoreError::kind) | cause |
     /// |---|---|
     /// | `Unreadable` | Some states cannot be loaded or stored again. All others are rewritten, and the error has the count and the first keys |
-    /// | `Unavailable` | A node runs the enum with a lower version, or has stored such a state meanwhile. A node whose zctor records no version is considered to have version 1 |
+    /// | `Unavailable` | A node runs the enum with a lower version, or has stored such a state meanwhile. A node that has recorded no version is considered to have version 1 |
     /// | `Unavailable` | The version is above 1, and a node of the enum has vanished without a shutdown in the last 10 minutes |
     /// | `Unavailable` | The database has failed, or has kept a state locked, for 30 s |
     /// | `Configuration` | The version is above 1, and PostgreSQL lacks [the migration `0003_versions`](crate::guide::durable_postgres#upgrading-zctor) |

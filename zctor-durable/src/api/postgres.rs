@@ -22,8 +22,8 @@ use crate::base::error::{Pending, StoreError};
 /// Returns the SQL that creates a store in a schema. The default schema of a store is `zctor`.
 ///
 /// Have an administrator run it if the service's role may not create tables. Its first lines list
-/// the rights to grant to that role. If the schema has a store of an earlier release, the SQL adds what
-/// this release needs, with the rights that the existing tables have.
+/// the rights to grant to that role. If the schema already has a store, the SQL adds what
+/// that store lacks, with the rights that the existing tables have.
 ///
 /// # Errors
 ///
