@@ -18,6 +18,47 @@ use crate::work::intake::rows::TABLE;
 /// A stored tell, timer, outcome or detached job that is not tried any more, because its handler has failed
 /// [`max_attempts`](crate::DurableBuilder::max_attempts) times, or keeps ending the process. See
 /// [`Store::dead_letters`](crate::Store::dead_letters).
+///
+/// # Examples
+///
+/// ```
+/// # use std::time::Duration;
+/// # use zctor::prelude::*;
+/// # use zctor_durable::prelude::*;
+/// #[actor(durable, worker)]
+/// enum Mail { Deliver { to: String } }
+///
+/// struct MailState;
+///
+/// #[handlers]
+/// impl MailActor for MailState {
+///     async fn deliver(&self, to: String) -> zctor::Result<()> {
+///         Err(format!("{to} has no mailbox").into())
+///     }
+/// }
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// Mail::worker_builder().max_attempts(1).build(&store, MailState).await?;
+/// store.job::<Mail>().deliver("ann".to_owned()).await?;
+///
+/// let letter = loop {
+///     match store.dead_letters(None, 1).await?.pop() {
+///         Some(letter) => break letter,
+///         None => system.sleep(Duration::from_millis(10)).await, // the job has not failed yet
+///     }
+/// };
+/// assert_eq!((&*letter.kind, &*letter.message, letter.attempts), ("Mail", "Deliver", 1));
+/// assert!(letter.error.contains("ann has no mailbox"));
+///
+/// // Or fix the cause, and call `retry_dead_letter`.
+/// store.discard_dead_letter(letter.id).await?;
+/// assert!(store.dead_letters(None, 1).await?.is_empty());
+/// # system.shutdown().await
+/// # }
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DeadLetter {

@@ -23,6 +23,38 @@ use crate::store::Store;
 use crate::work::jobs;
 
 /// The functions of an enum with `#[actor(durable, worker)]` that start it.
+///
+/// # Examples
+///
+/// ```
+/// use tokio::sync::mpsc;
+/// use zctor::prelude::*;
+/// use zctor_durable::prelude::*;
+///
+/// #[actor(durable, worker)]
+/// enum Mail { Deliver { to: String } }
+///
+/// struct MailState { provider: mpsc::Sender<String> }
+///
+/// #[handlers]
+/// impl MailActor for MailState {
+///     async fn deliver(&self, to: String) -> zctor::Result<()> {
+///         Ok(self.provider.send(to).await?) // after an error, the job is tried again
+///     }
+/// }
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// let (provider, mut sent) = mpsc::channel(1);
+/// Mail::worker(&store, MailState { provider }).await?;
+///
+/// store.job::<Mail>().deliver("ann@example.org".to_owned()).await?;
+/// assert_eq!(sent.recv().await.as_deref(), Some("ann@example.org"));
+/// # system.shutdown().await
+/// # }
+/// ```
 pub trait SpawnWorker: Protocol {
     /// Runs the jobs of this enum in this process, until the system shuts down. All jobs share `state`,
     /// which is not stored, so it can hold an HTTP client or a pool of connections.
@@ -64,6 +96,43 @@ pub trait SpawnWorker: Protocol {
 impl<W: Protocol> SpawnWorker for W {}
 
 /// The settings of a worker in this process. [`worker_builder`](SpawnWorker::worker_builder) returns it.
+///
+/// # Examples
+///
+/// With the worker `Mail` from the example of [`SpawnWorker`]:
+///
+/// ```
+/// # use std::time::Duration;
+/// # use tokio::sync::mpsc;
+/// # use zctor::prelude::*;
+/// # use zctor_durable::prelude::*;
+/// # #[actor(durable, worker)]
+/// # enum Mail { Deliver { to: String } }
+/// # struct MailState { provider: mpsc::Sender<String> }
+/// # #[handlers]
+/// # impl MailActor for MailState {
+/// #     async fn deliver(&self, to: String) -> zctor::Result<()> {
+/// #         Ok(self.provider.send(to).await?)
+/// #     }
+/// # }
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// let (provider, mut sent) = mpsc::channel(1);
+/// Mail::worker_builder()
+///     .concurrency(4) // in this process
+///     .rate_limit(10, Duration::from_secs(1)) // on all nodes together
+///     .handler_timeout(Duration::from_secs(30))
+///     .retry_for(Duration::from_secs(24 * 60 * 60))
+///     .build(&store, MailState { provider })
+///     .await?;
+///
+/// store.job::<Mail>().deliver("ann@example.org".to_owned()).await?;
+/// assert_eq!(sent.recv().await.as_deref(), Some("ann@example.org"));
+/// # system.shutdown().await
+/// # }
+/// ```
 #[must_use = "it does nothing until it is built"]
 pub struct WorkerBuilder<W> {
     concurrency: usize,

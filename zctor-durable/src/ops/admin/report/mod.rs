@@ -19,6 +19,29 @@ pub(crate) const LISTED: usize = 100;
 ///
 /// The lists are read one after the other, so a message that is handled meanwhile may be missing. Times are
 /// milliseconds since 1970.
+///
+/// # Examples
+///
+/// With the `Wallet` of the [crate's example](crate):
+///
+/// ```
+#[doc = include_str!("../../../hidden_wallet.txt")]
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// let wallets = Wallet::durable(&store, |_| WalletState::default()).await?;
+/// wallets.get("alice").deposit(100).await?;
+///
+/// let report = wallets.inspect("alice").await?;
+/// assert!(report.tells.is_empty() && report.dead_letters.is_empty());
+/// let json = report.state.and_then(|state| state.json).ok_or("no state")?;
+/// assert_eq!(zctor_durable::serde_json::from_str::<WalletState>(&json)?.cents, 100);
+///
+/// assert_eq!(wallets.inspect("bob").await?.state, None); // no command has changed this key
+/// # system.shutdown().await
+/// # }
+/// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeyReport {
