@@ -47,8 +47,8 @@ pub(crate) struct StoredAttempt<'a> {
     has_row: bool,
 }
 
-/// The replacement for a message that has given up. It is never both, or an operator could repeat a step that
-/// its workflow has undone.
+/// The replacement for a message that has given up: an answer to its asker, or a dead letter. With both, an
+/// operator could retry the letter after the asker's workflow has undone that step.
 pub(crate) enum Remains {
     Answer(Arc<[u8]>),
     Letter(Dead),
@@ -57,7 +57,8 @@ pub(crate) enum Remains {
 /// An attempt without a reply. It is displayed as the end of a sentence for the log.
 pub(crate) struct FailedAttempt {
     pub(crate) disposition: Disposition,
-    /// Blames the handler only if it has run.
+    /// The verb for the log, such as "failed in" or "has not begun". It blames the handler only if the handler has
+    /// run.
     pub(crate) verb: &'static str,
     consequence: &'static str,
     pub(super) error: String,
@@ -136,7 +137,8 @@ impl<'a> StoredAttempt<'a> {
         if self.body.header.asker.is_none() {
             return Ok(None);
         }
-        // A variant that has become `#[internal]` since has no port.
+        // If the variant has become `#[internal]` since the request was stored, it has no reply port, so the reply
+        // is `()`.
         let reply = take_reply.map_or_else(|| Ok(UNIT_REPLY.to_vec()), |take| take())?;
         let filled = self
             .body
@@ -175,7 +177,8 @@ impl<'a> StoredAttempt<'a> {
     /// Stores the answer. No `max_backlog` refuses it, because its asker has limited the open asks.
     pub(crate) fn send(&self, staged: &mut Staged, answer: Option<Arc<[u8]>>) {
         if let Some(tell) = answer.and_then(|body| self.to_asker(body)) {
-            // Like a receipt, it passes the limit of the transaction, which nothing checks any more.
+            // The answer bypasses the size limit of `Staged::write`, as a receipt does. The transaction has been
+            // checked already, so a refusal here would lose the answer unnoticed.
             staged
                 .changes
                 .writes
@@ -359,7 +362,8 @@ impl<'a> StoredAttempt<'a> {
             (Remains::Answer(self.wrap(filled)), "gives up")
         } else {
             if self.body.header.deadline.is_some() {
-                // A retry would miss it again.
+                // The dead letter has no deadline, because an operator's retry would otherwise miss the deadline
+                // again.
                 message.body = self.body.without_deadline();
             }
             let (error, at) = (error.clone(), self.engine.now());

@@ -170,7 +170,8 @@ impl Entity {
                 let caller = attempt.caller.as_deref_mut();
                 return repeat(&receipt, &attempt.body, id, caller);
             }
-            // The other half is the margin for delays, and for clocks that differ.
+            // A missing receipt proves that the earlier attempt was not applied only during the first half of
+            // `keep`. The second half is a margin for delays, and for clocks that differ.
             if let Some(doubt) = attempt.doubt
                 && let waited = self.kind.engine.since(doubt.at)
                 && doubt.age.saturating_add(waited) > keep / 2

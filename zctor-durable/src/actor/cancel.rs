@@ -58,7 +58,7 @@ impl Staged {
     pub(super) async fn withdraw_cancelled(&mut self, chain: &Chain) {
         let cancellations = std::mem::take(&mut self.changes.cancellations);
         self.withdraw_staged(&cancellations);
-        // A read would miss a job that is still on its way.
+        // An earlier transaction of this key may have a job that is not committed yet, which the read would miss.
         if chain.has_open() {
             self.kind.engine.barrier().await;
         }

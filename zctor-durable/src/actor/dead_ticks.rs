@@ -24,7 +24,8 @@ const HAS_DEAD_TICKS: &str = "#ask-dead-ticks";
 /// The rows of one read.
 const PAGE: usize = 256;
 
-/// The most revivals of one transaction, because their cost on PostgreSQL is quadratic.
+/// The most dead letters that one transaction removes by `Write::Revive`, whose cost on PostgreSQL is quadratic.
+/// Further letters are deleted directly.
 const MAX_REVIVED: usize = 1_024;
 
 impl Staged {
@@ -57,7 +58,8 @@ impl Staged {
     /// Stages the removal of the dead ticks that the handler has cancelled, or fails its transaction.
     pub(super) async fn remove_dead_ticks(&mut self, chain: &Chain) {
         let (engine, key) = (Arc::clone(&self.kind.engine), self.address.clone());
-        // A read would miss a letter that is still on its way.
+        // An earlier transaction of this key may have a dead letter that is not committed yet, which the read would
+        // miss.
         if chain.has_open() {
             engine.barrier().await;
         }

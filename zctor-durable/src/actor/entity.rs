@@ -41,13 +41,16 @@ pub(super) struct Entity {
     pub(super) chain: Arc<Chain>,
     /// None before the first message, and after a failure that has left the state unknown.
     pub(super) loaded: Option<Loaded>,
-    /// From before the key's rows were read. It is in use from `prepare` until the end of the message.
+    /// The proof that no repair has changed the key's rows since they were read. It also keeps repairs waiting from
+    /// `prepare` until the end of the message, so that the handler does not overwrite their changes.
     clearance: Option<Clearance>,
     /// Closes when the last step has its outcome. No message builds on a step before that: see `step.rs`.
     pub(super) step: Option<oneshot::AsyncReceiver<()>>,
-    /// The queue of transactions was full.
+    /// True if the engine's queue was full at the last transaction. The next message then waits for the queued
+    /// commits, so that the queue does not grow without bound.
     pub(super) must_wait: bool,
-    /// False while it has only run the queries of watches.
+    /// False while this activation has only run the queries of watches. It then stops after the last query, so that
+    /// watched keys do not evict the keys that get messages.
     pub(super) is_in_use: bool,
 }
 
@@ -176,7 +179,8 @@ impl Entity {
             ..
         } = &*self.kind;
         let address = typed.address(name).map_err(Miss::of)?;
-        // A repair may be waiting for the old clearance.
+        // A repair may be waiting for the old clearance, and no new one is given during a repair. So the old
+        // clearance is dropped first, or each would wait for the other.
         self.clearance = None;
         let chain = Chain::of(&tenure.term);
         self.clearance = Some(

@@ -188,7 +188,8 @@ impl KeyedInbox {
                 // If the message is refused, the drop of the run tells its watchers.
                 self.with_capacity(mailbox, |_, mailbox| _ = catch(|| mailbox.deliver(input)));
             }
-            // After an upgrade, the next owner can read it.
+            // `Lost` makes the watcher subscribe again, because after an upgrade the key's next owner can read the
+            // query.
             Err(error) => run.settle(Content::Lost(format!(
                 "the node of its key has a version that cannot read it: {error}"
             ))),
@@ -198,7 +199,7 @@ impl KeyedInbox {
 
 fn unreadable(error: &str, receiver: Option<&str>) -> Miss {
     match receiver {
-        // After an upgrade, the next owner can read it.
+        // A call from another node is repeated, because after an upgrade the key's next owner can read it.
         Some(name) => Miss::Retryable(format!(
             "its key is on the node `{name}`, whose version cannot read it: {error}"
         )),

@@ -48,7 +48,8 @@ async fn give_up(kind: Arc<KindState>, ticket: Ticket, crashes: u32) {
     ticket.end(stage(&kind, &ticket, crashes, &mut staged));
     let writes = std::mem::take(&mut staged.changes.writes);
     let stored = engine.commit(Some(&Chain::of(&tenure.term)), writes).await;
-    // Otherwise the end of the hold would outdate the next turn.
+    // The end of a hold outdates all messages that were read for its key. So the hold ends before `settle` lets the
+    // dispatcher read the next ones.
     drop(hold);
     ticket.settle(stored);
 }

@@ -237,7 +237,8 @@ impl Receipts {
         }
         self.coverage = match page.last() {
             Some(last) if page.len() == limit => KnownIds::Partial {
-                // This character follows the tilde of the automatic IDs.
+                // Automatic IDs begin with `~` and get no hash. The next page skips them by beginning at `\x7f`,
+                // the character after `~`.
                 from: if hash(last).is_some() {
                     Arc::clone(last)
                 } else {

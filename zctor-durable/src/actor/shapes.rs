@@ -19,7 +19,7 @@ pub(crate) fn register(
     kind: &Arc<KindState>,
     program: Box<dyn Fn(System, Arc<KindState>) -> Option<Program> + Send + Sync>,
 ) {
-    // The kind owns this list.
+    // The kind owns the list `programs`, so a strong reference in it would be a cycle.
     let weak = Arc::downgrade(kind);
     let make = move || {
         let kind = weak.upgrade()?;
@@ -71,7 +71,8 @@ where
         repack_state: repack::<S>,
         state_text: |bytes| json::encode_value::<S>(&decode_value(bytes).map_err(text)?),
         state_schema: Schema::of_value::<S>,
-        // A field that the last release has and this one keeps is lost to the program, which needs a verdict.
+        // Decodes without keeping unknown fields. A field that this release has removed would otherwise survive the
+        // reload, and the check would not report that the program has lost it.
         reload: Box::new(move |row| committed(&loader, &loader.decode_with::<S>(row, false)?.0)),
         new_state: Box::new(move |key| {
             committed(&creator, &factory(json::decode_key::<P::Key>(key)?))

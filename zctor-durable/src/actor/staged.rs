@@ -55,7 +55,7 @@ pub(crate) struct Changes {
 #[derive(Clone, Copy)]
 struct SetTimer {
     id: MessageId,
-    /// Its time, if it was set since the key was loaded and has had no attempt.
+    /// The timer's due time, if the timer is *fresh*: it was set since the key was loaded, and has had no attempt.
     fresh: Option<WallTime>,
 }
 
@@ -67,7 +67,8 @@ pub(crate) enum Origin {
         due: Option<WallTime>,
         /// The name of its timer, even if it is a dead tick that was retried.
         timer: Option<Arc<str>>,
-        /// For `Traces::stamp`.
+        /// The length of the chain of stored messages in this trace. The handler's messages carry it on, so that an
+        /// endless chain can be cut into several traces.
         hops: u8,
     },
     Request(Arc<str>),
@@ -373,7 +374,8 @@ impl<P: Stored> Effects<P> for Staged {
         self.add_timer(&timer, messages::encode_stored(message))
     }
 
-    /// A node whose clock is behind the server's would else set a nightly timer to the same night again.
+    /// Returns the time for a handler, which is never before the due time of its timer. Otherwise a node whose
+    /// clock is behind the server's would set a nightly timer to the same night again.
     fn time(&self, now: SystemTime) -> SystemTime {
         let Some(Origin::Stored { due: Some(due), .. }) = self.origin else {
             return now;

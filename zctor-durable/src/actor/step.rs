@@ -65,7 +65,9 @@ impl Entity {
         });
     }
 
-    /// Spares a slow handler a second run. Its transaction deletes the marker, so the stored outcome is dropped.
+    /// Ends a step whose handler was so slow that the job has stopped waiting. If the job has stored the outcome,
+    /// the handler's changes are committed, which saves a second run. They delete the marker of the open request,
+    /// so the stored outcome is then dropped.
     fn end_late_step(&mut self, is_stored: bool, typed: &mut dyn Typed) {
         if is_stored {
             self.submit(typed, drop);

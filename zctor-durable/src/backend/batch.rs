@@ -47,7 +47,8 @@ pub(crate) struct Batch {
     pub(crate) marks: Vec<(Arc<Table>, MarkChange)>,
     /// The present time, by which receipts expire.
     pub(crate) now: WallTime,
-    /// The clock that it gives the fence.
+    /// The clock of this node's IDs. The commit stores it in the node's fence row, so that a later node begins with
+    /// higher IDs.
     pub(crate) clock: IdClock,
 }
 

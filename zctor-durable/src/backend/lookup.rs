@@ -48,7 +48,7 @@ pub(crate) trait Lookup: Send + Sync + 'static {
     /// Returns jobs in the order of their keys, and other tells whose keys have that form. `next` is the `after` of
     /// the next page. A page is read at one moment, and has no attempts, times or errors.
     fn jobs(&self, search: SentJobs) -> Answer<Matches<Listed, Arc<str>>>;
-    /// Searches the records of a kind for those of jobs with an error, in the order of their next attempts.
+    /// Searches a kind's records of attempts for jobs that have an error, in the order of their next attempts.
     fn failing_jobs(
         &self,
         kind: Arc<str>,
@@ -161,7 +161,7 @@ impl SentJobs {
         (Lane::of_tells(to, Arc::clone(&self.sender)), id)
     }
 
-    /// Returns a result. `body` has the first of its `bytes`.
+    /// Returns one job that the search has found. `body` may be cut, and `bytes` is the size of the whole body.
     pub(super) fn row(
         &self,
         key: Arc<str>,
@@ -228,8 +228,8 @@ pub(crate) fn start_of_kind(kind: Arc<str>) -> MessageKey {
 }
 
 impl dyn Lookup {
-    /// Returns the slot at which a search for asks to a kind begins, or None if no tell waits. In a worker it is
-    /// behind the jobs, where there are asks only if the enum once had keys.
+    /// Returns the slot at which a search for asks to a kind begins, or None if no tell waits. For a worker, the
+    /// search skips the jobs. Asks can follow them only if the enum had keys before it became a worker.
     pub(crate) fn start_of_asks(
         &self,
         kind: Arc<str>,

@@ -32,7 +32,7 @@ pub(super) struct Committer<'a> {
     engine: Arc<Engine>,
     hooks: &'a [Arc<dyn CommitHook>],
     fencing: Fencing,
-    /// All without an outcome. The first ones are in the groups, and the others wait.
+    /// All transactions that have no outcome yet. The first ones are in flight in `groups`, and the others wait.
     transactions: VecDeque<Transaction>,
     groups: VecDeque<Group>,
     /// The most transactions of the next batch, during the search for one that is refused.
@@ -164,8 +164,9 @@ impl<'a> Committer<'a> {
         let (batch, needs_fence) = (Arc::clone(&flight.batch), flight.needs_fence);
         let result = self.fencing.land(flight).await;
         if !matches!(result, BatchResult::Stored(_)) {
-            // A follower of an empty batch can land all the same. It checks the fence too, so it decides for both.
-            // Reads alone must not pass their queries on, or in an outage a stream of queries would never fail.
+            // An empty batch only checks the fence for its queries, so the batches behind it can be stored although
+            // it has failed. The next batch checks the fence too, and takes these queries over. That needs a later
+            // batch with writes, or in an outage a stream of queries would be passed on forever, and never fail.
             if batch.is_empty()
                 && self.groups.iter().any(|it| !it.flight.batch.is_empty())
                 && let Some(next) = self.groups.front_mut()
@@ -215,7 +216,8 @@ impl<'a> Committer<'a> {
                 Err(Lost::Aborted(error))
             }
             BatchResult::Refused(error) | BatchResult::Exhausted(error) => {
-                // Such a job then stores its outcome, whose handler meets any lasting cause again.
+                // A *step* handles a job's outcome in the commit that ends the job. Its refusal needs no warning:
+                // the job then stores the outcome as a message, whose handler meets any lasting cause again.
                 let is_step = batch.jobs.iter().any(|change| change.is_required());
                 if !is_step && self.engine.meters.refused(&error, self.engine.uptime()) {
                     self.engine.warn(format_args!("{error}"));

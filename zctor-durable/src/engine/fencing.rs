@@ -41,7 +41,8 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_millis(10), Duration::from_
 pub(super) const LARGE_BATCH: usize = 256 << 10;
 
 const BEAT: Duration = Duration::from_millis(300);
-/// More heartbeats than any attempt has. The bits below it still count the node's commits.
+/// The slack of a large batch, which exceeds the heartbeats of any attempt. It is a power of two, so that the lower
+/// bits of the fence's number still count the node's commits.
 const SLACK: i64 = 1 << 24;
 
 /// A large batch whose attempt got no answer in this time would not get one the next time either.
@@ -68,7 +69,8 @@ pub(super) struct Fencing {
     slack: i64,
     /// The fence's number if all batches in flight land.
     tip: CommitNumber,
-    /// The highest number that a follower has named.
+    /// The highest number that a follower would give the fence. New batches move the fence beyond it, so that the
+    /// followers of a failed batch can never land.
     spent: CommitNumber,
     /// A batch has needed a second attempt, so its followers have probably failed for the same reason.
     is_recovering: bool,
@@ -255,7 +257,8 @@ impl Fencing {
         match &first {
             // It may have arrived before the batch that it follows.
             Some(Ok((Commit::Fenced(_), _))) if planned.follows => first = None,
-            // That failure is reported already, and has ended.
+            // An earlier batch has probably met the same outage, and has reported and outlasted it. So this batch
+            // is sent again.
             Some(Err(Failed::Unavailable(_))) if self.is_recovering => first = None,
             Some(Err(Failed::Unknown(_))) if self.is_recovering => {
                 (first, pause) = (None, Some(BACKOFF.after(None)))
@@ -374,7 +377,8 @@ impl Fencing {
         refusal: Option<BatchResult>,
     ) -> BatchResult {
         self.slack = 0;
-        // The numbers behind its own belong to its followers, which land only on top of it.
+        // The numbers above `step.to` belong to this batch's followers, which land only on top of it. So each of
+        // these numbers proves that the batch is stored.
         let last = step.to.max(self.spent);
         let is_stored = (step.to..=last).contains(&fence.number);
         let is_unmoved = (0..=step.slack).contains(&fence.number.steps_since(step.from));

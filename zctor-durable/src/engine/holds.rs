@@ -23,7 +23,8 @@ const PAUSE: Duration = Duration::from_millis(5);
 
 const IN_USE: u8 = 1;
 const REVOKED: u8 = 2;
-/// The outcome of a job is on its way to the key. The next use of the clearance clears it.
+/// Set by `reserve_idle` while the outcome of a job is on its way to the key. The next use of the clearance clears
+/// the flag.
 const RESERVED: u8 = 4;
 
 struct Usage {
@@ -36,9 +37,11 @@ type Keys = HashMap<Address, Option<Arc<Usage>>>;
 
 pub(crate) struct Holds {
     keys: Mutex<Keys>,
-    /// By the hash of the key. A collision costs only a read.
+    /// The editions, by the hash of the key. If two keys share one, a hold of either only causes a needless read
+    /// for the other.
     editions: [AtomicU32; 1024],
-    /// The highest ID of a tell that a repair has removed. An offer of it may still be on its way.
+    /// The highest ID of a tell that a repair has removed. The announcement of a commit may still bring a copy of
+    /// that tell, so the dispatcher does not rely on copies up to this ID.
     last_removed: AtomicI64,
 }
 

@@ -101,7 +101,8 @@ impl Counts {
     pub(crate) fn is_slow(&self, now: Uptime) -> bool {
         // One slow commit must not weigh more in a new process, whose first commits meet cold caches.
         let seconds = self.recent_seconds * self.commits.min(10) as f64 / 10.0;
-        // The average follows a slow link only after ten commits, by when actors seem stuck.
+        // A diagnosed latency counts too. The average shows a slow link only after ten commits, and until then the
+        // actors would seem stuck.
         (seconds >= SLOW.as_secs_f64() || self.cause == Some(Cause::Latency))
             && now - self.slow_at < MEMORY
     }

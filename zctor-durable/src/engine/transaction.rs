@@ -140,7 +140,8 @@ impl Transaction {
     /// Dooms it, with the rest of its chain, if it changes one of these rows. Returns true if a batch would now
     /// have fewer writes.
     pub(crate) fn block_rows(&mut self, locked: &BTreeMap<RowId, StoreError>) -> bool {
-        // One transaction has the claims of many jobs, so a change that may be skipped leaves alone.
+        // One transaction has the claims of many jobs, which must not all fail for one locked row. So a change that
+        // may be skipped is removed, with the verdict `Locked`.
         let count = self.writes.len();
         self.writes.retain(|write| match write {
             Write::Job(change)
@@ -200,7 +201,7 @@ impl Transaction {
         if let (Some(chain), Err(lost)) = (&self.chain, &outcome) {
             chain.broken_by.get_or_init(|| lost.clone().into());
         }
-        // It drops values of the user's.
+        // `then` drops the user's values, and a panic in their `Drop` must not end the writer's task.
         let _ = catch(|| then(outcome));
         // Last, so that an actor without open transactions has seen all of their consequences.
         if let Some(chain) = &self.chain {

@@ -209,7 +209,8 @@ pub(crate) fn decode_stored<P: Remote>(
 pub(crate) fn take_readable(mut reply: HeldReply) -> TakeReply {
     guard_reply(move || {
         let (bytes, names) = take(&mut reply)?;
-        // One that cannot be decoded would block its lane permanently.
+        // The reply is decoded once as a check. As part of a stored message, an unreadable reply would permanently
+        // block the messages behind it.
         let mut rewritten = Vec::new();
         let decoded = reply.reencode(&bytes, &mut rewritten);
         decoded.map_err(|error| format!("its reply cannot be decoded: {error}"))?;

@@ -97,7 +97,8 @@ impl Absence {
 struct Trouble {
     text: String,
     detail: String,
-    /// Each is timed by itself, because some shard is without an owner throughout a long rebalancing.
+    /// The shards or the node that are missing. Each is timed separately, because during a long rebalancing some
+    /// shard always lacks an owner, which would look like one long outage.
     missing: Vec<Missing>,
     /// The kinds whose calls it delays.
     kinds: Vec<Arc<str>>,
@@ -178,7 +179,7 @@ fn describe_status(node: &Node, report: &mut Report) {
     } else {
         return;
     };
-    // This is the one way to fail the probe.
+    // The node is not starting, but `starting` is the only way for a report to fail `/readyz`.
     report.starting();
     report.problem(
         SHARDS,

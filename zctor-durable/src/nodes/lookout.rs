@@ -236,7 +236,8 @@ impl Lookout {
         let result = match (winner, &status.comparison) {
             (Some((_, report)), _) => Comparison::Failed(plain(&report.name)),
             (None, Comparison::Pending) if !may_hear_more => Comparison::Passed { is_confirmed },
-            // That the other nodes are gone does not give this copy their commits.
+            // A failed comparison passes only once another node confirms this database. If the other nodes are
+            // merely gone, this copy still lacks their commits.
             (None, Comparison::Failed(_)) if is_confirmed => Comparison::Passed { is_confirmed },
             (None, unchanged) => unchanged.clone(),
         };

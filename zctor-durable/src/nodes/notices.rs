@@ -116,7 +116,8 @@ impl Sender {
             has_laggards |= notices.is_empty() && lags;
             let (gateway, count) = (node.gateway(member), notices.len());
             for ((kind, lanes), number) in notices.into_iter().zip(1..) {
-                // Only the last one vouches for all tells up to the clock.
+                // A notice's clock promises that all tells up to it were announced, so only the last notice gets
+                // the new clock.
                 if number == count {
                     sent.clock = self.clock;
                 }

@@ -82,7 +82,8 @@ fn majority_of(directory: &Directory, lists: &Unreached) -> Option<BTreeSet<Proc
     majority::connected(&Vec::from_iter(peers))
 }
 
-/// Steps out in favour of a group of processes, or back in.
+/// Leaves the shards to `group`, the majority from which this node is cut off. With None, the node takes shards
+/// again.
 fn step(node: &Node, group: Option<BTreeSet<ProcessId>>) {
     let is_out = group.is_some();
     let was_out = std::mem::replace(&mut lock(&node.status).excluded_by, group).is_some();

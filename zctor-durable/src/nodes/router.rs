@@ -39,7 +39,7 @@ use crate::engine::tenure::{Tenure, Term};
 
 pub(super) struct Router {
     node: Arc<Node>,
-    /// For the task. A call whose last attempt has failed comes with the cause.
+    /// The calls that the router's task has not begun. A call whose last attempt has failed comes with the cause.
     queue: Queue<(OpenCall, Option<String>)>,
     numbers: AtomicU64,
 }
@@ -159,7 +159,8 @@ impl Router {
             }
             // Before the look at the shards, so that no later change is missed.
             changed.set(node.changed.notified());
-            // One directory for both, or the call could go to the successor of an uncounted owner.
+            // `lost_owners` and `forward` must see the same owners. Otherwise the call could go to a new owner
+            // before the loss of the previous owner is counted.
             let directory = node.directory();
             if let Some(owners) = open.lost_owners(&directory).await {
                 return open.give_up(&owners);

@@ -81,7 +81,8 @@ impl Trust {
         let mut was_useful = true;
         loop {
             let caller = async {
-                // So any number of strangers cost one read in a tick.
+                // After a read without news, unknown callers wait for a tick. Otherwise each of their attempts to
+                // connect would cost a read of the database.
                 if !was_useful {
                     system.sleep(TICK).await;
                 }

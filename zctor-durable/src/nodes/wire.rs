@@ -74,7 +74,7 @@ pub(super) struct Notice {
     pub(super) serial: u64,
     /// All of the sender's tells to the receiver up to this clock have been announced.
     pub(super) clock: IdClock,
-    /// The `claims` of the directory by which they were.
+    /// The `claims` of the directory in which the sender has looked up the receivers of its notices.
     pub(super) claims: i64,
     /// The key, the sender, and the ID of the first new tell.
     pub(super) lanes: Vec<(String, String, MessageId)>,
@@ -168,7 +168,8 @@ impl From<Listing> for Directory {
                 host: member.host,
             },
             kinds: member.kinds.into_iter().map(Arc::from).collect(),
-            // No row has these, so no decision rests on them, and the shard manager reads the shards again.
+            // A listing lacks these three numbers. Their placeholders match no real row, so no decision rests on
+            // them, and the shard manager reads the shards again.
             number: CommitNumber::MISSING,
             moved_at: CommitNumber::MISSING,
             clock: IdClock(-1),

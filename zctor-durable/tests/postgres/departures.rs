@@ -1,4 +1,4 @@
-//! The warnings of a node whose peers leave, over real links. Only `tracing` gets those of the cluster.
+//! The warnings of a node whose peers leave, over real links. The cluster's warnings go only to `tracing`.
 
 use std::thread;
 use std::time::Duration;

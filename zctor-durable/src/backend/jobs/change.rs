@@ -41,7 +41,8 @@ pub(crate) struct Version {
 }
 
 impl Version {
-    /// No job has it. It lets a node delete a record without a message, unless the job was stored again.
+    /// A version that matches no stored job. With it, a node deletes a record of attempts whose job is gone, but
+    /// changes nothing if the job has been stored again.
     pub(crate) const GONE: Version = Version {
         attempts: u32::MAX,
         record: None,
@@ -139,7 +140,8 @@ impl JobChange {
         })
     }
 
-    /// A batch is sorted by this. So it waits for locks before it takes others, and ends jobs before it counts them.
+    /// Returns the key by which a batch sorts its changes. So withdrawals wait for their locks before the batch
+    /// locks further jobs, and jobs finish before a `Begin` counts the running ones.
     pub(crate) fn phase(&self) -> u8 {
         match self.action {
             // These go first, so that no other change of their batch can fail them.

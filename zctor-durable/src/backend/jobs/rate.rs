@@ -9,7 +9,8 @@ use std::time::Duration;
 use crate::backend::records::Receipt;
 use crate::base::time::{Millis, WallTime, millis_up};
 
-/// A state that is further ahead than its limit can explain, by this time, is from another limit or a wrong clock.
+/// The margin by which a stored time may be further ahead than its limit can explain. A time beyond the margin is
+/// from another limit or a wrong clock, and must not stop the worker.
 const FAR: Millis = 60_000;
 
 /// Spreads starts evenly. It is the generic cell rate algorithm, in microseconds.
@@ -30,7 +31,8 @@ pub(crate) struct Rate {
 impl Rate {
     pub(crate) const RECEIPT: &str = "#rate";
 
-    /// Lets a commit make up for the time that the one before has taken. More would only allow bursts.
+    /// The most that `tolerance` can be. It lets a commit start the jobs that became due during the previous
+    /// commit. A larger value would only allow bursts.
     const MAX_TOLERANCE: Millis = 100;
 
     /// Returns a rate that allows at most so many starts in any period that is 2% longer than `per`, or None for
@@ -95,13 +97,15 @@ impl Quota {
 
     /// Returns the time until which a start counts. It is rounded up, so that the state has about 100 pairs at most.
     pub(crate) fn end(self, start: WallTime) -> WallTime {
-        // The way to a provider takes different times.
+        // Requests take varying times to reach the service that has the quota. Without a margin, that service could
+        // count too many in one period.
         let margin = (self.period / 50).min(10_000);
         let step = (self.period + 99) / 100;
         WallTime(((start.0 + self.period + margin) / step + 1) * step)
     }
 
-    /// Returns the latest end that counts, or a clock that was years ahead would stop the worker for years.
+    /// Returns the latest plausible result of `end`. Without this bound, starts that were stored while a clock was
+    /// years ahead would stop the worker for years.
     pub(crate) fn horizon(self, now: WallTime) -> WallTime {
         self.end(now) + self.period + FAR
     }

@@ -74,7 +74,8 @@ impl Records {
     pub(super) fn index_deadline(&mut self, old: Option<&Message>, new: Option<&Message>) {
         let entry = |job: &Message| {
             let deadline = Body::parse(&job.body).header.deadline;
-            // The other databases have no entry for a later one.
+            // SQLite and PostgreSQL index only deadlines that fit into 48 bits, and this database must behave like
+            // them.
             let at = deadline.filter(|at| at.0 < 1 << 48)?;
             Some(((job.lane.to.kind.clone(), at, job.id), job.lane.clone()))
         };

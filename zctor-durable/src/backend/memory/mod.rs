@@ -106,7 +106,7 @@ pub(crate) trait Network: Send + Sync {
     fn window(&self) -> usize;
 }
 
-/// A read that meets one of the last three goes to the standby.
+/// The simulated fault of one call. A read that meets `Refuses`, `Unanswered` or `Strays` goes to the standby.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fault {
     None,
@@ -402,7 +402,7 @@ impl Backend for Memory {
         "in memory".to_owned()
     }
 
-    /// A test that skips a year must not pay for each second of it.
+    /// Sets no limit, because a test that skips a year would otherwise wake up for each second of that year.
     fn longest_sleep(&self) -> Duration {
         Duration::MAX
     }

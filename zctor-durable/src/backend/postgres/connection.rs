@@ -64,7 +64,8 @@ pub(super) struct Connection {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reach {
     Unknown,
-    /// Like `Unknown`, but a process ID that the login has made up is no sign of a pooler.
+    /// Like `Unknown`, but the connection is known to have a dedicated session. So the check for a pooler does not
+    /// compare process IDs, because a proxy may announce a made-up ID at the login.
     OwnSession,
     Direct,
     /// Each statement may go to another session, so none is prepared, and each waits for the one before.
@@ -230,7 +231,8 @@ impl Connection {
                 client.query_typed_raw(&sql, parameters.clone()).boxed(),
             )
             .await?;
-        // Before the statement, this would let later statements overtake it.
+        // The statement is prepared only after it has run. Preparing it first would take a round trip, in which
+        // later statements could overtake it.
         if may_prepare && lock(&self.prepared).count(&sql) {
             let types = Vec::from_iter(types().cloned());
             if self

@@ -13,7 +13,8 @@ use super::roaming;
 use crate::backend::erased::Erased;
 use crate::base::error::StoreError;
 
-/// A timer that another thread sets wakes this one if it is the earliest. A statement's timeout is longer than this.
+/// The period of a timer that the I/O thread always has. A timer that another thread sets wakes the I/O thread if
+/// it is the earliest. The timeouts of statements are longer than this period, so they cause no such wake.
 const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
 /// A tokio runtime on a dedicated thread, which ends when the last clone is dropped.

@@ -22,7 +22,8 @@ pub(super) async fn join(
 ) -> Result<Option<Joined>, Fault> {
     let (schema, key) = (&shared.schema, shared.own_key.get());
     match join_with(connection, schema, applicant, key).await {
-        // The database has gone back to before the migration. The running nodes still know this key.
+        // The database has gone back to before the migration for the keys of nodes. This node joins again without
+        // storing its key, which the running nodes still know.
         Err(fault)
             if key.is_some()
                 && applicant.store_id.is_some()

@@ -58,7 +58,8 @@ pub(super) struct Pool {
     shared: Arc<Shared>,
 }
 
-/// The ends of the rests after a slow turn, for other calls and for scans of timers. So a slow count stops no timer.
+/// The times until which surveys stay off the node's last connection after a slow one: first for ordinary calls,
+/// then for scans of timers. They are separate, so that a slow count does not delay timers.
 type Rests = [Option<Instant>; 2];
 
 /// The part of a pool that its logins and checks use.
@@ -130,7 +131,8 @@ impl Pool {
         }
     }
 
-    /// Returns the first turn that is free while a commit has its own.
+    /// Returns the turn of loads or of surveys, whichever is free first. So the call does not queue behind a
+    /// commit, which has the turn of writes.
     pub(super) async fn spare_turn(&self) -> Lease<'_> {
         let turns = (
             self.turn(ConnectionUse::Load),
@@ -219,7 +221,8 @@ impl Shared {
     }
 
     async fn check(self: Arc<Self>, at: usize, mut open: OpenConnection, generation: u64) {
-        // In a black hole the answer never comes, and the slot is needed for a new connection.
+        // If the network drops all packets, the check gets no answer. So it ends once a new login has succeeded,
+        // which frees the slot for a new connection.
         let replaceable = async {
             sleep(PATIENCE).await;
             while !lock(&self.slots).has_logged_in_since(generation) {

@@ -160,7 +160,7 @@ pub(super) fn identify(schema: &str) -> String {
 
 /// Replaces the placeholders that any file in `sql/` and `migrations/` may have.
 pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
-    // The server reads such a name only with plain quotes.
+    // A cast to `regclass` accepts only plain quotes, and not the escapes that `identifier` writes.
     let quoted = schema.replace('"', "\"\"");
     let name = |table: &str| literal(&format!("\"{quoted}\".zctor_{table}"));
     let tables = TABLES.map(name);

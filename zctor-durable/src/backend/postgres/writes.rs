@@ -27,7 +27,8 @@ use crate::base::ids::{MessageId, NodeId};
 use crate::base::time::WallTime;
 use crate::format::json::shard_of;
 
-/// The answer to a follower that has not found its number. It is sent again, so it needs no true fence.
+/// The answer to a commit that was sent behind another one, and has not found the fence at the expected number. The
+/// engine sends such a commit again without looking at the fence, so a placeholder is enough.
 const TOO_EARLY: (Commit, Heads) = (Commit::Fenced(Fence::MISSING), Heads::new());
 
 pub(super) async fn commit(
@@ -80,7 +81,8 @@ async fn attempt(
         };
         let call = plain_call(scope, step, batch, &jobs, purge, &floors);
         let row = send(connection, schema, step, batch, call).await?;
-        // If the fence has moved, the other function answers with it.
+        // The short function returns null if the fence has another number. The full call below then returns that
+        // fence.
         if let Some([from, found @ ..]) = row.try_get::<_, Option<Vec<i64>>>(0)?.as_deref() {
             jobs.set_verdicts(&row)?;
             let cursors = &mut *lock(cursors);

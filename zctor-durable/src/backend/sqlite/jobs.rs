@@ -145,7 +145,7 @@ impl JobIndexes<rusqlite::Error> for Worker<'_> {
     }
 
     fn sender(&self, below: Option<&str>) -> Result<Option<Arc<str>>> {
-        // A blob sorts behind each text.
+        // SQLite sorts the blob `x''` behind all strings, so without `below` the search has no upper bound.
         let select = self.file.prepare_cached(
             "SELECT lane FROM zctor_messages INDEXED BY zctor_senders
              WHERE timer = 0 AND length(key) = 30 AND substr(key, 14, 1) = '-'

@@ -1,7 +1,9 @@
-//! The task that takes the sample of one enum, and later notices repairs.
+//! The task that checks a sample of one enum's stored states, and later notices when a mismatch is repaired.
 //!
-//! The user's code may end the process for some state, so the first check of each key is an errand: see
-//! `poison/`. Only a key's owner may record an errand, so a node checks only the keys of its own shards.
+//! A check runs the user's code, which may end the process for some state, and would do so again after each start.
+//! So the first check of each key is an *errand*: it is recorded in the store before it runs, which lets a later
+//! process find the cause (see `work/poison/`). Only a key's owner may write that record, so a node checks only the
+//! keys of its own shards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -238,7 +240,8 @@ impl Sampler {
         }
     }
 
-    /// Only reports wake this, so that a simulation can skip years.
+    /// Checks the mismatched and the paused keys again whenever a report has read the findings, until none is left.
+    /// It does not poll, because a simulation that skips years would have to run each tick of the timer.
     async fn follow_repairs(&mut self) {
         let engine = Arc::clone(&self.engine);
         let mut turn = 0;

@@ -17,7 +17,8 @@ use crate::format::repack::Repack;
 use crate::rows::fill::Compute;
 use crate::rows::tables::Tables;
 
-/// Each store of a test build records, so a long test must stop paying for it.
+/// The most values that are recorded. Each store of a test build records its values, so without a limit the memory
+/// of a long test would keep growing.
 const MAX_VALUES: usize = 1_000;
 const MAX_VALUE_BYTES: usize = 16 << 10;
 

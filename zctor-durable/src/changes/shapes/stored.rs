@@ -28,7 +28,7 @@ pub(super) fn choose(
         Role::State => Some(unmarked(str::from_utf8(bytes).ok()?).into_owned()),
         _ => Some(unpack_message(Body::parse(bytes).message).ok()?.to_string()),
     }));
-    // The largest values make most others needless.
+    // The largest values go first. Most smaller ones then show nothing new, which keeps the file short.
     of_test.sort_by_key(|json| usize::MAX - json.len());
     let mut seen = Seen::default();
     for sample in new.samples.iter().flat_map(|sample| Data::parse(sample)) {
@@ -80,7 +80,8 @@ impl Seen {
             Data::Map(entries) => {
                 for (key, value) in entries {
                     is_new |= self.add(&format!("{place}[key]"), key);
-                    // A key that is no name is data, and so is no separate place.
+                    // A key that does not look like a field's name is data, such as an ID. The values under all
+                    // such keys share one place, or each new key would add a value to the file.
                     let name = key
                         .as_text()
                         .filter(|it| it.chars().all(|it| it.is_alphabetic() || it == '_'));
@@ -101,7 +102,8 @@ impl Seen {
 
 fn sort_of(character: char) -> char {
     match character {
-        // Random hexadecimal text may lack either.
+        // Letters and digits are one sort, because a random hexadecimal string may lack either, and would then seem
+        // new.
         'a'..='z' | '0'..='9' => 'a',
         'A'..='Z' => 'A',
         _ if character.is_ascii() => character,

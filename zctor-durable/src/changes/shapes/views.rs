@@ -67,7 +67,8 @@ fn row_of(table: &Table, cells: &[Value]) -> Data {
 
 /// Returns the samples, and copies of them with one field changed.
 fn variations(section: &Section) -> Vec<String> {
-    // A number that does not fit would begin to count when its field is widened.
+    // A field gets only numbers within its range in `section`. A larger number would be refused now and accepted
+    // once the field is widened, which would change the digest of an unchanged view.
     let mut limits = BTreeMap::new();
     for (path, part) in &section.shape {
         if let Some((name, (_, most))) = name_at(path).zip(range(&part.kind)) {

@@ -95,7 +95,7 @@ pub(super) fn describe(parts: &Parts, report: &mut Report) {
         report.sample(LOG, &[], bytes as f64);
     }
     if engine.failure().is_some() {
-        // It will answer no request again, so `/readyz` must fail.
+        // The store has failed permanently, so `/readyz` must fail, as it does during a start.
         report.starting();
     }
     let problem = outage(engine, &counts, now).or_else(|| slowness(&counts, now));
@@ -161,13 +161,14 @@ fn with_cause(cause: Option<&Cause>, symptom: String) -> String {
 }
 
 fn error_with_cause(cause: Option<&Cause>, error: &StoreError) -> String {
-    // The search for the cause has then met the same error.
+    // If the search for the cause has failed too, it has met the same error of the database, which is shown only
+    // once.
     let is_repeated = error.is_from_database() && matches!(cause, Some(Cause::Unknown(_)));
     with_cause(cause.filter(|_| !is_repeated), error.to_string())
 }
 
 fn outage(engine: &Engine, counts: &Counts, now: Uptime) -> Option<Problem> {
-    // A snapshot makes nothing fail or hang.
+    // An old snapshot only keeps vacuum from removing rows, so it is never the cause of an outage.
     let cause = counts
         .cause
         .as_ref()

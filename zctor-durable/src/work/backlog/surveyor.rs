@@ -37,7 +37,8 @@ pub(crate) struct Surveyor {
     requests: Queue<()>,
     refreshed_at: AtomicI64,
     survey: Mutex<Arc<Survey>>,
-    /// Spares each tell the lock.
+    /// True if `survey` lists an actor with many waiting tells. Without this flag, each tell would have to lock
+    /// `survey`.
     has_crowded: AtomicBool,
     ages: Mutex<Ages>,
     lateness: Mutex<Lateness>,

@@ -54,7 +54,8 @@ pub(super) fn announce(
                 let head = heads.next_if(|head| head.id == *id);
                 match owned.tenure(shard_of(&lane.to.key)) {
                     _ if claimed.contains(id) => {}
-                    // A claim is a commit of this node too, so it has preceded this one.
+                    // The dispatcher can rely on this copy of the tell only if the shard was claimed before this
+                    // commit. It was, because the claim is an earlier commit of this node.
                     Some(tenure) => add_tell(&mut stored.tells, message, head, tenure.claim()),
                     None => add_tell(&mut elsewhere, message, head, Claim::default()),
                 }

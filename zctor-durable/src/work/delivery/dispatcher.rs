@@ -142,7 +142,8 @@ impl Dispatcher {
         }
         // Events hold tickets, and tickets refer to the queue.
         drop(self.events.close());
-        // Actors without a handle stop, and these must handle their queued calls in the shutdown.
+        // The task stays, because it keeps the enum's actors alive. They must still handle their queued calls in
+        // the shutdown.
         std::future::pending::<()>().await;
     }
 

@@ -205,7 +205,8 @@ impl Finder {
             ScanIndex::Retries => (self.retries.begin(now), PAGE),
         };
         let shards = self.engine.owned.of(&self.kind).shards();
-        // Only a shared store keeps deleted rows. Without shards, only a gain brings work.
+        // The horizon keeps a scan from passing over many deleted rows, which only a shared store keeps. A node
+        // without shards needs no horizon either, because it has no work until it gains a shard.
         if !self.engine.is_shared() || shards.is_empty() {
             horizon = WallTime::MAX;
         }

@@ -222,7 +222,8 @@ impl Keys {
         };
         (key.is_ready, key.classes) = (false, [false; 3]);
         let window = key.window.min(share).max(1);
-        // Each side gets half, and what the other does not need. They alternate in getting the odd one.
+        // Timers and tells each get half of the window, plus the part that the other half does not use. If the
+        // window is odd, they alternate in getting the extra lane.
         let for_timers = (window + usize::from(key.timers_first)) / 2;
         let for_timers = for_timers.max(window.saturating_sub(key.senders.len()));
         let (mut timers, mut names) = (Vec::new(), HashSet::new());
@@ -287,7 +288,8 @@ impl Keys {
             let first = match lane.first {
                 First::Tell(id) => id,
                 First::Timer(due) => {
-                    // One that was set again may now be behind skipped ones. Their scan finds it.
+                    // A timer that was set again may now be due after timers that were skipped for lack of
+                    // capacity. Listing it would let it overtake them, so it is left to the scan that finds them.
                     if key.skipped_from.is_none_or(|from| due < from) {
                         key.classes[Class::Timer as usize] = true;
                         self.timers += usize::from(key.timers.insert((due, lane.name)));

@@ -29,7 +29,8 @@ impl Part {
             .count();
         let has_more = match dispositions.get(gone) {
             None => self.has_more,
-            // An index by time finds the first, and the second waits for another version.
+            // A scan by time finds a waiting message when it is due, and an unreadable message needs another
+            // version of the program. So neither is read again now.
             Some(Disposition::Waits | Disposition::Unreadable) => false,
             Some(_) => true,
         };

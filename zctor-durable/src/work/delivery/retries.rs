@@ -34,7 +34,8 @@ const MAX_MESSAGES: usize = 1_000;
 #[derive(Default)]
 pub(crate) struct Retries {
     variants: Mutex<BTreeMap<(Arc<str>, &'static str), Failing>>,
-    /// Spares most successes the lock.
+    /// True if the last attempt of some variant has failed. Without this flag, each success would have to lock
+    /// `variants`.
     has_streaks: AtomicBool,
 }
 
@@ -165,7 +166,7 @@ impl Failing {
 
 /// Returns as much of a handler's error as a report shows.
 pub(crate) fn excerpt(error: &str) -> &str {
-    // It holds the remedy for a large key, and leaves space in the inspector's 1,000 bytes.
+    // Enough for the error about a large key with its remedy, and below the 1,000 bytes that the inspector shows.
     const MAX_BYTES: usize = 850;
     prefix(error, MAX_BYTES)
 }

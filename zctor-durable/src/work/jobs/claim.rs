@@ -33,7 +33,8 @@ const PATIENCE: Duration = Duration::from_millis(20);
 /// A larger outcome is always stored, because the dispatcher limits the memory of such messages.
 const MAX_HANDOFF: usize = 16 << 10;
 
-/// One that is dropped before its [`end`](Claim::end) is released by the next review.
+/// This node's claim on one job. If it is dropped before its [`end`](Claim::end), the stored claim stays until the
+/// next *review*, which reads all claims of the worker.
 pub(crate) struct Claim {
     queue: Arc<JobQueue>,
     choice: Choice,
@@ -246,7 +247,7 @@ impl Claim {
         }
         self.has_ended = true;
         if let Action::Postpone { record, .. } | Action::Record(Some(record)) = action {
-            // The drop tells the queue when to look for it.
+            // `Claim::drop` reads the record's `due`, and tells the queue when to look for the job again.
             self.choice.record = record;
         }
         Ok(())

@@ -10,7 +10,8 @@ use crate::base::ids::MessageId;
 use crate::base::time::{Millis, Uptime, WallTime};
 use crate::format::body::job_key;
 
-/// After a rewind, the next one waits so many times as long as the way back has taken, up to `MAX_REST`.
+/// The pause between two rewinds, as a multiple of the time that searches took to return to the key from before the
+/// rewind. The pause is at most `MAX_REST`.
 const REST: Millis = 40;
 const MAX_REST: Millis = 20_000;
 

@@ -29,7 +29,8 @@ use crate::format::json::shard_of;
 /// The time for which jobs wait before the first pass, and the least time between two passes.
 const REST: Millis = 500;
 
-/// A free slot has so long to take an overdue job first. It decodes the job, so its error can say that this fails.
+/// The time after its deadline for which a job is left to the worker's free slots. Unlike a pass, a slot decodes
+/// the job, so its error can say that the job is unreadable.
 const GRACE: Millis = 100;
 
 /// The pauses after passes that have left an overdue job, or could not read the index.
@@ -84,7 +85,7 @@ pub(super) struct Expiry {
 }
 
 impl Expiry {
-    /// Begins a pass if one is due. Otherwise returns its time, unless something happens before.
+    /// Begins a pass if one is due. Otherwise returns the time of the next pass, if one is planned.
     pub(super) fn step(
         &mut self,
         queue: &Arc<JobQueue>,

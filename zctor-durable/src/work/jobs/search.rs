@@ -37,7 +37,7 @@ struct Running {
 
 #[derive(Default)]
 pub(super) struct Searcher {
-    /// For all shards, and for this node's.
+    /// The cursor of searches in all shards, and the cursor of searches in this node's shards.
     pub(super) cursors: [Cursor; 2],
     keeps_to_shards: bool,
     running: Option<Running>,
@@ -161,7 +161,8 @@ impl Searcher {
             list.retain(|job: &Listed| {
                 let id = job.message.id;
                 if state.taken.contains_key(&id) || state.ended.contains(&id) {
-                    // Mostly the read has preceded the claim, but the job may have been stored again.
+                    // This node has taken or ended the job, usually after the search has read it. But the job may
+                    // have been stored again, so another search follows.
                     state.search_from(now + PAUSE);
                 } else if (at.time - id.sent_at()).abs() < OWNER_FIRST && !at.owns(job) {
                     state.search_from(now + OWNER_FIRST);
@@ -185,7 +186,8 @@ impl Searcher {
         }
         state.window.replace(found.retries, found.oldest);
         state.read_at = now;
-        // Below the present size, so that the next search waits for some starts.
+        // The threshold is below the window's present size, or the next search would begin before any job has
+        // started.
         state.refill_at = has_more.then(|| (search.limit / 6).min(state.window.len() / 2));
         state.next_retry = state.next_retry.into_iter().chain(found.next_due).min();
         if has_more && has_found && state.window.is_empty() {

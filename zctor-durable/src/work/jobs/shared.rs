@@ -50,7 +50,8 @@ pub(crate) struct Status {
 impl Queues {
     pub(super) fn add(&self, queue: &Arc<JobQueue>) {
         let mut workers = lock(&self.workers);
-        // After `closed`, nothing would break the cycle.
+        // A queue refers to the store, and only `closed` breaks that cycle. A queue that was added later would
+        // never be freed.
         if !queue.engine.is_closed() {
             workers.insert(Arc::clone(&queue.kind), Arc::clone(queue));
         }
@@ -92,7 +93,8 @@ impl Queues {
 
     /// Returns false if a node of 0.1.3, which records no attempt, has stored this job or has run its worker since.
     pub(crate) fn records_attempts(&self, job: &Message) -> bool {
-        // The roster is read several times in a second.
+        // `outdated_at` is as old as the last read of the list of nodes. That is read several times a second, so a
+        // margin of one second covers it.
         Body::parse(&job.body).header.is_tracked
             && lock(&self.outdated_at)
                 .get(&job.lane.to.kind)

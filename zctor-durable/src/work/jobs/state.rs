@@ -20,7 +20,8 @@ use crate::format::json::shard_of;
 use crate::work::poison::crashes::{MAX_CRASHES, begun, cooldown};
 use crate::work::poison::isolation::Isolation;
 
-/// An older window may lack a retry or a sender that should go first.
+/// The age from which the window of waiting jobs must be read again before a job is taken from it. An older window
+/// may lack a retry or a sender that should go first.
 const FRESH: Millis = 1_000;
 
 /// After so many failures in a row, a node keeps to its shards, until it has not failed for `FAILING`. A broken node
@@ -99,7 +100,8 @@ pub(super) struct State {
     pub(super) ended: HashSet<MessageId>,
     /// Jobs that a shared limit has refused. They keep their turns.
     pub(super) refused: VecDeque<Listed>,
-    /// Each with the time since which it waits here.
+    /// The jobs during which a process has ended, which wait for an isolated attempt: see `suspects.rs`. Each has
+    /// the time at which its wait began.
     pub(super) suspects: Vec<(Choice, Uptime)>,
     pub(super) starts: usize,
     /// Until then the node keeps to its shards, because another one has claimed the same jobs.
@@ -171,7 +173,8 @@ impl State {
         }
     }
 
-    /// Precedes the node's decision on its shards, so that an outdated host gets none with a running job.
+    /// Notes the nodes that run this worker. Call it before this node decides which shards to release. Otherwise a
+    /// node of a release that ignores claims could get the shard of a running job, and run that job too.
     pub(super) fn set_hosts(&mut self, hosts: Hosts, owned: &KindShards) {
         for taken in self.taken.values_mut() {
             taken.pin = hosts.pin(owned, taken.shard);
@@ -223,7 +226,8 @@ impl State {
     }
 
     pub(super) fn let_go(&mut self, id: MessageId) {
-        /// A node whose jobs all come with their commits makes no search. Forgetting costs a claim that fails.
+        /// A search clears `ended`, but a node that learns of all jobs from their commits never searches. So the
+        /// set is also cleared at this size. A forgotten job only costs a claim that fails.
         const MAX_ENDED: usize = 1 << 14;
         self.taken.remove(&id);
         if self.ended.len() >= MAX_ENDED {
@@ -256,7 +260,8 @@ impl State {
             }
             let next = match self.refused.pop_front() {
                 None if !self.is_stale(at.now) => self.window.next(),
-                // It may have given up on another node, and be back from the dead letters without its deadline.
+                // This copy of the job may be out of date, so it is read again. The job may have given up on
+                // another node, and be back from the dead letters without its deadline.
                 Some(job) if at.is_too_late_for(&job) => {
                     self.search_from(Uptime::START);
                     continue;
@@ -377,7 +382,8 @@ impl State {
 
     pub(super) fn meet(&mut self, limit: Limit, until: Uptime, job: Option<Listed>) {
         self.slots.meet(limit, until);
-        // More would delay the jobs that should go first by then.
+        // Refused jobs are taken before all others. Keeping more than two would delay the jobs that should go first
+        // when the limit allows the next start.
         if self.refused.len() < 2 {
             self.refused.extend(job);
         } else {

@@ -49,7 +49,8 @@ pub(super) struct Trial {
 
 impl Trial {
     pub(super) fn new(probe: Arc<Probe>, record: &Failure, now: Uptime) -> Trial {
-        // A record is up to a fifth behind.
+        // The recorded uptime can be a fifth below the real one, because `watch` stores it at growing intervals.
+        // The factor covers that.
         let outlived = record.uptime.clamp(0, 1 << 40) * 3 / 2;
         Trial {
             probe,
@@ -73,7 +74,8 @@ impl Trial {
             let mut row = crashes::refreshed(record, lived + (now - self.begun));
             let has_passed = now >= self.alone_until;
             if has_passed {
-                // A crash beside other suspects must not be its last.
+                // Other suspects may now run beside this job, and cause the next crash. So that crash must not be
+                // the one that makes this job a dead letter.
                 row.crashes = row.crashes.min(MAX_CRASHES - 2);
             }
             // This precedes the claim of the next suspect.

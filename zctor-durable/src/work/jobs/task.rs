@@ -212,7 +212,8 @@ impl Task {
             .min()
     }
 
-    /// After a takeover, another node runs the jobs already. A review releases the suspects that are let go.
+    /// Stops the attempts from before a takeover of this node, because another node runs their jobs already. Also
+    /// forgets the stopped jobs that wait for an isolated attempt, whose claims the next review releases.
     fn drop_lost_jobs(&mut self, state: &mut State) {
         if self.term.take_if(|term| term.has_ended()).is_some() {
             let taken = state.taken.values_mut();

@@ -169,7 +169,8 @@ impl JobQueue {
             Some(Verdict::Full) => state.meet(Limit::Concurrency, now + PAUSE, job),
             Some(Verdict::Early(time)) => {
                 let mut wait = time.saturating_since(self.engine.now()).clamp(1, 60_000);
-                // It comes too late for each start that a healthy node wants.
+                // A node whose jobs keep failing waits longer, so that healthy nodes get the starts that the rate
+                // allows.
                 if state.is_failing(now) && state.hosts.rivals().next().is_some() {
                     wait += wait.clamp(PAUSE, 2_000);
                 }

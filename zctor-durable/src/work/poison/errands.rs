@@ -148,7 +148,8 @@ impl Errands {
                 ));
             }
         }
-        // The pages of other customers must stay open.
+        // Crashes for many keys halt the work for all keys. Watches are exempt, or a few bad keys would end the
+        // watches of all others.
         if !matches!(work, Work::Watch(_)) {
             self.check_halt(work)?;
         }

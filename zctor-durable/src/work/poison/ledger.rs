@@ -71,7 +71,8 @@ impl ErrandId {
 #[derive(Default)]
 pub(super) struct Entries {
     pub(super) records: BTreeMap<ErrandId, ErrandRecord>,
-    /// The blurred errands of the chunks that have not returned.
+    /// The errands that were begun for many keys together, and have not returned. Their IDs have only the upper
+    /// half of the key's hash, so look them up by `ErrandId::blurred`.
     pub(super) in_chunks: BTreeSet<ErrandId>,
 }
 

@@ -29,7 +29,8 @@ pub(super) fn release(versions: &[u32]) -> u64 {
     fnv(parts.flat_map(u64::to_le_bytes))
 }
 
-/// Each also decodes and upgrades the key's state.
+/// The user's code that runs for a key without a caller. Each kind of work also decodes and upgrades the key's
+/// state.
 #[derive(Clone, Copy)]
 pub(crate) enum Work<'a> {
     Fill(&'a Table),

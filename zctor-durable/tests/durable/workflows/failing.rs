@@ -1,4 +1,4 @@
-//! An operator lists the failing jobs by their causes, and retries those of one cause.
+//! An operator lists the failing jobs by their causes, and retries the jobs that have one cause in common.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;

@@ -47,12 +47,14 @@ pub(super) struct Planner {
     ///
     /// The index of a busy queue can need more space than its table. Without this, each check would rebuild it.
     working_sizes: HashMap<String, Option<i64>>,
-    /// The end of the pause of each index, and under `None` of all other warnings.
+    /// The time until which an index, by its name, gets no further warning or rebuild. Without this pause, each
+    /// check would repeat a failed rebuild and its warning. The key `None` is for warnings that concern no index.
     pauses: HashMap<Option<String>, Instant>,
 }
 
 impl Planner {
-    /// Returns the first index that is due. A leftover has no pause, so no rebuild adds another while it stays.
+    /// Returns the first index that needs a remedy and is not paused. The leftover of an interrupted rebuild is
+    /// dropped even during its pause, because further rebuilds could otherwise add more leftovers.
     pub(super) fn choose(&mut self, found: Vec<Index>, now: Instant) -> Option<(Remedy, Index)> {
         self.pauses.retain(|_, end| now < *end);
         // Each index must pass through `remedy`, which notes its working size.
@@ -63,7 +65,7 @@ impl Planner {
         })
     }
 
-    /// Begins a pause, unless one is under way.
+    /// Returns true and begins a pause for this index, unless its last pause is still running.
     pub(super) fn may_warn(&mut self, index: Option<String>, now: Instant) -> bool {
         let end = self.pauses.entry(index).or_insert(now);
         let is_over = *end <= now;

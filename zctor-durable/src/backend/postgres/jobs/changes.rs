@@ -19,7 +19,8 @@ use crate::backend::records::{Dead, Failure, Message, RunningOn};
 use crate::base::time::{Millis, WallTime};
 use crate::format::json::shard_of;
 
-/// The first two lists go to `bulk.sql`. They only have changes that may overtake the others.
+/// A batch's changes of jobs, grouped by call. `finished` and `begun` go to the functions of `bulk.sql`, which run
+/// first. So these two lists have only changes that may overtake `others`.
 pub(in crate::backend::postgres) struct JobCalls<'a> {
     finished: Vec<&'a JobChange>,
     begun: Vec<&'a JobChange>,
@@ -293,8 +294,8 @@ fn lead(job: &JobChange) -> Millis {
     rate(job).map_or(0, |rate| rate.lead)
 }
 
-/// Returns the worker and the limits of a claim that can share a call only with its like, because a call has one
-/// time and one list of quotas.
+/// Returns the worker and the limits of a claim that has quotas, or a rate with a lead. It can share a call only
+/// with claims of the same worker and limits, because a call has one time and one list of quotas.
 fn own_call(job: &JobChange) -> Option<(&str, &SharedLimits)> {
     let limits = limits(job).filter(|it| lead(job) > 0 || !it.quotas.is_empty())?;
     Some((kind(job), limits))

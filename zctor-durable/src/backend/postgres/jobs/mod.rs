@@ -25,7 +25,7 @@ impl Jobs for Postgres {
         }
         self.ask(Via::Urgent, "prepare jobs in", |connection, shared| {
             Box::pin(async {
-                // Another worker may have had its turn meanwhile.
+                // Another worker may have prepared the store while this call waited for the connection.
                 if !shared.has_jobs.load(Relaxed) {
                     opening::prepare_jobs(connection, &shared.pool.target).await?;
                     shared.has_jobs.store(true, Relaxed);
@@ -42,7 +42,7 @@ impl Jobs for Postgres {
     }
 
     fn deadlines(&self, search: DeadlineSearch) -> Answer<Option<Deadlines>> {
-        // It may pass over many deleted rows, so it must not delay loads.
+        // The search may pass over many deleted rows, so it stays off the connection that loads states.
         self.query(Via::Urgent, |connection, shared| {
             Box::pin(async {
                 let schema = shared.pool.target.schema();

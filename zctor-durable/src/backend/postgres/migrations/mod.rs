@@ -20,7 +20,8 @@ pub(super) struct Need {
     /// The feature, in the plural, for the error.
     pub(super) of: &'static str,
     pub(super) migration: &'static str,
-    /// A function that shows the migration, and the start of the name of an object of the store in its body.
+    /// The name of a function, and a prefix. The migration is considered applied if the function exists, and its
+    /// body names an object with that prefix in the store's schema.
     pub(super) sign: (&'static str, &'static str),
 }
 

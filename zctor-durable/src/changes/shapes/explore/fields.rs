@@ -133,7 +133,8 @@ pub(super) fn note_default(
         // A state does not mark a default whose text differs each time.
         let first = default();
         let is_ordered = (1..ROUNDS).all(|_| default() == first);
-        // It may be a constant, whose change the file would not show. A random value fails one of the rounds.
+        // A default that looks like the present time may still be a constant, whose change the file of shapes would
+        // not show. So it is marked as unchecked. A random default is unlikely to look like the time in all rounds.
         part.is_unchecked |= (0..ROUNDS).all(|_| default().is_some_and(|it| may_follow_clock(&it)));
         match value {
             Some(value) if is_ordered => value.to_string(),

@@ -93,7 +93,8 @@ pub(super) fn describe(path: &str, place: Place<'_>, base: &Data) -> Option<(Str
             ("bytes", vec![Data::Bytes(vec![1, 255])])
         }
         Data::Bytes(_) => ("128 bits", vec![wide(number), wide(-1)]),
-        // Their ranges depend on the platform.
+        // `SystemTime` and `Duration` are leaves. Exploring their fields would find ranges that depend on the
+        // platform.
         _ => match base.names()[..] {
             [seconds @ "secs_since_epoch", nanos @ "nanos_since_epoch"] => {
                 ("SystemTime", time(seconds, 1_000_000_000 + number, nanos))
@@ -132,7 +133,8 @@ fn integer(place: Place<'_>, base: i128, number: i128) -> (String, Vec<Data>) {
     };
     for (kind, least, most) in INTEGERS {
         if has(most) && has(least) && !has(most + 1) && !has(least - 1) && has(number) {
-            // The limits would overflow in upgrades and views, and the kind already has them.
+            // `least` and `most` are no samples, because they would overflow in upgrades and views. The kind's
+            // name, such as `u32`, already records the range.
             return (kind.to_owned(), samples(&[number, 0, -number]));
         }
     }

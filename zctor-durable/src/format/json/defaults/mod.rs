@@ -46,7 +46,8 @@ impl Defaults {
             }
             learn::learn(Arc::make_mut(&mut table), &written, decoder);
             *lock(&self.0) = Arc::clone(&table);
-            // The focus may have changed.
+            // Learning may have changed `table.focus`, the settings for digests. Digests are comparable only under
+            // equal settings, so the state is written again.
             written = write(&table)?;
             plan = table.plan(&written);
         }

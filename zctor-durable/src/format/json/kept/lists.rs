@@ -45,7 +45,8 @@ pub(super) fn fates(
         let pairs = if old == new {
             Some(in_order())
         } else if has_lost && has_gained {
-            // After `count += 1` on each element, one has the former value of another.
+            // Elements may have been edited, so an equal value in another position proves nothing. For example,
+            // after `count += 1` on each element, one has the former value of another.
             None
         } else if new.is_empty() || new.len() <= old.len() && are_alike() {
             Some(in_order())

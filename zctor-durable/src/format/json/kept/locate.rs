@@ -90,7 +90,8 @@ impl Locator<'_> {
         }
     }
 
-    /// Returns the node of a known entry, and gives up its defaults if it has no `place`. None if it would lose more.
+    /// Returns the unknown fields inside a known entry. If they have no place in the written text, returns
+    /// `Some(None)` if all have their defaults and may be dropped, and None if a value would be lost.
     fn inner(&self, stored: usize, place: Option<usize>) -> Option<Option<Node>> {
         let node = place.and_then(|place| self.node(Some(stored), Some(place)));
         (node.is_some() || self.contains[stored] < Contains::Values).then_some(node)

@@ -28,7 +28,8 @@ use super::written::Written;
 /// The unknown fields of one stored state.
 pub(crate) struct Kept {
     root: Node,
-    /// The text had the seal, which the kept strings still need.
+    /// True if the stored text had the *seal*, a mark that its writer checks for unknown variants. The next text
+    /// needs the seal too, because a kept string may be the name of a variant.
     pub(super) is_sealed: bool,
 }
 

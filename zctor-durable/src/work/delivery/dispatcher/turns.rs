@@ -33,7 +33,8 @@ const SLOW_HANDLER: Duration = Duration::from_millis(20);
 const SLOW_ACTOR: Millis = 250;
 const REVIEW: Millis = 25;
 
-/// A refusal stays behind if its key moves away. Forgetting one only repeats an attempt.
+/// The most errors of refused commits that are remembered. An entry is never used up if its key moves to another
+/// node, so the map is cleared at this size. Forgetting an error only repeats an attempt.
 const MAX_REFUSALS: usize = 100_000;
 
 /// A turn that is with its actor.
@@ -170,7 +171,8 @@ impl Dispatcher {
         self.load.end(running.weight);
         if let Some((_, id, row)) = running.probe {
             self.parked.wake();
-            // The process has survived. A record that stayed would count its next exit, even weeks later.
+            // The attempt was recorded in advance, in case it ends the process, and the process has survived. If
+            // that record stayed, the next exit would be blamed on this message, even weeks later.
             if !matches!(
                 dispositions.first(),
                 Some(Disposition::Gone | Disposition::Waits)
