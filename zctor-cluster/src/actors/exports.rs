@@ -186,7 +186,8 @@ impl Tables {
             if schema == next {
                 self.outbox.push(&Record::Schema, &export.schema);
             }
-            // The end of a proxy is best known here.
+            // A proxy is passed on with its origin, so that the receiver can reach the actor directly. A proxy that
+            // is exiting gets no origin, because this node knows best why it has exited.
             let remote = RemoteActor::of(&export.actor).filter(|_| !export.actor.is_ending());
             let record = Record::Handle {
                 key: export.key,

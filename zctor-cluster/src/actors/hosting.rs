@@ -39,7 +39,8 @@ impl Peer {
         let (target, actor) = (&child.export.target, child.export.key.actor);
         let news = Arc::new(News(Arc::downgrade(self), actor));
         let is_hosted = self.is_current() && target.host(news.into());
-        // Under one lock, because news before the lease would never be sent.
+        // The first progress is read under the same lock that creates the lease. News is sent only for an actor
+        // with a lease, so news between the two steps would be lost.
         self.with(|tables| {
             let mut body = Vec::new();
             if let Some(progress) = is_hosted.then(|| target.progress()).flatten() {

@@ -58,7 +58,8 @@ impl Peer {
             if address.is_relayed {
                 actor.report_loss(address.message, count, kind, reason);
             } else if reason.contains(UNREADABLE) {
-                // Such a loss says nothing about the next tell, whose sender would get an error and keep its message.
+                // One unreadable tell says nothing about the next tell. So this avoids `record_lost`, which would
+                // return the next tell to its sender with an error.
                 actor.record_unreadable(address.message, count, error);
             } else {
                 actor.record_lost(address.message, count, kind, error);
@@ -103,7 +104,7 @@ impl Peer {
                 let kind = FailureKind::Unreachable;
                 self.report_lost(vec![(address, count)], kind, &plain(reason));
             }
-            // The end of the actor has come first.
+            // The actor's exit has arrived before this report, so there is no proxy to count the loss.
             Some((None, count)) => self.publish_lost(plain(label), count, &plain(reason)),
         }
     }

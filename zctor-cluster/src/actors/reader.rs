@@ -20,10 +20,11 @@ use crate::actors::peer::Backlog;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, Order, Record};
 use crate::actors::tables::{Answer, Arrival, Export, Loan, Offer, Peer, TheirSchema};
 
-/// The time for which a confirmation of tells waits for other records to go with, and between two
-/// looks at relayed asks.
+/// The time for which a confirmation of tells waits to share a payload with other records. It is also the interval
+/// at which relayed asks are checked for callers that have left.
 const TICK: Duration = Duration::from_millis(20);
-/// The most bytes of all schemas of a session, and the bytes that each counts beside its own.
+/// The most bytes of all schemas of a session. Each schema also counts `SCHEMA_OVERHEAD`, which limits their
+/// number.
 const MAX_SCHEMA_BYTES: usize = 8 << 20;
 const SCHEMA_OVERHEAD: usize = 256;
 

@@ -165,8 +165,8 @@ impl<T: Send + 'static, E: Send + 'static> OpenAsk for Replier<T, E> {
 }
 
 impl<T: Send + 'static, E: Send + 'static> Wake for Replier<T, E> {
-    // No wake-up is lost while the reply is out of its place: a poll that stays pending is on the
-    // thread that has the sending end, of the reply or of the reason of a crash.
+    // A concurrent wake would be lost while this call has taken `reply` out of its mutex. But none can come: a poll
+    // that stays pending runs on the thread that is to send the reply, or the reason of a crash.
     fn wake(self: Arc<Self>) {
         let Some(mut reply) = lock(&self.reply).take() else {
             return;

@@ -171,7 +171,8 @@ impl RemoteActor {
         let request = peer.request(record, &encoded.bytes, &encoded.handles, waiting)?;
         self.trace(Serial::Ask(request));
         if let Caller::Relays(_) = caller {
-            // The driver sets the timer by which it looks at these.
+            // The driver checks relayed asks periodically for callers that have left. The first such ask wakes the
+            // driver, so that it sets its timer.
             let driver = peer.with(|tables| {
                 tables.relayed.push(request);
                 tables.driver.take_if(|_| tables.relayed.len() == 1)

@@ -48,7 +48,8 @@ pub(crate) struct Host {
     pub(crate) peers: Mutex<BTreeMap<String, Arc<Peer>>>,
     /// Called with the number of an exported actor that has ended, before other nodes are told.
     pub(super) at_end: Box<dyn Fn(u64) + Send + Sync>,
-    /// The places of starts for other nodes. A start can outlive its session.
+    /// Limits the actors that are starting at the request of other nodes. The limit is not per session, because a
+    /// start can outlive its session.
     pub(crate) starts: Arc<Semaphore>,
     /// A handle has led through a middle node at some time.
     pub(super) has_indirect: AtomicBool,

@@ -41,7 +41,7 @@ where
                 || spawn(&host.system, argument).map_err(|error| plain(&format_args!("{error:?}")));
             let actor = catch(spawn).map_err(|panic| format!("its function {panic}"))?;
             let actor = actor.map_err(|error| match host.system.is_shutting_down() {
-                // A builder refuses to spawn then.
+                // Spawning fails during a shutdown, so the error is not blamed on the kind's function.
                 true => SHUT_DOWN.to_owned(),
                 false => format!(
                     "its function has failed: {}",

@@ -78,8 +78,8 @@ impl Conversation for Session {
 }
 
 impl Drop for Session {
-    /// The node and its names are gone before its handles end, and those before the event: an actor
-    /// that reacts to either can take a name over.
+    /// Removes the node and its names, then ends the handles to its actors, and then publishes the event. In this
+    /// order, an actor that reacts to an exit or to the event finds the names free, and can take one over.
     fn drop(&mut self) {
         let peer = &self.reader.peer;
         self.directory.change(|lists, _| {
