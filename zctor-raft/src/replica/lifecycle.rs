@@ -126,7 +126,7 @@ impl Launch {
         store.set_read_limit(APPEND_BYTES.min(cluster.message_limit() / 4));
         store.set_usual_bytes(config.snapshot_bytes);
         let group = group::stored(&store);
-        // By now the file may be gone, or a later backup.
+        // A backup that was restored is not read again, because its file may have been deleted or replaced since.
         let is_restored =
             matches!(&group, Ok(Some(it)) if it.backup.is_some()) && store.snapshot().is_some();
         let backup = match config.backup.clone().filter(|_| !is_restored) {

@@ -49,7 +49,8 @@ pub(super) struct End {
     pub(super) reason: Result<(), ReplicaError>,
 }
 
-/// A replica on its way to the caller of [`launch`]. It stops if that has dropped the future.
+/// A started replica that the caller of [`launch`] has not received yet. If the caller has dropped its future, the
+/// drop of this value stops the replica, which would otherwise run without a handle.
 struct Unclaimed(Option<Running>);
 
 impl Drop for Unclaimed {
@@ -231,7 +232,8 @@ impl Task {
                     return Some(started);
                 }
                 Err(ReplicaError::AlreadyRunning(_)) => return None,
-                // That may be such a replica too, before it has its name.
+                // The files may be open in a replica that the program has started in place of this one, and that
+                // has not registered its name yet. So this error is not reported.
                 Err(ReplicaError::Storage(StorageError::InUse { .. })) => {}
                 Err(ReplicaError::Stopped) => break,
                 Err(next) if next.to_string() == error.to_string() => {}

@@ -69,7 +69,8 @@ impl State {
             .await
             .map_err(|error| snapshot_error("read", error))?;
         if let Err(error) = restored {
-            // It is unchanged, and a restart needs it.
+            // A failed restore leaves the machine unchanged. It is put back, because a restart of the replica needs
+            // it.
             applied.machine = Some(machine);
             return Err(snapshot_error("read", error));
         }

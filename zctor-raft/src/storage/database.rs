@@ -338,7 +338,8 @@ impl Database {
 
     pub(super) fn close(self) {
         drop(self.redb);
-        // An older mark stays true.
+        // A failed sync is harmless: the mark then names an older commit, and never claims too much (see
+        // `mark.rs`).
         let _ = self.mark.sync();
     }
 }

@@ -74,7 +74,8 @@ fn replace(volume: &dyn Volume, name: &str, file: Box<dyn File>) -> Result<()> {
         for offset in (0..len).step_by(CHUNK as usize) {
             let mut bytes = vec![0; CHUNK.min(len - offset) as usize];
             file.read(offset, &mut bytes)?;
-            // In pages, like a new journal, so that its later syncs have as little to do.
+            // The copy is written page by page, like a new journal. After larger writes Linux may cache the file in
+            // larger units, which makes each later sync slower.
             for (at, page) in (offset..).step_by(PAGE).zip(bytes.chunks(PAGE)) {
                 copy.write(at, page)?;
             }

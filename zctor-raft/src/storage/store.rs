@@ -218,7 +218,8 @@ impl Store {
                 .snapshot
                 .as_ref()
                 .is_some_and(|it| it.damage().is_none());
-            // One at the same entry has the same state, so it replaces only a damaged file.
+            // Two snapshots at the same entry have the same state, so the new one then replaces only a damaged
+            // file.
             if current.as_ref().is_some_and(|(current, _)| {
                 current.last > meta.last || current.last == meta.last && is_intact
             }) {
