@@ -12,7 +12,7 @@ pub struct LinkError {
     message: Arc<str>,
     /// True if the peer has refused the certificate of this node.
     pub(crate) blames_own_certificate: bool,
-    /// True if the link no longer has a key or an address for the dialed node, or never had one.
+    /// True if the link's keyring has no entry for the dialed node.
     pub(crate) is_peer_unknown: bool,
     /// The caller whose handshake has failed, if the error is one of accepting.
     pub(crate) caller: Option<Caller>,

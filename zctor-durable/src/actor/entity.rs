@@ -47,7 +47,8 @@ pub(super) struct Entity {
     /// Closes when the last step has its outcome. No message builds on a step before that: see `step.rs`.
     pub(super) step: Option<oneshot::AsyncReceiver<()>>,
     /// True if the engine's queue was full at the last transaction. The next message then waits for the queued
-    /// commits, so that the queue does not grow without bound.
+    /// commits, so that the queue does not grow without bound. Also set for a retried dead tick, because an open
+    /// transaction may be cancelling its timer.
     pub(super) must_wait: bool,
     /// False while this activation has only run the queries of watches. It then stops after the last query, so that
     /// watched keys do not evict the keys that get messages.

@@ -101,8 +101,8 @@ impl Filler {
             match self.round(&owned).await {
                 Err(error) => self.back_off(&error).await,
                 Ok(true) => engine.system.sleep(TICK).await,
-                // In a store with one process, a filled view stays complete. So the task ends, or a simulation that
-                // skips years would have to run each of its ticks.
+                // In a store with one process, a filled view stays complete, so the task ends. Otherwise a
+                // simulation that skips years would have to run each of the task's ticks.
                 Ok(false) if !engine.is_shared() && self.shards.is_empty() => return,
                 Ok(false) => {
                     let claims = |shards: &TenureByShard| {

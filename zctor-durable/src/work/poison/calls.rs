@@ -34,7 +34,7 @@ struct Failures {
 #[derive(Default)]
 pub(crate) struct Quarantine {
     calls: Mutex<Calls>,
-    /// False while `calls` has no failure. Without this flag, each call would have to lock `calls`.
+    /// If false, `calls` has no failure. Without this flag, each call would have to lock `calls`.
     has_calls: AtomicBool,
 }
 

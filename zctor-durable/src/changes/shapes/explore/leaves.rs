@@ -133,7 +133,7 @@ fn integer(place: Place<'_>, base: i128, number: i128) -> (String, Vec<Data>) {
     };
     for (kind, least, most) in INTEGERS {
         if has(most) && has(least) && !has(most + 1) && !has(least - 1) && has(number) {
-            // `least` and `most` are no samples, because they would overflow in upgrades and views. The kind's
+            // The samples stay small, because extreme values would overflow in upgrades and views. The kind's
             // name, such as `u32`, already records the range.
             return (kind.to_owned(), samples(&[number, 0, -number]));
         }
