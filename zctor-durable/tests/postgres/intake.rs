@@ -327,8 +327,12 @@ fn locked_row_delays_only_its_own_job() {
         "SELECT FROM zctor.zctor_intake WHERE id = (SELECT id FROM zctor.zctor_intake ORDER BY id OFFSET 1 LIMIT 1) \
          FOR UPDATE",
     );
-    let _nodes = [(); 2].map(|()| printing(&server.url(), &printer));
+    let nodes = [(); 2].map(|()| printing(&server.url(), &printer));
     wait_until("the other jobs run", || printer.numbers() == [1, 3]);
+    wait_until("the lock is reported", || {
+        let problems = zctor_health::collect(&nodes[0].system).problems;
+        format!("{problems:?}").contains("has locked a row of `zctor_intake`")
+    });
     session.run("rollback");
     wait_until_all_is_handled(&server);
     assert_eq!(printer.numbers(), [1, 2, 3]);
@@ -366,4 +370,78 @@ fn shutdown_takes_the_last_rows_or_tries_for_a_second() {
             "{left} rows after {took:?}"
         );
     }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn purge_waits_for_a_locked_tell_only_of_its_own_key() {
+    let server = Server::start();
+    let (mut session, caller) = (Session::open(&server.url()), Node::start(server.url()));
+    caller.system.shutdown().wait().unwrap();
+    for key in ["a", "b"] {
+        session
+            .add(caller.store.tell(key, Wallet::Deposit { cents: 1 }))
+            .run("commit");
+    }
+    session.run("SELECT FROM zctor.zctor_intake ORDER BY id LIMIT 1 FOR UPDATE");
+    let node = Node::start(server.url());
+    node.wallets.purge("b").wait().unwrap();
+    let error = node.wallets.purge("a").wait().unwrap_err();
+    has(
+        &error.to_string(),
+        &["incomplete", "zctor_intake", "locked"],
+    );
+    session.run("rollback");
+    node.wallets.purge("a").wait().unwrap();
+    wait_until_all_is_handled(&server);
+    assert_eq!(server.sql("SELECT count(*) FROM zctor.zctor_states"), "0");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn locked_receipt_or_refused_message_delays_only_its_own_key() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let printer = PrinterState::in_folder(&folder);
+    let [mut caller, mut administrator] = [(); 2].map(|()| Session::open(&server.url()));
+    let node = printing(&server.url(), &printer);
+    let builder = Notebook::durable_builder().resource(Arc::new(World::default()));
+    let notebooks = builder
+        .build(&node.store, |_| NotebookState::default())
+        .wait()
+        .unwrap();
+    let append = |key: &str, line| {
+        node.store
+            .tell(key, Notebook::Append { line })
+            .timeout(HANG)
+    };
+    let lines = |key: &str| notebooks.get(key).lines().timeout(HANG).wait().unwrap();
+    append("locked", 0).id(1).wait().unwrap();
+    wait_until_all_is_handled(&server);
+    // This lock allows the update below, and keeps the node from deleting the receipt once it has expired.
+    administrator.run("SELECT FROM zctor.zctor_receipts FOR KEY SHARE");
+    server.sql(
+        "UPDATE zctor.zctor_receipts SET expires = 1;
+        ALTER TABLE zctor.zctor_messages ADD CONSTRAINT refusal CHECK (key <> 'refused')",
+    );
+    administrator.run("SELECT FROM zctor.zctor_receipts FOR UPDATE");
+
+    caller.add(append("locked", 1).id(1));
+    for number in 2..12 {
+        for key in ["locked", "free", "refused"] {
+            caller.add(append(key, number));
+        }
+        caller.add(print(&node, number)).run("commit");
+    }
+    let later = Vec::from_iter(2..12);
+    wait_until("the others are handled", || {
+        printer.numbers() == later && lines("free") == later
+    });
+    assert_eq!(lines("locked"), [0]);
+    node.wallets.purge("other").wait().unwrap();
+
+    administrator.run("rollback");
+    server.sql("ALTER TABLE zctor.zctor_messages DROP CONSTRAINT refusal");
+    wait_until_all_is_handled(&server);
+    assert_eq!(lines("locked"), Vec::from_iter(0..12));
+    assert_eq!(lines("refused"), later);
 }

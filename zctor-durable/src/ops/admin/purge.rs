@@ -43,7 +43,7 @@ impl Admin {
         // error here, the later steps find the same jobs.
         let _ = self.withdraw_jobs_early(key).await;
         // A tell from a caller's transaction would else arrive after the purge, and make the key again.
-        drain::catch_up(&self.parts.intake).await?;
+        drain::catch_up(&self.parts.intake, Some(key)).await?;
         let mut running = Vec::new();
         // The state must go after the requests (see `admin/repair/purge.rs`), but until then it can send more.
         for keeps_state in [true, false] {

@@ -8,18 +8,16 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use zctor::extend::ShutdownPhase;
-use zctor::extend::guard::{lock, plain};
+use zctor::extend::guard::lock;
 
-use super::rows::{TABLE, admitted, letter};
+use super::page;
+use super::rows::TABLE;
 use super::shared::{Intake, STUCK};
-use crate::backend::intake::{Admission, IntakePage};
-use crate::backend::records::Write;
+use crate::backend::records::Address;
 use crate::base::backoff::Backoff;
 use crate::base::error::StoreError;
 use crate::base::time::{Millis, Uptime, to_duration};
 use crate::engine::call::route::CallRouter;
-use crate::engine::shared::Engine;
-use crate::engine::transaction::Chain;
 use crate::format::entry::Entry;
 
 /// The pause after a page grows while no rows come. `NOTIFY` would serialize the callers' commits, and does not
@@ -48,7 +46,7 @@ pub(crate) fn start(intake: &Arc<Intake>, router: Weak<dyn CallRouter>) {
         // In a rollback, this may be the last node that knows the table.
         let system = &intake.engine.system;
         let limit = PAUSE.min(system.shutdown_limit() / 10);
-        drop(system.timeout(limit, catch_up(&intake)).await);
+        drop(system.timeout(limit, catch_up(&intake, None)).await);
     });
 }
 
@@ -63,13 +61,12 @@ async fn run(intake: Arc<Intake>) {
         let (pause, obstacle) = match round {
             // While an old snapshot is open, each read passes over all rows that were deleted since.
             Ok(None) => ((4 * engine.since(begun)).clamp(next, PAUSE), None),
-            Ok(Some(page)) if page.is_repeated => {
-                (next, Some(format!("the rows of `{TABLE}` stay locked")))
-            }
-            Ok(Some(page)) if page.is_full => (Duration::from_millis(1), None),
+            Ok(Some(page)) if page.is_full && !page.is_repeated => (Duration::from_millis(1), None),
             Ok(Some(_)) => (next, None),
             Err(error) => (PAUSE, Some(error.to_string())),
         };
+        let locked = || format!("another session has locked a row of `{TABLE}`");
+        let obstacle = obstacle.or_else(|| drain.is_oldest_stuck.then(locked));
         let now = engine.uptime();
         // An outage of the whole store has its own report.
         if obstacle.is_none() || engine.meters.counts().is_failing(now) {
@@ -84,24 +81,55 @@ async fn run(intake: Arc<Intake>) {
     }
 }
 
-/// Returns when the rows that were committed before this call are stored messages, unless another program has locked
-/// them.
-pub(crate) async fn catch_up(intake: &Intake) -> Result<(), StoreError> {
-    let (system, mut drain, mut last) = (&intake.engine.system, Drain::new(intake), None);
+/// Returns when the rows that were committed before this call are stored messages. With a `key`, it waits only for
+/// the tells to that key.
+pub(crate) async fn catch_up(intake: &Intake, key: Option<&Address>) -> Result<(), StoreError> {
+    let Some((table, _)) = intake.engine.backend.intake().zip(intake.router.get()) else {
+        return Ok(());
+    };
+    let is_awaited = |bytes: &[u8]| {
+        key.is_none_or(|to| {
+            Entry::decode(bytes)
+                .is_ok_and(|it| *it.kind == *to.kind && it.key.as_deref() == Some(&*to.key))
+        })
+    };
+    // `end` is the last row of the first read that reaches the table's end. Later rows must not prolong the wait.
+    let (system, mut drain, mut end) = (&intake.engine.system, Drain::new(intake), None);
     let all = async {
-        while let Some(page) = drain.take_page().await?
-            && last.as_ref().is_none_or(|last| page.first <= *last)
-        {
+        let mut taken = Ok(());
+        loop {
+            let page = table.page(false).await?;
+            let Some((last, _)) = page.rows.last() else {
+                return Ok(());
+            };
             if !page.is_full {
-                last.get_or_insert(page.last);
+                end.get_or_insert_with(|| last.clone());
             }
-            if page.is_repeated {
+            if let Some(end) = end.as_ref().filter(|end| !page.is_full || *end <= last)
+                && !page
+                    .rows
+                    .iter()
+                    .any(|(id, bytes)| id <= end && is_awaited(bytes))
+            {
+                return Ok(());
+            }
+            // The error of the last commit matters only now, because it may be from the row of another key.
+            taken?;
+            let round = drain.take_page().await;
+            if round
+                .as_ref()
+                .is_ok_and(|page| page.as_ref().is_none_or(|it| it.is_repeated))
+            {
                 system.sleep(POLL.after(None)).await;
             }
+            taken = round.map(drop);
         }
-        Ok(())
     };
-    let late = |_| StoreError::unavailable(format_args!("`{TABLE}` still has rows that wait"));
+    let late = |_| {
+        StoreError::unavailable(format_args!(
+            "`{TABLE}` still has rows that wait; another session may have locked them"
+        ))
+    };
     system
         .timeout(to_duration(3 * LONG), all)
         .await
@@ -110,9 +138,6 @@ pub(crate) async fn catch_up(intake: &Intake) -> Result<(), StoreError> {
 
 /// A page whose commit has landed. The database may have skipped it.
 struct Tried {
-    /// The IDs of two rows.
-    first: Vec<u8>,
-    last: Vec<u8>,
     is_full: bool,
     /// True if the page before had the same first row, so that page was skipped.
     is_repeated: bool,
@@ -124,6 +149,10 @@ struct Drain<'a> {
     first: Option<Vec<u8>>,
     /// Until then the reads pass over locked rows, because a page was skipped.
     skips_until: Uptime,
+    /// The first row of the last read that has passed over nothing.
+    oldest: Option<Vec<u8>>,
+    /// True if two such reads in a row have begun with the same row.
+    is_oldest_stuck: bool,
 }
 
 impl Drain<'_> {
@@ -132,6 +161,8 @@ impl Drain<'_> {
             intake,
             first: None,
             skips_until: Uptime::START,
+            oldest: None,
+            is_oldest_stuck: false,
         }
     }
 
@@ -144,42 +175,28 @@ impl Drain<'_> {
         };
         // The term precedes the read, so a page from a former primary is not committed to the new one.
         let term = router.serving_term().map_err(StoreError::unavailable);
-        let page = table.page(engine.uptime() < self.skips_until).await?;
-        let Some(((first, _), (last, _))) = page.rows.first().zip(page.rows.last()) else {
+        let skips_locked = engine.uptime() < self.skips_until;
+        let page = table.page(skips_locked).await?;
+        let first = page.rows.first().map(|(id, _)| id.clone());
+        if !skips_locked {
+            self.is_oldest_stuck = first.is_some() && first == self.oldest;
+            self.oldest.clone_from(&first);
+        }
+        if first.is_none() {
             return Ok(None);
-        };
-        let tried = Tried {
-            first: first.clone(),
-            last: last.clone(),
-            is_full: page.is_full,
-            is_repeated: self.first.as_ref() == Some(first),
-        };
-        let admission = Arc::new(admission(engine, page));
-        let writes = vec![Write::Admit(Arc::clone(&admission))];
-        engine.commit(Some(&Chain::of(&term?)), writes).await?;
-        self.first = Some(tried.first.clone());
-        if tried.is_repeated {
-            self.skips_until = engine.uptime() + LONG;
-        } else if let Some(dead) = admission.dead.first() {
-            engine.warn(format_args!(
-                "{}; the row becomes a dead letter",
-                dead.error
-            ));
         }
-        Ok(Some(tried))
-    }
-}
-
-fn admission(engine: &Engine, page: IntakePage) -> Admission {
-    engine.ids.pass(page.clock);
-    let (mut admission, now) = (Admission::default(), engine.now());
-    for (row, bytes) in page.rows {
-        let id = engine.tell_id();
-        admission.rows.push(row);
-        match Entry::decode(&bytes) {
-            Ok(entry) => admission.messages.push(admitted(&entry, TABLE, id, now)),
-            Err(error) => admission.dead.push(letter(bytes, &plain(&error), id, now)),
+        let (is_full, is_repeated) = (page.is_full, self.first == first);
+        let bad_row = page::commit(engine, &term?, page).await?;
+        self.first = first;
+        if is_repeated {
+            // Less than `LONG`, so that one skipped page is not reported.
+            self.skips_until = engine.uptime() + LONG / 2;
+        } else if let Some(error) = bad_row {
+            engine.warn(format_args!("{error}; the row becomes a dead letter"));
         }
+        Ok(Some(Tried {
+            is_full,
+            is_repeated,
+        }))
     }
-    admission
 }
