@@ -82,7 +82,14 @@ fn list_retry_and_cancel(location: &str) {
     let failing = || store.failing_jobs().wait().unwrap().causes;
     until(|| failing().first().is_some_and(|cause| cause.count == 46));
     let shown = || succeeds(&mut program(&["failing-jobs", location]));
-    has(&shown(), &["46 of Payments::Charge", "[m HTTP 503", key]);
+    has(
+        &shown(),
+        &[
+            "46 of Payments::Charge, the newest was first tried",
+            "[m HTTP 503",
+            key,
+        ],
+    );
     assert!(!shown().contains('\u{1b}'));
 
     assert_eq!(

@@ -138,15 +138,15 @@ fn show_key(store: &OsStr, kind: &str, key: &str, is_json: bool) -> Result<Strin
 
 fn show_causes(store: &OsStr, of_jobs: bool, is_json: bool) -> Result<String, Box<dyn Error>> {
     let system = System::builder().workers(1).build()?;
-    let (report, noun) = match of_jobs {
-        true => (read_failing_jobs(&system, store).wait()?, "failing jobs"),
-        false => (read_causes(&system, store).wait()?, "dead letters"),
+    let report = match of_jobs {
+        true => read_failing_jobs(&system, store).wait()?,
+        false => read_causes(&system, store).wait()?,
     };
     Ok(match is_json {
         true => text::join(vec![serde_json::to_string(&report)?]),
         false => text::of_causes(
             &report,
-            noun,
+            of_jobs,
             system
                 .time()
                 .duration_since(UNIX_EPOCH)?

@@ -35,12 +35,17 @@ pub fn of_key(report: &KeyReport) -> String {
     join(lines)
 }
 
-pub fn of_causes(report: &DeadLetterCauses, noun: &str, now: i64) -> String {
+pub fn of_causes(report: &DeadLetterCauses, of_jobs: bool, now: i64) -> String {
+    // The store has only the time of a job's first attempt.
+    let (noun, latest) = match of_jobs {
+        true => ("failing jobs", "the newest was first tried"),
+        false => ("dead letters", "the last"),
+    };
     let mut lines = Vec::new();
     for cause in &report.causes {
         let last = relative(cause.last_failed_at, now);
         lines.push(format!(
-            "{} of {}::{}, the last {last}: {}",
+            "{} of {}::{}, {latest} {last}: {}",
             cause.count, cause.kind, cause.variant, cause.error
         ));
         lines.extend(cause.examples.iter().map(headline));
