@@ -421,7 +421,7 @@ fn locked_receipt_or_refused_message_delays_only_its_own_key() {
     administrator.run("SELECT FROM zctor.zctor_receipts FOR KEY SHARE");
     server.sql(
         "UPDATE zctor.zctor_receipts SET expires = 1;
-        ALTER TABLE zctor.zctor_messages ADD CONSTRAINT refusal CHECK (key <> 'refused')",
+        ALTER TABLE zctor.zctor_messages ADD CONSTRAINT refusal CHECK (key NOT LIKE 'refused%')",
     );
     administrator.run("SELECT FROM zctor.zctor_receipts FOR UPDATE");
 
@@ -430,12 +430,17 @@ fn locked_receipt_or_refused_message_delays_only_its_own_key() {
         for key in ["locked", "free", "refused"] {
             caller.add(append(key, number));
         }
-        caller.add(print(&node, number)).run("commit");
+        caller.add(print(&node, number));
     }
+    (0..20).for_each(|key| _ = caller.add(append(&format!("refused-{key}"), 0)));
+    // More than two pages.
+    (0..1_100).for_each(|line| _ = caller.add(append("busy", line)));
+    caller.run("commit");
     let later = Vec::from_iter(2..12);
     wait_until("the others are handled", || {
-        printer.numbers() == later && lines("free") == later
+        printer.numbers() == later && lines("free") == later && lines("busy").len() == 1_100
     });
+    assert!(lines("busy").is_sorted());
     assert_eq!(lines("locked"), [0]);
     node.wallets.purge("other").wait().unwrap();
 

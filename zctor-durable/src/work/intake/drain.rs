@@ -10,7 +10,7 @@ use std::time::Duration;
 use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
 
-use super::page;
+use super::page::Pages;
 use super::rows::TABLE;
 use super::shared::{Intake, STUCK};
 use crate::backend::records::Address;
@@ -29,6 +29,9 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// A table that makes no progress for so long is reported.
 const LONG: Millis = 10_000;
+
+/// The time for which reads pass over locked rows after a skipped commit. Such a read locks each of its rows.
+const SKIPPING: Millis = 5_000;
 
 /// Drains the table of a store in PostgreSQL, until the shutdown has taken the last rows.
 pub(crate) fn start(intake: &Arc<Intake>, router: Weak<dyn CallRouter>) {
@@ -56,17 +59,16 @@ async fn run(intake: Arc<Intake>) {
     while !engine.is_stopping() && !engine.is_closed() {
         let begun = engine.system.now();
         let round = drain.take_page().await;
-        poll.take_if(|_| matches!(&round, Ok(Some(page)) if !page.is_repeated));
+        poll.take_if(|_| matches!(round, Ok(Taken::Rows | Taken::FullPage)));
         let next = *poll.insert(POLL.after(poll));
-        let (pause, obstacle) = match round {
+        let pause = match round {
             // While an old snapshot is open, each read passes over all rows that were deleted since.
-            Ok(None) => ((4 * engine.since(begun)).clamp(next, PAUSE), None),
-            Ok(Some(page)) if page.is_full && !page.is_repeated => (Duration::from_millis(1), None),
-            Ok(Some(_)) => (next, None),
-            Err(error) => (PAUSE, Some(error.to_string())),
+            Ok(Taken::Nothing) => (4 * engine.since(begun)).clamp(next, PAUSE),
+            Ok(Taken::Rows) => next,
+            Ok(Taken::FullPage) => Duration::from_millis(1),
+            Err(_) => PAUSE,
         };
-        let locked = || format!("another session has locked a row of `{TABLE}`");
-        let obstacle = obstacle.or_else(|| drain.is_oldest_stuck.then(locked));
+        let obstacle = round.map_or_else(|error| Some(error.to_string()), |_| drain.obstacle());
         let now = engine.uptime();
         // An outage of the whole store has its own report.
         if obstacle.is_none() || engine.meters.counts().is_failing(now) {
@@ -96,7 +98,7 @@ pub(crate) async fn catch_up(intake: &Intake, key: Option<&Address>) -> Result<(
     // `end` is the last row of the first read that reaches the table's end. Later rows must not prolong the wait.
     let (system, mut drain, mut end) = (&intake.engine.system, Drain::new(intake), None);
     let all = async {
-        let mut taken = Ok(());
+        let mut pause = None;
         loop {
             let page = table.page(false).await?;
             let Some((last, _)) = page.rows.last() else {
@@ -113,90 +115,96 @@ pub(crate) async fn catch_up(intake: &Intake, key: Option<&Address>) -> Result<(
             {
                 return Ok(());
             }
-            // The error of the last commit matters only now, because it may be from the row of another key.
-            taken?;
-            let round = drain.take_page().await;
-            if round
-                .as_ref()
-                .is_ok_and(|page| page.as_ref().is_none_or(|it| it.is_repeated))
-            {
-                system.sleep(POLL.after(None)).await;
+            match drain.take_page().await? {
+                Taken::Nothing => system.sleep(*pause.insert(POLL.after(pause))).await,
+                Taken::Rows | Taken::FullPage => pause = None,
             }
-            taken = round.map(drop);
         }
     };
-    let late = |_| {
-        StoreError::unavailable(format_args!(
-            "`{TABLE}` still has rows that wait; another session may have locked them"
-        ))
-    };
-    system
-        .timeout(to_duration(3 * LONG), all)
-        .await
-        .map_err(late)?
+    let result = system.timeout(to_duration(3 * LONG), all).await;
+    result.map_err(|_| {
+        let cause = drain
+            .obstacle()
+            .unwrap_or_else(|| "it has a backlog".to_owned());
+        StoreError::unavailable(format_args!("`{TABLE}` still has rows that wait: {cause}"))
+    })?
 }
 
-/// A page whose commit has landed. The database may have skipped it.
-struct Tried {
-    is_full: bool,
-    /// True if the page before had the same first row, so that page was skipped.
-    is_repeated: bool,
+enum Taken {
+    Nothing,
+    Rows,
+    /// More rows may wait behind the page.
+    FullPage,
 }
 
 struct Drain<'a> {
     intake: &'a Intake,
-    /// The first row of the last page.
-    first: Option<Vec<u8>>,
-    /// Until then the reads pass over locked rows, because a page was skipped.
+    pages: Pages,
+    /// A row of the last page whose commit has landed. If the next page has it too, that commit was skipped.
+    landed: Option<Vec<u8>>,
+    /// A row of a skipped commit, until a read shows that the row is gone.
+    skipped: Option<Vec<u8>>,
+    /// Until then the reads pass over locked rows, because a commit was skipped.
     skips_until: Uptime,
-    /// The first row of the last read that has passed over nothing.
-    oldest: Option<Vec<u8>>,
-    /// True if two such reads in a row have begun with the same row.
-    is_oldest_stuck: bool,
+    /// True if `skipped` has outlasted those reads. Otherwise another node was merely taking the same rows.
+    is_locked: bool,
 }
 
 impl Drain<'_> {
     fn new(intake: &Intake) -> Drain<'_> {
         Drain {
             intake,
-            first: None,
+            pages: Pages::default(),
+            landed: None,
+            skipped: None,
             skips_until: Uptime::START,
-            oldest: None,
-            is_oldest_stuck: false,
+            is_locked: false,
         }
     }
 
-    /// Returns None if there is no row to take.
-    async fn take_page(&mut self) -> Result<Option<Tried>, StoreError> {
+    /// Returns the reason why some rows are left in the table.
+    fn obstacle(&self) -> Option<String> {
+        let locked = || format!("another session has locked a row of `{TABLE}`");
+        let failure = self.pages.error().map(StoreError::to_string);
+        failure.or_else(|| self.is_locked.then(locked))
+    }
+
+    async fn take_page(&mut self) -> Result<Taken, StoreError> {
         let engine = &*self.intake.engine;
         let router = self.intake.router.get().and_then(Weak::upgrade);
         let Some((table, router)) = engine.backend.intake().zip(router) else {
-            return Ok(None);
+            return Ok(Taken::Nothing);
         };
         // The term precedes the read, so a page from a former primary is not committed to the new one.
         let term = router.serving_term().map_err(StoreError::unavailable);
         let skips_locked = engine.uptime() < self.skips_until;
         let page = table.page(skips_locked).await?;
-        let first = page.rows.first().map(|(id, _)| id.clone());
+        let is_left = |row: &Vec<u8>| page.rows.iter().any(|(id, _)| id == row);
         if !skips_locked {
-            self.is_oldest_stuck = first.is_some() && first == self.oldest;
-            self.oldest.clone_from(&first);
+            self.skipped.take_if(|row| !is_left(row));
+            self.is_locked = self.skipped.is_some();
         }
-        if first.is_none() {
-            return Ok(None);
+        let repeated = self.landed.take().filter(is_left);
+        let (is_full, is_repeated) = (page.is_full, repeated.is_some());
+        if is_repeated && !skips_locked {
+            (self.skipped, self.skips_until) = (repeated, engine.uptime() + SKIPPING);
         }
-        let (is_full, is_repeated) = (page.is_full, self.first == first);
-        let bad_row = page::commit(engine, &term?, page).await?;
-        self.first = first;
-        if is_repeated {
-            // Less than `LONG`, so that one skipped page is not reported.
-            self.skips_until = engine.uptime() + LONG / 2;
-        } else if let Some(error) = bad_row {
+        if page.rows.is_empty() {
+            self.pages = Pages::default();
+            return Ok(Taken::Nothing);
+        }
+        let landed = self.pages.commit(engine, &term?, page).await;
+        self.landed = landed.first().map(|it| it.first_row.clone());
+        if is_repeated || landed.is_empty() {
+            return Ok(Taken::Nothing);
+        }
+        if let Some(error) = landed.into_iter().find_map(|it| it.bad_row) {
             engine.warn(format_args!("{error}; the row becomes a dead letter"));
         }
-        Ok(Some(Tried {
-            is_full,
-            is_repeated,
-        }))
+        Ok(if is_full {
+            Taken::FullPage
+        } else {
+            Taken::Rows
+        })
     }
 }

@@ -1,6 +1,9 @@
-//! Commits a page of `zctor_intake`. If the database refuses the page, it commits the parts that are not the cause.
+//! [`Pages`]: commits the pages of `zctor_intake`, and sets aside the rows whose commits fail.
+//!
+//! One row can fail a commit, for example if another session has locked its receipt. The rows of a failed commit are
+//! tried again in halves, until that row is alone. Later pages are committed without it.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
 use zctor::extend::guard::plain;
@@ -9,80 +12,123 @@ use super::rows::{TABLE, admitted, letter};
 use crate::backend::intake::{Admission, IntakePage};
 use crate::backend::records::Write;
 use crate::base::error::StoreError;
+use crate::base::time::{Millis, Uptime};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Term;
-use crate::engine::transaction::{Chain, Lost};
+use crate::engine::transaction::Chain;
 use crate::format::entry::Entry;
 
-/// The most commits that may fail for one page. It takes ten to single out one row of a full page.
-const MAX_FAILURES: usize = 16;
+/// The pause after a group has failed alone. Each failure delays the commits of other keys.
+const PAUSE: Millis = 1_000;
+
+/// The ID of the first row of a *group*: the rows of a page that must share a commit.
+type Group = Vec<u8>;
 
 struct Row {
     id: Vec<u8>,
     /// The error has the row's bytes, and the reason why they are no entry.
     entry: Result<Entry, (Vec<u8>, String)>,
-    /// The index of the first row that must share a commit with this one.
-    group: usize,
+    group: Group,
 }
 
-/// Returns the error of a row that has become a dead letter, if there is one.
-///
-/// # Errors
-/// Some rows are left, for example because one needs a receipt that another session has locked.
-pub(super) async fn commit(
-    engine: &Engine,
-    term: &Arc<Term>,
-    page: IntakePage,
-) -> Result<Option<String>, StoreError> {
-    engine.ids.pass(page.clock);
-    let rows = decode(page);
-    let groups = Vec::from_iter((0..rows.len()).filter(|index| rows[*index].group == *index));
-    let (mut parts, mut errors, mut bad_row) = (vec![&groups[..]], Vec::new(), None);
-    // The later half goes first, because the rows that keep failing gather at the start of the table.
-    while let Some(part) = parts.pop().filter(|_| errors.len() < MAX_FAILURES) {
+/// Groups from a failed commit, which are tried again together.
+struct Retry {
+    groups: Vec<Group>,
+    due: Uptime,
+    error: StoreError,
+}
+
+/// A commit that has landed. The database has skipped its rows if one was gone or locked.
+pub(super) struct Landed {
+    pub(super) first_row: Vec<u8>,
+    /// The error of a row that becomes a dead letter.
+    pub(super) bad_row: Option<String>,
+}
+
+#[derive(Default)]
+pub(super) struct Pages {
+    retries: VecDeque<Retry>,
+}
+
+impl Pages {
+    /// Returns the reason why rows are set aside, if any are.
+    pub(super) fn error(&self) -> Option<&StoreError> {
+        self.retries.back().map(|retry| &retry.error)
+    }
+
+    /// Commits the new rows, and then the due retries until one fails. So at most two commits of a call fail.
+    pub(super) async fn commit(
+        &mut self,
+        engine: &Engine,
+        term: &Arc<Term>,
+        page: IntakePage,
+    ) -> Vec<Landed> {
+        engine.ids.pass(page.clock);
+        let rows = decode(page);
+        let mut new: HashSet<_> = rows.iter().map(|row| &row.group).collect();
+        self.retries.retain_mut(|retry| {
+            retry.groups.retain(|group| new.remove(group));
+            !retry.groups.is_empty()
+        });
+        let new = rows.iter().map(|row| &row.id).filter(|id| new.contains(id));
+        let new = Vec::from_iter(new.cloned());
+        let mut all = Vec::from_iter(self.attempt(engine, term, &rows, new).await);
+        while let Some(groups) = self.take_due(engine.uptime())
+            && let Some(landed) = self.attempt(engine, term, &rows, groups).await
+        {
+            all.push(landed);
+        }
+        all
+    }
+
+    fn take_due(&mut self, now: Uptime) -> Option<Vec<Group>> {
+        let index = self.retries.iter().position(|retry| retry.due <= now)?;
+        Some(self.retries.remove(index)?.groups)
+    }
+
+    /// The `groups` are sorted, as the rows of a page are.
+    async fn attempt(
+        &mut self,
+        engine: &Engine,
+        term: &Arc<Term>,
+        rows: &[Row],
+        groups: Vec<Group>,
+    ) -> Option<Landed> {
+        let first_row = groups.first()?.clone();
         let chosen = rows
             .iter()
-            .filter(|row| part.binary_search(&row.group).is_ok());
+            .filter(|row| groups.binary_search(&row.group).is_ok());
         let admission = admission(engine, chosen);
-        bad_row = bad_row.or_else(|| Some(admission.dead.first()?.error.clone()));
+        let bad_row = admission.dead.first().map(|dead| dead.error.clone());
         let writes = vec![Write::Admit(Arc::new(admission))];
-        match engine.commit(Some(&Chain::of(term)), writes).await {
-            Ok(()) => {}
-            Err(Lost::Unknown(error)) => return Err(error),
-            Err(Lost::Aborted(error) | Lost::Refused(error)) => {
-                errors.push(error);
-                if part.len() > 1 {
-                    parts.extend(part.chunks(part.len().div_ceil(2)));
-                }
-            }
-        }
+        let Err(lost) = engine.commit(Some(&Chain::of(term)), writes).await else {
+            return Some(Landed { first_row, bad_row });
+        };
+        let error = StoreError::from(lost);
+        let due = engine.uptime() + if groups.len() == 1 { PAUSE } else { 0 };
+        let halves = groups.chunks(groups.len().div_ceil(2));
+        self.retries.extend(halves.map(|half| Retry {
+            groups: half.to_vec(),
+            due,
+            error: error.clone(),
+        }));
+        None
     }
-    errors.pop().map_or(Ok(bad_row), Err)
 }
 
 /// The tells to one key form a group, so that they keep their order. So do the jobs with one ID, of which the first
 /// must win.
 fn decode(page: IntakePage) -> Vec<Row> {
     let mut groups = HashMap::new();
-    let rows = page
-        .rows
-        .into_iter()
-        .enumerate()
-        .map(|(index, (id, bytes))| {
-            let entry = Entry::decode(&bytes).map_err(|error| plain(&error));
-            let name = entry.as_ref().ok().and_then(|it| {
-                Some((
-                    it.kind.clone(),
-                    it.key.as_deref().or(it.id.as_deref())?.to_owned(),
-                ))
-            });
-            let group = name.map_or(index, |name| *groups.entry(name).or_insert(index));
-            Row {
-                id,
-                entry: entry.map_err(|error| (bytes, error)),
-                group,
-            }
-        });
+    let rows = page.rows.into_iter().map(|(id, bytes)| {
+        let entry = Entry::decode(&bytes).map_err(|error| (bytes, plain(&error)));
+        let name = |it: &Entry| Some((it.kind.clone(), it.key.clone().or_else(|| it.id.clone())?));
+        let group = match entry.as_ref().ok().and_then(name) {
+            Some(name) => groups.entry(name).or_insert_with(|| id.clone()).clone(),
+            None => id.clone(),
+        };
+        Row { id, entry, group }
+    });
     rows.collect()
 }
 
