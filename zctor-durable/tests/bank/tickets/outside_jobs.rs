@@ -18,16 +18,18 @@ pub enum Mail {
 #[ignore = "needs PostgreSQL and the Git history"]
 fn last_release_runs_jobs_from_outside_of_handlers() {
     let released = TICKETS.released(LAST_RELEASE, &["bank"], "ZCTOR_LAST_TICKETS");
-    let mut shop = Shop::start(&released, SEATS, Server::start(), &[]);
+    let server = Server::start();
     let system = System::builder()
         .shutdown_limit(patience())
         .build()
         .unwrap();
-    let store = Store::builder(shop.server.url())
+    // This node comes first, because a later one has only 5 s to reach the running nodes.
+    let store = Store::builder(server.url())
         .on_private_network()
         .open(&system)
         .wait()
         .unwrap();
+    let mut shop = Shop::start(&released, SEATS, server, &[]);
     let mail = |to: &str| {
         store
             .job::<Mail>()
