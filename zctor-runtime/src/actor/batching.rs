@@ -351,7 +351,8 @@ impl<P: Protocol> Collecting<P> {
             self.items.shrink_to(capacity);
         }
         if shrink::is_large::<P::Envelope>(self.items.capacity()) {
-            // `large` has room for one kind.
+            // `large` remembers only one kind. The memory of the kind that it forgets is freed now, because `trim`
+            // would miss it.
             if let Some(kind) = self.large.replace(open.kind.index())
                 && kind != open.kind.index()
             {

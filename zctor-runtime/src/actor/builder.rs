@@ -114,7 +114,8 @@ where
             task::start(actor, (self.begin)(&cell, self.state));
             return Ok(P::Handle::from(Handle::first(cell)));
         };
-        // It ends, since another actor may have found it by its name meanwhile.
+        // The refused actor is ended and not only dropped, because another actor may have found it by its name, and
+        // would wait for it forever.
         actor.end_unstarted(ExitReason::Shutdown);
         Err(SpawnError::new::<P>(self.name, refusal, self.state))
     }

@@ -57,8 +57,9 @@ pub(crate) struct LocalEvents<P: Protocol> {
     tags: u64,
     /// Signals that are not handled yet, except for `notices`.
     signals: VecDeque<Signal>,
-    /// The ends of other actors. Each is handled after the number of mails beside it: those that
-    /// were queued when the signal was taken, and with them all that the ended actor had sent.
+    /// The exits of monitored and linked actors, each with the value of `mails` at which it is due. So an exit is
+    /// handled after the messages that were queued when it was noticed, including all that the exited actor has
+    /// sent.
     notices: VecDeque<(u64, Signal)>,
     /// The number of mails that were handled.
     mails: u64,

@@ -89,8 +89,8 @@ where
             note_waiting::<P, S>(&cell, false);
             'messages: loop {
                 'idle: {
-                    // In a scope of its own, and the wait is behind it: a message that is in scope
-                    // at an `await` takes room in every actor.
+                    // The handler is awaited after this block. If `message` were still in scope at the `await`, it
+                    // would enlarge the future of every actor.
                     let handled = {
                         let mut message = None;
                         let batch = match turn.next(&mut *state, &mut ctx, &mut message) {

@@ -59,7 +59,8 @@ impl<P: Protocol> Pipes<P> {
     {
         let results = Arc::new(Results::new());
         let (out, actor) = (Arc::clone(&results), Arc::clone(cell));
-        // Contained one by one, since the drops of both may panic.
+        // Each value gets a separate `Contained`, which catches a panic in its drop. Two panics in one drop would
+        // abort the process.
         let (future, make) = (Contained::new(future), Contained::new(make));
         let work = async move {
             let message = async move {
@@ -197,7 +198,7 @@ impl<P: Protocol> Pipes<P> {
         let Some(aborted) = self.remove(tag) else {
             return false;
         };
-        // Messages that do not come any more are dropped here.
+        // Drops the results that are waiting, because the actor will not handle them.
         aborted.results.close();
         catch_panic::dispose(aborted);
         true

@@ -204,7 +204,8 @@ impl ActorTask {
     #[cold]
     fn pause(&mut self, reason: ExitReason) {
         if self.actor.pause(&reason) {
-            // When an on-demand actor is released at last, its crash is long over.
+            // The reason in `Paused` becomes the exit reason if no incarnation follows. An on-demand actor may be
+            // released long after a crash, and must not report that crash again.
             let is_over = self.actor.is_on_demand();
             self.state = State::Paused(if is_over { ExitReason::Normal } else { reason });
         } else {
@@ -247,8 +248,8 @@ fn poll_signalled(
     } else if !core.is_suspended() {
         tracker::set_plain_poll(core.system_address());
     }
-    // A group that restarts never waits for itself: in this poll a wait of the handler for an actor
-    // of the group that is down already is over.
+    // While this actor is being stopped for a restart, its waits for paused actors fail immediately. Otherwise the
+    // handler could wait for a sibling that restarts only after this actor has stopped.
     tracker::set_leaving(core.is_suspended());
     let polled = poll_message_loop(actor, core, incarnation, cx);
     tracker::set_leaving(false);

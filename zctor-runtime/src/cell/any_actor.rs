@@ -137,7 +137,8 @@ impl Deref for dyn AnyActor + '_ {
 
 impl dyn AnyActor + '_ {
     pub(crate) fn stats(&self) -> Stats {
-        // In the order in which messages move on: see `Core::stats`.
+        // The messages outside the mailbox are counted first, so that one which enters it meanwhile is not missed:
+        // see `Core::stats`.
         let outside = self.waiting_outside();
         self.core().stats(outside + self.queued())
     }
@@ -149,7 +150,8 @@ impl dyn AnyActor + '_ {
 
     /// Like [`queued`](Self::queued), with up to `current` messages that have left an unbounded mailbox.
     pub(crate) fn queued_with(&self, current: u16) -> usize {
-        // In the order in which messages move on: see `Core::stats`.
+        // The mailbox is counted before the batch, so that a message which moves there meanwhile is counted twice
+        // rather than missed: see `Core::stats`.
         let counted = self.mail();
         // The actor clears `taken` before it counts those messages out, so they are never subtracted twice.
         fence(Acquire);
@@ -231,7 +233,8 @@ impl dyn AnyActor + '_ {
         let first = core.signals.fetch_or(GIVEN_UP | ENDING, AcqRel) & GIVEN_UP == 0;
         self.close();
         self.drop_mail();
-        // Its task cannot wait for them.
+        // The actor's task is blocked, and cannot stop its children or wait for them. So they are told to stop
+        // here.
         let children = core.links_if_any().map(|links| lock(&links.children).all());
         for child in &children.unwrap_or_default() {
             child.stop_as_child(false);

@@ -94,7 +94,8 @@ impl dyn AnyActor {
         {
             self.register()?;
         }
-        // Its supervisor may have been restarted before it came to this child.
+        // If the supervisor was restarted before it had started this child, the child is still marked as stopping
+        // for that restart, which would end its first incarnation.
         self.signals.fetch_and(!SUSPENDED, AcqRel);
         Ok(())
     }
@@ -152,7 +153,7 @@ impl dyn AnyActor {
             return self.kill_all();
         }
         if self.is_reserved() {
-            // It has not begun, and is kept for that.
+            // The child has never started, so there is no state to kill. It stays reserved for its first start.
             return;
         }
         self.signal(KILLED | KILLED_BELOW);

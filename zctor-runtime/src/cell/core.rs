@@ -296,7 +296,8 @@ impl Core {
     #[inline]
     pub(crate) fn wake(&self) {
         if let Some(waker) = self.waker.get() {
-            // The task begins with this cache line. Its miss now overlaps with that of the waker.
+            // Prefetches the cache line of `signals`, which the task reads first. So this cache miss overlaps with
+            // the cache miss in the waker.
             std::hint::black_box(self.signals.load(Relaxed));
             waker.wake_by_ref();
         }

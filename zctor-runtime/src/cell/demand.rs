@@ -17,7 +17,20 @@
 //!
 //! Any thread may close the mailbox, but it is opened only under the lock. An active actor is in
 //! the registry and counts as a holder. The task lives from the first activation until `Ended`, and
-//! is paused in between, like that of a supervised child.
+//! is paused in between, like the task of a supervised child.
+//!
+//! Seven flags of `State` refine the diagram. They change only under the lock, and each field says
+//! when its flag is set and cleared.
+//!
+//! | flag | where in the diagram | meaning |
+//! |---|---|---|
+//! | `has_task` | from the first `Active` on | the task needs a wake, and no spawn |
+//! | `is_due` | entering `Active` | the paused task has an activation to run |
+//! | `must_yield` | from `closed` back to `open` | other tasks run first |
+//! | `is_awaited` | `Active, open` | this activation starts even without a message |
+//! | `is_wanted` | `Active, closed` | another activation follows even without a message |
+//! | `is_draining` | `Active, closed` | the task waits for senders that are about to park |
+//! | `is_released` | `Ended` | the last holder is gone |
 
 use std::any::Any;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
@@ -81,15 +94,21 @@ pub(crate) const ASKED: u8 = 2;
 #[derive(Default)]
 pub(crate) struct State {
     phase: Phase,
+    /// Set by the first activation, which spawns the task. Never cleared: later activations only wake that task.
     has_task: bool,
-    /// The task has not taken the current activation yet.
+    /// Set when an activation begins that the paused task has to run, and cleared when `take_next` takes it.
+    /// Without this flag, any wake of the task would run an activation.
     is_due: bool,
-    /// The current activation follows another one at once, so other tasks get a turn first.
+    /// Set when an activation directly follows another one. `take_next` clears it and yields once, so that an actor
+    /// that keeps stopping cannot starve other tasks.
     must_yield: bool,
-    /// `Handle::started` waits for the activation after the one that is ending.
+    /// Set when `Handle::started` is called while an activation is ending. The next activation then begins even
+    /// without a message, and `begin` moves this flag to `is_awaited`.
     is_wanted: bool,
-    /// `Handle::started` has waited for the current activation, which so needs no message.
+    /// Set when `Handle::started` waits for the current activation, and reset when the next one begins. Without
+    /// this flag, `close_if_unneeded` would give up the start because no message is queued.
     is_awaited: bool,
+    /// Set when `end_unused` ends an actor that has no holder. Never cleared, so the actor is released only once.
     is_released: bool,
     /// The number of the last activation whose `on_start` has returned.
     started: u64,
@@ -100,7 +119,8 @@ pub(crate) struct State {
     last_reason: Option<ExitReason>,
     /// The number of senders that are making a message which they will park.
     pub(super) makers: u32,
-    /// The task waits for those senders, so no further one should join them.
+    /// Set while the task waits for `makers` to reach zero. Further senders then retry for a while before they
+    /// become makers, because a steady stream of makers would keep the task waiting.
     pub(super) is_draining: bool,
     pub(super) parked: Option<Parked>,
 }
@@ -119,7 +139,7 @@ enum Phase {
     Ended,
 }
 
-/// The way on for a sender that has found the mailbox closed.
+/// The next step for a sender that has found the mailbox closed.
 pub(crate) enum Entry<'a> {
     /// The mailbox is open now. If the sender has opened it, the drop of the value runs the task.
     Open(Option<Begun<'a>>),
@@ -214,7 +234,7 @@ impl Demand {
     }
 
     fn begin(&self, state: &mut State, actor: &dyn AnyActor) {
-        // These were meant for an earlier activation, or for none.
+        // A kill or a failure from before this activation must not end it, so their flags are cleared.
         let over = KILLED | KILLED_BELOW | FAILED;
         if actor.has_signal(over) && !actor.is_final() {
             actor.signals.fetch_and(!over, AcqRel);

@@ -97,7 +97,8 @@ impl Core {
                 meter.dropped(message);
                 outcomes().overflowed.fetch_add(1, Relaxed);
             }
-            // The relay counts them on its node.
+            // A hosted actor gets its messages from a relay, usually on another node, which counts this loss in its
+            // metrics.
             End::Outlived if self.has_signal(HOSTED) => {}
             End::Outlived | End::Abandoned | End::Lost => meter.dropped(message),
             End::Replaced => variant().into_iter().for_each(|it| meter.replaced(it)),

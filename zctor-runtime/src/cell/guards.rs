@@ -127,7 +127,8 @@ impl Core {
                 .of(id, rate, variant.shares_limit, executor);
             Box::new(group.join(executor))
         });
-        // `end_limits` may have run before it was made.
+        // If the actor has exited, `end_limits` may have missed this new limiter. Senders would then wait for
+        // permits only to find the mailbox closed.
         if self.stage.has_ended() {
             limiter.own.end();
         }

@@ -138,10 +138,12 @@ impl<P: Protocol> Cell<P> {
     /// Returns the progress of a hosted actor.
     pub(crate) fn take_progress(&self) -> Option<Progress> {
         let hosted = self.hosted()?;
-        // A swap, so that all is seen that has happened before the last signal.
+        // Unlike a store, the swap also acquires, so the counts below include all that preceded the last signal of
+        // news.
         hosted.has_news.swap(false, AcqRel);
         let has_ended = self.has_ended();
-        // In the order in which messages move on, so that none is missed.
+        // The counts are read in the order in which a message passes them: mailbox, batch, handler, finished. In
+        // another order, a message that moves on meanwhile could be missed.
         let (queued, held) = (self.queued(), self.mailbox.held());
         let mail = queued.saturating_sub(self.collected());
         let in_hand = match self.mailbox.load() > mail || self.works_off_mailbox() {

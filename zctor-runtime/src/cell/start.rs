@@ -34,7 +34,8 @@ impl<P: Protocol> Cell<P> {
         let admission = P::pass(&mut envelope).and_then(|pass| pass.0.take());
         if P::caller_waits(&envelope) == Some(false) {
             drop(Pass(admission));
-            // The dispatch skips it.
+            // The caller has left, so the guards are not asked. The generated dispatch skips the handler of such an
+            // ask.
             return Some(envelope);
         }
         let kind = P::kind(&envelope);

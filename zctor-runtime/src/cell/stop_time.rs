@@ -33,7 +33,8 @@ impl Core {
     }
 
     fn set_killed_at(&self, at: Duration) {
-        // An actor without both has no background work that a caller could wait for, and no children.
+        // An actor with neither `Rare` nor a deferred reply has no children, and no background work that a caller
+        // could wait for. It does not need the time, which saves the allocation of `Rare`.
         if self.rare.get().is_some() || self.variants().iter().any(Variant::is_deferred) {
             let at = self.killed_at().map_or(at, |earlier| earlier.min(at));
             let nanos = u64::try_from(at.as_nanos()).unwrap_or(0);
@@ -43,7 +44,8 @@ impl Core {
 
     /// Returns the end of a wait that has begun at `since`. Both are times since the start of the system.
     pub(crate) fn waits_for_work_until(&self, since: Duration) -> Duration {
-        // A shutdown leaves more, because other actors and the services stop after this one.
+        // In a shutdown the wait takes only half of the remaining time, because other actors and the services stop
+        // after this actor.
         let in_shutdown = self
             .system
             .shutdown

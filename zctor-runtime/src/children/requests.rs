@@ -108,7 +108,8 @@ impl ChildTable {
             (child.origin.take(), child.spec, Arc::clone(&child.actor))
         })?;
         if actor.is_settled() {
-            // Its handle may be in use already, and is to be one of an ended actor.
+            // The child's handle may be in use already. The child is stopped, so that senders get an error instead
+            // of waiting.
             actor.stop_as_child(false);
             self.forget(key);
         }

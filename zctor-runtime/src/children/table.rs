@@ -118,7 +118,8 @@ impl Drop for ChildTable {
         let Records { all, names, .. } = self.records(std::mem::take);
         let mut names = names.into_iter();
         let drops = all.into_values().map(move |child| {
-            // One name goes with each child, or the last turn would free all names.
+            // One name is freed with each child. Otherwise the last turn would free all names, and delay other
+            // tasks.
             names.next();
             // A supervisor may take its own table with it.
             1 + child.actor.child_table().map_or(0, |table| table.size())

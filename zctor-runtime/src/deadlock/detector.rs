@@ -205,7 +205,8 @@ fn report(suspicion: &Suspicion) {
         .iter()
         .position(|(_, wait)| wait.what == Awaited::Permit);
     let first = path.iter().position(|(_, wait)| wait.can_fail());
-    // If a kill is to come, only the actor that is killed waits in vain.
+    // If a stop timeout will kill an actor of the cycle, that frees the others. So only that actor, the first of
+    // the path, gets the error.
     let Some(first) = permit.or(first.filter(|place| *place == 0 || !by_kill)) else {
         return;
     };

@@ -237,7 +237,7 @@ pub(crate) struct Waits {
 pub(crate) struct Waiting {
     /// Out of date while the actor is polled.
     waits: Vec<Wait>,
-    /// With the tracker while the actor is polled.
+    /// Empty while the actor is polled, because `take_for_poll` has moved the subtasks to the thread's tracker.
     subtasks: Subtasks,
     /// The handler has a time limit, so it goes on in any case.
     limited: bool,
@@ -442,8 +442,8 @@ impl Waits {
     }
 }
 
-/// Waits without an actor stand for the actor that waits for the end of its own system, and so for
-/// itself: the search puts that actor in their place.
+/// A bare `Waits` is a placeholder for the target of a wait for the system's shutdown. An actor that waits for the
+/// shutdown of its own system waits for itself, so the search replaces the placeholder with that actor.
 impl Waiter for Waits {
     fn label(&self) -> ActorLabel {
         ActorLabel::new("?", ActorId::new(0), None)

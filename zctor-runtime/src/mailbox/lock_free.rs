@@ -63,7 +63,8 @@ pub struct TwoLanes<T> {
 /// The messages are in the order of these fields, and the rest of the back lane follows.
 #[derive(Debug)]
 struct Front<T> {
-    /// The message that wakes an idle actor, which therefore needs no allocation. No push has ended before its own.
+    /// The message that wakes an idle actor, stored inline to save an allocation. It may be taken first, because no
+    /// other queued message was completely pushed before its send began.
     first: Option<T>,
     earlier: Option<Box<Earlier<T>>>,
     rest: VecDeque<T>,
@@ -243,8 +244,8 @@ impl<T: Send> MailQueue<T> for LockFreeQueue<T> {
             LockFreeQueue::Unbounded(queue) => queue.push(item),
             LockFreeQueue::Segments(queue) => queue.push(item),
             LockFreeQueue::Ring(queue) => {
-                // What has a place is counted, what is counted has room here,
-                // and what is taken out is counted out later.
+                // The ring cannot be full: the mailbox counts each message against the capacity before this push,
+                // and lowers the count only after the message has left the ring.
                 let pushed = queue.push(item);
                 assert!(pushed.is_ok(), "counted in, and there is no room");
             }

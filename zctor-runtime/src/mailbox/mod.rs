@@ -145,7 +145,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// Like [`len`](Mailbox::len), but counts the message that is being handled as well.
     pub(crate) fn load(&self) -> usize {
         match &self.room {
-            // It is counted until it was handled.
+            // The length of an unbounded mailbox already includes the message that is being handled.
             None => self.len(),
             Some(_) => self.state.len_of_both() + usize::from(self.state.is_busy()),
         }
@@ -195,8 +195,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// Closes the mailbox, and hands every message that was counted in to `each`.
     pub(crate) fn empty(&self, each: &mut dyn FnMut(T)) {
         self.close();
-        // Most of the time there is nothing: what is not counted is nowhere
-        // but in the rare parts.
+        // Most mailboxes are empty by now. A message that `counted` omits, such as a held one, can only be in
+        // `rare`.
         if self.rare.get().is_none() && self.counted() == 0 {
             return;
         }

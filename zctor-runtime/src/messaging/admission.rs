@@ -154,7 +154,8 @@ impl<E> Guard<E> {
     /// Reports the result of the ask to the circuit breaker, unless the actor has done so.
     pub(crate) fn report<T>(&mut self, result: &mut Result<T, AskError<E>>) {
         self.call.has_ended = true;
-        // A value has passed the inspector, and its message has left the backlog.
+        // A success needs no report: the actor has counted it when it sent the reply, and the message has left the
+        // rate limit's backlog.
         let Err(error) = result else { return };
         self.call.end_waits();
         self.refund(error);

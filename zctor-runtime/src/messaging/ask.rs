@@ -470,7 +470,7 @@ impl<P: Protocol, T, E> Future for Ask<P, T, E> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
-        // Most asks have none, and pay only for this check.
+        // Most asks have no circuit breaker or rate limit, and pay only for this check.
         if this.guard.is_none()
             && let Some(value) = this.answer.take_value()
         {
@@ -503,7 +503,8 @@ fn abandon<T, E>(
         .and_then(Guard::throttle)
         .is_some_and(Throttle::is_waiting);
     if waits_for_permit && delivery.is_pending() {
-        // It was counted as queued, and ends as it would after its own timeout.
+        // The ask was counted as queued while it waited for its permit. It is now counted as returned, as after a
+        // timeout, so that it does not vanish from the counts.
         delivery.actor().count_end(None, End::Returned);
     }
     let has_begun = delivery.has_begun() || waits_for_permit;

@@ -487,7 +487,8 @@ impl<T, E> Drop for Linked<T, E> {
         if port.0.is_some() && self.open.was_given_up() {
             port.settle(Err(NoReply::GivenUp));
         } else {
-            // Before the actor may stop, which would change the caller's error.
+            // The port is dropped before `close` lets a stopping actor exit, because that exit would change the
+            // caller's error.
             drop(port);
         }
         self.open.close();

@@ -43,7 +43,8 @@ struct Slot<V> {
     content: SpinMutex<Content<V>>,
     /// Holds the waker of a receiver that has a timeout, or is not an actor of the sender's system.
     listing: OnceLock<Listing>,
-    /// [`cache`], whose bound the receiver does not have.
+    /// A pointer to [`cache`]. The receiver cannot call that function directly, because it lacks the bound
+    /// `V: 'static`.
     cache: fn(Arc<Slot<V>>),
 }
 
@@ -169,7 +170,8 @@ impl<V> Sender<V> {
         // An open slot has no value, so this saves the code to drop one.
         std::mem::forget(std::mem::replace(&mut content.value, value));
         self.0.state.store(SENT, Release);
-        // A receiver that has moved between an actor and another task has left both.
+        // A receiver that has moved between an actor and another task has left a waker in both locations. Either
+        // may be the current one, so both are woken.
         let (waker, listed) = (content.waker.take(), self.0.take_listed());
         drop(content);
         if let Some(waker) = waker {

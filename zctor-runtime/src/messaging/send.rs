@@ -130,7 +130,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     fn queue(&mut self, cx: &Context<'_>) -> Poll<Result<(), Refused>> {
         let mut first = None;
         if self.place.is_new() {
-            // This is all for most messages.
+            // Most messages are queued by this first attempt, and never wait.
             match deliver(self.handle.cell(), &mut self.envelope) {
                 Ok(()) => return Poll::Ready(Ok(())),
                 refused => first = Some(refused),
@@ -215,7 +215,8 @@ impl Place {
             _ => Poll::Ready(attempt()),
         };
         if outcome.is_pending() && tracker::is_leaving() && actor.is_paused() {
-            // Both are stopped for a restart of their group, so there will be no room before.
+            // The sender and the receiver are being restarted together. The receiver frees no slot until the sender
+            // has stopped, so waiting would block the restart.
             outcome = Poll::Ready(Err(Refused::Closed));
         }
         match &outcome {

@@ -215,7 +215,7 @@ impl<P: Protocol> Drop for Tell<P> {
         if !self.was_polled {
             count_ignored(actor, message);
         } else if self.throttle.as_deref().is_some_and(Throttle::is_waiting) {
-            // It was counted as queued.
+            // The tell was counted as queued while it waited for its permit, so it must not vanish from the counts.
             actor.count_end(Some(message), End::Lost);
         }
         if let Some(throttle) = &mut *self.throttle {

@@ -54,7 +54,7 @@ pub struct InHand {
 // The start of a measurement is one word: a reading of the coarse clock, or a time with `TIMED`.
 const NONE: u64 = 0;
 const TIMED: u64 = 1 << 63;
-/// Set beside `TIMED` if the measurement stands for 64.
+/// Set beside `TIMED` if the measurement is a sample, which is counted `SAMPLE` times.
 const SAMPLED: u64 = 1 << 62;
 const TIME: u64 = SAMPLED - 1;
 

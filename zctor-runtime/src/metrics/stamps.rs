@@ -16,7 +16,8 @@ use crate::util::shrink;
 
 /// The number of unused counters that keep the actor's in a cache line of their own.
 const GAP: usize = 8;
-/// The distance to a number that is not reached soon.
+/// The distance by which `stamped` is set ahead while no message has a stamp. The numbers wrap, so no fixed value
+/// can mean "none".
 const FAR: u32 = 1 << 30;
 
 /// The least and the greatest number of stamps that the actor reads ahead.

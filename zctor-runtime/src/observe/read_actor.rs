@@ -149,7 +149,8 @@ fn state(actor: &dyn AnyActor) -> ActorState {
 }
 
 fn hook(core: &Core, state: ActorState) -> Option<&'static str> {
-    // The place stays when its hook has returned.
+    // `Core::place` still names a hook after the hook has returned, so it is ignored in the states in which no hook
+    // runs.
     if matches!(state, ActorState::Running | ActorState::Paused)
         || core.is_paused()
         || core.is_reserved()

@@ -13,8 +13,8 @@ pub(crate) struct Backlog {
     capacity: u32,
     /// The number of messages, which can exceed a capacity that was lowered.
     unstarted: u32,
-    /// The time for which the clock still runs after the backlog has filled. Otherwise the ordinary way of
-    /// each message to its handler would lower the rate.
+    /// The time for which the clock still runs after the backlog has filled. Otherwise the normal delay between a
+    /// message's admission and its handler would be considered a stall, and lower the rate.
     grace: Duration,
     /// The time at which the clock stops. None while a slot is free.
     stops_at: Option<Instant>,

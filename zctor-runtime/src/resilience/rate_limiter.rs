@@ -149,8 +149,8 @@ impl RateLimiter {
         lock(&self.0.state).bucket.refund(receipt, now);
     }
 
-    /// Leaves an unused permit to the next sender, however late. It is for a limiter before a shared one, which
-    /// keeps the rate.
+    /// Leaves an unused permit to the next sender, however late that sender comes. This could exceed the rate, so
+    /// it is only for an actor's limiter whose senders also pass a shared limiter.
     #[cold]
     pub(crate) fn keep_spare(&self) {
         lock(&self.0.state).bucket.keep_spare();
@@ -222,7 +222,8 @@ impl RateLimiter {
             deadline: None,
             ticket: None,
             stalled: None,
-            // Its owner may be the actor whose backlog is full.
+            // The caller may be the actor itself. If it waited for a slot in its own full backlog, it would wait
+            // forever.
             ignores_stalls: true,
         }
     }

@@ -74,7 +74,8 @@ impl<T: 'static> Subscribers<T> {
     ) -> Subscription {
         let number = self.next.fetch_add(1, Relaxed);
         let to = recipient.downgrade();
-        // An activation that subscribes itself does so again after its next start, so that ends with it.
+        // If an on-demand actor subscribes itself, the subscription ends with its activation. The next activation
+        // subscribes again, and would otherwise get each value twice.
         let key = to.actor().filter(|actor| actor.is_on_demand());
         let is_own = key.as_ref().is_some_and(|actor| actor.is_current());
         let subscriber = Arc::new(Subscriber {

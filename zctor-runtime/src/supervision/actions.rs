@@ -38,7 +38,7 @@ impl Engine {
                 if let Err(reason) = self.start(child, start, factories) {
                     let crashed = matches!(reason, ExitReason::Crashed(_));
                     self.last = self.table.record(child, |child| Last::new(child, reason));
-                    // Otherwise the system is shutting down.
+                    // A start fails without a crash only while the system shuts down, which needs no report.
                     if crashed {
                         self.report_not_started(supervisor);
                     }

@@ -93,7 +93,8 @@ impl Call {
         };
         child_table.command(command).map_err(|command| {
             if let Request::Start(key) = command.request {
-                // Its handle may be in use already, and is to be one of an ended actor.
+                // The child will never start, but its handle may be in use already. `take_back` stops it, so that
+                // senders get an error.
                 catch_panic::dispose(child_table.take_back(key));
             }
             self.stopped()

@@ -149,8 +149,9 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     actors.filter(|it| it.is_service()).for_each(|it| it.kill());
     // A thread that is blocked cannot be joined.
     system.executor.terminate(in_time);
-    // That ended the actors that only waited for a thread. The others have one, perhaps only
-    // since a moment ago. Tokio's workers are not joined, so one may be in the middle of an actor's end.
+    // `terminate` has ended the actors that only waited for a thread. The others are running, and get a grace
+    // period before they are given up. Tokio's workers are not joined, so one may be in the middle of an actor's
+    // exit.
     system.executor.await_release(&mut || {
         let actors = system.registry.all();
         actors.iter().all(|actor| actor.is_given_up()) && system.ending.load(Acquire) == 0

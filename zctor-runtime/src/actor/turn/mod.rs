@@ -126,7 +126,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
             if message.is_some() {
                 return Poll::Ready(None);
             }
-            // The mailbox still counts the refused message, so the next one is no single message.
+            // The mailbox still counts the refused message, so the next message must not take the fast path of a
+            // single message.
             self.rested = false;
         }
     }
@@ -210,7 +211,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
                 meter.begin(kind.index(), !own && !const { collects::<P, S>() });
             }
             if message_hooks::EXIST && message_hooks::is_on() {
-                // Others may come between any two messages.
+                // In a simulation each message ends the turn, so that other actors can run between any two
+                // messages.
                 self.left = 0;
                 cell.observe_message(envelope, own);
             }

@@ -40,7 +40,8 @@ impl<P: Protocol> Turn<'_, P> {
             return Poll::Ready(());
         }
         if const { P::SUPERVISES.is_some() } && ctx.cell().starts_before_stop() {
-            // It is too early to look whether it is to stop.
+            // The supervisor must start all its children first. A look at a closed mailbox would stop it before
+            // that.
             return Poll::Pending;
         }
         if const { S::RELAYS } {
@@ -66,7 +67,8 @@ impl<P: Protocol> Turn<'_, P> {
         loop {
             match self.mail(state, ctx, message) {
                 Next::Item(()) => {
-                    // What is collected is counted when it is handed over.
+                    // With batches, a message is counted only when a handler gets it. Otherwise the notice of an
+                    // exit could overtake a message that waits in a batch.
                     if !const { collects::<P, S>() } && ctx.has_own() {
                         ctx.count_mail(1);
                     }
@@ -165,7 +167,7 @@ impl<P: Protocol> Turn<'_, P> {
     {
         // Most actors send nothing to themselves.
         if ctx.has_own() {
-            // What was collected is mail that is not handled yet.
+            // The messages in an open batch are not handled yet, so notices of exits must still wait for them.
             self.next_own(state, ctx, no_mail && !self.collecting)
         } else {
             None

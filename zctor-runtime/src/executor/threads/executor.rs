@@ -132,7 +132,8 @@ impl Executor for ThreadExecutor {
     }
 
     fn random(&self) -> u64 {
-        // The operating system has drawn the keys of the first, and each has other ones.
+        // The operating system seeds a thread's first `RandomState`, and each further one has other keys. So each
+        // hash is a new random number.
         RandomState::new().hash_one(())
     }
 
@@ -149,7 +150,8 @@ impl Executor for ThreadExecutor {
         };
         let (id, due) = clock.set_timer(at, action);
         if let Some(action) = due {
-            // Not fired here, where the caller may hold a lock; but also if the task never runs.
+            // A task fires the timer, because the caller may hold a lock. The guard fires it even if that task is
+            // dropped without running.
             let due = scopeguard::guard(action, move |action| action.fire(id));
             spawn_detached(Arc::new(self.clone()), async move { drop(due) });
         }

@@ -32,7 +32,8 @@ enum Source {
 impl<P: Protocol> Pacing<P> {
     pub(super) fn new(relay: &Arc<Cell<P>>, target: &Handle<P>) -> Pacing<P> {
         let has_progress = match target.cell().proxy() {
-            // The first relay counts the losses, should two have one actor.
+            // If two relays have the same target, only the first one gets its progress and counts its lost
+            // messages.
             Some(proxy) => {
                 proxy.relay.set(Arc::<Cell<P>>::downgrade(relay)).is_ok()
                     && proxy.feed.has_progress()

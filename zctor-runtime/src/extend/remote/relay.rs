@@ -139,7 +139,8 @@ where
                 Err(_) if this.needs_no_target() && cell.is_told_to_end() => return End::Orderly,
                 Err(NoTarget::Failed(failure)) => return End::failed(Place::State, failure),
                 Err(NoTarget::ChooseAgain(node)) => {
-                    // A failed start would be charged.
+                    // The relay reports a successful start before it exits, because a failed start would count
+                    // against the restart budget.
                     cell.parent_link()
                         .into_iter()
                         .for_each(ParentLink::set_started);
@@ -156,7 +157,8 @@ where
             // No restart follows the last stop, so the relay itself finds a node for the rest of its queue.
             let is_gone = has_left || matches!(reason, ExitReason::NodeLeft(_));
             if !(is_gone && cell.is_final() && cell.queued() > 0) {
-                // Free restarts with a target that has exited already would never end.
+                // A move to another node does not count against the restart budget. So a target that was dead from
+                // the start is no move, or a factory that keeps returning it would cause endless restarts.
                 let is_move = has_left || has_run && matches!(reason, ExitReason::Shutdown);
                 return end_with(&cell, is_move, reason);
             }

@@ -52,13 +52,13 @@ impl<E> AskError<E> {
         match fault {
             Fault::Stopped => AskError::refused(Refused::Closed, actor, message).handled(false),
             Fault::Full => AskError::refused(Refused::Full, actor, message),
-            // The guard of the ask adds the time.
+            // `Guard::report` fills in `retry_after` later, because it has the breaker's refusal.
             Fault::CircuitOpen => AskError::CircuitOpen {
                 actor: actor.label(),
                 message,
                 retry_after: None,
             },
-            // By a panic outside of actors.
+            // A panic outside of any actor has dropped the message, so there is no report of a crash.
             Fault::Crashed => AskError::Crashed {
                 crash: None,
                 actor: actor.label(),

@@ -116,7 +116,8 @@ impl BreakerMachine {
                     .opened_at
                     .and_then(|opened| opened.checked_add(settings.recovery));
             }
-            // Without a missing success, no trial would be admitted.
+            // `succeeded` must stay below the new `successes`. Otherwise `trial_slots` would admit no trial, and
+            // the breaker could never close.
             State::HalfOpen { succeeded, .. } => {
                 *succeeded = (settings.successes - 1).min(*succeeded)
             }
@@ -211,7 +212,7 @@ impl BreakerMachine {
     }
 
     fn trial_slots(&self, succeeded: u32) -> usize {
-        // The successes are fewer than those that close it.
+        // The subtraction cannot overflow, because the breaker closes when `succeeded` reaches `successes`.
         self.settings
             .trials
             .min(self.settings.successes - succeeded) as usize

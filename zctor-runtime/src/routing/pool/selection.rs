@@ -171,7 +171,7 @@ pub(crate) fn of_key<P: Protocol>(workers: &[Handle<P>], key: u64) -> Option<&Ha
     let own = workers.get(place)?;
     match is_open(own) || own.is_alive() {
         true => Some(own),
-        // Other bits of the key choose it, as these have chosen the place.
+        // The key is rotated, so that the choice of the substitute is independent of the choice of `place`.
         false => fit_at(workers, place, is_open, |open| {
             bucket(key.rotate_left(32), open)
         })

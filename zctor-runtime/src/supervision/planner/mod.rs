@@ -45,7 +45,8 @@ pub(crate) struct Planner {
     /// The number of retries that there have been.
     tokens: u64,
     down: bool,
-    /// A significant child has exited, and the supervisor has continued for the others. Those may only be starting.
+    /// True if a significant child has exited without ending the supervisor. If another significant child was only
+    /// being added, and its start fails, the automatic shutdown must be decided again.
     has_continued: bool,
     /// The time of the last event.
     pub(crate) now: Duration,
