@@ -147,7 +147,8 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
                 optional(&actor.names.private, ask.limit.as_ref()),
                 local("port"),
             );
-            // Fields of one local need no drop flags, which would double the code of the method.
+            // Both ends of the channel stay in one tuple. As two variables they would need drop flags, which would
+            // double the code of the method.
             let channel = local("channel");
             let open = match ask.deferred {
                 Some(_) => quote!(open_deferred),

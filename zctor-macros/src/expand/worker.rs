@@ -60,8 +60,8 @@ pub(super) fn worker(actor: &Actor, remote: &Remote, clause: &TokenStream) -> Op
     let (enqueues, enqueue_items) = enqueues(actor, clause);
     let arms = tokens::each(&actor.variants, |variant| arm(actor, variant));
     let phantom = phantom_arm(actor, &quote!(#name));
-    // With this bound on the others, only `impl Stored` reports a type without serde.
-    // It hides the impl of `Protocol`, so it has to name the envelope again.
+    // The impls below require `Stored`, so a type without serde is reported only once, at `impl Stored`. That bound
+    // hides the impl of `Protocol` from the compiler, so the bound has to name the envelope again.
     let stored = quote! {
         for<'__zctor> #protocol: __zctor_cluster::Stored + #zp::Protocol<Envelope = #name #arguments>,
     };

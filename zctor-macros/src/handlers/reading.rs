@@ -198,7 +198,8 @@ pub(super) fn separate(
         **ty = replace_self(ty, state);
     }
     let body = &function.body;
-    // As many as the user's handler has, or one more.
+    // The declaration has the parameters of the user's handler, or one more. Clippy must not report them in
+    // generated code.
     let allow = (sig.inputs.len() > 5).then(|| quote!(#[allow(clippy::too_many_arguments)]));
     let items = quote! {
         trait #name #parameters #clause {
