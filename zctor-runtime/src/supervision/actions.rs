@@ -38,7 +38,8 @@ impl Engine {
                 if let Err(reason) = self.start(child, start, factories) {
                     let crashed = matches!(reason, ExitReason::Crashed(_));
                     self.last = self.table.record(child, |child| Last::new(child, reason));
-                    // A start fails without a crash only while the system shuts down, which needs no report.
+                    // Only a crash needs a report. Otherwise the system is shutting down, or the child cannot be
+                    // made again.
                     if crashed {
                         self.report_not_started(supervisor);
                     }
