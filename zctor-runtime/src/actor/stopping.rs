@@ -63,10 +63,12 @@ impl StopWait {
         }
         actor.give_up_replies();
         let waited = until.saturating_sub(since);
-        let text = format_args!(
-            "stops although callers still wait: its background work has not answered them within {waited:.1?}"
+        actor.system.report_cut_short(
+            &actor.label(),
+            format_args!(
+                "stops although callers still wait: its background work has not answered them within {waited:.1?}"
+            ),
         );
-        actor.system.report_cut_short(&actor.label(), text);
         false
     }
 }
@@ -154,8 +156,10 @@ pub(super) fn unless_refused(actor: &dyn AnyActor, failure: Failure) -> Option<F
     let crash = Crash::new(actor.label(), actor.place(), errors.cause_of(failure));
     let crash = crash.with_batch(actor.batch_in_hand());
     actor.count_crash(&crash);
-    let text = format_args!("continues its stop, although it has failed {crash}");
-    actor.system.report_cut_short(crash.actor(), text);
+    actor.system.report_cut_short(
+        crash.actor(),
+        format_args!("continues its stop, although it has failed {crash}"),
+    );
     errors.report(&crash);
     None
 }
