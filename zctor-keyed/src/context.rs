@@ -11,9 +11,38 @@ use crate::keyed::Keyed;
 
 /// The methods of a [`Context`] in the handlers and hooks of a keyed actor.
 ///
-/// In the [crate's example](crate), the handler `say` reads its key with `ctx.key()`.
-///
 /// Import this trait, but do not implement it, because it may gain methods.
+///
+/// # Examples
+///
+/// ```
+/// # use zctor::prelude::*;
+/// # use zctor_keyed::prelude::*;
+/// # #[actor(key = String)]
+/// # enum User {
+/// #     #[reply(())] Follow(String),
+/// #     AddFollower(String),
+/// #     #[reply(Vec<String>)] Followers,
+/// # }
+/// # #[derive(Default)]
+/// # struct UserState { followers: Vec<String> }
+/// #[handlers]
+/// impl UserActor for UserState {
+///     fn follow(&mut self, other: String, ctx: &mut Context<User>) -> zctor::Result<()> {
+///         ctx.keyed().get(other).add_follower(ctx.key().clone())?;
+///         Ok(())
+///     }
+///     fn add_follower(&mut self, name: String) { self.followers.push(name) }
+///     fn followers(&self) -> Vec<String> { self.followers.clone() }
+/// }
+///
+/// # fn main() -> zctor::Result<()> {
+/// # let system = System::new()?;
+/// let users = User::keyed(&system, |_name| UserState::default());
+/// users.get("alice").follow("bob".to_owned()).wait()?;
+/// assert_eq!(users.get("bob").followers().wait()?, ["alice"]);
+/// # system.shutdown().wait() }
+/// ```
 ///
 /// # Panics
 ///

@@ -15,8 +15,39 @@ use crate::key::{AsKey, KeyedActor};
 /// Cloning is cheap, so put a clone into the state of your web server. Each call of `keyed` makes
 /// separate actors, even for the same enum.
 ///
-/// The [crate's example](crate) makes a `Keyed` and calls two keys, and the
-/// [guide](crate::guide::keyed#stopping-idle-actors) shows an idle stop and an eviction.
+/// # Examples
+///
+/// ```
+/// # use zctor::prelude::*;
+/// # use zctor_keyed::prelude::*;
+/// #[actor(key = String)]
+/// enum Counter {
+///     #[reply(u64)]
+///     Add(u64),
+/// }
+/// # #[derive(Default)]
+/// # struct CounterState { total: u64 }
+/// # #[handlers]
+/// # impl CounterActor for CounterState {
+/// #     fn add(&mut self, amount: u64) -> u64 {
+/// #         self.total += amount;
+/// #         self.total
+/// #     }
+/// # }
+///
+/// # fn main() -> zctor::Result<()> {
+/// # let system = System::new()?;
+/// let counters: Keyed<Counter> = Counter::keyed(&system, |_key| CounterState::default());
+/// let alice = counters.get("alice");
+/// assert!(!counters.is_active("alice")); // only a message starts the actor
+///
+/// assert_eq!(alice.add(2).wait()?, 2);
+/// assert_eq!(counters.get("alice").add(3).wait()?, 5); // the same state
+/// assert_eq!(counters.get("bob").add(1).wait()?, 1); // a separate state
+/// # system.shutdown().wait() }
+/// ```
+///
+/// The [guide](crate::guide::keyed#stopping-idle-actors) shows an idle stop and an eviction.
 ///
 /// # Guarantees
 ///

@@ -16,9 +16,47 @@ use crate::backend::records::Address;
 /// The context's own `send`, `send_after`, `send_every` and `timer` are stored too. Like the methods
 /// here, they take effect only if the handler's transaction is committed.
 ///
-/// The first program of the [guide](crate::guide::durable) sends a tell and sets a timer.
-///
 /// Import this trait, but do not implement it, because it may gain methods.
+///
+/// # Examples
+///
+/// ```
+/// # use serde::{Deserialize, Serialize};
+/// # use zctor::prelude::*;
+/// # use zctor_durable::prelude::*;
+/// # #[actor(durable, key = String)]
+/// # enum Wallet {
+/// #     Deposit { cents: u64 },
+/// #     MergeInto { other: String },
+/// #     #[query] #[reply(u64)] Balance,
+/// # }
+/// # #[derive(Default, Serialize, Deserialize)]
+/// # struct WalletState { cents: u64 }
+/// #[handlers]
+/// impl WalletActor for WalletState {
+///     fn merge_into(&mut self, other: String, ctx: &mut Context<Wallet>) {
+///         // The tell and the deletion are committed together, so a crash loses no money.
+///         ctx.tell(other, Wallet::Deposit { cents: self.cents });
+///         ctx.delete();
+///     }
+///     fn deposit(&mut self, cents: u64) { self.cents += cents }
+///     fn balance(&self) -> u64 { self.cents }
+/// }
+///
+/// # #[tokio::main]
+/// # async fn main() -> zctor::Result<()> {
+/// # let system = System::on_tokio()?;
+/// # let store = Store::memory(&system);
+/// let wallets = Wallet::durable(&store, |_| WalletState::default()).await?;
+/// wallets.get("alice").deposit(100).await?;
+/// wallets.get("alice").merge_into("bob".to_owned()).await?;
+/// assert_eq!(wallets.get("alice").balance().await?, 0); // a state from the factory
+///
+/// // The reply does not wait for the tell's receiver, but a watch can.
+/// assert_eq!(wallets.watch("bob").balance().until(|cents| *cents > 0).await?, 100);
+/// # system.shutdown().await
+/// # }
+/// ```
 ///
 /// # Panics
 ///
