@@ -8,8 +8,8 @@ use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::Fault;
+use super::opening::has_function;
 use super::pool::ConnectionUse;
-use super::schema::has;
 use super::statement::Statement;
 use super::{Postgres, Shared};
 use crate::backend::Answer;
@@ -68,8 +68,7 @@ fn source_for(server: SocketAddr) -> Option<IpAddr> {
 
 async fn obstacle(connection: &Connection, shared: &Shared) -> Result<Option<KeyObstacle>, Fault> {
     let target = &shared.pool.target;
-    let select = Statement::new(format!("SELECT {}", has(target.schema(), PUBLISH)));
-    let is_missing = !connection.query_one(&select).await?.try_get::<_, bool>(0)?;
+    let is_missing = !has_function(connection, target.schema(), PUBLISH).await?;
     let text = if is_missing {
         format!(
             "the store lacks the migration `0007_node_keys`; have an administrator run the SQL that \
