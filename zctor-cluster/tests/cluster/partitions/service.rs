@@ -27,6 +27,11 @@ fn config() -> zctor::Result<Config> {
 
 pub async fn serve(system: System, app: impl AsyncFnOnce(Cluster) -> Router) -> zctor::Result<()> {
     let mut sigterm = signal(SignalKind::terminate())?;
+    let mut same_sigterm = signal(SignalKind::terminate())?;
+    let deadline = async move {
+        same_sigterm.recv().await;
+        tokio::time::sleep(Duration::from_secs(10)).await;
+    };
     let config = config()?;
     let start = async { Ok::<_, ClusterError>(app(Cluster::join(&system, config).await?).await) };
     let routes = tokio::select! {
@@ -34,8 +39,11 @@ pub async fn serve(system: System, app: impl AsyncFnOnce(Cluster) -> Router) -> 
         _ = sigterm.recv() => return system.shutdown().await,
     };
     let listener = TcpListener::bind((std::env::var("NODE_IP")?.trim(), 8080)).await?;
-    axum::serve(listener, routes)
-        .with_graceful_shutdown(async move { _ = sigterm.recv().await })
-        .await?;
+    let server = axum::serve(listener, routes)
+        .with_graceful_shutdown(async move { _ = sigterm.recv().await });
+    tokio::select! {
+        served = server => served?,
+        () = deadline => {}
+    }
     system.shutdown().await
 }
