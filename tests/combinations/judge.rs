@@ -298,10 +298,8 @@ impl<'a> Judge<'a> {
                     call,
                 );
             }
-            let is_due = call
-                .runs
-                .iter()
-                .any(|run| run.began < self.record.shutdown_began);
+            // A shutdown stops the provider too, which then refuses the ask.
+            let is_due = call.runs.iter().any(|run| !run.in_shutdown);
             if call.message == Message::Transferred && is_due && !self.record.shutdown_failed {
                 self.expect(
                     !call.forwarded.is_empty(),
