@@ -298,8 +298,10 @@ impl<'a> Judge<'a> {
                     call,
                 );
             }
-            // A shutdown stops the provider too, which then refuses the ask.
-            let is_due = call.runs.iter().any(|run| !run.in_shutdown);
+            let is_due = call
+                .runs
+                .iter()
+                .any(|run| run.began < self.record.shutdown_began);
             if call.message == Message::Transferred && is_due && !self.record.shutdown_failed {
                 self.expect(
                     !call.forwarded.is_empty(),

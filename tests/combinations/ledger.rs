@@ -59,8 +59,6 @@ pub struct Run {
     /// Counts the starts of handlers, so the calls of a batch share a number.
     pub number: usize,
     pub began: Duration,
-    /// The system of the actor was shutting down. For a remote child, that is the system of its host.
-    pub in_shutdown: bool,
 }
 
 #[derive(Debug, Default)]
@@ -144,7 +142,6 @@ impl Ledger {
                 key: self.key,
                 number,
                 began,
-                in_shutdown: self.system.is_shutting_down(),
             });
         }
     }

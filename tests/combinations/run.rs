@@ -35,6 +35,7 @@ pub struct Record {
     pub uneven_choices: Vec<String>,
     /// The note that was sent after the history, with the number of calls that were still open.
     pub probe: Option<(usize, usize)>,
+    pub shutdown_began: Duration,
     pub shutdown_failed: bool,
     pub has_given_up: bool,
     pub crashes: usize,
@@ -86,6 +87,7 @@ pub async fn run(system: &System, sim: Option<SimSystem>, history: &History) -> 
 
     let target = runner.place.choose(0);
     runner.record.has_given_up = runner.place.has_given_up();
+    runner.record.shutdown_began = runner.ledger.now();
     runner.record.shutdown_failed = runner.beside_callers(system.shutdown()).await.is_err();
     while runner.callers.next().await.is_some() {}
 
