@@ -39,10 +39,11 @@ use std::time::Duration;
 use zctor::sim::Sim;
 use zctor::{Metrics, System};
 
-use crate::history::History;
+use crate::history::{Caller, History, Step};
 use crate::judge::Fault;
+use crate::ledger::Verdict;
 use crate::places::Where;
-use crate::programs::PROGRAMS;
+use crate::programs::{Message, PROGRAMS};
 use crate::support::{rounds, within};
 
 fn simulate(history: &History) -> Vec<Fault> {
@@ -158,6 +159,30 @@ mod rules {
     #[test]
     fn hold_for_a_remote_child() {
         explore(Where::RemoteChild);
+    }
+
+    #[test]
+    fn hold_for_a_remote_child_that_drops_the_output_of_a_pipe_at_its_stop() {
+        let call = |message, way, stays, takes| Step::Call {
+            message,
+            way,
+            caller: Caller::LeavesAfter(Duration::from_millis(stays)),
+            takes: Duration::from_millis(takes),
+            result: Verdict::Succeeds,
+        };
+        for seed in 2_040..2_080 {
+            let history = History {
+                seed,
+                place: Where::RemoteChild,
+                steps: vec![
+                    call(Message::Piped, 2, 2, 3),
+                    call(Message::Retried, 0, 13, 35),
+                ],
+                settles: false,
+            };
+            let faults = simulate(&history);
+            assert!(faults.is_empty(), "{faults:#?}\n{history}");
+        }
     }
 
     #[test]

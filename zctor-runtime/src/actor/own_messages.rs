@@ -45,7 +45,7 @@ impl<P: Protocol> OwnMessages<P> {
                 Ok(())
             };
             if let Put::Replaced(older) = latest.put(key, envelope, queue) {
-                cell.replaced(kind, older, None);
+                cell.replaced_own(kind, older);
             }
             return;
         }

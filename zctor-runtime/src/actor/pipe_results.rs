@@ -95,7 +95,7 @@ impl<P: Protocol> Results<P> {
                     .put(key, envelope, |it| self.push(P::open(it), None))
                 {
                     Put::Queued(number) => queued(number),
-                    Put::Replaced(older) => actor.replaced(kind, older, None),
+                    Put::Replaced(older) => actor.replaced_own(kind, older),
                     Put::Refused(message) => catch_panic::dispose(message),
                 }
                 let is_spinning = *in_a_row >= LATEST_WINDOW;

@@ -98,6 +98,12 @@ impl<P: Protocol> Cell<P> {
         self.mailbox.offer_room();
     }
 
+    /// Like [`replaced`](Cell::replaced), for a message of `ctx.send` or of a stream.
+    pub(crate) fn replaced_own(&self, kind: P::Kind, older: Option<P::Envelope>) {
+        self.count_end(Some(kind.name()), End::ReplacedOwn);
+        catch_panic::dispose(older);
+    }
+
     /// Returns the message that has replaced `envelope` while that was queued, or `envelope`.
     #[inline]
     pub(crate) fn newest(&self, envelope: P::Envelope) -> P::Envelope {

@@ -30,6 +30,8 @@ pub(crate) enum End {
     Abandoned,
     /// A newer message with `#[latest]` has taken its place.
     Replaced,
+    /// Like `Replaced`, for a message of `ctx.send` or of a stream, which was never in the mailbox.
+    ReplacedOwn,
     /// It comes from a stream or a pipe that the actor has ended, which is no loss for the metrics.
     Unwanted,
     /// It has not reached the mailbox, and its sender does not learn that.
@@ -69,7 +71,7 @@ impl Core {
             End::Skipped => None,
             End::Overflowed => Some(DropReason::Overflow),
             End::Outlived | End::Abandoned | End::Unwanted => Some(DropReason::Ended),
-            End::Replaced => Some(DropReason::Replaced),
+            End::Replaced | End::ReplacedOwn => Some(DropReason::Replaced),
         };
         let (message, count) = (message.unwrap_or("?"), 1);
         self.record(EventKinds::DROPS, || match reason {
@@ -101,7 +103,9 @@ impl Core {
             // metrics.
             End::Outlived if self.has_signal(HOSTED) => {}
             End::Outlived | End::Abandoned | End::Lost => meter.dropped(message),
-            End::Replaced => variant().into_iter().for_each(|it| meter.replaced(it)),
+            End::Replaced | End::ReplacedOwn => {
+                variant().into_iter().for_each(|it| meter.replaced(it));
+            }
             End::Unwanted => {}
         }
     }

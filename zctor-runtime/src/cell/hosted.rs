@@ -30,8 +30,10 @@ pub(crate) struct Hosted {
     is_leaving: AtomicBool,
     arrived: AtomicU64,
     refused_asks: AtomicU64,
-    /// The actor's count of dropped messages at the last arrival.
+    /// The dropped messages that were sent through a handle. The relay takes all of them for messages that it has
+    /// forwarded, so this leaves out those of `ctx.send`, timers, pipes and streams.
     dropped: AtomicU64,
+    dropped_at_last_arrival: AtomicU64,
     /// The messages that the exit has dropped. They stay unfinished, so that the relay counts them.
     outlived: AtomicU64,
     /// The counts from the time before the relay.
@@ -49,9 +51,10 @@ impl Hosted {
     pub(super) fn note_end(&self, end: End) {
         match end {
             End::Outlived => _ = self.outlived.fetch_add(1, Relaxed),
+            End::Overflowed | End::Replaced | End::Lost => _ = self.dropped.fetch_add(1, Relaxed),
             // A deferred reply can fail in another task.
             End::Failed => self.signal_news(),
-            _ => {}
+            End::Skipped | End::Returned | End::Abandoned | End::ReplacedOwn | End::Unwanted => {}
         }
     }
 
@@ -89,15 +92,15 @@ impl Core {
             hosted.refused_asks.fetch_add(1, Relaxed);
         }
         // A message that replaces another, or is dropped, may not wake the actor.
-        let dropped = self.rare().tally.dropped.load(Relaxed);
+        let dropped = hosted.dropped.load(Relaxed);
         let arrived = hosted.arrived.load(Relaxed);
         // Only this task writes the counts.
         hosted
             .arrived
             .store(arrived + u64::from(is_accepted), Relaxed);
         // The first report lets the relay measure the round trip.
-        if !is_accepted || arrived == 0 || hosted.dropped.load(Relaxed) != dropped {
-            hosted.dropped.store(dropped, Relaxed);
+        if !is_accepted || arrived == 0 || hosted.dropped_at_last_arrival.load(Relaxed) != dropped {
+            hosted.dropped_at_last_arrival.store(dropped, Relaxed);
             hosted.signal_news();
         }
     }
@@ -125,6 +128,7 @@ impl<P: Protocol> Cell<P> {
             arrived: AtomicU64::new(0),
             refused_asks: AtomicU64::new(0),
             dropped: AtomicU64::new(0),
+            dropped_at_last_arrival: AtomicU64::new(0),
             outlived: AtomicU64::new(0),
             before: self.stats(0),
         };
@@ -177,7 +181,7 @@ impl<P: Protocol> Cell<P> {
             handled: stats.handled - before.handled,
             failed: stats.failed - before.failed,
             skipped: stats.skipped - before.skipped,
-            dropped: stats.dropped.saturating_sub(before.dropped + outlived),
+            dropped: hosted.dropped.load(Relaxed),
         })
     }
 
