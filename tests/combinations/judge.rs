@@ -298,10 +298,7 @@ impl<'a> Judge<'a> {
                     call,
                 );
             }
-            let is_due = call
-                .runs
-                .iter()
-                .any(|run| run.began < self.record.shutdown_began);
+            let is_due = call.runs.iter().any(|run| !run.is_in_shutdown);
             if call.message == Message::Transferred && is_due && !self.record.shutdown_failed {
                 self.expect(
                     !call.forwarded.is_empty(),
@@ -310,6 +307,16 @@ impl<'a> Judge<'a> {
                 );
             }
         }
+        let unfinished = self.count(|call| {
+            call.message == Message::Transferred && call.forwarded.len() < call.runs.len()
+        });
+        let providers = self.record.entries.providers.iter();
+        let refused: u64 = providers.map(|it| it.stats().returned()).sum();
+        self.expect(
+            unfinished <= refused || self.record.shutdown_failed,
+            "2: only the refusal of a stopped receiver prevents a transfer",
+            (unfinished, refused),
+        );
     }
 
     /// Checks that the note after the history is handled, unless its actor may have exited or is full.

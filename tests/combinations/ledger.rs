@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
 use serde::{Deserialize, Serialize};
-use zctor::{ActorId, AskError, System};
+use zctor::{ActorId, AskError, Spawn, System};
 
-use crate::programs::Message;
+use crate::programs::{Message, Provider, ProviderHandle, ProviderState};
 
 /// The field of each message: its number in the ledger, and what its handler is to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,6 +59,8 @@ pub struct Run {
     /// Counts the starts of handlers, so the calls of a batch share a number.
     pub number: usize,
     pub began: Duration,
+    /// The handler's node was shutting down, so the provider on it had been told to stop.
+    pub is_in_shutdown: bool,
 }
 
 #[derive(Debug, Default)]
@@ -78,6 +80,8 @@ pub struct Entries {
     pub stale_items: usize,
     /// The shutdown of a node with remote children has returned an error.
     pub has_failed_shutdown: bool,
+    /// The provider of each system that has run.
+    pub providers: Vec<ProviderHandle>,
 }
 
 #[derive(Clone)]
@@ -100,6 +104,12 @@ impl Ledger {
             start: system.now(),
             entries: Arc::default(),
         }
+    }
+
+    pub fn spawn_provider(&self) -> ProviderHandle {
+        let provider = Provider::spawn(&self.system, ProviderState(self.clone()));
+        self.entries().providers.push(provider.clone());
+        provider
     }
 
     pub fn now(&self) -> Duration {
@@ -142,6 +152,7 @@ impl Ledger {
                 key: self.key,
                 number,
                 began,
+                is_in_shutdown: self.system.is_shutting_down(),
             });
         }
     }

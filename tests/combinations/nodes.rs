@@ -11,7 +11,7 @@ use zctor_cluster::link::Simulated;
 use zctor_cluster::{Cluster, Config, Remote};
 
 use crate::places::{Place, Where, is_given_up};
-use crate::programs::{MS, Provider, ProviderState, State, Target};
+use crate::programs::{MS, State, Target};
 
 pub const HOME: &str = "a";
 const HOSTS: [&str; 2] = ["b", "c"];
@@ -85,7 +85,7 @@ impl Hosts {
         let cluster = join(&self.sim, name).await;
         let (system, mut state) = (cluster.system().clone(), self.state.clone());
         state.ledger.system = system.unowned();
-        state.provider = Provider::spawn(&system, ProviderState(state.ledger.clone()));
+        state.provider = state.ledger.spawn_provider();
         (self.offer)(&cluster, state, is_bad);
         self.systems.lock().unwrap().push(system);
     }

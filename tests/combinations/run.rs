@@ -14,7 +14,7 @@ use zctor::{ActorId, BreakerMetrics, CircuitState, EventKind, Rate, Stats, Topic
 use crate::history::{Caller, History, Step};
 use crate::ledger::{Entries, Job, Ledger, Seen, Verdict};
 use crate::places::{BY_KEY, LEAST_LOADED, Place, Where};
-use crate::programs::{BURST, MS, Made, Message, Provider, ProviderState, State, Target};
+use crate::programs::{BURST, MS, Made, Message, State, Target};
 
 /// The time in which all handlers of a history can run one after the other.
 const DRAIN: Duration = Duration::from_secs(20);
@@ -35,7 +35,6 @@ pub struct Record {
     pub uneven_choices: Vec<String>,
     /// The note that was sent after the history, with the number of calls that were still open.
     pub probe: Option<(usize, usize)>,
-    pub shutdown_began: Duration,
     pub shutdown_failed: bool,
     pub has_given_up: bool,
     pub crashes: usize,
@@ -56,7 +55,7 @@ pub async fn run(system: &System, sim: Option<SimSystem>, history: &History) -> 
         system.events_of(zctor::EventKinds::CRASHES),
     );
     let state = State {
-        provider: Provider::spawn(system, ProviderState(ledger.clone())),
+        provider: ledger.spawn_provider(),
         ledger: ledger.clone(),
         starts_after: Duration::ZERO,
         is_closed: false,
@@ -87,7 +86,6 @@ pub async fn run(system: &System, sim: Option<SimSystem>, history: &History) -> 
 
     let target = runner.place.choose(0);
     runner.record.has_given_up = runner.place.has_given_up();
-    runner.record.shutdown_began = runner.ledger.now();
     runner.record.shutdown_failed = runner.beside_callers(system.shutdown()).await.is_err();
     while runner.callers.next().await.is_some() {}
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use zctor::EventKinds;
 use zctor::prelude::*;
 
-use crate::support::{Gate, child_process, within};
+use crate::support::{Gate, HANG, child_process, within};
 
 #[actor]
 pub enum Job {
@@ -161,5 +161,42 @@ fn crash_is_shown_if_the_process_exits_without_a_shutdown() {
         // The wait for the write is limited, and a machine without a free processor can exceed it.
         let is_shown = |_| stderr_of(work).contains("disk is full");
         assert!((0..10).map(is_shown).filter(|shown| *shown).count() >= 5);
+    });
+}
+
+#[actor]
+enum Desk {
+    #[reply((), deferred)]
+    Change,
+    #[reply((), deferred)]
+    Read,
+}
+
+/// Forwards each ask after the job has stopped.
+struct DeskState(JobHandle);
+
+#[handlers]
+impl DeskActor for DeskState {
+    async fn change(&mut self, reply: Reply<()>) {
+        self.0.stopped().await;
+        self.0.ping().forward(reply);
+    }
+    fn read(&self, reply: Reply<()>) {
+        self.0.hang().forward(reply);
+    }
+}
+
+#[test]
+fn forwarded_change_that_a_shutdown_refuses_is_reported_and_a_read_is_not() {
+    within(60, || {
+        let stderr = stderr_of(|| {
+            let system = System::builder().shutdown_limit(HANG).build().unwrap();
+            let desk = Desk::spawn(&system, DeskState(Job::spawn(&system, JobState)));
+            let _calls = [desk.change().send(), desk.read().send()];
+            system.shutdown().wait().unwrap();
+        });
+        let report = "has stopped without answering a forwarded `Ping`";
+        assert_eq!(stderr.matches(report).count(), 1, "{stderr}");
+        assert!(!stderr.contains("`Hang`"), "{stderr}");
     });
 }

@@ -192,7 +192,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     ///
     /// If a handler with `&self` calls this, the ask is withdrawn when the original caller leaves. After a
     /// handler with `&mut self` it is handled anyway, because it may complete a change of the state, such as
-    /// the second half of a transfer.
+    /// the second half of a transfer. The other actor can still refuse it, like any ask. If that actor has stopped
+    /// first in a shutdown of this system, zctor logs a warning.
     ///
     /// The message is normally queued before this method returns, so the order of messages is kept.
     /// It is delayed only where an awaited ask would wait: by a full mailbox or a rate limit with
@@ -241,7 +242,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         };
         let mut turn = match queued {
             Poll::Ready(Ok(())) => None,
-            Poll::Ready(Err(error)) => return error.pass_to(reply),
+            Poll::Ready(Err(error)) => return self.fail_forward(error, reply, caller.is_none()),
             Poll::Pending => Some(system.forwarded.enter(route)),
         };
         let forwarded = async move {
@@ -268,13 +269,26 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             });
             match answer.await {
                 Some(Ok(value)) => reply.send(value),
-                Some(Err(error)) => error.pass_to(reply),
+                Some(Err(error)) => self.fail_forward(error, reply, caller.is_none()),
                 None => {}
             }
         };
         #[cfg(feature = "tracing")]
         let forwarded = crate::trace::scope::Scope::current().around(forwarded);
         spawn_detached(Arc::clone(&system.executor), forwarded);
+    }
+
+    /// Answers `reply` with the error of this forwarded ask.
+    #[cold]
+    fn fail_forward(&self, error: AskError<E>, reply: Reply<T, E>, may_complete_change: bool) {
+        let receiver = self.delivery.actor();
+        // The caller may have left, and the counts end with the process. So only a report shows this loss.
+        if may_complete_change && error.is_stopped() && receiver.system.is_shutting_down() {
+            receiver
+                .system
+                .report_stopped_forward(&receiver.label(), self.answer.message);
+        }
+        error.pass_to(reply);
     }
 
     /// Queues the message now, and returns a future of the reply. This method never waits: if the

@@ -81,6 +81,17 @@ impl SystemInner {
         );
     }
 
+    /// Reports a forwarded ask whose receiver has stopped before its sender.
+    pub(crate) fn report_stopped_forward(&self, receiver: &ActorLabel, message: &str) {
+        self.report_cut_short(
+            receiver,
+            format_args!(
+                "has stopped without answering a forwarded `{message}`; a receiver outlives a sender in a \
+                 shutdown only if one supervisor has both, and declares the receiver first"
+            ),
+        );
+    }
+
     /// Reports a child that was killed, or did not start or stop.
     #[cold]
     pub(crate) fn report_child(&self, line: impl Fn() -> String) {
