@@ -160,7 +160,7 @@ impl Membership {
             .into_iter()
             .chain(target)
             .min()
-            .filter(|_| !self.leaving);
+            .filter(|_| !self.is_departing());
         let join = self.joining.as_ref().and_then(Joining::deadline);
         let gossip = (self.holders.len() > 1).then_some(self.next_gossip);
         [dial, join, gossip].into_iter().flatten().min()
@@ -177,7 +177,7 @@ impl Membership {
             }
             self.actions.push_back(Action::Joined(result));
         }
-        while !self.leaving && (self.dial_target(now) || self.try_seed(now)) {}
+        while !self.is_departing() && (self.dial_target(now) || self.try_seed(now)) {}
         if self.holders.len() > 1 && now >= self.next_gossip {
             // One peer after another hears the list again, in case that it has given up on a node.
             self.next_gossip = now + self.local.timing.0;
@@ -190,7 +190,7 @@ impl Membership {
 
     /// Registers a lane that a peer has opened. None if the lane is to be dropped.
     pub(crate) fn accepted(&mut self, address: &str) -> Option<LaneId> {
-        (!self.leaving).then(|| {
+        (!self.is_departing()).then(|| {
             let lane = self.add_lane(address, Origin::Accepted);
             self.add_unfinished(lane);
             lane
@@ -281,7 +281,9 @@ impl Membership {
 
     /// Reports a problem, within the rate limit.
     fn problem(&mut self, now: Duration, problem: Option<Problem>) {
-        if let Some(problem) = problem.filter(|it| !self.leaving && self.problems.admit(now, it)) {
+        if let Some(problem) =
+            problem.filter(|it| !self.is_departing() && self.problems.admit(now, it))
+        {
             let text = format!("node `{}` {}", self.local.node, problem.text);
             self.actions.push_back(Action::Problem(text));
         }
@@ -359,7 +361,7 @@ impl Membership {
         };
         let holder = self.holders.get(name).copied();
         let holding = holder.and_then(|holder| self.lanes[&holder].peer.as_ref());
-        let command = if self.leaving {
+        let command = if self.is_departing() {
             Command::Refuse(Refusal::Leaving)
         } else if record.is_stranger {
             Command::Refuse(Refusal::WrongNode)

@@ -23,9 +23,11 @@ impl LaneRecord {
 }
 
 impl Membership {
-    /// Tells the present and all later peers that this node will vanish on purpose.
+    /// Tells the peers that this node will vanish on purpose. It admits no others from now on,
+    /// because the process could end before they get the notice.
     pub(crate) fn announce_shutdown(&mut self) {
-        self.unaware = Some(BTreeSet::new());
+        // An admitted peer may count this node as joined before the session is up here.
+        self.unaware = Some(self.holders.values().copied().collect());
         for lane in Vec::from_iter(self.holders.values().copied()) {
             self.announce_on(lane);
         }
@@ -36,11 +38,13 @@ impl Membership {
         self.unaware.as_ref().is_some_and(BTreeSet::is_empty)
     }
 
+    /// Returns true if this node leaves or shuts down, and so begins no session.
+    pub(super) fn is_departing(&self) -> bool {
+        self.leaving || self.unaware.is_some()
+    }
+
     pub(super) fn announce_on(&mut self, lane: LaneId) {
-        if self.is_up(lane)
-            && let Some(unaware) = &mut self.unaware
-        {
-            unaware.insert(lane);
+        if self.is_up(lane) && self.unaware.is_some() {
             self.command(lane, Command::Probe(SHUTDOWN_PING));
         }
     }

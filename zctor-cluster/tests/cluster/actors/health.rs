@@ -134,6 +134,27 @@ fn rolling_update_raises_nothing_with_or_without_goodbyes() {
 }
 
 #[test]
+fn node_that_shuts_down_at_any_step_of_a_handshake_is_not_lost() {
+    let delay = Duration::from_millis(10);
+    // The node with the lower name admits the other first.
+    for [old, new] in [["a", "b"], ["b", "a"]] {
+        for step in 0..20 {
+            let world = World::new();
+            let [leaver, stayer] = [old, new].map(|name| world.join(name, world.config(name)));
+            for [from, to] in [[old, new], [new, old]] {
+                let route = world.machine(from).route_to(&world.machine(to));
+                route.set_delay(delay..=delay);
+            }
+            stayer.connect(old, &leaver.address());
+            world.0.advance(delay * step / 2);
+            leaver.system().shutdown().wait().unwrap();
+            world.0.advance(SECOND * 6);
+            assert_eq!(series(&stayer), [0.0; 3], "`{old}` stops at step {step}");
+        }
+    }
+}
+
+#[test]
 fn node_that_is_cut_off_blames_itself_until_the_partition_heals() {
     let world = World::new();
     let [a, _b, c] = ["a", "b", "c"].map(|name| world.node(name));
