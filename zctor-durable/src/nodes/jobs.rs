@@ -11,11 +11,9 @@ use crate::work::jobs::hosts::Hosts;
 pub(super) fn publish_hosts(node: &Node, directory: &Directory) {
     let ignores_claims = |member: &&Member| !member.contact.process.obeys_claims();
     let outdated = Vec::from_iter(directory.members.iter().filter(ignores_claims));
-    let outdated_at = outdated
-        .iter()
-        .flat_map(|it| &it.kinds)
-        .map(|kind| (Arc::clone(kind), node.engine.now()));
-    node.parts.queues.set_hosts(outdated_at, |kind| {
+    let kinds = outdated.iter().flat_map(|it| &it.kinds).cloned();
+    let now = node.engine.now();
+    node.parts.queues.set_hosts(now, kinds, |kind| {
         let others = directory.hosts(kind).filter(|it| !node.is(it));
         let others = Vec::from_iter(others.map(|it| it.node));
         let runs_it = |it: &&&Member| {

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, Weak};
 use zctor::extend::guard::lock;
 
 use super::handoff::Askers;
-use super::hosts::Hosts;
+use super::hosts::{Hosts, OutdatedHosts};
 use super::slots::Limit;
 use super::worker::{Bid, JobQueue};
 use crate::backend::Head;
@@ -30,8 +30,7 @@ pub(crate) struct Queues {
     askers: Mutex<BTreeMap<Arc<str>, Weak<dyn Askers>>>,
     /// The workers for whose jobs other nodes should look.
     pub(crate) calls_for_help: Queue<Arc<str>>,
-    /// The last time at which a node that ignores claims has run each kind.
-    outdated_at: Mutex<BTreeMap<Arc<str>, WallTime>>,
+    outdated: Mutex<OutdatedHosts>,
 }
 
 /// One worker on this node, for the health report.
@@ -73,14 +72,15 @@ impl Queues {
         lock(&self.workers).get(kind).cloned()
     }
 
-    /// Takes the news of a roster. `outdated` has the kinds of its nodes that ignore claims, each with its time.
+    /// Takes the news of a roster. `outdated` has the kinds of its nodes that ignore claims.
     #[cfg_attr(not(feature = "postgres"), allow(dead_code))]
     pub(crate) fn set_hosts(
         &self,
-        outdated: impl Iterator<Item = (Arc<str>, WallTime)>,
+        now: WallTime,
+        outdated: impl Iterator<Item = Arc<str>>,
         hosts_of: impl Fn(&str) -> Hosts,
     ) {
-        lock(&self.outdated_at).extend(outdated);
+        lock(&self.outdated).update(now, outdated);
         for queue in self.all() {
             let hosts = hosts_of(&queue.kind);
             let state = &mut *queue.state();
@@ -93,12 +93,8 @@ impl Queues {
 
     /// Returns false if a node of 0.1.3, which records no attempt, has stored this job or has run its worker since.
     pub(crate) fn records_attempts(&self, job: &Message) -> bool {
-        // `outdated_at` is as old as the last read of the list of nodes. That is read several times a second, so a
-        // margin of one second covers it.
         Body::parse(&job.body).header.is_tracked
-            && lock(&self.outdated_at)
-                .get(&job.lane.to.kind)
-                .is_none_or(|at| job.id.sent_at() > *at + 1_000)
+            && !lock(&self.outdated).may_have_run(&job.lane.to.kind, job.id.sent_at())
     }
 
     pub(crate) fn status(&self, kind: &str) -> Option<Status> {
