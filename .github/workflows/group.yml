@@ -14,7 +14,7 @@ jobs:
   run:
     runs-on: ubuntu-24.04
     name: ${{ inputs.group }}
-    timeout-minutes: 60
+    timeout-minutes: ${{ inputs.group == 'long' && 120 || 60 }}
     # .ci/run installs Debian's packages as root. This image also has Node.js 20, Python 3.11 and a C compiler.
     container:
       image: node:20-bookworm
