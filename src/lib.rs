@@ -226,52 +226,30 @@ pub mod without_prelude {
 pub mod guide {
     // Links between the files are relative. Here these definitions go before
     // those at the end of each file.
-    #[doc = "[speed]: crate::guide::speed"]
-    #[doc = "[inspector]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html"]
-    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
-    #[doc = "[metrics#prometheus]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html#prometheus"]
-    #[doc = "[lifecycle#work-that-is-left-at-a-stop]: crate::guide::lifecycle#work-that-is-left-at-a-stop"]
-    #[doc = "[routing#pools]: crate::guide::routing#pools"]
-    #[doc = "[routing#recipients]: crate::guide::routing#recipients"]
-    #[doc = "[durable-timers]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable_timers/index.html"]
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/messages.md")]
     pub mod messages {}
 
-    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
-    #[doc = "[messages#timers-and-background-work]: crate::guide::messages#timers-and-background-work"]
-    #[doc = "[runtime]: crate::guide::tokio#mistakes-with-the-runtime"]
-    #[doc = "[stop order]: crate::guide::supervision#stop-order"]
-    #[doc = "[Supervision]: crate::guide::supervision"]
-    #[doc = "[tools#snapshots]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots"]
-    #[doc = "[tokio]: crate::guide::tokio"]
-    #[doc = "[tracing]: crate::guide::tracing#reports"]
-    #[doc = "[durable#calling-other-services]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#calling-other-services"]
-    #[doc = "[local-states]: crate::guide::local_states"]
-    #[doc = "[jobs#jobs-on-many-nodes-and-during-a-deployment]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/jobs/index.html#jobs-on-many-nodes-and-during-a-deployment"]
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/lifecycle.md")]
     pub mod lifecycle {}
 
-    #[doc = "[pool budget]: crate::guide::routing#restart-budget"]
-    #[doc = "[retry]: crate::guide::flow_control#retries"]
-    #[doc = "[flow-control#circuit-breakers]: crate::guide::flow_control#circuit-breakers"]
-    #[doc = "[routing#pools]: crate::guide::routing#pools"]
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/supervision.md")]
     pub mod supervision {}
 
-    #[doc = "[cluster]: https://docs.rs/zctor-cluster"]
-    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/routing.md")]
     pub mod routing {}
 
-    #[doc = "[mailboxes]: crate::guide::messages#mailboxes"]
-    #[doc = "[workflows]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/workflows/index.html"]
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/flow-control.md")]
     pub mod flow_control {}
 
     #[doc = include_str!("../docs/local-states.md")]
     pub mod local_states {}
 
-    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
+    #[doc = include_str!("guide/links.md")]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]
     pub mod tokio {}
 
@@ -285,21 +263,11 @@ pub mod guide {
     #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/tracing.md"))]
     pub mod tracing {}
 
-    #[doc = "[durable]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html"]
-    #[doc = "[durable#errors-of-a-durable-actor]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html#errors-of-a-durable-actor"]
-    #[doc = "[flow control]: crate::guide::flow_control"]
-    #[doc = "[Common mistakes]: crate::guide::common_mistakes"]
-    #[doc = "[keyed]: https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html"]
-    #[doc = "[replicated actor]: https://docs.rs/zctor-raft"]
-    #[doc = "[supervisor]: crate::guide::supervision"]
-    #[doc = "[inspector-checks#the-checks]: https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector_checks/index.html#the-checks"]
-    #[doc = "[messages#timeouts-and-cancellation]: crate::guide::messages#timeouts-and-cancellation"]
-    #[doc = "[messages#declared-and-undeclared-errors]: crate::guide::messages#declared-and-undeclared-errors"]
-    #[doc = "[recipes#one-error-type-for-all-routes]: https://docs.rs/zctor-durable/latest/zctor_durable/guide/recipes/index.html#one-error-type-for-all-routes"]
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/errors.md")]
     pub mod errors {}
 
-    #[doc = "[deadlocks]: crate::guide::errors#deadlocks"]
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/common-mistakes.md")]
     pub mod common_mistakes {}
 
