@@ -70,12 +70,16 @@ fn removed_workers_handle_their_queued_messages() {
         let resize = thread::spawn(move || shrunk.resize(2).wait());
         eventually("they are not chosen", || pool.len() == 2);
         assert!((0..8).all(|_| !last.contains(&pool.next())));
-        eventually("their doors are closed", || last[0].add(1).is_err());
+        let mut accepted = 200;
+        eventually("their mailboxes are closed", || {
+            last[0].add(1).map(|()| accepted += 1).is_err()
+        });
         assert!(!resize.is_finished());
         gate.open();
         resize.join().unwrap().unwrap();
-        assert_eq!(books.handled(), 200);
-        assert_eq!(pool.stats().handled(), 201, "also of those that are gone");
+        assert_eq!(books.handled(), accepted);
+        let handled = pool.stats().handled();
+        assert_eq!(handled, accepted + 1, "also of those that are gone");
         system.shutdown().wait().unwrap();
     });
 }
