@@ -9,10 +9,10 @@ use zctor::test::TestClock;
 use super::{Clerk, ClerkState, clerk, current_thread, multi_thread, on_each_runtime};
 use crate::support::{HANG, child_process, eventually, rounds, within};
 
-/// A busy machine must use up neither the grace of a drop nor the timeout of a shutdown.
+/// A drop waits for the grace at most, which a busy machine must not use up.
 fn patient_system() -> System {
     let builder = System::builder().on_tokio().quiet();
-    builder.grace(HANG).shutdown_limit(HANG).build().unwrap()
+    builder.grace(HANG).build().unwrap()
 }
 
 #[test]
