@@ -31,7 +31,7 @@ pub(crate) struct Hosted {
     arrived: AtomicU64,
     refused_asks: AtomicU64,
     /// The dropped messages that were sent through a handle. The relay takes all of them for messages that it has
-    /// forwarded, so this leaves out those of `ctx.send`, timers, pipes and streams.
+    /// forwarded, so this excludes those of `ctx.send`, timers, pipes and streams.
     dropped: AtomicU64,
     dropped_at_last_arrival: AtomicU64,
     /// The messages that the exit has dropped. They stay unfinished, so that the relay counts them.
