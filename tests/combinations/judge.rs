@@ -311,9 +311,9 @@ impl<'a> Judge<'a> {
             call.message == Message::Transferred && call.forwarded.len() < call.runs.len()
         });
         let providers = self.record.entries.providers.iter();
-        let refused: u64 = providers.map(|it| it.stats().returned()).sum();
+        let refused: u64 = providers.map(|it| it.transfers.stats().returned()).sum();
         self.expect(
-            unfinished <= refused || self.record.shutdown_failed,
+            unfinished == refused || self.record.shutdown_failed,
             "2: only the refusal of a stopped receiver prevents a transfer",
             (unfinished, refused),
         );

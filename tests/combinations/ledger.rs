@@ -8,7 +8,7 @@ use futures_util::FutureExt;
 use serde::{Deserialize, Serialize};
 use zctor::{ActorId, AskError, Spawn, System};
 
-use crate::programs::{Message, Provider, ProviderHandle, ProviderState};
+use crate::programs::{Message, Provider, ProviderState, Providers};
 
 /// The field of each message: its number in the ledger, and what its handler is to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,8 +80,8 @@ pub struct Entries {
     pub stale_items: usize,
     /// The shutdown of a node with remote children has returned an error.
     pub has_failed_shutdown: bool,
-    /// The provider of each system that has run.
-    pub providers: Vec<ProviderHandle>,
+    /// The providers of each system that has run.
+    pub providers: Vec<Providers>,
 }
 
 #[derive(Clone)]
@@ -106,10 +106,14 @@ impl Ledger {
         }
     }
 
-    pub fn spawn_provider(&self) -> ProviderHandle {
-        let provider = Provider::spawn(&self.system, ProviderState(self.clone()));
-        self.entries().providers.push(provider.clone());
-        provider
+    pub fn spawn_providers(&self) -> Providers {
+        let spawn = || Provider::spawn(&self.system, ProviderState(self.clone()));
+        let providers = Providers {
+            reads: spawn(),
+            transfers: spawn(),
+        };
+        self.entries().providers.push(providers.clone());
+        providers
     }
 
     pub fn now(&self) -> Duration {

@@ -85,7 +85,7 @@ impl Hosts {
         let cluster = join(&self.sim, name).await;
         let (system, mut state) = (cluster.system().clone(), self.state.clone());
         state.ledger.system = system.unowned();
-        state.provider = state.ledger.spawn_provider();
+        state.providers = state.ledger.spawn_providers();
         (self.offer)(&cluster, state, is_bad);
         self.systems.lock().unwrap().push(system);
     }

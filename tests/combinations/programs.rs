@@ -151,6 +151,13 @@ pub enum Provider {
     Serve(Job),
 }
 
+/// Transfers have their own provider, so that its count of refusals includes no reads.
+#[derive(Clone, Debug)]
+pub struct Providers {
+    pub reads: ProviderHandle,
+    pub transfers: ProviderHandle,
+}
+
 pub struct ProviderState(pub Ledger);
 
 #[handlers]
@@ -168,7 +175,7 @@ impl ProviderActor for ProviderState {
 #[derive(Clone)]
 pub struct State {
     pub ledger: Ledger,
-    pub provider: ProviderHandle,
+    pub providers: Providers,
     pub starts_after: Duration,
     pub is_closed: bool,
 }
@@ -425,11 +432,11 @@ macro_rules! program {
             }
             fn forwarded(&self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
                 self.ledger.begin(ctx.id(), &[job]);
-                self.provider.serve(job).forward(reply);
+                self.providers.reads.serve(job).forward(reply);
             }
             fn transferred(&mut self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
                 self.ledger.begin(ctx.id(), &[job]);
-                self.provider.serve(job).forward(reply);
+                self.providers.transfers.serve(job).forward(reply);
             }
             async fn gathered(&mut self, batch: Batch<(Job, Answer)>, ctx: &mut Context<Subject>) {
                 self.gather(ctx.id(), batch).await;

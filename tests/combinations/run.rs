@@ -55,7 +55,7 @@ pub async fn run(system: &System, sim: Option<SimSystem>, history: &History) -> 
         system.events_of(zctor::EventKinds::CRASHES),
     );
     let state = State {
-        provider: ledger.spawn_provider(),
+        providers: ledger.spawn_providers(),
         ledger: ledger.clone(),
         starts_after: Duration::ZERO,
         is_closed: false,
