@@ -55,8 +55,8 @@ fn main() {
         );
     }
     if wants("curve") {
-        for keys in [10_000, 100_000, MILLION] {
-            compare("get and ask, ns", "ask", keys, 1, &maps);
+        for (keys, rounds) in [(10_000, 7), (100_000, 7), (MILLION, 3)] {
+            compare("get and ask, ns", "ask", keys, rounds, &maps);
         }
     }
     if wants("churn") {
