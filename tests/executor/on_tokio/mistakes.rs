@@ -172,6 +172,9 @@ fn each_accepted_message_is_handled_while_the_runtime_is_dropped_under_load() {
             let (runtime, state) = (multi_thread(2), ClerkState::default());
             let system = runtime.block_on(async { patient_system() });
             let clerks = [(); 16].map(|()| Clerk::spawn(&system, state.clone()));
+            // If the sender finished early and dropped the last handles, `on_stop` would wait for a timer of the
+            // runtime that is dropped next.
+            let _keep_alive = clerks.clone();
             let sender = std::thread::spawn(move || {
                 let accepted = clerks
                     .iter()
