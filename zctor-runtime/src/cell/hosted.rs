@@ -30,8 +30,8 @@ pub(crate) struct Hosted {
     is_leaving: AtomicBool,
     arrived: AtomicU64,
     refused_asks: AtomicU64,
-    /// The dropped messages that were sent through a handle. The relay takes all of them for messages that it has
-    /// forwarded, so this excludes those of `ctx.send`, timers, pipes and streams.
+    /// The dropped messages that were sent through a handle. The relay assumes that it forwarded each message
+    /// counted here, so the count excludes messages from `ctx.send`, timers, pipes and streams.
     dropped: AtomicU64,
     dropped_at_last_arrival: AtomicU64,
     /// The messages that the exit has dropped. They stay unfinished, so that the relay counts them.

@@ -242,7 +242,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         };
         let mut turn = match queued {
             Poll::Ready(Ok(())) => None,
-            Poll::Ready(Err(error)) => return self.pass_error(error, reply, caller.is_none()),
+            Poll::Ready(Err(error)) => return self.end_forward(error, reply, caller.is_none()),
             Poll::Pending => Some(system.forwarded.enter(route)),
         };
         let forwarded = async move {
@@ -269,7 +269,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             });
             match answer.await {
                 Some(Ok(value)) => reply.send(value),
-                Some(Err(error)) => self.pass_error(error, reply, caller.is_none()),
+                Some(Err(error)) => self.end_forward(error, reply, caller.is_none()),
                 None => {}
             }
         };
@@ -280,7 +280,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Answers `reply` with the error of this forwarded ask.
     #[cold]
-    fn pass_error(&self, error: AskError<E>, reply: Reply<T, E>, may_complete_change: bool) {
+    fn end_forward(&self, error: AskError<E>, reply: Reply<T, E>, may_complete_change: bool) {
         let receiver = self.delivery.actor();
         // The caller may have left, and the counts end with the process. So only a report shows this loss.
         if may_complete_change && error.is_stopped() && receiver.system.is_shutting_down() {
