@@ -418,6 +418,32 @@ fn waiting_lock_free_mailbox_accounts_for_each_message() {
     run::<WaitingRingHandle>();
 }
 
+/// Reads the queue's length without a pause while the actor handles a few messages and goes idle.
+fn watch_queue_shrink<S: Subject>(system: &System) {
+    let ledger = Arc::new(Ledger::default());
+    let actor = S::spawn(system, &ledger);
+    for round in 0..rounds(2_000) {
+        (0..=round % 8).for_each(|_| assert!(actor.put(ledger.token())));
+        while actor.stats().queued() > 0 {
+            thread::yield_now();
+        }
+        for _ in 0..200 {
+            assert_eq!(actor.stats().queued(), 0, "round {round}");
+        }
+    }
+}
+
+#[test]
+fn empty_queue_stays_empty_until_the_next_message() {
+    within(120, || {
+        let system = executors::system();
+        watch_queue_shrink::<FreeHandle>(&system);
+        watch_queue_shrink::<LockFreeHandle>(&system);
+        watch_queue_shrink::<WaitingHandle>(&system);
+        system.shutdown().wait().unwrap();
+    });
+}
+
 /// Payloads with unusual sizes and drops.
 #[allow(clippy::large_enum_variant, reason = "that is what is tested")]
 #[actor]

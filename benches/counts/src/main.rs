@@ -17,7 +17,7 @@ use std::process::ExitCode;
 use work::Executor::{self, Own, Tokio};
 use work::Work;
 
-/// Each limit is about 2 % above the measured count. Lower it when you have saved instructions.
+/// Each limit is at most about 3 % above the measured count. Lower it when you have saved instructions.
 const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("tell to a busy actor", Work::Burst, Own, 212),
     ("tell to an idle actor", Work::PingPong, Own, 457),

@@ -5,8 +5,6 @@ use std::any::Any;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::AcqRel;
-use std::sync::atomic::Ordering::Acquire;
-use std::sync::atomic::fence;
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
@@ -75,8 +73,8 @@ impl<P: Protocol> AnyActor for Cell<P> {
         self
     }
 
-    fn mail(&self) -> usize {
-        self.mailbox.len()
+    fn mail(&self, current: u16) -> usize {
+        self.mailbox.len_without(&self.taken, current)
     }
 
     fn room(&self) -> Option<&SendWaiters> {
@@ -150,13 +148,8 @@ impl dyn AnyActor + '_ {
 
     /// Like [`queued`](Self::queued), with up to `current` messages that have left an unbounded mailbox.
     pub(crate) fn queued_with(&self, current: u16) -> usize {
-        // The mailbox is counted before the batch, so that a message which moves there meanwhile is counted twice
-        // rather than missed: see `Core::stats`.
-        let counted = self.mail();
-        // The actor clears `taken` before it counts those messages out, so they are never subtracted twice.
-        fence(Acquire);
-        let taken = usize::from(self.taken.load(Acquire).saturating_sub(current));
-        counted.saturating_sub(taken) + self.core().collected()
+        // Messages move from the mailbox to the batch, so they are counted in that order: see `Core::stats`.
+        self.mail(current) + self.core().collected()
     }
 
     /// Ends the actor after the messages that are queued now.

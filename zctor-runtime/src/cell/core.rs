@@ -25,6 +25,7 @@ use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::signals::Arrivals;
 use crate::lifecycle::state::Stage;
 use crate::lifecycle::stats::Tally;
+use crate::mailbox::taken::Taken;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::{Overflow, Variant};
 use crate::system::inner::SystemInner;
@@ -66,9 +67,9 @@ pub(crate) struct Core {
     pub(crate) overflow: Overflow,
     /// See `current_activity.rs`.
     pub(crate) place: AtomicU16,
-    /// The messages that the actor has taken from an unbounded mailbox, which still counts them: see
-    /// `mailbox/receiver.rs`. It is not in the mailbox, whose cache line the senders write.
-    pub(crate) taken: AtomicU16,
+    /// The messages that the actor has taken from an unbounded mailbox, which still counts them.
+    /// It is not in the mailbox, whose cache line the senders write.
+    pub(crate) taken: Taken,
     /// Written by the actor alone, so counting needs no atomic read-modify-write.
     pub(crate) handled: AtomicU64,
     pub(crate) profile: &'static Profile,
@@ -163,7 +164,7 @@ impl Core {
             signals: AtomicU16::new(0),
             waits: AtomicBool::new(false),
             place: AtomicU16::new(0),
-            taken: AtomicU16::new(0),
+            taken: Taken::default(),
             handled: AtomicU64::new(0),
             rare: name.map_or_else(OnceLock::new, |name| {
                 OnceLock::from(Box::new(Rare {

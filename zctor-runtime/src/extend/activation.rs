@@ -178,7 +178,8 @@ impl<A: Activator, S> Activated<A, S> {
         }
         let mut stops = false;
         let close = &mut || {
-            stops = cell.mailbox.state.close_if_empty();
+            let is_bounded = cell.mailbox.room.is_some();
+            stops = cell.mailbox.state.close_if_empty(is_bounded);
             stops
         };
         let idle = Idle {

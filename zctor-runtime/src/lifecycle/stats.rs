@@ -92,7 +92,8 @@ impl Stats {
 
     /// Returns the number of messages that wait: in the mailbox, held by `ready`, in a batch that is being
     /// collected, for a permit of a rate limit, as the output of a pipe, or after `ctx.send`. The message in a
-    /// handler is not among them.
+    /// handler is not among them, nor is one that the actor has just taken in order to hold it or add it to a batch.
+    /// So 0 does not prove that the actor is idle.
     #[must_use]
     pub fn queued(&self) -> u64 {
         self.queued

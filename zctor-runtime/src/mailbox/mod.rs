@@ -21,6 +21,7 @@ pub(crate) mod selective_receive;
 pub(crate) mod send_waiters;
 pub(crate) mod stash;
 pub(crate) mod state;
+pub(crate) mod taken;
 
 use std::sync::OnceLock;
 
@@ -29,6 +30,7 @@ use crate::mailbox::queue::{MailQueue, RareQueue};
 use crate::mailbox::send_waiters::SendWaiters;
 pub(crate) use crate::mailbox::state::Lane;
 use crate::mailbox::state::MailboxState;
+use crate::mailbox::taken::Taken;
 
 /// The fields keep their order, so that the counter and the first message share a cache line.
 #[repr(C)]
@@ -142,6 +144,14 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
+    /// Like [`len`](Mailbox::len), without the taken messages, except for up to `keep` of them.
+    pub(crate) fn len_without(&self, taken: &Taken, keep: u16) -> usize {
+        match &self.room {
+            None => taken.left_in(&self.state, keep) + self.held(),
+            Some(_) => self.state.look_at_both().counted,
+        }
+    }
+
     /// Like [`len`](Mailbox::len), but counts the message that is being handled as well.
     pub(crate) fn load(&self) -> usize {
         match &self.room {
@@ -240,9 +250,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     fn count_out(&self, lane: Lane) {
         match (&self.room, lane) {
-            (None, _) => {
-                self.state.settle(1);
-            }
+            (None, _) => self.state.remove(),
             (Some(_), Lane::High) => self.state.take_extra(),
             (Some(_), Lane::Ordinary) => {
                 self.state.take();

@@ -1,11 +1,9 @@
 //! The receiving end of a mailbox.
 
-use std::sync::atomic::AtomicU16;
-use std::sync::atomic::Ordering::Relaxed;
-
 use crate::mailbox::queue::{MailQueue, fill};
 use crate::mailbox::stash::Place;
 use crate::mailbox::state::View;
+use crate::mailbox::taken::Taken;
 use crate::mailbox::{Lane, Mailbox};
 use crate::util::backports::cold_path;
 use crate::util::shrink;
@@ -32,9 +30,8 @@ pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
     mailbox: &'a Mailbox<T, Q>,
     /// Unbounded: the rest of a long queue that was taken with its memory.
     drained: Option<Box<Q::Drained<'a>>>,
-    /// Unbounded: received and not yet counted out, the one in hand included. Only this end writes it. Other
-    /// threads subtract it from the mailbox's count, which would otherwise stand still while a backlog shrinks.
-    taken: &'a AtomicU16,
+    /// Unbounded: received and not yet counted out, the one in hand included.
+    taken: &'a Taken,
     /// Unbounded: how many of the messages that were counted at the last look are to
     /// be received before the next; [`SIGHT`] at most.
     in_sight: u8,
@@ -74,7 +71,7 @@ impl<T> Next<T> {
 }
 
 impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
-    pub(crate) fn new(mailbox: &'a Mailbox<T, Q>, taken: &'a AtomicU16) -> Inbox<'a, T, Q> {
+    pub(crate) fn new(mailbox: &'a Mailbox<T, Q>, taken: &'a Taken) -> Inbox<'a, T, Q> {
         let longest = match mailbox.room {
             None => 0,
             Some(_) => mailbox.state.len_of_both(),
@@ -126,7 +123,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             }
             self.drained = None;
         }
-        let handled = self.taken.load(Relaxed);
+        let handled = self.taken.count();
         if handled >= u16::from(self.in_sight) {
             let view = self.look();
             if view.counted == 0 {
@@ -169,7 +166,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         let mailbox = self.mailbox;
         let is_single = mailbox.room.is_none() && mailbox.state.has_one();
         if is_single && mailbox.pop_into(place) {
-            self.taken.store(1, Relaxed);
+            self.taken.add_first();
         }
         place.is_some()
     }
@@ -178,14 +175,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// message came meanwhile or the mailbox was closed.
     #[inline]
     pub(crate) fn rest_after_single(&mut self) -> bool {
-        self.taken.store(0, Relaxed);
-        // With a branch: Rust 1.95 miscompiles a store of `!rests` before `rests` is returned, if the caller
-        // branches on the result: https://github.com/rust-lang/rust/issues/158206
-        if !self.mailbox.state.settle_one() {
-            self.taken.store(1, Relaxed);
-            return false;
-        }
-        true
+        self.taken.settle_one(&self.mailbox.state)
     }
 
     /// Called once after [`Next::Behind`]. Returns true if a sender seems to be at work right now.
@@ -206,15 +196,15 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// Notes that a message has left an unbounded mailbox, which still counts it.
     #[inline]
     fn count_taken(&mut self) {
-        let taken = self.taken.load(Relaxed).checked_add(1);
-        self.taken
-            .store(taken.unwrap_or_else(|| self.count_out_earlier()), Relaxed);
+        if !self.taken.try_add() {
+            self.count_out_earlier();
+        }
     }
 
     #[cold]
-    fn count_out_earlier(&mut self) -> u16 {
+    fn count_out_earlier(&mut self) {
         self.look();
-        1
+        self.taken.add_first();
     }
 
     /// Returns the next message of high priority, for a handler.
@@ -237,12 +227,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// Counts handled messages out, and returns how many are left.
     fn look(&mut self) -> View {
         self.in_sight = 0;
-        let taken = self.taken.load(Relaxed);
-        self.taken.store(0, Relaxed);
-        match taken {
-            0 => self.mailbox.state.look(),
-            taken => self.mailbox.state.settle(taken.into()),
-        }
+        self.taken.settle(&self.mailbox.state)
     }
 
     /// Returns true if the queue is growing, and the actor should yield before it takes it.
@@ -439,7 +424,7 @@ fn nothing<T>(view: View) -> Next<T> {
 impl<T, Q: MailQueue<T>> Drop for Inbox<'_, T, Q> {
     fn drop(&mut self) {
         let unhandled = self.drained.take();
-        if self.taken.load(Relaxed) > 0 {
+        if self.taken.count() > 0 {
             self.look();
         }
         if let Some(unhandled) = unhandled {

@@ -25,6 +25,7 @@ macro_rules! with_both_queues {
 with_both_queues! {
     actor_yields_while_the_queue_grows,
     short_queue_is_taken_at_once,
+    long_queue_shows_each_taken_message,
     withdrawn_message_is_not_waited_for,
     drained_messages_go_back_in_order,
     emptied_mailbox_returns_drained_and_queued_messages,
@@ -61,7 +62,7 @@ fn take<Q: MailQueue<usize>>(inbox: &mut Inbox<'_, usize, Q>) -> Option<usize> {
 
 fn actor_yields_while_the_queue_grows<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     let mut left_alone = 0;
     (0..FEW).for_each(|_| drop(mailbox.push(0)));
@@ -84,7 +85,7 @@ fn actor_yields_while_the_queue_grows<Q: MailQueue<usize>>() {
 #[test]
 fn lock_free_messages_are_counted_out_together() {
     let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     (0..3).for_each(|n| drop(mailbox.push(n)));
     assert!(matches!(inbox.next(), Next::Item(0)));
@@ -98,16 +99,15 @@ fn lock_free_messages_are_counted_out_together() {
     assert!(matches!(mailbox.push(4), Ok(true)), "it had gone idle");
 }
 
-/// Other threads see a long queue become shorter.
-#[test]
-fn long_lock_free_queue_shows_each_taken_message() {
-    let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
-    let taken = AtomicU16::new(0);
+/// Other threads see a long queue become shorter, even if it has more messages than [`Taken`] can count.
+fn long_queue_shows_each_taken_message<Q: MailQueue<usize>>() {
+    let mailbox = Mailbox::<_, Q>::new(None);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
-    (0..10 * usize::from(SIGHT)).for_each(|n| drop(mailbox.push(n)));
-    for left in (0..10 * usize::from(SIGHT)).rev() {
+    (0..70_000).for_each(|n| drop(mailbox.push(n)));
+    for left in (0..70_000).rev() {
         assert!(matches!(inbox.next(), Next::Item(_)));
-        assert_eq!(mailbox.len() - usize::from(taken.load(Relaxed)), left);
+        assert_eq!(mailbox.len_without(&taken, 0), left);
     }
     assert!(matches!(inbox.next(), Next::Nothing));
     assert_eq!(mailbox.len(), 0);
@@ -117,7 +117,7 @@ fn long_lock_free_queue_shows_each_taken_message() {
 #[test]
 fn lock_free_messages_may_be_evicted_after_the_look() {
     let mailbox = Mailbox::<_, LockFreeQueue<_>>::new(None);
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     (0..9).for_each(|n| drop(mailbox.push(n)));
     assert_eq!(take(&mut inbox), Some(0));
@@ -130,7 +130,7 @@ fn lock_free_messages_may_be_evicted_after_the_look() {
 /// An actor that has a few messages is not made to wait for more.
 fn short_queue_is_taken_at_once<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     (0..FEW - 1).for_each(|n| drop(mailbox.push(n)));
     assert!(matches!(inbox.next(), Next::Item(0)));
@@ -138,7 +138,7 @@ fn short_queue_is_taken_at_once<Q: MailQueue<usize>>() {
 
 fn single_message_is_counted_out_by_its_rest<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     for n in 0..3 {
         let mut place = None;
@@ -153,7 +153,7 @@ fn single_message_is_counted_out_by_its_rest<Q: MailQueue<usize>>() {
 
 fn message_behind_a_single_one_prevents_the_rest<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     let _ = mailbox.push(0);
     assert!(inbox.next_single(&mut None));
@@ -170,7 +170,7 @@ fn message_behind_a_single_one_prevents_the_rest<Q: MailQueue<usize>>() {
 
 fn withdrawn_message_is_not_waited_for<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     let _ = mailbox.push(1);
     // As it looks while a sender at a closed door is half-way.
@@ -179,7 +179,7 @@ fn withdrawn_message_is_not_waited_for<Q: MailQueue<usize>>() {
     assert!(matches!(inbox.next(), Next::Item(1)));
     assert!(matches!(inbox.next(), Next::Behind));
     assert!(matches!(inbox.next(), Next::Behind));
-    mailbox.state.settle(1);
+    mailbox.state.remove();
     assert!(matches!(inbox.next(), Next::Closed));
 }
 
@@ -188,13 +188,12 @@ fn drained_messages_go_back_in_order<Q: MailQueue<usize>>() {
     for n in 0..MANY {
         assert_eq!(mailbox.push(n).ok(), Some(n == 0));
     }
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut first = Inbox::new(&mailbox, &taken);
     assert_eq!((take(&mut first), take(&mut first)), (Some(0), Some(1)));
     drop(first);
     assert_eq!(mailbox.len(), MANY - 2);
     let _ = mailbox.push(MANY);
-    let taken = AtomicU16::new(0);
     let mut second = Inbox::new(&mailbox, &taken);
     let rest: Vec<_> = std::iter::from_fn(|| take(&mut second)).collect();
     assert_eq!(rest, (2..=MANY).collect::<Vec<_>>());
@@ -207,7 +206,7 @@ fn emptied_mailbox_returns_drained_and_queued_messages<Q: MailQueue<usize>>() {
     for n in 0..=MANY {
         let _ = mailbox.push(n);
     }
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     assert_eq!(take(&mut inbox), Some(0));
     drop(inbox);
@@ -236,13 +235,12 @@ fn held_messages_stay_for_the_next_inbox<Q: MailQueue<usize>>() {
         for n in 0..MANY {
             let _ = mailbox.push(n);
         }
-        let taken = AtomicU16::new(0);
+        let taken = Taken::default();
         let mut first = Inbox::new(&mailbox, &taken);
         (0..10).for_each(|_| hold_next(&mut first));
         assert_eq!(first.release(Lane::Ordinary, 1), Some(1));
         drop(first);
         assert_eq!(mailbox.len(), MANY - 1);
-        let taken = AtomicU16::new(0);
         let mut second = Inbox::new(&mailbox, &taken);
         let held = |inbox: &Inbox<'_, usize, Q>, after| {
             inbox.held_after(Lane::Ordinary, after, |item| *item)
@@ -267,7 +265,7 @@ fn actor_with_held_messages_goes_idle<Q: MailQueue<usize>>() {
         let mailbox = Mailbox::<_, Q>::new(capacity);
         let _ = mailbox.push(0);
         let _ = mailbox.push_high(1);
-        let taken = AtomicU16::new(0);
+        let taken = Taken::default();
         let mut inbox = Inbox::new(&mailbox, &taken);
         match inbox.fetch(Lane::High) {
             Next::Item(item) => inbox.hold(Lane::High, 1, item, |_| false),
@@ -292,7 +290,7 @@ fn actor_with_held_messages_goes_idle<Q: MailQueue<usize>>() {
 fn high_priority_messages_are_counted<Q: MailQueue<usize>>() {
     for capacity in [None, Some(2)] {
         let mailbox = Mailbox::<_, Q>::new(capacity);
-        let taken = AtomicU16::new(0);
+        let taken = Taken::default();
         let mut inbox = Inbox::new(&mailbox, &taken);
         for n in 0..4 {
             assert!(mailbox.push_high(n).is_ok());
@@ -314,7 +312,7 @@ fn high_priority_messages_are_counted<Q: MailQueue<usize>>() {
 
 fn taken_message_frees_its_place<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(Some(2));
-    let taken = AtomicU16::new(0);
+    let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     assert!(
         matches!(mailbox.push(1), Ok(false)),

@@ -1,17 +1,17 @@
-//! The atomic state of a mailbox: its message counts, and the bits `CLOSED` and `BUSY`.
+//! The atomic state of a mailbox: its message counts, and the bits `CLOSED`, `BUSY` and `EPOCH`.
 //!
-//! One word holds all that senders and the actor must agree on. That of an
-//! unbounded mailbox has one count:
+//! One word holds all that senders and the actor must agree on. In an
+//! unbounded mailbox it has one count, and an epoch that `taken.rs` explains:
 //!
 //! ```text
-//! | CLOSED | how many messages are counted in |
+//! | EPOCH | CLOSED | how many messages are counted in |
 //! ```
 //!
-//! That of a bounded one has two, of 31 bits each, since extra messages (those
+//! In a bounded one it has two, of 31 bits each, since extra messages (those
 //! of `#[priority(high)]`) are not subject to its capacity:
 //!
 //! ```text
-//! | CLOSED | BUSY | extra messages | ordinary messages |
+//! | BUSY | CLOSED | extra messages | ordinary messages |
 //! ```
 //!
 //! **Count, then push.** A sender first counts its message in; if the mailbox is
@@ -24,7 +24,7 @@
 //! once for each message:
 //!
 //! - into an unbounded mailbox, the sender that moves the count away from zero
-//!   schedules the actor, which counts messages out ([`MailboxState::settle`]) only
+//!   schedules the actor, which counts messages out (`Taken::settle`) only
 //!   after they were handled;
 //! - a bounded one counts a message out when a handler takes it
 //!   ([`MailboxState::take`]), since that is what frees a place. So there `BUSY` says
@@ -57,9 +57,13 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, SeqCst};
 
 use crate::mailbox::refused::Refused;
+use crate::util::backports::cold_path;
 
-const CLOSED: u64 = 1 << 63;
-const BUSY: u64 = 1 << 62;
+const CLOSED: u64 = 1 << 62;
+/// Only in a bounded mailbox.
+const BUSY: u64 = 1 << 63;
+/// Replaces `BUSY` in an unbounded mailbox. It is the top bit, so that an addition flips it without a carry.
+const EPOCH: u64 = 1 << 63;
 /// The one count of an unbounded mailbox.
 const COUNT: u64 = CLOSED - 1;
 /// The two counts of a bounded one.
@@ -128,10 +132,11 @@ impl MailboxState {
     fn enter_unbounded(&self) -> Result<bool, Refused> {
         let before = self.0.fetch_add(1, SeqCst);
         if before & CLOSED != 0 {
+            cold_path();
             self.0.fetch_sub(1, AcqRel);
             return Err(Refused::Closed);
         }
-        Ok(before == 0)
+        Ok(before & !EPOCH == 0)
     }
 
     /// Counts a message into a bounded mailbox, if fewer ordinary ones than
@@ -177,14 +182,16 @@ impl MailboxState {
 
     /// Closes the mailbox of an idle actor. Returns false if a message was counted in.
     #[cfg(feature = "extend")]
-    pub(crate) fn close_if_empty(&self) -> bool {
-        self.0.compare_exchange(0, CLOSED, SeqCst, Relaxed).is_ok()
+    pub(crate) fn close_if_empty(&self, is_bounded: bool) -> bool {
+        let ignored = if is_bounded { 0 } else { EPOCH };
+        let close = |word| (word & !ignored == 0).then_some(word | CLOSED);
+        self.0.fetch_update(SeqCst, SeqCst, close).is_ok()
     }
 
     /// Like [`close_if_empty`](MailboxState::close_if_empty), for an actor that is not idle.
     #[cfg(feature = "extend")]
     pub(crate) fn close_if_drained(&self) -> bool {
-        let close = |word| (word & !(BUSY | CLOSED) == 0).then_some(word | CLOSED);
+        let close = |word| (word & COUNT == 0).then_some(word | CLOSED);
         self.0.fetch_update(SeqCst, SeqCst, close).is_ok()
     }
 
@@ -219,22 +226,34 @@ impl MailboxState {
         false
     }
 
-    /// Counts `handled` messages out of an unbounded mailbox.
-    pub(crate) fn settle(&self, handled: usize) -> View {
-        let handled = handled as u64;
-        view(self.0.fetch_sub(handled, SeqCst) - handled)
+    /// Counts `handled` messages out of an unbounded mailbox. Returns what is left, and the new epoch.
+    pub(super) fn settle(&self, handled: usize) -> (View, bool) {
+        let step = EPOCH - handled as u64;
+        let word = self.0.fetch_add(step, SeqCst).wrapping_add(step);
+        (view(word), word & EPOCH != 0)
+    }
+
+    /// Counts out a message of an unbounded mailbox that the actor has not taken.
+    pub(super) fn remove(&self) {
+        self.0.fetch_sub(1, SeqCst);
+    }
+
+    #[inline]
+    pub(super) fn epoch(&self) -> bool {
+        self.0.load(Acquire) & EPOCH != 0
     }
 
     /// Returns true if an unbounded mailbox is open, and has exactly one message.
     #[inline]
     pub(crate) fn has_one(&self) -> bool {
-        self.0.load(Acquire) == 1
+        self.0.load(Acquire) & !EPOCH == 1
     }
 
-    /// Counts out the only message. Returns false if another was counted in, or the mailbox closed.
+    /// Counts out the only message, and ends `epoch`. Returns false if another was counted in, or the mailbox closed.
     #[inline]
-    pub(crate) fn settle_one(&self) -> bool {
-        self.0.compare_exchange(1, 0, SeqCst, Relaxed).is_ok()
+    pub(super) fn settle_one(&self, epoch: bool) -> bool {
+        let (one, none) = (u64::from(epoch) * EPOCH + 1, u64::from(!epoch) * EPOCH);
+        self.0.compare_exchange(one, none, SeqCst, Relaxed).is_ok()
     }
 
     /// Closes the mailbox. Returns true if it was open.
@@ -311,9 +330,9 @@ mod tests {
         let state = MailboxState::new(false);
         assert_eq!(state.enter_unbounded(), Ok(true));
         assert_eq!(state.enter_unbounded(), Ok(false));
-        assert_eq!(state.settle(1), open(1));
+        assert_eq!(state.settle(1), (open(1), true));
         assert_eq!(state.enter_unbounded(), Ok(false));
-        assert_eq!(state.settle(2), open(0));
+        assert_eq!(state.settle(2), (open(0), false));
         assert_eq!(state.enter_unbounded(), Ok(true));
     }
 
@@ -388,6 +407,23 @@ mod tests {
         assert_eq!(state.enter_bounded(9), Err(Refused::Closed));
         assert_eq!(state.enter_extra(), Err(Refused::Closed));
         assert_eq!(state.look_at_both(), closed);
+    }
+
+    #[cfg(feature = "extend")]
+    #[test]
+    fn empty_mailbox_closes_in_each_epoch_but_not_while_busy() {
+        let state = MailboxState::new(false);
+        for _each_epoch in 0..2 {
+            assert_eq!(state.enter_unbounded(), Ok(true));
+            assert!(!state.close_if_empty(false));
+            let (_, epoch) = state.settle(1);
+            assert!(state.close_if_empty(false));
+            state.reopen();
+            assert!(state.close_if_drained());
+            state.reopen();
+            assert_eq!(state.epoch(), epoch);
+        }
+        assert!(!MailboxState::new(true).close_if_empty(true));
     }
 
     #[test]

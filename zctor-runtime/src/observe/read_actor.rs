@@ -3,7 +3,6 @@
 //! Nothing here wakes the actor, or calls `Core::rare`, which would allocate.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Core;
 use crate::cell::parent_link::ParentLink;
@@ -63,7 +62,7 @@ pub(super) fn read<'a>(
         collected: core.collected() as u64,
         outside: core.waiting_outside() as u64,
         oldest_outside: core.oldest_outside().unwrap_or_default(),
-        has_taken: core.taken.load(Relaxed) > 0,
+        has_taken: core.taken.count() > 0,
         incarnation: core.incarnation(),
         restarts: restarts.unwrap_or(0),
         restart_budget: table
@@ -84,12 +83,12 @@ pub(super) fn read<'a>(
 pub(super) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
     let core = actor.core();
     let is_open = |(_, state): &(_, CircuitState)| *state == CircuitState::Open;
-    let has_work = actor.mail() + core.collected() + core.waiting_outside() > 0;
+    let has_work = actor.mail(1) + core.collected() + core.waiting_outside() > 0;
     if has_work || core.breaker_states().iter().any(is_open) {
         return false;
     }
     #[cfg(feature = "extend")]
-    if core.rest.load(Relaxed) == crate::cell::demand::IDLE {
+    if core.rest.load(std::sync::atomic::Ordering::Relaxed) == crate::cell::demand::IDLE {
         return !core.is_on_hold();
     }
     // An actor with a stream or a deferred reply never rests, but is idle between its messages.

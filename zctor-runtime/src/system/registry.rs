@@ -25,8 +25,8 @@ use crate::util::wait_queue::{Ticket, WaitQueue};
 /// [`Core`], which `dyn AnyActor` dereferences to.
 pub(crate) trait AnyActor: Waiter {
     fn core(&self) -> &Core;
-    /// Returns the number of messages in the mailbox.
-    fn mail(&self) -> usize;
+    /// Returns the number of messages in the mailbox, with up to `current` that have left an unbounded one.
+    fn mail(&self, current: u16) -> usize;
     /// Returns the senders that wait for capacity in the mailbox.
     fn room(&self) -> Option<&SendWaiters>;
     fn mailbox_state(&self) -> &MailboxState;
