@@ -1,4 +1,4 @@
-//! The programs of this tree and of three releases, and steps that several tests share.
+//! The programs of this tree and of the releases, and steps that several tests share.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -13,6 +13,8 @@ use zctor_rig::http::Request;
 const FIRST_RELEASE: &str = "66d0c4b";
 /// Nodes of this release have no keys, and ignore the claims of jobs.
 pub const RELEASE_0_1_3: &str = "db44560";
+/// Nodes of this release have no intake, and do not keep unknown fields.
+pub const RELEASE_0_1_4: &str = "3790557";
 pub const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 
 const BANK: Example = Example {
@@ -34,6 +36,12 @@ pub fn first_release() -> &'static Path {
 pub fn release_0_1_3() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
         LazyLock::new(|| BANK.released(RELEASE_0_1_3, &["tickets"], "ZCTOR_0_1_3_BANK"));
+    &PROGRAM
+}
+
+pub fn release_0_1_4() -> &'static Path {
+    static PROGRAM: LazyLock<PathBuf> =
+        LazyLock::new(|| BANK.released(RELEASE_0_1_4, &["tickets"], "ZCTOR_0_1_4_BANK"));
     &PROGRAM
 }
 

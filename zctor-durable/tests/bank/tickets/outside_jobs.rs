@@ -1,4 +1,4 @@
-//! Today's `store.job` feeds the workers of the last release, as in a rollout or a rollback.
+//! Today's `store.job` feeds the workers of version 0.1.4, which has no intake, as in a rollout or a rollback.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use zctor_durable::prelude::*;
 use zctor_rig::{Server, patience, wait_until};
 
 use super::{SEATS, Shop, TICKETS};
-use crate::setup::LAST_RELEASE;
+use crate::setup::RELEASE_0_1_4;
 
 #[actor(durable, worker)]
 pub enum Mail {
@@ -16,8 +16,8 @@ pub enum Mail {
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
-fn last_release_runs_jobs_from_outside_of_handlers() {
-    let released = TICKETS.released(LAST_RELEASE, &["bank"], "ZCTOR_LAST_TICKETS");
+fn version_0_1_4_runs_jobs_from_outside_of_handlers() {
+    let released = TICKETS.released(RELEASE_0_1_4, &["bank"], "ZCTOR_0_1_4_TICKETS");
     let server = Server::start();
     let system = System::builder()
         .shutdown_limit(patience())

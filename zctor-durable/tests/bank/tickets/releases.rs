@@ -1,4 +1,4 @@
-//! Jobs pass between today's shop and the shop of a release: the last one, and 0.1.3, which ignores claims.
+//! Jobs pass between today's shop and the shop of a release: the last one, 0.1.4, and 0.1.3, which ignores claims.
 //!
 //! A node whose provider is `slow` or `busy` ends no charge, so each test decides which release has to end them.
 
@@ -13,7 +13,7 @@ use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server, fastrand, wait_for};
 
 use super::{CANCELLED, Shop, TICKETS, order, program};
-use crate::setup::{File, LAST_RELEASE, RELEASE_0_1_3, start_all};
+use crate::setup::{File, LAST_RELEASE, RELEASE_0_1_3, RELEASE_0_1_4, start_all};
 
 const ARGUMENTS: [&str; 3] = ["--wait=0", "--provider-delay=0", "--hold=3600"];
 const PAUSE: Duration = Duration::from_millis(200);
@@ -76,6 +76,7 @@ macro_rules! beside {
 }
 
 beside!(last, LAST_RELEASE, "ZCTOR_LAST_TICKETS");
+beside!(version_0_1_4, RELEASE_0_1_4, "ZCTOR_0_1_4_TICKETS");
 beside!(version_0_1_3, RELEASE_0_1_3, "ZCTOR_0_1_3_TICKETS");
 
 fn update_and_orderly_rollback_strand_no_job(released: &Path) {
