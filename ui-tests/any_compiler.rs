@@ -12,6 +12,15 @@ use std::{env, fs, thread};
 /// Set in the process that runs trybuild.
 const IS_CHILD: &str = "ZCTOR_TEST_CHILD";
 
+/// The flags of trybuild. It adds the last one only for the cases, and so would compile their dependencies twice.
+/// `.ci/run` sets the same flags for the ignored tests, which thus share that build.
+const RUSTFLAGS: [&str; 4] = [
+    "--cfg=trybuild",
+    "--verbose",
+    "-Adead_code",
+    "--diagnostic-width=140",
+];
+
 /// Checks cases such as `fail/unknown/option.rs`. A test program can call this only once.
 pub(crate) fn compile_fail(cases: &BTreeSet<PathBuf>) {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("any-compiler");
@@ -35,6 +44,7 @@ pub(crate) fn compile_fail(cases: &BTreeSet<PathBuf>) {
         .args([thread::current().name().unwrap(), "--exact"])
         .env(IS_CHILD, "yes")
         .env("TRYBUILD", "overwrite")
+        .env("CARGO_ENCODED_RUSTFLAGS", RUSTFLAGS.join("\x1f"))
         .output()
         .unwrap();
     let log = String::from_utf8_lossy(&child.stderr);
