@@ -105,11 +105,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns the number of messages that wait anywhere, with the one that is being handled.
     pub(crate) fn load(&self) -> usize {
-        let mail = match self.mailbox.room {
-            None => self.mailbox.len_without(&self.taken, 1),
-            Some(_) => self.mailbox.load(),
-        };
-        mail + self.collected() + self.waiting_outside()
+        self.mailbox.load_without(&self.taken) + self.collected() + self.waiting_outside()
     }
 
     pub(crate) fn batches(&self) -> &Batches<P> {

@@ -161,6 +161,14 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
+    /// Like [`load`](Mailbox::load), without the messages that are handled and not counted out yet.
+    pub(crate) fn load_without(&self, taken: &Taken) -> usize {
+        match &self.room {
+            None => self.len_without(taken, 1),
+            Some(_) => self.load(),
+        }
+    }
+
     pub(crate) fn capacity(&self) -> Option<usize> {
         capacity_of(self.room.as_deref())
     }
