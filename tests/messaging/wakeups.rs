@@ -216,3 +216,25 @@ fn each_message_wakes_an_idle_actor_on_one_worker() {
 fn each_message_wakes_an_idle_dedicated_actor() {
     within(110, || wake_idle_actors(2, rounds(50_000), 1, to_dedicated));
 }
+
+#[test]
+fn ask_that_has_timed_out_uses_up_no_wake_although_it_is_kept() {
+    within(20, || {
+        let sim = zctor::sim::Sim::new(0);
+        let unstarted = Bounded::reserve(sim.system());
+        let bounded = unstarted.handle();
+        (0..4).for_each(|_| bounded.count(1).try_now().unwrap());
+        // As many as the mailbox has slots, each of which wakes one sender.
+        let mut kept = [(); 4].map(|()| bounded.ping().timeout(Duration::from_secs(1)));
+        for ask in &mut kept {
+            assert!(sim.block_on(ask).unwrap().unwrap_err().is_timeout());
+        }
+        let (waiting, (answered, answer)) = (bounded.ping(), std::sync::mpsc::channel());
+        sim.system()
+            .spawn(async move { answered.send(waiting.await.is_ok()).unwrap() });
+        sim.run_until_idle();
+        unstarted.spawn(worker(0));
+        sim.run_until_idle();
+        assert_eq!(answer.try_recv(), Ok(true));
+    });
+}

@@ -82,7 +82,7 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Drops and counts the message that was replaced, whose place in the mailbox is free.
+    /// Drops and counts the message that was replaced.
     pub(crate) fn replaced(
         &self,
         kind: P::Kind,
@@ -94,8 +94,6 @@ impl<P: Protocol> Cell<P> {
         }
         self.count_end(Some(kind.name()), End::Replaced);
         catch_panic::dispose(older);
-        // The sender may have been woken for a place that it did not need.
-        self.mailbox.offer_room();
     }
 
     /// Like [`replaced`](Cell::replaced), for a message of `ctx.send` or of a stream.

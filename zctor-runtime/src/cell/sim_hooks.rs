@@ -281,25 +281,26 @@ impl DelayedDelivery {
             }
             delivered
         };
-        let delivered = match actor.room() {
+        // A message that is refused is discarded below.
+        let _ = match actor.room() {
             Some(room) => ready!(room.poll(&mut self.ticket, cx.waker(), attempt)),
             None => attempt(),
         };
-        self.leave(delivered.is_ok());
+        self.leave();
         self.message.discard();
         Poll::Ready(())
     }
 
-    fn leave(&mut self, was_queued: bool) {
+    fn leave(&mut self) {
         if let (Some(ticket), Some(room)) = (self.ticket.take(), self.actor.room()) {
-            room.leave(ticket, was_queued);
+            room.leave(ticket, self.actor.mailbox_state());
         }
     }
 }
 
 impl Drop for DelayedDelivery {
     fn drop(&mut self) {
-        self.leave(false);
+        self.leave();
         self.message.discard();
         self.actor.release();
     }

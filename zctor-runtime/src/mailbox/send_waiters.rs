@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::task::{Poll, Waker};
 
 use crate::mailbox::refused::Refused;
-use crate::mailbox::state::MOST;
+use crate::mailbox::state::{MOST, MailboxState};
 use crate::util::catch_panic::wake;
 use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
@@ -67,14 +67,17 @@ impl SendWaiters {
         }
     }
 
-    /// Removes a sender. If it was woken for a free place and did not use it (`got_in` is false),
-    /// the next sender is woken.
-    pub(crate) fn leave(&self, ticket: Ticket, got_in: bool) {
+    /// Removes a sender. If it was woken and a slot is still free, the next sender is woken.
+    ///
+    /// Even a sender whose message is queued may have used up the wake of another. It stays in the queue until it
+    /// leaves, and the actor may free the same slot again before that. Or its message has needed no slot.
+    pub(crate) fn leave(&self, ticket: Ticket, mailbox: &MailboxState) {
         let mut waiters = lock(&self.waiters);
         let waker = waiters.leave(ticket);
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
-        if waker.is_none() && !got_in {
+        // If the mailbox is full now, the actor offers the next slot that it frees.
+        if waker.is_none() && mailbox.ordinary() < self.capacity {
             self.offer();
         }
     }
@@ -105,5 +108,32 @@ impl SendWaiters {
         self.count.store(0, SeqCst);
         drop(waiters);
         all.wake();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mailbox::Lane;
+
+    /// Returns the number of senders that still wait, after the first of two was woken, queued its message and left.
+    fn waiting_after_a_hand_over(is_taken_before_it_leaves: bool) -> u32 {
+        let (room, mailbox) = (SendWaiters::new(1).unwrap(), MailboxState::new(true));
+        let (mut first, mut second) = (None, None);
+        room.wait(&mut first, Waker::noop());
+        room.wait(&mut second, Waker::noop());
+        mailbox.enter(Lane::Ordinary, Some(1)).unwrap();
+        if is_taken_before_it_leaves {
+            mailbox.take();
+        }
+        room.offer();
+        room.leave(first.unwrap(), &mailbox);
+        room.count()
+    }
+
+    #[test]
+    fn sender_that_leaves_wakes_the_next_only_for_a_free_slot() {
+        assert_eq!(waiting_after_a_hand_over(true), 0);
+        assert_eq!(waiting_after_a_hand_over(false), 1);
     }
 }

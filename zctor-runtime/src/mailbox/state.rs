@@ -303,7 +303,6 @@ impl MailboxState {
     }
 
     /// Returns the number of occupied places of a bounded mailbox.
-    #[cfg(feature = "extend")]
     pub(crate) fn ordinary(&self) -> usize {
         number(self.0.load(SeqCst) & ORDINARY)
     }

@@ -9,7 +9,6 @@ use crate::deadlock::Waiter;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
 use crate::mailbox::refused::Refused;
-use crate::mailbox::send_waiters::SendWaiters;
 use crate::messaging::handle::Handle;
 use crate::protocol::{AskDeadline, Kind, Overflow, Protocol};
 use crate::resilience::pass::Pass;
@@ -120,6 +119,8 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
 
     fn withdraw(&mut self) {
         self.envelope.clear();
+        // The caller may keep its finished future, which must not receive the wake of another sender.
+        self.place.leave(&**self.handle.cell());
     }
 
     fn queue_now(&mut self) -> Result<(), Refused> {
@@ -165,8 +166,7 @@ impl<P: Protocol> Drop for Delivery<P> {
     #[inline]
     fn drop(&mut self) {
         if self.place.ticket.is_some() {
-            let room = self.handle.cell().mailbox.room.as_deref();
-            self.place.leave(room, false);
+            self.place.leave(&**self.handle.cell());
         }
     }
 }
@@ -205,7 +205,7 @@ impl Place {
         cx: &Context<'_>,
     ) -> Poll<Result<(), Refused>> {
         if let Some(cycle) = self.note.verdict() {
-            self.leave(actor.room(), false);
+            self.leave(actor);
             return Poll::Ready(Err(Refused::Deadlock(cycle)));
         }
         let mut outcome = match actor.room() {
@@ -220,7 +220,7 @@ impl Place {
             outcome = Poll::Ready(Err(Refused::Closed));
         }
         match &outcome {
-            Poll::Ready(queued) => self.leave(actor.room(), queued.is_ok()),
+            Poll::Ready(_) => self.leave(actor),
             Poll::Pending => self
                 .note
                 .pending(cx, whom, message, Awaited::Capacity, None),
@@ -229,10 +229,10 @@ impl Place {
     }
 
     #[cold]
-    fn leave(&mut self, room: Option<&SendWaiters>, was_queued: bool) {
+    fn leave(&mut self, actor: &dyn AnyActor) {
         self.note.clear();
-        if let (Some(ticket), Some(room)) = (self.ticket.take(), room) {
-            room.leave(ticket, was_queued);
+        if let (Some(ticket), Some(room)) = (self.ticket.take(), actor.room()) {
+            room.leave(ticket, actor.mailbox_state());
         }
     }
 }

@@ -75,7 +75,7 @@ impl<P: Protocol> Inlet<P> {
             };
             let mut ticket = scopeguard::guard(None, |ticket| {
                 if let Some(ticket) = ticket {
-                    room.leave(ticket, false);
+                    room.leave(ticket, &cell.mailbox.state);
                 }
             });
             let mut free = 0;
