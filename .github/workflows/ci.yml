@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [sources, core, macros, keyed, cluster, raft, durable, inspector, tutorial, lints]
+        group: [sources, core, interleavings, macros, keyed, cluster, raft, durable, inspector, tutorial, lints]
     uses: ./.github/workflows/group.yml
     with:
       group: ${{ matrix.group }}
