@@ -464,19 +464,13 @@ impl<'a> Judge<'a> {
                 );
             }
             if *message == Message::Guarded && metrics.opened == 0 && self.is_peaceful() {
-                let is_slow = |call: &&Call| {
-                    let outlasts = call
-                        .runs
-                        .iter()
-                        .any(|run| run.began + call.job.takes > call.sent + SLOW);
-                    call.left().is_some_and(|left| {
-                        outlasts || call.runs.is_empty() && left > call.sent + SLOW
-                    })
-                };
+                // A call is judged by its own duration, and not by its time in the mailbox.
+                let is_slow = |call: &&Call| call.job.takes > SLOW && !call.runs.is_empty();
                 let slow = calls().filter(is_slow).count() as u64;
+                let unstarted = calls().filter(|call| call.runs.is_empty()).count() as u64;
                 self.expect(
-                    metrics.slow >= slow,
-                    "4: a slow call is slow without its caller",
+                    (slow..=slow + unstarted).contains(&metrics.slow),
+                    "4: a call is slow by its own duration, even without its caller",
                     (metrics, slow),
                 );
             }

@@ -353,7 +353,7 @@ macro_rules! program {
             #[limit(100, per = "1s", burst = 2, overflow = reject, shared)]
             Rationed(Job),
             #[reply(usize, error = usize, deferred)] #[priority(high)] #[idempotent] #[timeout("300ms")]
-            #[breaker(failures = 3, recovery = RECOVERY)] #[limit(100, per = "1s", burst = 2, overflow = wait, shared)]
+            #[breaker(failures = 3, recovery = RECOVERY, shared)] #[limit(100, per = "1s", burst = 2, overflow = wait, shared)]
             Pooled(Job),
             Note(Job),
             #[priority(high)] #[limit(100, per = "1s", burst = 2, overflow = wait)]

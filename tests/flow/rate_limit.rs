@@ -164,7 +164,7 @@ fn each_of_many_waiting_senders_gets_a_permit() {
 }
 
 #[test]
-fn cancelled_sender_returns_its_permit() {
+fn cancelled_sender_lets_the_next_one_move_up() {
     within(20, || {
         let sim = Sim::new(3);
         let desk = Clerk::spawn(sim.system());
@@ -175,12 +175,10 @@ fn cancelled_sender_returns_its_permit() {
         assert!(std::pin::Pin::new(&mut first).poll(&mut cx).is_pending());
         assert!(std::pin::Pin::new(&mut second).poll(&mut cx).is_pending());
         drop(first);
-        // The new caller is served at the time of the returned permit.
-        sim.block_on(desk.write(3)).unwrap().unwrap();
-        assert_eq!(sim.elapsed(), 100 * MS);
         sim.block_on(second).unwrap().unwrap();
+        sim.block_on(desk.write(3)).unwrap().unwrap();
         let seen = sim.block_on(desk.seen()).unwrap().unwrap();
-        assert_eq!(seen, [(0, Duration::ZERO), (3, 100 * MS), (2, 200 * MS)]);
+        assert_eq!(seen, [(0, Duration::ZERO), (2, 100 * MS), (3, 200 * MS)]);
     });
 }
 

@@ -191,19 +191,23 @@ use proc_macro::TokenStream;
 ///
 /// An ask with `#[breaker]` fails immediately with `AskError::CircuitOpen` while its breaker is
 /// open. The breaker opens after repeated failures, which are the errors `Failed`, `Crashed`,
-/// `NoReply` and `Timeout`. A stopped actor, a full mailbox and a dropped ask do not count as
-/// failures. If the caller leaves after the handler has started, the handler's result still moves the
-/// breaker, though its metrics have the call as ignored. The asks that one run of a handler fails, as in a
-/// batch, are one failure.
+/// `NoReply` and `Timeout`. A stopped actor, a full mailbox, a wait for a permit and a dropped ask do not count as
+/// failures. The asks that one run of a handler fails, as in a batch, are one failure.
+///
+/// A call that has started counts once, by its own result and its own duration, and fails as soon as it has itself
+/// run for the ask's timeout. That holds even if its caller has left, though the breaker's metrics then have the call
+/// as ignored. An ask that times out before it starts is a failure only if no call through the breaker has succeeded,
+/// or has ended with an ignored error, since it was sent. On the same condition, an ask that is dropped after it has
+/// waited for `slow` is slow.
 ///
 /// The breaker is checked again before the handler starts, so it also refuses the asks that were queued
 /// before it opened.
 ///
 /// All handles of an actor share the breaker, and the breaker keeps its state across restarts.
 /// `handle.breaker(CounterKind::Get)` returns it, and each change of its state is a system event.
-/// Messages that are sent with `handle.tell(…)` or through a recipient bypass the breaker. A
-/// timeout counts when the caller reads it or the late reply is sent, so await each ask that you send with
-/// `.send()`. With `ignore`, `Crashed` and `NoReply` count only when the caller reads them.
+/// `handle.tell(…)`, `recipient.tell(…)` and topics bypass the breaker. An ask that does not end counts only when its
+/// caller reads the timeout or leaves, so await each ask that you send with `.send()`. With `ignore`, `Crashed` and
+/// `NoReply` count when the caller reads them.
 ///
 /// | option | meaning |
 /// |---|---|
@@ -218,6 +222,7 @@ use proc_macro::TokenStream;
 /// | `successes = 3` | the number of successful trial calls that closes the breaker. A failed trial opens it again |
 /// | `trials = 1` | the number of concurrent trial calls |
 /// | `ignore = is_harmless` | a `fn(&AskError<E>) -> bool` that returns true for errors which do not count |
+/// | `shared` | all actors of this enum in a system have one breaker, for example all workers of a pool or all keys. Its events have the ID of the first of them |
 ///
 /// # Rate limits
 ///
@@ -235,10 +240,10 @@ use proc_macro::TokenStream;
 /// | `overflow = wait` | a message without a permit waits for one, in the order of arrival; the method of a tell returns a lazy `Tell`. `.try_now()` and `.send()` do not wait |
 /// | `shared` | all actors of this enum in a system take their permits from one bucket, for example all workers of a pool or all keys |
 ///
-/// With `overflow = wait`, at most `burst` admitted messages wait in one actor. While that many do, no
-/// permit is granted, and the bucket stops refilling. After a stall, these messages and the permits that were
-/// left in the bucket can pass together, so at most twice `burst`. A message leaves that number when a batch
-/// collects it, or when it is sent to another node. Only the rate applies to a sender that the actor waits for.
+/// A permit is spent only on a message that gets into the mailbox. With `overflow = wait`, at most `burst` admitted
+/// messages wait in one actor, and while that many do, it is granted no permit. After a stall, these messages and a
+/// full bucket can pass together, so at most twice `burst`. A message leaves that number when a batch collects it, or
+/// when it is sent to another node. Only the rate applies to a sender that the actor waits for.
 ///
 /// A circuit breaker is checked before the rate limit, so no ask waits for a permit while the
 /// breaker is open.

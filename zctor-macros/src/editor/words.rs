@@ -195,6 +195,7 @@ pub(crate) const MARKS: &[Word] = &[
         word("successes", "The number of successful trial calls that closes it: `successes = 3`."),
         word("trials", "The number of trial calls at a time: `trials = 1`."),
         word("ignore", "A `fn(&AskError<E>) -> bool` that returns true for errors which do not count."),
+        word("shared", "All actors of this enum in a system share one breaker."),
     ]),
     word("limit", "A rate limit for this message: `#[limit(100, per = \"1s\")]`.")
         .options(&[

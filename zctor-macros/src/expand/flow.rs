@@ -29,7 +29,8 @@ pub(super) fn row(
     let row = match &variant.breaker {
         Some(breaker) => {
             let settings = value(breaker.known, BREAKER, settings(zp, breaker));
-            quote!(#zp::Variant::guarded(#row, #settings))
+            let is_shared = breaker.is_shared;
+            quote!(#zp::Variant::guarded(#row, #settings, #is_shared))
         }
         None => row,
     };

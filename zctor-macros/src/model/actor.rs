@@ -194,6 +194,8 @@ pub(crate) struct Breaker {
     pub(crate) settings: Vec<(&'static str, Value)>,
     /// The function that names the errors which are not counted as failures.
     pub(crate) ignore: Option<Path>,
+    /// True if all actors of the enum have one breaker.
+    pub(crate) is_shared: bool,
     /// True if no setting depends on a type parameter, so that a constant beside the enum can check
     /// it.
     pub(crate) known: bool,

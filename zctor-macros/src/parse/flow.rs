@@ -29,6 +29,7 @@ const BREAKER: Mark = Mark {
         key("successes", Wants::Number(ANY), "3"),
         key("trials", Wants::Number(ANY), "1"),
         key("ignore", Wants::Path, "is_harmless"),
+        key("shared", Wants::Nothing, ""),
     ],
     foreign: &[
         (
@@ -81,6 +82,7 @@ const BREAKER: Mark = Mark {
         (&["failure_rate", "percent", "percentage", "ratio"], "rate"),
         (&["slow_call", "slow_after", "call_timeout"], "slow"),
         (&["slow_call_rate"], "slow_rate"),
+        (&["global", "scope", "pool", "total"], "shared"),
         (
             &[
                 "ignored",

@@ -138,7 +138,7 @@ pub(super) fn breaker(marks: &Marks, generics: &Generics) -> Option<Breaker> {
     }
     let mut settings = Vec::new();
     let mut ignore = None;
-    for setting in &declared.all {
+    for setting in declared.all.iter().filter(|it| it.name != "shared") {
         match setting.value.clone()? {
             Value::Path(path) => ignore = Some(path),
             value => settings.push((setting.name, value)),
@@ -148,6 +148,7 @@ pub(super) fn breaker(marks: &Marks, generics: &Generics) -> Option<Breaker> {
         at: given.at,
         settings,
         ignore,
+        is_shared: declared.given("shared").is_some(),
         known: are_known(declared, generics),
     })
 }

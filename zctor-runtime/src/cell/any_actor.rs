@@ -22,6 +22,7 @@ use crate::lifecycle::signals::Signal;
 use crate::lifecycle::stats::Stats;
 use crate::mailbox::send_waiters::SendWaiters;
 use crate::mailbox::state::MailboxState;
+use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Protocol};
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
@@ -87,6 +88,9 @@ impl<P: Protocol> AnyActor for Cell<P> {
 
     fn close(&self) {
         self.mailbox.close();
+        if const { used_options(P::VARIANTS).limit } {
+            self.interrupt_senders();
+        }
     }
 
     fn drop_mail(&self) {

@@ -4,39 +4,61 @@
 //! changed them for the [group](crate::resilience::group).
 
 use std::any::TypeId;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::fence;
 use std::sync::{Arc, OnceLock, Weak};
 
 use super::{Cell, Core};
-use crate::lifecycle::event::EventKind;
+use crate::id::ActorLabel;
+use crate::lifecycle::event::{EventKind, Source};
 use crate::lifecycle::event_kinds::EventKinds;
-use crate::protocol::{Kind, Protocol, Variant};
+use crate::protocol::{Kind, Overflow, Protocol, Variant};
 use crate::resilience::breaker::CircuitBreaker;
-use crate::resilience::breaker::state::CircuitState;
+use crate::resilience::breaker::state::{CircuitChange, CircuitState};
 use crate::resilience::group::{Member, VariantId};
-use crate::resilience::rate_limiter::RateLimiter;
+use crate::resilience::pass::ActorBreaker;
+use crate::resilience::rate_limiter::{Lane, RateLimiter};
 use crate::system::registry::AnyActor;
 
 #[derive(Default)]
 pub(crate) struct Guards {
-    breaker: OnceLock<Box<Member<CircuitBreaker>>>,
-    limiter: OnceLock<Box<Member<RateLimiter>>>,
+    breaker: OnceLock<Arc<ActorBreaker>>,
+    limit: OnceLock<Box<Limit>>,
+}
+
+/// The rate limit of one variant, as one actor uses it.
+pub(crate) struct Limit {
+    pub(crate) member: Member<RateLimiter>,
+    /// None if senders do not wait.
+    pub(crate) lane: Option<Arc<Lane>>,
 }
 
 impl Guards {
     fn breaker(&self) -> Option<&CircuitBreaker> {
-        Some(&self.breaker.get()?.own)
+        Some(&self.breaker.get()?.member.guard)
     }
 
-    fn limiter(&self) -> Option<&RateLimiter> {
-        Some(&self.limiter.get()?.own)
+    /// Returns the limiter, unless it is shared, and so outlives the actor.
+    fn own_limiter(&self) -> Option<&RateLimiter> {
+        let member = &self.limit.get()?.member;
+        (!member.is_shared()).then_some(&member.guard)
+    }
+
+    fn interrupt_senders(&self) {
+        self.limit
+            .get()
+            .and_then(|it| it.lane.as_deref())
+            .into_iter()
+            .for_each(Lane::interrupt);
     }
 }
 
 /// The guards that a message passes before it is queued.
 pub(crate) struct Gate<'a> {
-    pub(crate) variant: &'static Variant,
-    pub(crate) breaker: Option<&'a CircuitBreaker>,
-    pub(crate) limiter: Option<&'a Member<RateLimiter>>,
+    /// The index of the variant.
+    pub(crate) variant: usize,
+    pub(crate) breaker: Option<&'a Arc<ActorBreaker>>,
+    pub(crate) limit: Option<&'a Limit>,
 }
 
 pub(crate) fn variant_id<P: Protocol>(kind: P::Kind) -> VariantId {
@@ -56,25 +78,59 @@ impl Core {
         &self,
         actor: &dyn Fn() -> Weak<dyn AnyActor>,
         id: VariantId,
-    ) -> Option<&Member<CircuitBreaker>> {
+    ) -> Option<&Arc<ActorBreaker>> {
         let (row, variant) = self.row(id.1)?;
         let settings = variant.breaker()?;
         Some(row.breaker.get_or_init(|| {
             let executor = &self.system.executor;
-            let group = self.system.breakers.of(id, settings, false, executor);
-            let (breaker, actor, message) =
-                (Box::new(group.join(executor)), actor(), variant.name());
-            breaker.own.on_change(move |change| {
-                if let Some(actor) = actor.upgrade() {
-                    let core = actor.core();
-                    core.record(EventKinds::CIRCUITS, || EventKind::Circuit {
-                        message,
-                        change,
-                    });
-                }
-            });
-            breaker
+            let group = self
+                .system
+                .breakers
+                .of(id, settings, variant.shares_breaker, executor);
+            let member = group.join(executor);
+            if !member.is_shared() {
+                member.guard.on_change(own_listener(actor(), id.1));
+            } else if member.is_first() {
+                member
+                    .guard
+                    .on_change(self.shared_listener(id, variant.name()));
+            }
+            Arc::new(ActorBreaker {
+                member,
+                last_runs: Default::default(),
+            })
         }))
+    }
+
+    /// Like [`own_listener`]. A shared breaker outlives its actors, so its events have the ID of the first one.
+    fn shared_listener(
+        &self,
+        id: VariantId,
+        message: &'static str,
+    ) -> impl Fn(CircuitChange) + use<> {
+        let (system, actor) = (
+            Arc::downgrade(&self.system),
+            ActorLabel::new(self.profile.name, self.id, None),
+        );
+        move |change| {
+            let Some(system) = system.upgrade() else {
+                return;
+            };
+            if system.events.wants(EventKinds::CIRCUITS) {
+                let source = Source {
+                    actor: actor.clone(),
+                    incarnation: 0,
+                };
+                system.events.record(
+                    EventKinds::CIRCUITS,
+                    Some(source),
+                    EventKind::Circuit { message, change },
+                );
+            }
+            if change.to == CircuitState::Open {
+                system.limits.interrupt(Some(id));
+            }
+        }
     }
 
     /// Returns the guards of each variant, or none if no guard was used.
@@ -94,9 +150,13 @@ impl Core {
     #[cfg(feature = "extend")]
     pub(crate) fn guards_matter_for(&self) -> std::time::Duration {
         let times = self.used_guards().iter().flat_map(|guards| {
-            let breaker = guards.breaker();
-            let breaker = breaker.map(|it| it.step(|machine, now| machine.matters_for(now)));
-            [breaker, guards.limiter().map(RateLimiter::refills_in)]
+            let breaker = guards
+                .breaker
+                .get()
+                .map(|it| &it.member)
+                .filter(|it| !it.is_shared());
+            let breaker = breaker.map(|it| it.guard.step(|machine, now| machine.matters_for(now)));
+            [breaker, guards.own_limiter().map(RateLimiter::refills_in)]
         });
         times.flatten().max().unwrap_or_default()
     }
@@ -116,29 +176,91 @@ impl Core {
     }
 
     #[cold]
-    fn make_limiter(&self, id: VariantId) -> Option<&Member<RateLimiter>> {
+    fn make_limit(&self, id: VariantId) -> Option<&Limit> {
         let (row, variant) = self.row(id.1)?;
         let rate = variant.limit()?;
-        let limiter = row.limiter.get_or_init(|| {
+        let limit = row.limit.get_or_init(|| {
             let executor = &self.system.executor;
-            let group = self
+            let member = self
                 .system
                 .limits
-                .of(id, rate, variant.shares_limit, executor);
-            Box::new(group.join(executor))
+                .of(id, rate, variant.shares_limit, executor)
+                .join(executor);
+            let lane = variant.waits_for_permit.then(|| Lane::new(&member.guard));
+            Box::new(Limit { member, lane })
         });
-        // If the actor has exited, `end_limits` may have missed this new limiter. Senders would then wait for
-        // permits only to find the mailbox closed.
+        // If the actor has exited, `end_limits` may have missed this new limiter.
+        fence(SeqCst);
         if self.stage.has_ended() {
-            limiter.own.end();
+            row.own_limiter().into_iter().for_each(RateLimiter::end);
         }
-        Some(limiter)
+        Some(limit)
     }
 
-    /// Wakes all senders that wait for permits: they find the mailbox closed.
+    #[inline]
+    pub(crate) fn limit_if_made(&self, variant: usize) -> Option<&Limit> {
+        Some(self.used_guards().get(variant)?.limit.get()?)
+    }
+
+    /// Wakes all senders that wait for permits, because the mailbox has closed.
+    pub(crate) fn interrupt_senders(&self) {
+        // Either this finds a limit, or the sender that makes it finds the mailbox closed: see `make_limit`.
+        fence(SeqCst);
+        self.used_guards()
+            .iter()
+            .for_each(Guards::interrupt_senders);
+    }
+
+    /// Like [`interrupt_senders`](Core::interrupt_senders), because the actor has exited. Its own limits end with it.
     pub(crate) fn end_limits(&self) {
-        for limiter in self.used_guards().iter().filter_map(Guards::limiter) {
-            limiter.end();
+        if !self.variants().iter().any(|it| it.limit().is_some()) {
+            return;
+        }
+        self.interrupt_senders();
+        self.used_guards()
+            .iter()
+            .filter_map(Guards::own_limiter)
+            .for_each(RateLimiter::end);
+    }
+}
+
+/// Returns a listener that records the changes of an actor's breaker, and tells its waiting senders when that opens.
+fn own_listener(actor: Weak<dyn AnyActor>, index: usize) -> impl Fn(CircuitChange) {
+    move |change| {
+        let Some(actor) = actor.upgrade() else { return };
+        let Some((row, variant)) = actor.row(index) else {
+            return;
+        };
+        let message = variant.name();
+        actor.record(EventKinds::CIRCUITS, || EventKind::Circuit {
+            message,
+            change,
+        });
+        if change.to == CircuitState::Open {
+            fence(SeqCst);
+            row.interrupt_senders();
+        }
+    }
+}
+
+impl dyn AnyActor + '_ {
+    /// Returns true if the actor would refuse a message as stopped, so that a wait for a permit is useless.
+    pub(crate) fn refuses_senders(&self) -> bool {
+        // The mailbox of a proxy is always closed, and so is the mailbox of a key without a state.
+        let is_stopping =
+            !self.is_proxy() && (!self.is_on_demand() || self.system.is_shutting_down());
+        self.stage.has_ended() || is_stopping && self.mailbox_state().is_closed()
+    }
+
+    /// Returns true if the mailbox is full, and would drop a new message of this variant.
+    #[inline]
+    pub(crate) fn would_drop(&self, variant: usize) -> bool {
+        self.overflow == Overflow::DropNewest && {
+            let (variant, state) = (&self.variants()[variant], self.mailbox_state());
+            let is_full = self
+                .room()
+                .is_some_and(|room| state.ordinary() >= room.capacity);
+            is_full && !state.is_closed() && !variant.is_high() && !variant.is_latest()
         }
     }
 }
@@ -149,34 +271,22 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn gate(self: &Arc<Self>, kind: P::Kind) -> Gate<'_> {
         let variant = &P::VARIANTS[kind.index()];
         Gate {
-            variant,
+            variant: kind.index(),
             breaker: variant.breaker().and_then(|_| self.breaker(kind)),
-            limiter: variant.limit().and_then(|_| self.limiter(kind)),
+            limit: variant.limit().and_then(|_| self.limit(kind)),
         }
     }
 
-    pub(crate) fn breaker(self: &Arc<Self>, kind: P::Kind) -> Option<&CircuitBreaker> {
-        Some(&self.breaker_in_group(kind)?.own)
-    }
-
-    pub(crate) fn breaker_in_group(
-        self: &Arc<Self>,
-        kind: P::Kind,
-    ) -> Option<&Member<CircuitBreaker>> {
+    pub(crate) fn breaker(self: &Arc<Self>, kind: P::Kind) -> Option<&Arc<ActorBreaker>> {
         let made = self
             .used_guards()
             .get(kind.index())
             .and_then(|row| row.breaker.get());
-        let make = || self.make_breaker(&|| Arc::<Self>::downgrade(self), variant_id::<P>(kind));
-        made.map(|it| &**it).or_else(make)
+        made.or_else(|| self.make_breaker(&|| Arc::<Self>::downgrade(self), variant_id::<P>(kind)))
     }
 
-    pub(crate) fn limiter(&self, kind: P::Kind) -> Option<&Member<RateLimiter>> {
-        let made = self
-            .used_guards()
-            .get(kind.index())
-            .and_then(|row| row.limiter.get());
-        made.map(|it| &**it)
-            .or_else(|| self.make_limiter(variant_id::<P>(kind)))
+    pub(crate) fn limit(&self, kind: P::Kind) -> Option<&Limit> {
+        self.limit_if_made(kind.index())
+            .or_else(|| self.make_limit(variant_id::<P>(kind)))
     }
 }

@@ -16,9 +16,10 @@ use crate::executor::background::spawn_detached;
 use crate::executor::block_on::wait;
 use crate::executor::budget::HeldError;
 use crate::mailbox::refused::Refused;
-use crate::messaging::admission::{Guard, Ignores};
+use crate::messaging::admission::Guard;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::handle::Handle;
+use crate::messaging::judge::Ignores;
 use crate::messaging::reply_channel::{AwaitedReply, Reply};
 use crate::messaging::reply_future::Answer;
 use crate::messaging::send::{AnyDelivery, Delivery};
@@ -175,9 +176,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             Ok(answer) => answer,
             Err(refused) => {
                 let refused = Refused::WaitInHandler(refused);
-                let error = self.answer.refused(refused, &mut self.delivery);
-                refund(self.guard.as_deref_mut(), &error);
-                Err(error)
+                Err(self.answer.refused(refused, &mut self.delivery))
             }
         }
     }
@@ -257,7 +256,6 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                     && turn.poll(cx).is_pending()
                 {
                     let late = ready!(self.answer.poll_late(&mut self.delivery, cx));
-                    refund(self.guard.as_deref_mut(), &late);
                     return Poll::Ready(Some(Err(late)));
                 }
                 let polled = Pin::new(&mut self).poll(cx);
@@ -310,12 +308,22 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// ```
     pub fn send(mut self) -> Sent<T, E> {
         let guard = self.guard.as_deref_mut();
-        let queue = || queue_now(guard, &mut self.delivery, &mut self.answer).err();
+        let queue = || {
+            let cx = &mut Context::from_waker(Waker::noop());
+            match queue(
+                guard,
+                &mut self.delivery,
+                &mut self.answer,
+                Patience::None,
+                cx,
+            ) {
+                Poll::Ready(queued) => queued.err(),
+                // Nothing waits without patience.
+                Poll::Pending => Some(self.answer.refused(Refused::Full, &mut self.delivery)),
+            }
+        };
         let refused = self.held.take().or_else(queue);
         let is_queued = refused.is_none();
-        if let Some(error) = &refused {
-            refund(self.guard.as_deref_mut(), error);
-        }
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
             answer: ManuallyDrop::new(self.answer.take()),
@@ -343,24 +351,14 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Queues the message now. Pending if it must wait, which it does when this is polled.
     pub(crate) fn hand_over(&mut self) -> Poll<Result<(), AskError<E>>> {
-        let queued = ready!(self.queue_without_waker());
-        Poll::Ready(queued.inspect_err(|error| refund(self.guard.as_deref_mut(), error)))
-    }
-
-    fn queue_without_waker(&mut self) -> Poll<Result<(), AskError<E>>> {
-        self.answer.begin(&mut self.delivery)?;
-        if let Some(guard) = &mut *self.guard {
-            // If this is pending, a task with a waker polls the ask again.
-            let cx = &mut Context::from_waker(Waker::noop());
-            ready!(pass(guard, &mut self.delivery, &mut self.answer, cx))?;
-        }
-        match self.delivery.queue_now() {
-            Err(Refused::Full) if self.delivery.actor().overflow == Overflow::Wait => Poll::Pending,
-            Err(refused) => self
-                .answer
-                .reroute(refused, &mut self.delivery, Some(Waker::noop())),
-            Ok(()) => Poll::Ready(Ok(())),
-        }
+        // If this is pending, a task with a waker polls the ask again.
+        let cx = &mut Context::from_waker(Waker::noop());
+        let (guard, delivery, answer) = (
+            self.guard.as_deref_mut(),
+            &mut self.delivery,
+            &mut self.answer,
+        );
+        queue(guard, delivery, answer, Patience::HandOver, cx)
     }
 
     #[inline(never)]
@@ -402,13 +400,11 @@ fn poll_with_options<T, E>(
         return Poll::Ready(Err(error));
     }
     if delivery.is_pending() {
-        if let Some(guard) = guard
-            && let Err(error) = ready!(pass(guard, delivery, answer, cx))
-        {
-            guard.call().undelivered();
-            return held.pass(Poll::Ready(Err(error)), cx);
-        }
-        if let Err(error) = ready!(answer.queue(delivery, cx)) {
+        let queued = match guard {
+            Some(guard) => queue(Some(guard), delivery, answer, Patience::Await, cx),
+            None => answer.queue(delivery, cx),
+        };
+        if let Err(error) = ready!(queued) {
             return end(Err(error), guard, held, cx);
         }
     }
@@ -434,44 +430,82 @@ fn end<T, E>(
     held.pass(Poll::Ready(result), cx)
 }
 
-/// Waits until the message has passed its circuit breaker and its rate limit.
+/// The ways in which an ask is sent.
+#[derive(Clone, Copy, PartialEq)]
+enum Patience {
+    Await,
+    /// Like `Await`, in a handler that forwards the ask. It has no waker, and so does not wait for a slot yet.
+    HandOver,
+    /// The ask fails where it would wait.
+    None,
+}
+
+/// Queues the message, after it has passed its circuit breaker and its rate limit.
 #[inline(never)]
+fn queue<T, E>(
+    mut guard: Option<&mut Guard<E>>,
+    delivery: &mut dyn AnyDelivery,
+    answer: &mut Answer<T, E>,
+    patience: Patience,
+    cx: &mut Context<'_>,
+) -> Poll<Result<(), AskError<E>>> {
+    match guard.as_deref_mut().filter(|_| delivery.is_pending()) {
+        Some(guard) => ready!(pass(guard, delivery, answer, patience, cx))?,
+        None => {
+            guard = None;
+            answer.begin(delivery)?;
+        }
+    }
+    let queued = match patience {
+        Patience::Await => answer.queue(delivery, cx),
+        Patience::HandOver => match delivery.queue_now() {
+            Err(Refused::Full) if delivery.actor().overflow == Overflow::Wait => Poll::Pending,
+            Err(refused) => answer.reroute(refused, delivery, Some(Waker::noop())),
+            Ok(()) => Poll::Ready(Ok(())),
+        },
+        Patience::None => Poll::Ready(queue_now(delivery, answer)),
+    };
+    if let Some(guard) = guard.filter(|_| !matches!(queued, Poll::Ready(Ok(())))) {
+        guard.call().put_back(delivery.actor());
+    }
+    queued
+}
+
 fn pass<T, E>(
     guard: &mut Guard<E>,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
+    patience: Patience,
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), AskError<E>>> {
-    if !delivery.is_pending() {
-        return Poll::Ready(Ok(()));
-    }
     // The timeout counts from here. It shares one reading of the clock with the limit and the breaker.
-    let now = delivery.actor().executor().now();
-    answer.begin_at(now, delivery)?;
-    if !answer.is_late(now, delivery.actor())
-        && let Poll::Ready(passed) = guard.call().poll(now, answer.deadline(), delivery, cx)
-    {
-        return Poll::Ready(passed.map_err(|refused| answer.refused(refused, delivery)));
+    let needs_clock = answer.limit.is_some() || guard.call().needs_clock();
+    let now = needs_clock.then(|| delivery.actor().executor().now());
+    if let Some(now) = now {
+        answer.begin_at(now, delivery)?;
+        if patience != Patience::None && answer.is_late(now, delivery.actor()) {
+            return answer.poll_late(delivery, cx).map(Err);
+        }
     }
-    answer.poll_late(delivery, cx).map(Err)
+    let (timeout, waker) = (
+        answer.limit.zip(answer.deadline()),
+        (patience != Patience::None).then_some(&*cx),
+    );
+    match guard.call().poll(now, timeout, delivery, waker) {
+        Poll::Ready(passed) => {
+            Poll::Ready(passed.map_err(|refused| answer.refused(refused, delivery)))
+        }
+        Poll::Pending => answer.poll_late(delivery, cx).map(Err),
+    }
 }
 
-/// Queues the message without waiting, if its circuit breaker and its rate limit let it pass now.
+/// Queues the message without waiting.
 fn queue_now<T, E>(
-    guard: Option<&mut Guard<E>>,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
 ) -> Result<(), AskError<E>> {
-    let passed = match guard {
-        Some(guard) => {
-            let now = delivery.actor().executor().now();
-            answer.begin_at(now, delivery)?;
-            guard.call().try_now(now, answer.deadline())
-        }
-        None => Ok(answer.begin(delivery)?),
-    };
-    passed
-        .and_then(|()| delivery.queue_now())
+    delivery
+        .queue_now()
         .or_else(|refused| match answer.reroute(refused, delivery, None) {
             Poll::Ready(sent) => sent,
             Poll::Pending => Err(answer.refused(Refused::Full, delivery)),
@@ -498,7 +532,7 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
     #[inline]
     fn drop(&mut self) {
         if !self.answer.is_empty() {
-            abandon(self.guard.as_deref_mut(), &self.delivery, &mut self.answer);
+            abandon(self.guard.as_deref(), &self.delivery, &mut self.answer);
         }
     }
 }
@@ -507,13 +541,8 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
 /// behind a stuck actor with a full mailbox, every caller gives up there.
 #[cold]
 #[inline(never)]
-fn abandon<T, E>(
-    guard: Option<&mut Guard<E>>,
-    delivery: &dyn AnyDelivery,
-    answer: &mut Answer<T, E>,
-) {
+fn abandon<T, E>(guard: Option<&Guard<E>>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
     let waits_for_permit = guard
-        .as_deref()
         .and_then(Guard::throttle)
         .is_some_and(Throttle::is_waiting);
     if waits_for_permit && delivery.is_pending() {
@@ -523,19 +552,6 @@ fn abandon<T, E>(
     }
     let has_begun = delivery.has_begun() || waits_for_permit;
     answer.abandon(delivery.actor(), has_begun);
-    if let Some(guard) = guard
-        && delivery.is_pending()
-    {
-        guard.call().undelivered();
-    }
-}
-
-/// Returns the shared permit of an ask that has failed before it was queued.
-#[cold]
-fn refund<E>(guard: Option<&mut Guard<E>>, error: &AskError<E>) {
-    if let Some(guard) = guard {
-        guard.refund(error);
-    }
 }
 
 impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {

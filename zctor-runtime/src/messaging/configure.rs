@@ -10,6 +10,7 @@ use crate::protocol::{Kind, Protocol};
 use crate::resilience::breaker::settings::BreakerSettings;
 use crate::resilience::rate::Rate;
 use crate::system::System;
+use crate::system::inner::SystemInner;
 
 const NO_LIMIT: &str = "the variant has no `#[limit]`";
 const NO_BREAKER: &str = "the variant has no `#[breaker]`";
@@ -18,8 +19,8 @@ impl System {
     /// Replaces the rate of a `#[limit]` for all actors of the enum `P` in this system, including the workers
     /// and keys that start later. An actor that has [its own rate](Handle::configure_limit) keeps it.
     ///
-    /// Permits that were used stay used, so a reload of your configuration does not fill the bucket. Senders
-    /// that wait keep their order, and get their permits at the new rate.
+    /// Permits that were used stay used, so no series of reloads admits more than its most generous settings would
+    /// alone. Senders that wait keep their order, and get their permits at the new rate.
     ///
     /// # Errors
     /// If the variant has no `#[limit]`, or the rate is [invalid](crate::InvalidRate). The old rate then stays.
@@ -44,20 +45,21 @@ impl System {
     /// ```
     pub fn configure_limit<P: Protocol>(&self, message: P::Kind, rate: Rate) -> Result<()> {
         let (system, variant) = (self.inner(), &P::VARIANTS[message.index()]);
-        let declared = variant
-            .limit()
-            .ok_or_else(|| refused::<P>(message, NO_LIMIT))?;
+        if variant.limit().is_none() {
+            return Err(refused::<P>(message, NO_LIMIT));
+        }
         rate.check().map_err(|error| refused::<P>(message, error))?;
         let id = variant_id::<P>(message);
         let group = system
             .limits
-            .of(id, declared, variant.shares_limit, &system.executor);
+            .of(id, rate, variant.shares_limit, &system.executor);
         group.configure(rate);
         Ok(())
     }
 
     /// Replaces the settings of a `#[breaker]` for all actors of the enum `P` in this system, like
-    /// [`configure_limit`](System::configure_limit). Of the attribute's options, only `ignore` stays.
+    /// [`configure_limit`](System::configure_limit). Of the attribute's options, only `ignore` and `shared` stay.
+    /// But settings with a [`rate`](BreakerSettings::rate) and no window keep the attribute's window, and are reported.
     ///
     /// Each breaker keeps its state. An open one admits trial calls when the new recovery time has passed since
     /// it opened. A closed one keeps its failures unless you change its window, and compares them with the new
@@ -72,14 +74,11 @@ impl System {
         settings: BreakerSettings,
     ) -> Result<()> {
         let (system, variant) = (self.inner(), &P::VARIANTS[message.index()]);
-        let declared = variant
-            .breaker()
-            .ok_or_else(|| refused::<P>(message, NO_BREAKER))?;
-        settings
-            .check()
-            .map_err(|error| refused::<P>(message, error))?;
+        let settings = checked::<P>(system, message, settings)?;
         let id = variant_id::<P>(message);
-        let group = system.breakers.of(id, declared, false, &system.executor);
+        let group = system
+            .breakers
+            .of(id, settings, variant.shares_breaker, &system.executor);
         group.configure(settings);
         Ok(())
     }
@@ -94,9 +93,9 @@ impl<P: Protocol> Handle<P> {
     /// # Errors
     /// If the variant has no `#[limit]`, the limit is `shared`, or the rate is [invalid](crate::InvalidRate).
     pub fn configure_limit(&self, message: P::Kind, rate: Rate) -> Result<()> {
-        let limiter = self.cell().limiter(message);
-        let limiter = limiter.ok_or_else(|| refused::<P>(message, NO_LIMIT))?;
-        if limiter.shared().is_some() {
+        let limit = self.cell().limit(message);
+        let limiter = &limit.ok_or_else(|| refused::<P>(message, NO_LIMIT))?.member;
+        if limiter.is_shared() {
             let advice =
                 "its limit is `shared`, so change it for all actors with `System::configure_limit`";
             return Err(refused::<P>(message, advice));
@@ -110,16 +109,39 @@ impl<P: Protocol> Handle<P> {
     /// They last as long as a rate from [`configure_limit`](Handle::configure_limit).
     ///
     /// # Errors
-    /// If the variant has no `#[breaker]`, or the settings are [invalid](crate::InvalidBreaker).
+    /// If the variant has no `#[breaker]`, the breaker is `shared`, or the settings are [invalid](crate::InvalidBreaker).
     pub fn configure_breaker(&self, message: P::Kind, settings: BreakerSettings) -> Result<()> {
-        let breaker = self.cell().breaker_in_group(message);
-        let breaker = breaker.ok_or_else(|| refused::<P>(message, NO_BREAKER))?;
-        settings
-            .check()
-            .map_err(|error| refused::<P>(message, error))?;
-        breaker.configure(settings);
+        let breaker = self.cell().breaker(message);
+        let breaker = &breaker
+            .ok_or_else(|| refused::<P>(message, NO_BREAKER))?
+            .member;
+        if breaker.is_shared() {
+            let advice = "its breaker is `shared`, so change it for all actors with `System::configure_breaker`";
+            return Err(refused::<P>(message, advice));
+        }
+        breaker.configure(checked::<P>(&self.cell().system, message, settings)?);
         Ok(())
     }
+}
+
+/// Returns the settings that a breaker gets. A rate without a window is no error, because that would stop a program
+/// at its start that has run with an earlier version.
+fn checked<P: Protocol>(
+    system: &SystemInner,
+    message: P::Kind,
+    settings: BreakerSettings,
+) -> Result<BreakerSettings> {
+    let declared = P::VARIANTS[message.index()].breaker();
+    let declared = declared.ok_or_else(|| refused::<P>(message, NO_BREAKER))?;
+    settings
+        .check()
+        .map_err(|error| refused::<P>(message, error))?;
+    if !settings.lacks_window() {
+        return Ok(settings);
+    }
+    let breaker = format!("the breaker of `{}::{}`", P::NAME, message.name());
+    system.report_rate_without_window(&breaker, declared.window.is_some());
+    Ok(settings.with_window_of(&declared))
 }
 
 fn refused<P: Protocol>(message: P::Kind, cause: impl Into<Failure>) -> Failure {

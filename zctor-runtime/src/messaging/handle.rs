@@ -404,15 +404,14 @@ impl<P: Protocol> Handle<P> {
     /// ```
     #[must_use]
     pub fn breaker(&self, message: P::Kind) -> Option<CircuitBreaker> {
-        self.cell.breaker(message).cloned()
+        Some(self.cell.breaker(message)?.member.guard.clone())
     }
 
     /// Returns the rate limiter of a variant with `#[limit]`, or `None` for other variants. All
     /// handles of this actor share the limiter, and with `shared` so do all actors of its enum.
     #[must_use]
     pub fn limiter(&self, message: P::Kind) -> Option<RateLimiter> {
-        let limiter = self.cell.limiter(message)?;
-        Some(limiter.shared().unwrap_or(&limiter.own).clone())
+        Some(self.cell.limit(message)?.member.guard.clone())
     }
 
     /// Returns a handle that does not keep the actor alive.

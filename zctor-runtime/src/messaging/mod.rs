@@ -17,6 +17,7 @@ mod configure;
 pub(crate) mod error_text;
 pub(crate) mod flush;
 pub(crate) mod handle;
+mod judge;
 pub(crate) mod recipient;
 pub(crate) mod reply_channel;
 pub(crate) mod reply_future;

@@ -10,7 +10,8 @@ use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
-use crate::protocol::{AskDeadline, Kind, Overflow, Protocol};
+use crate::protocol::variant::used_options;
+use crate::protocol::{AskDeadline, Fault, Kind, Overflow, Protocol};
 use crate::resilience::pass::Pass;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
@@ -41,6 +42,10 @@ pub(crate) trait AnyDelivery {
     fn set_deadline(&mut self, at: AskDeadline);
     /// Drops the message.
     fn withdraw(&mut self);
+    /// Drops and counts the message, as a full mailbox with `overflow = drop_newest` does.
+    fn drop_as_newest(&mut self);
+    /// Leaves the senders that wait for a slot of the mailbox.
+    fn stop_waiting(&mut self);
     /// Queues the message without waiting. A refused one stays here.
     fn queue_now(&mut self) -> Result<(), Refused>;
     /// Queues the message, and waits for room if that is the overflow policy. A refused one stays
@@ -120,6 +125,19 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     fn withdraw(&mut self) {
         self.envelope.clear();
         // The caller may keep its finished future, which must not receive the wake of another sender.
+        self.stop_waiting();
+    }
+
+    fn drop_as_newest(&mut self) {
+        // Only a rate limit calls this, so other actors are spared its code.
+        if const { used_options(P::VARIANTS).limit }
+            && let Some(envelope) = self.envelope.take()
+        {
+            self.handle.cell().discard_unobserved(envelope, Fault::Full);
+        }
+    }
+
+    fn stop_waiting(&mut self) {
         self.place.leave(&**self.handle.cell());
     }
 

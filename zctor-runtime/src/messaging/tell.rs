@@ -15,9 +15,10 @@ use crate::messaging::handle::{Handle, tell, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
 use crate::messaging::throttle::Throttle;
-use crate::protocol::Protocol;
-use crate::resilience::breaker::CircuitBreaker;
+use crate::protocol::variant::used_options;
+use crate::protocol::{Fault, Kind, Protocol};
 use crate::resilience::pass::Admission;
+use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
 
 /// A future that sends a tell with backpressure: it waits for a free slot in a bounded mailbox, or
@@ -57,10 +58,44 @@ use crate::util::cold_option::ColdOption;
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or tried with `.try_now()`"]
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
-    /// Its rate limit, which it passes first.
-    throttle: ColdOption<Box<Throttle>>,
+    guards: ColdOption<Box<Guards>>,
     held: HeldError<TellError<P>>,
     was_polled: bool,
+}
+
+/// The rate limit and the circuit breaker that a tell passes first.
+struct Guards {
+    throttle: Option<Throttle>,
+    admission: Option<Arc<Admission>>,
+}
+
+impl Guards {
+    /// Lets the message pass, which must then be queued or [bounced](Guards::bounce) in the same poll.
+    fn poll(
+        &mut self,
+        delivery: &mut dyn AnyDelivery,
+        cx: Option<&Context<'_>>,
+    ) -> Poll<Result<(), Refused>> {
+        let admission = self.admission.as_deref();
+        let Some(throttle) = &mut self.throttle else {
+            return Poll::Ready(
+                admission
+                    .map_or(Ok(()), Admission::check_breaker)
+                    .map_err(Refused::CircuitOpen),
+            );
+        };
+        let now = delivery.actor().executor().now();
+        ready!(throttle.poll(now, admission, delivery, cx))?;
+        throttle.drop_if_full(admission, delivery);
+        Poll::Ready(Ok(()))
+    }
+
+    fn bounce(&mut self, actor: &dyn AnyActor) {
+        let admission = self.admission.as_deref();
+        self.throttle
+            .iter_mut()
+            .for_each(|it| it.bounce(admission, actor));
+    }
 }
 
 // Nothing in it is pinned.
@@ -76,16 +111,20 @@ pub fn tell_limited<P: Protocol>(
     envelope: P::Envelope,
 ) -> Result<(), TellError<P>> {
     let cell = handle.cell();
-    let Some(limiter) = cell.limiter(kind) else {
+    let Some(limit) = cell.limit(kind) else {
         return tell(handle, envelope);
     };
-    let shared = limiter.shared();
-    match limiter.own.try_take(cell.executor().now(), false, shared) {
-        Ok((_, receipt)) => tell(handle, envelope).inspect_err(|_| {
-            if let Some((shared, receipt)) = shared.zip(receipt) {
-                shared.refund(receipt);
-            }
-        }),
+    let limiter = &limit.member.guard;
+    match limiter.take(None, false, cell.executor().now()) {
+        Ok(_) if cell.any().would_drop(kind.index()) => {
+            limiter.put_back();
+            cell.discard_unobserved(envelope, Fault::Full);
+            Ok(())
+        }
+        Ok(_) => tell(handle, envelope).inspect_err(|_| limiter.put_back()),
+        Err(_) if cell.any().refuses_senders() => {
+            tell_refused(cell, Refused::Closed, &mut Some(envelope))
+        }
         Err(limited) => Err(TellError::new(cell, Refused::Limited(limited), envelope)),
     }
 }
@@ -94,41 +133,76 @@ pub fn tell_limited<P: Protocol>(
 pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell<P> {
     Tell {
         delivery: Delivery::new(handle, envelope),
-        throttle: ColdOption::NONE,
+        guards: ColdOption::NONE,
         held: HeldError::NONE,
         was_polled: false,
     }
 }
 
-/// Returns a tell that first passes the rate limit of its variant.
+/// Returns a tell that first passes the rate limit of its variant. An ask that is sent without a reply passes its
+/// circuit breaker too.
 pub fn limit<P: Protocol>(mut tell: Tell<P>, kind: P::Kind) -> Tell<P> {
     let (cell, pass) = tell.delivery.cell_and_pass();
-    let admission = || Some(Arc::clone(pass?.0.insert(Arc::new(Admission::default()))));
-    let throttle = Throttle::new(&cell.gate(kind), admission);
-    *tell.throttle = throttle.map(Box::new);
+    let gate = cell.gate(kind);
+    let admission = pass.map(|pass| {
+        let admission = Arc::new(Admission::new(gate.breaker));
+        pass.0 = Some(Arc::clone(&admission) as _);
+        admission
+    });
+    let throttle = Throttle::new(&gate);
+    *tell.guards = Some(Box::new(Guards {
+        throttle,
+        admission,
+    }));
     tell
 }
 
 impl<P: Protocol> Tell<P> {
-    /// Makes this tell fail if its message is an ask whose breaker is open.
-    pub(crate) fn refuse_if_open(&mut self, kind: P::Kind) {
-        let breaker = self.delivery.handle().cell().breaker(kind);
-        if let Some(Err(open)) = breaker.map(CircuitBreaker::refuse_if_open)
-            && let Err(error) = self.refused(Refused::CircuitOpen(open))
-        {
-            self.held.hold(error);
-        }
-    }
-
     /// Returns the error that gives the message back.
     #[cold]
     fn refused(&mut self, refused: Refused) -> Result<(), TellError<P>> {
         let slot = &mut self.delivery.take();
-        let told = tell_refused(self.delivery.handle().cell(), refused, slot);
-        if let (Err(_), Some(throttle)) = (&told, &mut *self.throttle) {
-            throttle.undelivered();
+        tell_refused(self.delivery.handle().cell(), refused, slot)
+    }
+
+    /// Passes the guards, and queues the message. Without `cx` it does not wait.
+    #[inline(never)]
+    fn poll_guarded(&mut self, cx: Option<&Context<'_>>) -> Poll<Result<(), TellError<P>>> {
+        if let Some(guards) = &mut *self.guards
+            && let Err(refused) = ready!(guards.poll(&mut self.delivery, cx))
+        {
+            return Poll::Ready(self.refused(refused));
+        }
+        let told = self.poll_queue(cx);
+        if let Some(guards) = self
+            .guards
+            .as_mut()
+            .filter(|_| !matches!(told, Poll::Ready(Ok(()))))
+        {
+            guards.bounce(self.delivery.actor());
         }
         told
+    }
+
+    #[inline]
+    fn poll_queue(&mut self, cx: Option<&Context<'_>>) -> Poll<Result<(), TellError<P>>> {
+        let Some(cx) = cx else {
+            return Poll::Ready(
+                self.delivery
+                    .queue_now()
+                    .or_else(|refused| self.refused(refused)),
+            );
+        };
+        match ready!(self.delivery.queue(cx)) {
+            Ok(()) => Poll::Ready(Ok(())),
+            Err(refused) => self.poll_refused(refused, cx),
+        }
+    }
+
+    /// Returns true if the message still has to pass a guard.
+    #[inline]
+    fn is_guarded(&self) -> bool {
+        self.guards.is_some() && self.delivery.is_pending()
     }
 
     /// Like [`refused`](Tell::refused), but waits for room in the queue to another node.
@@ -167,15 +241,22 @@ impl<P: Protocol> Tell<P> {
     /// The error contains the message.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
         self.held.take().map_or(Ok(()), Err)?;
-        let permitted = match &mut *self.throttle {
-            Some(throttle) => throttle
-                .try_at(self.delivery.actor().executor().now())
-                .map_err(Refused::Limited),
-            None => Ok(()),
+        let told = if const { has_guards::<P>() } && self.is_guarded() {
+            self.poll_guarded(None)
+        } else {
+            self.poll_queue(None)
         };
-        let told = permitted.and_then(|()| self.delivery.queue_now());
-        told.or_else(|refused| self.refused(refused))
+        match told {
+            Poll::Ready(told) => told,
+            // Nothing waits without a waker.
+            Poll::Pending => self.refused(Refused::Full),
+        }
     }
+}
+
+/// Lets the compiler leave out the code for guards.
+const fn has_guards<P: Protocol>() -> bool {
+    used_options(P::VARIANTS).limit || used_options(P::VARIANTS).breaker
 }
 
 impl<P: Protocol> Future for Tell<P> {
@@ -183,26 +264,13 @@ impl<P: Protocol> Future for Tell<P> {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.held.take().map_or(Ok(()), Err)?;
-        let this = &mut *self;
-        this.was_polled = true;
-        let permitted = match &mut *this.throttle {
-            Some(throttle) if !throttle.has_passed() => {
-                let now = this.delivery.actor().executor().now();
-                ready!(throttle.poll(now, &this.delivery, cx)).map_err(Refused::Limited)
-            }
-            _ => Ok(()),
+        self.was_polled = true;
+        let told = if const { has_guards::<P>() } && self.is_guarded() {
+            self.poll_guarded(Some(cx))
+        } else {
+            self.poll_queue(Some(cx))
         };
-        let told = match permitted {
-            Ok(()) => ready!(self.delivery.queue(cx)),
-            refused => refused,
-        };
-        match told {
-            Ok(()) => Poll::Ready(Ok(())),
-            Err(refused) => {
-                let polled = self.poll_refused(refused, cx);
-                self.held.pass(polled, cx)
-            }
-        }
+        self.held.pass(told, cx)
     }
 }
 
@@ -214,12 +282,14 @@ impl<P: Protocol> Drop for Tell<P> {
         let actor = self.delivery.handle().cell();
         if !self.was_polled {
             count_ignored(actor, message);
-        } else if self.throttle.as_deref().is_some_and(Throttle::is_waiting) {
+        } else if self
+            .guards
+            .as_ref()
+            .and_then(|it| it.throttle.as_ref())
+            .is_some_and(Throttle::is_waiting)
+        {
             // The tell was counted as queued while it waited for its permit, so it must not vanish from the counts.
             actor.count_end(Some(message), End::Lost);
-        }
-        if let Some(throttle) = &mut *self.throttle {
-            throttle.undelivered();
         }
     }
 }

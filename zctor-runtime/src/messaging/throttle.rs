@@ -1,211 +1,208 @@
 //! [`Throttle`]: the rate limit that a sender passes before it queues its message.
 //!
-//! With `#[limit(…, shared, overflow = wait)]` a sender passes two limiters of the same rate. The actor's own one
-//! has the backlog, and the shared one only permits. A shared backlog would let one stalled actor stop all others.
-//! A sender keeps its slot while it waits for the shared limiter, so one actor has at most `burst` senders there.
+//! A permit is spent only on a message that gets in. So a sender takes its permit and tries the mailbox in one poll, and
+//! puts the permit back if that fails. While it waits for capacity it has no permit, and afterwards it needs a new one.
 
-use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Instant;
 
 use crate::cell::flow::Waiting;
-use crate::cell::guards::Gate;
+use crate::cell::guards::{Gate, Limit};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
+use crate::mailbox::refused::Refused;
 use crate::messaging::send::AnyDelivery;
-use crate::resilience::pass::HasAdmission;
-use crate::resilience::rate_limiter::{Acquire, Granted, Limited, RateLimiter, Unstarted};
-use crate::resilience::token_bucket::Receipt;
+use crate::resilience::pass::Admission;
+use crate::resilience::rate_limiter::{Limited, Slot, Waiter};
+use crate::system::registry::AnyActor;
 
 /// The rate limit of one message.
 pub(crate) struct Throttle {
-    limiter: RateLimiter,
-    shared: Option<RateLimiter>,
-    message: &'static str,
-    /// Takes the message's slot in the limiter's backlog, if it needs one.
-    admission: Option<Arc<dyn HasAdmission>>,
-    state: State,
-}
-
-enum State {
-    /// A message without a permit is refused.
-    Rejects,
-    /// A message without a permit waits for one.
-    Waits,
-    Waiting(Box<Wait>),
-    /// At a shared limit, only a sender that has waited has a permit of the actor's own limiter too.
-    Passed {
-        has_waited: bool,
-        receipt: Option<Receipt>,
-    },
+    /// The index of the variant. The actor has its limiter, which saves a count of references for each message.
+    variant: usize,
+    may_wait: bool,
+    /// Made when the sender first has to wait.
+    wait: Option<Box<Wait>>,
 }
 
 struct Wait {
-    acquire: Acquire,
-    /// The wait for the shared limiter, with the slot that the actor's own one has given.
-    second: Option<(Acquire, Option<Unstarted>)>,
+    waiter: Waiter,
+    /// Set while the sender waits for a permit.
     counted: Option<Waiting>,
     note: Note,
 }
 
 impl Wait {
+    fn new(limit: &Limit) -> Box<Wait> {
+        Box::new(Wait {
+            waiter: Waiter::new(&limit.member.guard, limit.lane.as_ref()),
+            counted: None,
+            note: Note::default(),
+        })
+    }
+
     fn poll(
         &mut self,
-        enters: bool,
-        shared: Option<&RateLimiter>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Result<Granted, Limited>> {
-        let (second, slot) = match &mut self.second {
-            Some(second) => second,
-            second => {
-                let slot = ready!(self.acquire.poll_take(enters, cx))?;
-                let Some(shared) = shared else {
-                    return Poll::Ready(Ok((slot, None)));
-                };
-                second.insert((shared.acquire(), slot))
-            }
-        };
-        // The sender to an actor that has exited gets its error now, and leaves its permit to others.
-        if self.acquire.poll_ended(cx).is_ready() {
-            return Poll::Ready(Ok((slot.take(), None)));
+        now: Instant,
+        takes_slot: bool,
+        delivery: &dyn AnyDelivery,
+        variant: usize,
+        cx: &Context<'_>,
+    ) -> Poll<Result<Option<Slot>, Limited>> {
+        let actor = delivery.actor();
+        // The actor can start no message while it waits for this sender, so only the rate applies.
+        if actor.is_current() || self.note.verdict().is_some() {
+            self.waiter.move_to_open_lane();
         }
-        ready!(second.poll_take(false, cx))?;
-        Poll::Ready(Ok((slot.take(), shared.and_then(RateLimiter::receipt))))
+        let polled = self.waiter.poll(takes_slot, now, cx);
+        self.counted = polled
+            .is_pending()
+            .then(|| self.counted.take().unwrap_or_else(|| actor.wait_outside()));
+        // A handler that forwards an ask polls it without a waker, and does not wait for it.
+        if polled.is_pending() && !self.waiter.is_in_open_lane() && !cx.waker().data().is_null() {
+            let message = actor.variants()[variant].name();
+            self.note
+                .pending(cx, &|| delivery.waiter(), message, Awaited::Permit, None);
+        } else {
+            self.note.clear();
+        }
+        polled
     }
 }
 
 impl Throttle {
-    /// Returns None without a limit. Only a limit that waits has a backlog, because it is the one that paces calls.
-    pub(crate) fn new(
-        gate: &Gate<'_>,
-        admission: impl FnOnce() -> Option<Arc<dyn HasAdmission>>,
-    ) -> Option<Throttle> {
-        let (limiter, waits) = (gate.limiter?, gate.variant.waits_for_permit);
+    /// Returns None without a limit.
+    pub(crate) fn new(gate: &Gate<'_>) -> Option<Throttle> {
+        let may_wait = gate.limit?.lane.is_some();
         Some(Throttle {
-            limiter: limiter.own.clone(),
-            shared: limiter.shared().cloned(),
-            message: gate.variant.name(),
-            admission: waits.then(admission).flatten(),
-            state: if waits { State::Waits } else { State::Rejects },
+            variant: gate.variant,
+            may_wait,
+            wait: None,
         })
     }
 
     /// Returns true if the message may wait for a permit.
     pub(crate) fn may_wait(&self) -> bool {
-        !matches!(self.state, State::Rejects)
+        self.may_wait
     }
 
     /// Returns true while the message waits for a permit.
     pub(crate) fn is_waiting(&self) -> bool {
-        matches!(self.state, State::Waiting(_))
+        self.wait.as_ref().is_some_and(|it| it.counted.is_some())
     }
 
-    /// Returns true once the message has its permit.
-    pub(crate) fn has_passed(&self) -> bool {
-        matches!(self.state, State::Passed { .. })
-    }
-
-    /// Stops waiting, and leaves the permit to the next sender.
-    pub(crate) fn give_up(&mut self) {
-        if let State::Waiting(wait) = &self.state {
-            let has_own_permit = wait.second.is_some();
-            self.state = State::Waits;
-            if has_own_permit {
-                self.limiter.keep_spare();
-            }
-        }
-    }
-
-    /// Returns the shared permit of a message that was not delivered. Otherwise the callers of one full mailbox
-    /// could use up the quota of all actors.
-    #[cold]
-    pub(crate) fn undelivered(&mut self) {
-        self.give_up();
-        if let State::Passed {
-            has_waited,
-            receipt,
-        } = &mut self.state
-            && let Some((shared, receipt)) = self.shared.as_ref().zip(receipt.take())
-        {
-            shared.refund(receipt);
-            if *has_waited {
-                self.limiter.keep_spare();
-            }
-        }
-    }
-
-    /// Takes a permit without waiting.
-    pub(crate) fn try_at(&mut self, now: Instant) -> Result<(), Limited> {
-        if self.has_passed() {
-            return Ok(());
-        }
-        // Leaves the line of those that wait for permits.
-        self.give_up();
-        self.state = State::Rejects;
-        self.take(now)
-    }
-
-    fn take(&mut self, now: Instant) -> Result<(), Limited> {
-        let granted = self
-            .limiter
-            .try_take(now, self.admission.is_some(), self.shared.as_ref())?;
-        self.pass(granted);
-        Ok(())
-    }
-
-    /// Takes a permit, and waits for one if that is the option.
+    /// Takes a permit, and with `cx` waits for one if that is the option. An `admission` gets the message's slot, and
+    /// has the breaker: no message takes or awaits a permit while that is open.
     pub(crate) fn poll(
         &mut self,
         now: Instant,
-        delivery: &dyn AnyDelivery,
-        cx: &mut Context<'_>,
-    ) -> Poll<Result<(), Limited>> {
-        if let State::Waits = self.state {
-            // Most senders find a free permit, and need not wait.
-            if self.shared.is_none() && !delivery.actor().is_current() && self.take(now).is_ok() {
-                return Poll::Ready(Ok(()));
-            }
-            let (acquire, counted, note) = (self.limiter.acquire_paced(), None, Note::default());
-            self.state = State::Waiting(Box::new(Wait {
-                acquire,
-                second: None,
-                counted,
-                note,
-            }));
-        }
-        let State::Waiting(wait) = &mut self.state else {
-            return Poll::Ready(self.try_at(now));
+        admission: Option<&Admission>,
+        delivery: &mut dyn AnyDelivery,
+        cx: Option<&Context<'_>>,
+    ) -> Poll<Result<(), Refused>> {
+        let check_breaker = || {
+            admission
+                .map_or(Ok(()), Admission::check_breaker)
+                .map_err(Refused::CircuitOpen)
         };
-        // The actor can start no message while it waits for this sender, so only the rate applies.
-        if delivery.actor().is_current() || wait.note.verdict().is_some() {
-            wait.acquire.ignore_stalls();
-        }
-        if let Poll::Ready(granted) = wait.poll(self.admission.is_some(), self.shared.as_ref(), cx)
-        {
-            let granted = granted.inspect_err(|_| self.give_up())?;
-            self.pass(granted);
-            return Poll::Ready(Ok(()));
-        }
-        wait.counted
-            .get_or_insert_with(|| delivery.actor().wait_outside());
-        // A handler that forwards an ask polls it without a waker, and does not wait for it.
-        if wait.acquire.is_stalled() && !cx.waker().data().is_null() {
-            let actor = || delivery.waiter();
-            wait.note
-                .pending(cx, &actor, self.message, Awaited::Permit, None);
-        } else {
-            wait.note.clear();
-        }
-        Poll::Pending
+        let polled = match check_breaker() {
+            Ok(()) => self.poll_permit(now, admission, delivery, cx.filter(|_| self.may_wait)),
+            open => Poll::Ready(open),
+        };
+        // A sender that has joined the line before these checks is interrupted if they fail later.
+        let refused = match polled {
+            Poll::Ready(Ok(())) => return polled,
+            Poll::Ready(Err(Refused::Limited(_))) | Poll::Pending
+                if delivery.actor().refuses_senders() =>
+            {
+                Refused::Closed
+            }
+            Poll::Ready(Err(refused)) => refused,
+            Poll::Pending => match check_breaker() {
+                Ok(()) => {
+                    // It may have been woken for a slot of the mailbox, which it cannot use now.
+                    delivery.stop_waiting();
+                    return Poll::Pending;
+                }
+                Err(open) => open,
+            },
+        };
+        self.wait = None;
+        Poll::Ready(Err(refused))
     }
 
-    fn pass(&mut self, (slot, receipt): Granted) {
-        self.state = State::Passed {
-            has_waited: self.is_waiting(),
-            receipt,
+    fn poll_permit(
+        &mut self,
+        now: Instant,
+        admission: Option<&Admission>,
+        delivery: &dyn AnyDelivery,
+        cx: Option<&Context<'_>>,
+    ) -> Poll<Result<(), Refused>> {
+        let actor = delivery.actor();
+        let Some(limit) = actor.limit_if_made(self.variant) else {
+            return Poll::Ready(Ok(()));
         };
-        if let Some((admission, slot)) = self.admission.take().zip(slot) {
+        let (limiter, takes_slot) = (&limit.member.guard, admission.is_some());
+        let taken = match cx {
+            None => {
+                self.wait = None;
+                limiter.take(limit.lane.as_ref(), takes_slot, now)
+            }
+            Some(cx) => {
+                // Most senders find a free permit, and need no `Wait`.
+                let is_first_try = self.wait.is_none() && !actor.is_current();
+                let taken =
+                    is_first_try.then(|| limiter.take(limit.lane.as_ref(), takes_slot, now));
+                match taken {
+                    Some(Ok(slot)) => Ok(slot),
+                    _ => ready!(self.wait.get_or_insert_with(|| Wait::new(limit)).poll(
+                        now,
+                        takes_slot,
+                        delivery,
+                        self.variant,
+                        cx
+                    )),
+                }
+            }
+        };
+        if let Some((admission, slot)) = admission.zip(taken.map_err(Refused::Limited)?) {
             admission.enter_backlog(slot);
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    /// Returns the permit of a message that its breaker has refused.
+    #[cold]
+    pub(crate) fn put_back(&self, actor: &dyn AnyActor) {
+        if let Some(limit) = actor.limit_if_made(self.variant) {
+            limit.member.guard.put_back();
+        }
+    }
+
+    /// Returns the permit and the slot of a message that the mailbox has not taken.
+    #[cold]
+    pub(crate) fn bounce(&mut self, admission: Option<&Admission>, actor: &dyn AnyActor) {
+        match actor.limit_if_made(self.variant).filter(|_| self.may_wait) {
+            Some(limit) => self
+                .wait
+                .get_or_insert_with(|| Wait::new(limit))
+                .waiter
+                .put_back(),
+            None => self.put_back(actor),
+        }
+        admission.into_iter().for_each(Admission::leave_backlog);
+    }
+
+    /// Drops a message that has its permit, if `overflow = drop_newest` would. The mailbox does not tell its sender.
+    #[inline]
+    pub(crate) fn drop_if_full(
+        &mut self,
+        admission: Option<&Admission>,
+        delivery: &mut dyn AnyDelivery,
+    ) {
+        if delivery.actor().would_drop(self.variant) {
+            self.bounce(admission, delivery.actor());
+            delivery.drop_as_newest();
         }
     }
 }

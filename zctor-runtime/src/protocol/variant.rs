@@ -36,6 +36,7 @@ pub struct Variant {
     limit: Option<Rate>,
     pub(crate) waits_for_permit: bool,
     pub(crate) shares_limit: bool,
+    pub(crate) shares_breaker: bool,
     batch: Option<BatchPlan>,
     latest: bool,
     idempotent: bool,
@@ -80,6 +81,7 @@ impl Variant {
             limit: None,
             waits_for_permit: false,
             shares_limit: false,
+            shares_breaker: false,
             batch: None,
             latest: false,
             idempotent: false,
@@ -106,8 +108,8 @@ impl Variant {
         self
     }
 
-    pub const fn guarded(mut self, settings: BreakerSettings) -> Variant {
-        self.breaker = Some(settings);
+    pub const fn guarded(mut self, settings: BreakerSettings, is_shared: bool) -> Variant {
+        (self.breaker, self.shares_breaker) = (Some(settings), is_shared);
         self
     }
 
@@ -311,6 +313,7 @@ pub(crate) struct UsedOptions {
     pub(crate) latest: bool,
     pub(crate) batch: bool,
     pub(crate) breaker: bool,
+    pub(crate) limit: bool,
     /// True if a message may have a pass or a deferred reply, which `cell/start.rs` looks at.
     pub(crate) start: bool,
 }
@@ -322,6 +325,7 @@ pub(crate) const fn used_options(variants: &[Variant]) -> UsedOptions {
         latest: false,
         batch: false,
         breaker: false,
+        limit: false,
         start: false,
     };
     let mut row = 0;
@@ -330,7 +334,8 @@ pub(crate) const fn used_options(variants: &[Variant]) -> UsedOptions {
         used.latest |= variants[row].latest;
         used.batch |= variants[row].batch.is_some();
         used.breaker |= variants[row].breaker.is_some();
-        used.start |= used.breaker || variants[row].limit.is_some();
+        used.limit |= variants[row].limit.is_some();
+        used.start |= used.breaker || used.limit;
         used.start |= variants[row].deferred || variants[row].idempotent;
         row += 1;
     }

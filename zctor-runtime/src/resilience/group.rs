@@ -1,7 +1,7 @@
 //! [`Group`]: the guards that one attribute declares, in all actors of a system.
 //!
-//! A group has the current settings, so that a worker or key that starts later gets them too. For a
-//! `#[limit(…, shared)]` it also has the limiter with the common permits.
+//! A group has the current settings, so that a worker or key that starts later gets them too. With
+//! `shared` it also has the one guard that all its actors use.
 
 use std::any::TypeId;
 use std::sync::{Arc, Mutex};
@@ -13,7 +13,6 @@ use crate::resilience::rate::Rate;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
-use crate::util::wait_queue::Wakers;
 
 /// A rate limiter or a circuit breaker. All settings were checked.
 pub(crate) trait Configurable: Clone {
@@ -21,8 +20,11 @@ pub(crate) trait Configurable: Clone {
 
     fn create(settings: Self::Settings, executor: &Arc<dyn Executor>) -> Self;
 
-    /// Changes the settings. It runs under the group's lock, so it returns wakers instead of calling them.
-    fn apply(&self, settings: Self::Settings) -> Option<Wakers>;
+    /// Changes the settings. It runs under the group's lock, so it wakes no sender. Returns true if
+    /// [`resume`](Configurable::resume) must do that.
+    fn apply(&self, settings: Self::Settings) -> bool;
+
+    fn resume(&self) {}
 }
 
 impl Configurable for RateLimiter {
@@ -32,8 +34,12 @@ impl Configurable for RateLimiter {
         RateLimiter::checked(rate, executor)
     }
 
-    fn apply(&self, rate: Rate) -> Option<Wakers> {
+    fn apply(&self, rate: Rate) -> bool {
         self.set_rate(rate)
+    }
+
+    fn resume(&self) {
+        RateLimiter::resume(self);
     }
 }
 
@@ -44,9 +50,9 @@ impl Configurable for CircuitBreaker {
         CircuitBreaker::checked(settings, executor)
     }
 
-    fn apply(&self, settings: BreakerSettings) -> Option<Wakers> {
-        self.step(|machine, _| machine.configure(settings));
-        None
+    fn apply(&self, settings: BreakerSettings) -> bool {
+        self.configure(settings);
+        false
     }
 }
 
@@ -61,11 +67,11 @@ impl<G: Configurable> Groups<G> {
         Groups(Mutex::default())
     }
 
-    /// Returns the group of a variant. A new one has the `declared` settings.
+    /// Returns the group of a variant. A new one has these settings.
     pub(crate) fn of(
         &self,
         variant: VariantId,
-        declared: G::Settings,
+        settings: G::Settings,
         is_shared: bool,
         executor: &Arc<dyn Executor>,
     ) -> Arc<Group<G>> {
@@ -75,15 +81,32 @@ impl<G: Configurable> Groups<G> {
         }
         let group = Arc::new(Group {
             variant,
-            shared: is_shared.then(|| G::create(declared, executor)),
+            shared: is_shared.then(|| G::create(settings, executor)),
             state: Mutex::new(State {
-                settings: declared,
+                settings,
                 members: OrderedMap::new(),
                 joined: 0,
             }),
         });
         groups.push(Arc::clone(&group));
         group
+    }
+}
+
+impl Groups<RateLimiter> {
+    /// [Interrupts](RateLimiter::interrupt) the limits of one variant, or of all.
+    pub(crate) fn interrupt(&self, only: Option<VariantId>) {
+        let groups = lock(&self.0).clone();
+        for group in groups
+            .iter()
+            .filter(|it| only.is_none_or(|variant| it.variant == variant))
+        {
+            let limiters = lock(&group.state).members.pick(|it| Some(it.guard.clone()));
+            limiters
+                .iter()
+                .chain(&group.shared)
+                .for_each(RateLimiter::interrupt);
+        }
     }
 }
 
@@ -95,20 +118,36 @@ pub(crate) struct Group<G: Configurable> {
 
 struct State<G: Configurable> {
     settings: G::Settings,
-    members: OrderedMap<u64, G>,
+    /// The guards of single actors, by the order in which they have joined.
+    members: OrderedMap<u64, Joined<G>>,
     joined: u64,
 }
 
+struct Joined<G> {
+    guard: G,
+    has_own_settings: bool,
+}
+
 impl<G: Configurable> Group<G> {
-    /// Makes the guard of one more actor.
+    /// Returns the guard of one more actor.
     pub(crate) fn join(self: Arc<Self>, executor: &Arc<dyn Executor>) -> Member<G> {
         let mut state = lock(&self.state);
         state.joined += 1;
-        let (own, number) = (G::create(state.settings, executor), state.joined);
-        state.members.insert(number, own.clone());
+        let number = state.joined;
+        let guard = self.shared.clone().unwrap_or_else(|| {
+            let guard = G::create(state.settings, executor);
+            state.members.insert(
+                number,
+                Joined {
+                    guard: guard.clone(),
+                    has_own_settings: false,
+                },
+            );
+            guard
+        });
         drop(state);
         Member {
-            own,
+            guard,
             group: self,
             number,
         }
@@ -118,39 +157,51 @@ impl<G: Configurable> Group<G> {
     pub(crate) fn configure(&self, settings: G::Settings) {
         let mut state = lock(&self.state);
         state.settings = settings;
-        let mut waiting = state.members.pick(|guard| guard.apply(settings));
-        waiting.extend(self.shared.as_ref().and_then(|it| it.apply(settings)));
+        let apply = |guard: &G| guard.apply(settings).then(|| guard.clone());
+        let mut changed = state.members.pick(|it| {
+            Some(&it.guard)
+                .filter(|_| !it.has_own_settings)
+                .and_then(apply)
+        });
+        changed.extend(self.shared.as_ref().and_then(apply));
         drop(state);
-        waiting.into_iter().for_each(Wakers::wake);
+        changed.iter().for_each(G::resume);
     }
 }
 
 /// The guard of one actor, which follows the settings of its group until it gets its own.
 pub(crate) struct Member<G: Configurable> {
-    pub(crate) own: G,
+    pub(crate) guard: G,
     group: Arc<Group<G>>,
     number: u64,
 }
 
 impl<G: Configurable> Member<G> {
-    pub(crate) fn shared(&self) -> Option<&G> {
-        self.group.shared.as_ref()
+    pub(crate) fn is_shared(&self) -> bool {
+        self.group.shared.is_some()
     }
 
-    /// Gives this guard its own settings.
+    /// Returns true if no actor has joined the group before this one.
+    pub(crate) fn is_first(&self) -> bool {
+        self.number == 1
+    }
+
+    /// Gives a guard that is not shared its own settings.
     pub(crate) fn configure(&self, settings: G::Settings) {
-        self.leave();
-        self.own.apply(settings).into_iter().for_each(Wakers::wake);
-    }
-
-    fn leave(&self) {
-        // `own` is another clone, so no listener of a breaker is dropped under the lock.
-        lock(&self.group.state).members.remove(&self.number);
+        let joined = Joined {
+            guard: self.guard.clone(),
+            has_own_settings: true,
+        };
+        lock(&self.group.state).members.insert(self.number, joined);
+        if self.guard.apply(settings) {
+            self.guard.resume();
+        }
     }
 }
 
 impl<G: Configurable> Drop for Member<G> {
     fn drop(&mut self) {
-        self.leave();
+        // `guard` is another clone, so no listener of a breaker is dropped under the lock.
+        lock(&self.group.state).members.remove(&self.number);
     }
 }

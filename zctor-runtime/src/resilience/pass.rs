@@ -8,12 +8,15 @@
 use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
+use crate::executor::Executor;
+use crate::executor::timer_queue::TimerId;
 use crate::resilience::breaker::CircuitBreaker;
-use crate::resilience::breaker::machine::{Admitted, Outcome};
+use crate::resilience::breaker::machine::{Admitted, LastRuns, Outcome};
 use crate::resilience::breaker::state::CircuitOpen;
-use crate::resilience::rate_limiter::Unstarted;
+use crate::resilience::group::Member;
+use crate::resilience::rate_limiter::Slot;
 use crate::resilience::retried::Request;
 use crate::util::lock::{SpinMutex, spin_lock};
 
@@ -25,7 +28,7 @@ pub struct Pass(pub(crate) Option<Arc<dyn HasAdmission>>);
 impl Pass {
     pub const NONE: Pass = Pass(None);
 
-    /// Frees the message's slot in the backlog of its rate limit.
+    /// Frees the message's slot at its rate limit.
     pub(crate) fn leave_backlog(&self) {
         if let Some(admission) = &self.0 {
             admission.leave_backlog();
@@ -65,10 +68,16 @@ impl Deref for dyn HasAdmission {
     }
 }
 
+/// The breaker of one variant, as one actor uses it.
+pub(crate) struct ActorBreaker {
+    pub(crate) member: Member<CircuitBreaker>,
+    pub(crate) last_runs: SpinMutex<LastRuns>,
+}
+
 /// The state of one message at its guards.
 #[derive(Default)]
 pub(crate) struct Admission {
-    breaker: Option<CircuitBreaker>,
+    breaker: Option<Arc<ActorBreaker>>,
     /// No step of the breaker begins under this lock, because a step may call the breaker's listeners.
     state: SpinMutex<State>,
 }
@@ -77,41 +86,63 @@ pub(crate) struct Admission {
 struct State {
     /// The breaker's admission, until an outcome is counted.
     call: Option<Admitted>,
+    sent: Sent,
     has_started: bool,
-    /// The time at which the caller times out.
-    deadline: Option<Instant>,
     /// The run of a handler whose outcome the call shares with others.
     run: Option<u64>,
     /// The breaker's answer, if it has refused the ask in the queue.
     refusal: Option<CircuitOpen>,
-    slot: Option<Unstarted>,
+    /// The timer that judges a running call whose caller no longer waits.
+    alarm: Option<(TimerId, Arc<dyn Executor>)>,
+    slot: Option<Slot>,
     request: Option<Arc<Request>>,
 }
 
+/// The facts about an ask at its first poll.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Sent {
+    /// The ask's timeout, and the time at which its caller stops waiting.
+    pub(crate) timeout: Option<(Duration, Instant)>,
+    /// The breaker's [`answers`](CircuitBreaker::answers).
+    pub(crate) answers: u64,
+}
+
+/// The verdict on a call that has no result.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Silence {
+    /// The ask has timed out, and the service is to blame.
+    TimedOut,
+    Other(Outcome),
+}
+
 impl Admission {
-    pub(crate) fn new(breaker: Option<&CircuitBreaker>) -> Admission {
+    pub(crate) fn new(breaker: Option<&Arc<ActorBreaker>>) -> Admission {
         let (breaker, state) = (breaker.cloned(), SpinMutex::default());
         Admission { breaker, state }
     }
 
+    #[inline]
+    pub(crate) fn breaker(&self) -> Option<&CircuitBreaker> {
+        Some(&self.breaker.as_ref()?.member.guard)
+    }
+
     /// Fails if the breaker is open, and does not begin the call.
     pub(crate) fn check_breaker(&self) -> Result<(), CircuitOpen> {
-        self.breaker
-            .as_ref()
+        self.breaker()
             .map_or(Ok(()), CircuitBreaker::refuse_if_open)
     }
 
-    /// Begins the call at the breaker. Its caller times out at `deadline`.
-    pub(crate) fn begin(&self, now: Instant, deadline: Option<Instant>) -> Result<(), CircuitOpen> {
-        if let Some(breaker) = &self.breaker {
+    /// Begins the call at the breaker. `now` is None if the time of the call does not matter.
+    pub(crate) fn begin(&self, now: Option<Instant>, sent: Sent) -> Result<(), CircuitOpen> {
+        if let Some(breaker) = self.breaker() {
             let call = breaker.admit(now)?;
             let mut state = spin_lock(&self.state);
-            (state.call, state.deadline) = (Some(call), deadline);
+            (state.call, state.sent) = (Some(call), sent);
         }
         Ok(())
     }
 
-    pub(crate) fn enter_backlog(&self, slot: Unstarted) {
+    pub(crate) fn enter_backlog(&self, slot: Slot) {
         spin_lock(&self.state).slot = Some(slot);
     }
 
@@ -125,30 +156,37 @@ impl Admission {
         spin_lock(&self.state).request = Some(request);
     }
 
-    /// Asks the breaker again, because the handler is about to start. `batch` is the run of a batch.
-    /// Returns the retried ask of which the message is an attempt. The message leaves the backlog of its limit,
-    /// even if the breaker refuses it.
+    /// Asks the breaker again, because the handler is about to start. From now on the call is judged by its own time.
+    /// `batch` is the run of a batch. Returns the retried ask of which the message is an attempt. The message frees
+    /// its slot at its limit, even if the breaker refuses it.
     pub(crate) fn start(&self, batch: Option<u64>) -> Result<Option<Arc<Request>>, CircuitOpen> {
         // Declared before the lock's guard, so that its drop wakes senders without the lock.
         let _slot;
         let mut state = spin_lock(&self.state);
         _slot = state.slot.take();
-        if let Some((breaker, call)) = self.breaker.as_ref().zip(state.call)
-            && !breaker.is_closed_since(call)
-        {
-            drop(state);
-            let confirmed = breaker.step(|machine, now| machine.confirm(call, now));
-            state = spin_lock(&self.state);
-            // If the caller has counted an outcome meanwhile, a trial slot expires by itself.
-            (state.call, state.refusal) = (state.call.and(confirmed.ok()), confirmed.err());
-            confirmed.map(drop)?;
+        if let Some(breaker) = self.breaker() {
+            let call = state.call;
+            if !call.is_some_and(|call| breaker.is_closed_since(call)) {
+                drop(state);
+                // A message that was sent without a reply has no outcome, and so is no call.
+                let confirmed = match call {
+                    Some(call) => breaker
+                        .step(|machine, now| machine.confirm(call, now))
+                        .map(Some),
+                    None => breaker.refuse_if_open().map(|()| None),
+                };
+                state = spin_lock(&self.state);
+                // If the caller has counted an outcome meanwhile, a trial slot expires by itself.
+                (state.call, state.refusal) =
+                    (state.call.and(confirmed.ok().flatten()), confirmed.err());
+                confirmed?;
+            }
+            if let Some(began) = state.call.as_mut().and_then(|call| call.began.as_mut()) {
+                *began = breaker.now();
+            }
         }
         (state.has_started, state.run) = (true, batch);
         Ok(state.request.take())
-    }
-
-    pub(crate) fn deadline(&self) -> Option<Instant> {
-        spin_lock(&self.state).deadline
     }
 
     pub(crate) fn has_started(&self) -> bool {
@@ -159,6 +197,13 @@ impl Admission {
         spin_lock(&self.state).refusal
     }
 
+    pub(crate) fn timeout(&self) -> Option<Duration> {
+        spin_lock(&self.state)
+            .sent
+            .timeout
+            .map(|(timeout, _)| timeout)
+    }
+
     /// Notes the run of the handler that has replied, unless the call has the run of its batch.
     pub(crate) fn share(&self, run: u64) {
         spin_lock(&self.state).run.get_or_insert(run);
@@ -166,51 +211,109 @@ impl Admission {
 
     /// Tells the breaker that the caller of a started call has left.
     pub(crate) fn abandon(&self) {
-        if let Some(breaker) = &self.breaker {
+        if let Some(breaker) = self.breaker() {
             // Under the breaker's lock, so that the actor does not count the call as well.
-            breaker.step(|machine, _| {
+            breaker.step_without_clock(|machine| {
                 let call = &mut spin_lock(&self.state).call;
                 *call = call.map(|call| machine.abandon(call));
             });
         }
     }
 
+    /// Returns the time at which a running call has itself lasted for its ask's timeout.
+    pub(crate) fn overdue_at(&self) -> Option<Instant> {
+        spin_lock(&self.state).overdue_at()
+    }
+
     /// Returns the time at which the call becomes slow, if it is still open.
     pub(crate) fn slow_at(&self) -> Option<Instant> {
         let call = spin_lock(&self.state).call?;
-        self.breaker
-            .as_ref()?
-            .step(|machine, _| machine.slow_at(call))
+        self.breaker()?
+            .step_without_clock(|machine| machine.slow_at(call))
     }
 
-    /// Counts a success that has come in time to a closed breaker, which needs to know no more about it. Otherwise
-    /// returns false, and counts nothing.
+    /// Keeps a timer until the call has ended.
+    pub(crate) fn set_alarm(&self, timer: TimerId, executor: &Arc<dyn Executor>) {
+        spin_lock(&self.state).alarm = Some((timer, Arc::clone(executor)));
+    }
+
+    /// Judges a call whose caller has stopped waiting, and that will have no result: it was still queued, or its
+    /// handler has dropped the reply. Its time says something of the service only if that has answered no call since.
+    pub(crate) fn judge_silence(&self, now: Instant) -> Silence {
+        let state = spin_lock(&self.state);
+        let is_silent = self
+            .breaker()
+            .is_some_and(|it| it.answers() == state.sent.answers);
+        let has_timed_out = state
+            .sent
+            .timeout
+            .is_some_and(|(_, deadline)| deadline <= now);
+        match (is_silent, has_timed_out) {
+            (true, true) => Silence::TimedOut,
+            (false, _) if !state.has_started => Silence::Other(Outcome::Ignored),
+            _ => Silence::Other(Outcome::Abandoned),
+        }
+    }
+
+    /// Counts a success and returns true, if the call is not overdue, and the breaker has been closed since it admitted
+    /// the call. The run of its handler does not matter then. Otherwise returns false, and counts nothing.
     pub(crate) fn settle_plain_success(&self) -> bool {
-        let Some(breaker) = &self.breaker else {
+        let Some(breaker) = self.breaker() else {
             return true;
         };
-        breaker.step_with_clock(|machine, clock| {
+        let is_counted = breaker.step_without_clock(|machine| {
             let state = &mut *spin_lock(&self.state);
-            let is_counted =
-                |call: &mut _| machine.settle_plain_success(*call, state.deadline, clock);
-            state.call.take_if(is_counted).is_some()
-        })
+            let overdue_at = state.overdue_at();
+            let counts = |call: &mut Admitted| {
+                machine.settle_untimed_success(*call)
+                    || breaker.is_closed_since(*call) && {
+                        // The clock of an executor can be read under these locks.
+                        let now = breaker.now();
+                        let is_in_time = overdue_at
+                            .into_iter()
+                            .chain(machine.slow_at(*call))
+                            .all(|at| now < at);
+                        is_in_time
+                            .then(|| machine.settle(*call, Outcome::Success, now))
+                            .is_some()
+                    }
+            };
+            state.call.take_if(counts).is_some()
+        });
+        if is_counted {
+            breaker.note_answer();
+        }
+        is_counted
     }
 
-    /// Counts the result of `outcome`, unless the call has ended before.
+    /// Counts the result of `outcome`, unless the call was counted before.
     pub(crate) fn settle(&self, outcome: impl FnOnce() -> Outcome) {
         let mut state = spin_lock(&self.state);
         let (call, run) = (state.call.take(), state.run);
         drop(state);
         if let Some((breaker, call)) = self.breaker.as_ref().zip(call) {
             let outcome = outcome();
-            breaker.step(|machine, now| machine.settle_shared(call, outcome, run, now));
+            breaker.member.guard.step(|machine, now| {
+                let last = &mut spin_lock(&breaker.last_runs);
+                let in_run = run.map(|run| machine.outcome_in_run(call, outcome, run, last, now));
+                machine.settle(call, in_run.unwrap_or(outcome), now);
+            });
         }
+    }
+}
+
+impl State {
+    fn overdue_at(&self) -> Option<Instant> {
+        let (began, (timeout, _)) = self.call?.began.zip(self.sent.timeout)?;
+        began.checked_add(timeout).filter(|_| self.has_started)
     }
 }
 
 impl Drop for Admission {
     fn drop(&mut self) {
+        if let Some((timer, executor)) = self.state.get_mut().alarm.take() {
+            executor.cancel_timer(timer);
+        }
         if self.state.get_mut().call.is_some() {
             self.settle(|| Outcome::Abandoned);
         }

@@ -1,22 +1,19 @@
-//! Rate limits: a token bucket with a lock, a clock, and the futures that wait for permits.
-//!
-//! A future reserves its permit when it begins to wait, so no future waits for another one that may
-//! not be polled again.
+//! Rate limits: a [`Line`] with a lock, a clock and one timer.
 
 use std::fmt;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
-use std::task::{Context, Poll, ready};
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use crate::executor::Executor;
-use crate::executor::deadline::Deadline;
-use crate::resilience::backlog::Backlog;
+use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+use crate::resilience::line::{Line, OPEN_LANE};
 use crate::resilience::rate::Rate;
-use crate::resilience::token_bucket::{Bucket, Receipt};
-use crate::util::lock::lock;
-use crate::util::ordered_map::OrderedMap;
-use crate::util::wait_queue::{Ticket, WaitQueue, Wakers};
+use crate::resilience::token_bucket::{Bucket, Nanos};
+use crate::util::catch_panic;
+use crate::util::lock::{SpinMutex, spin_lock};
+use crate::util::wait_queue::Ticket;
 
 /// A rate limiter, which grants a number of permits per period. Clones share the permits.
 ///
@@ -41,47 +38,29 @@ use crate::util::wait_queue::{Ticket, WaitQueue, Wakers};
 #[derive(Clone)]
 pub struct RateLimiter(Arc<Shared>);
 
-/// A message's slot in the backlog, and the receipt for its permit of a shared limiter.
-pub(crate) type Granted = (Option<Unstarted>, Option<Receipt>);
-
 struct Shared {
     executor: Arc<dyn Executor>,
-    state: Mutex<State>,
+    /// The time from which [`Nanos`] count.
+    origin: Instant,
+    state: SpinMutex<State>,
 }
 
 struct State {
     rate: Rate,
-    /// Runs on the clock of `backlog`.
-    bucket: Bucket,
-    backlog: Backlog,
-    /// Futures that wait until the backlog has a free slot. They are in `waiters` too.
-    stalled: WaitQueue,
-    /// Futures that wait for the time of their permits. They are woken at the end.
-    waiters: WaitQueue,
-    /// The permits of those futures, in the order of their arrival. A new rate moves them here, because the futures
-    /// would lose their order if each reserved again at its next poll.
-    reserved: Option<Box<OrderedMap<u64, Instant>>>,
-    arrivals: u64,
-    ended: bool,
+    line: Line,
+    /// The time for which the timer is set, or is being set.
+    alarm: Option<Nanos>,
+    timer: Option<TimerId>,
+    /// The actor that the limit protects has exited, so all calls pass.
+    has_ended: bool,
 }
 
-impl State {
-    fn note_reserved(&mut self, permit: Instant) -> u64 {
-        self.arrivals += 1;
-        self.reserved
-            .get_or_insert_default()
-            .insert(self.arrivals, permit);
-        self.arrivals
-    }
-
-    fn permit_of(&self, arrival: Option<u64>) -> Option<Instant> {
-        self.reserved.as_ref()?.get(&arrival?).copied()
-    }
-
-    fn unreserve(&mut self, arrival: Option<u64>) -> Option<Instant> {
-        let permit = self.reserved.as_mut()?.remove(&arrival?);
-        self.reserved.take_if(|all| all.is_empty());
-        permit
+impl Shared {
+    #[inline]
+    fn nanos(&self, time: Instant) -> Nanos {
+        time.saturating_duration_since(self.origin)
+            .as_nanos()
+            .min(1 << 63) as Nanos
     }
 }
 
@@ -90,70 +69,20 @@ impl RateLimiter {
     pub(crate) fn checked(rate: Rate, executor: &Arc<dyn Executor>) -> RateLimiter {
         RateLimiter(Arc::new(Shared {
             executor: Arc::clone(executor),
-            state: Mutex::new(State {
-                bucket: Bucket::new(rate),
-                backlog: Backlog::new(rate.burst, rate.interval()),
-                stalled: WaitQueue::default(),
-                waiters: WaitQueue::default(),
+            origin: executor.now(),
+            state: SpinMutex::new(State {
                 rate,
-                reserved: None,
-                arrivals: 0,
-                ended: false,
+                line: Line::new(Bucket::new(rate)),
+                alarm: None,
+                timer: None,
+                has_ended: false,
             }),
         }))
     }
 
-    /// Ends the limit, since the actor that it protects has ended: from now on all calls pass.
-    pub(crate) fn end(&self) {
-        let mut state = lock(&self.0.state);
-        state.ended = true;
-        let all = state.waiters.take_all();
-        drop(state);
-        all.wake();
-    }
-
     /// Returns the rate.
     pub fn rate(&self) -> Rate {
-        lock(&self.0.state).rate
-    }
-
-    /// Changes to a rate that was checked. Returns the wakers of the futures that wait, whose permits have moved.
-    pub(crate) fn set_rate(&self, rate: Rate) -> Option<Wakers> {
-        let now = self.0.executor.now();
-        let state = &mut *lock(&self.0.state);
-        if std::mem::replace(&mut state.rate, rate) == rate {
-            return None;
-        }
-        state.backlog.resize(rate.burst, rate.interval(), now);
-        let clock = state.backlog.clock(now);
-        let permits = state.reserved.iter().flat_map(|all| all.iter());
-        let not_due = permits.filter(|(_, permit)| **permit > clock).count();
-        state.bucket.set_rate(rate, not_due, clock);
-        state.reserved.as_mut()?.for_each_mut(|_, permit| {
-            if *permit > clock {
-                *permit = state.bucket.reserve(clock);
-            }
-        });
-        Some(state.waiters.take_all())
-    }
-
-    /// Returns the receipt for a permit that a shared limiter has just granted.
-    pub(crate) fn receipt(&self) -> Option<Receipt> {
-        lock(&self.0.state).bucket.receipt()
-    }
-
-    /// Takes an unused permit back into a shared limiter.
-    #[cold]
-    pub(crate) fn refund(&self, receipt: Receipt) {
-        let now = self.0.executor.now();
-        lock(&self.0.state).bucket.refund(receipt, now);
-    }
-
-    /// Leaves an unused permit to the next sender, however late that sender comes. This could exceed the rate, so
-    /// it is only for an actor's limiter whose senders also pass a shared limiter.
-    #[cold]
-    pub(crate) fn keep_spare(&self) {
-        lock(&self.0.state).bucket.keep_spare();
+        spin_lock(&self.0.state).rate
     }
 
     /// Takes a permit, if one is free.
@@ -161,49 +90,10 @@ impl RateLimiter {
     /// # Errors
     /// [`Limited`], if no permit is free.
     pub fn try_acquire(&self) -> Result<(), Limited> {
-        self.try_take(self.0.executor.now(), false, None).map(drop)
+        self.take(None, false, self.0.executor.now()).map(drop)
     }
 
-    /// Takes a permit if one is free. With `enters`, a slot in the backlog must be free too. With a `shared`
-    /// limiter, the permit comes from that one.
-    pub(crate) fn try_take(
-        &self,
-        now: Instant,
-        enters: bool,
-        shared: Option<&RateLimiter>,
-    ) -> Result<Granted, Limited> {
-        let mut state = lock(&self.0.state);
-        if state.ended {
-            return Ok((None, None));
-        }
-        let clock = state.backlog.clock(now);
-        let taken = match shared {
-            _ if enters && state.backlog.is_full() => Err(state.rate.interval()),
-            // No code takes these two locks in the other order.
-            Some(shared) => {
-                let bucket = &mut lock(&shared.0.state).bucket;
-                bucket.take(now).map(|()| bucket.receipt())
-            }
-            None => state.bucket.take(clock).map(|()| None),
-        };
-        let receipt = taken.map_err(|retry_after| Limited { retry_after })?;
-        Ok((enters.then(|| self.enter(&mut state, now)), receipt))
-    }
-
-    fn enter(&self, state: &mut State, now: Instant) -> Unstarted {
-        state.backlog.enter(now);
-        Unstarted(self.clone())
-    }
-
-    /// Returns the time until this limiter is like a new one.
-    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
-    pub(crate) fn refills_in(&self) -> Duration {
-        let now = self.0.executor.now();
-        let state = lock(&self.0.state);
-        state.bucket.refills_in(state.backlog.clock(now))
-    }
-
-    /// Takes the next free permit, and waits until it may be used.
+    /// Waits for the next free permit, and takes it.
     ///
     /// Permits are granted in the order of the first polls. If the actor that the limit protects
     /// exits meanwhile, the future completes immediately.
@@ -212,41 +102,148 @@ impl RateLimiter {
     /// Only if the system has shut down, because its clock no longer runs.
     ///
     /// # Cancel safety
-    /// If the future is dropped, its permit goes to the next caller. Futures that are already
-    /// waiting do not move up.
+    /// If the future is dropped, it uses no permit, and the futures behind it move up. But a permit that was granted
+    /// to a future which is never polled again is lost, so that it delays no other future.
     pub fn acquire(&self) -> Acquire {
-        Acquire {
-            limiter: self.clone(),
-            permit: None,
-            arrival: None,
-            deadline: None,
-            ticket: None,
-            stalled: None,
-            // The caller may be the actor itself. If it waited for a slot in its own full backlog, it would wait
-            // forever.
-            ignores_stalls: true,
+        // The caller may be the actor itself, which must not wait for a slot in its own lane.
+        Acquire(Waiter::new(self, None))
+    }
+
+    /// Takes a permit without waiting. With `takes_slot`, it also takes a slot in the lane.
+    #[inline]
+    pub(crate) fn take(
+        &self,
+        lane: Option<&Arc<Lane>>,
+        takes_slot: bool,
+        now: Instant,
+    ) -> Result<Option<Slot>, Limited> {
+        let (now, lane_with_slot) = (self.0.nanos(now), lane.filter(|_| takes_slot));
+        let mut state = spin_lock(&self.0.state);
+        if state.has_ended {
+            return Ok(None);
+        }
+        if state.line.has_turns() {
+            drop(state);
+            self.serve(now, &mut |_, _| {});
+            state = spin_lock(&self.0.state);
+        }
+        let taken = state
+            .line
+            .take(index_of(lane), lane_with_slot.is_some(), now);
+        drop(state);
+        match taken {
+            Ok(()) => Ok(lane_with_slot.cloned().map(Slot)),
+            Err(wait) => Err(Limited {
+                retry_after: Duration::from_nanos(wait),
+            }),
         }
     }
 
-    /// Like [`acquire`](Self::acquire), for a message that will enter the backlog.
-    pub(crate) fn acquire_paced(&self) -> Acquire {
-        let mut acquire = self.acquire();
-        acquire.ignores_stalls = false;
-        acquire
+    /// Puts back a permit that was taken a moment ago, because its message did not get in.
+    #[cold]
+    pub(crate) fn put_back(&self) {
+        self.serve(self.now(), &mut |state, _| state.line.bucket.put_back());
+    }
+
+    /// Changes to a rate that was checked. Returns true if senders wait: call [`resume`](Self::resume) then.
+    pub(crate) fn set_rate(&self, rate: Rate) -> bool {
+        let now = self.now();
+        let state = &mut *spin_lock(&self.0.state);
+        if std::mem::replace(&mut state.rate, rate) != rate {
+            state.line.bucket.set_rate(rate, now);
+            state.line.give_turns();
+        }
+        state.line.has_turns()
+    }
+
+    /// Serves the line, which wakes senders.
+    pub(crate) fn resume(&self) {
+        self.serve(self.now(), &mut |_, _| {});
+    }
+
+    /// Wakes all waiting senders, so that they check whether they would be refused anyway.
+    pub(crate) fn interrupt(&self) {
+        self.serve(self.now(), &mut |state, woken| {
+            state.line.interrupt(None, woken)
+        });
+    }
+
+    /// Ends the limit, since the actor that it protects has exited: from now on all calls pass.
+    pub(crate) fn end(&self) {
+        spin_lock(&self.0.state).has_ended = true;
+        self.interrupt();
+    }
+
+    /// Returns the time until this limiter is like a new one.
+    #[cfg(feature = "extend")]
+    pub(crate) fn refills_in(&self) -> Duration {
+        let now = self.now();
+        Duration::from_nanos(spin_lock(&self.0.state).line.bucket.refills_in(now))
+    }
+
+    fn now(&self) -> Nanos {
+        self.0.nanos(self.0.executor.now())
+    }
+
+    /// Makes a change, grants the permits that are due, and sets the timer for the next one.
+    fn serve(&self, now: Nanos, change: &mut dyn FnMut(&mut State, &mut Vec<Waker>)) {
+        let (mut state, mut woken) = (spin_lock(&self.0.state), Vec::new());
+        change(&mut state, &mut woken);
+        let next = state.line.serve(now, &mut woken);
+        // A timer that fires too early only serves the line in vain.
+        let is_kept = next
+            .zip(state.alarm)
+            .is_some_and(|(next, alarm)| alarm <= next);
+        let outdated = state.timer.take_if(|_| !is_kept);
+        if !is_kept {
+            state.alarm = next;
+        }
+        // Wakers are foreign code, and a timer may fire while it is set.
+        drop(state);
+        catch_panic::wake_all(woken);
+        outdated
+            .into_iter()
+            .for_each(|timer| self.0.executor.cancel_timer(timer));
+        if let Some(alarm) = next.filter(|_| !is_kept) {
+            self.set_timer(alarm);
+        }
+    }
+
+    fn set_timer(&self, alarm: Nanos) {
+        let executor = &self.0.executor;
+        // After the shutdown a timer fires immediately, and would be set again without end.
+        let Some(at) = self
+            .0
+            .origin
+            .checked_add(Duration::from_nanos(alarm))
+            .filter(|_| !executor.is_terminated())
+        else {
+            return;
+        };
+        let timer = executor.set_timer(at, TimerAction::Notify(Arc::new(self.clone())));
+        let mut state = spin_lock(&self.0.state);
+        // Another thread may have chosen another time meanwhile.
+        let outdated = if state.alarm == Some(alarm) {
+            state.timer.replace(timer)
+        } else {
+            Some(timer)
+        };
+        drop(state);
+        outdated
+            .into_iter()
+            .for_each(|timer| executor.cancel_timer(timer));
     }
 }
 
-/// A slot in the backlog of a limiter, which an admitted message has until its handler starts.
-pub(crate) struct Unstarted(RateLimiter);
-
-impl Drop for Unstarted {
-    fn drop(&mut self) {
-        let shared = &self.0.0;
-        let mut state = lock(&shared.state);
-        state.backlog.leave(|| shared.executor.now());
-        let stalled = state.stalled.take_all();
-        drop(state);
-        stalled.wake();
+impl TimerTarget for RateLimiter {
+    fn timer_fired(&self, timer: TimerId) {
+        if self.0.executor.is_terminated() {
+            return self.interrupt();
+        }
+        let now = self.now().max(self.0.nanos(timer.at));
+        self.serve(now, &mut |state, _| {
+            state.alarm = state.alarm.filter(|alarm| now < *alarm)
+        });
     }
 }
 
@@ -256,147 +253,182 @@ impl fmt::Debug for RateLimiter {
     }
 }
 
+/// The lane of one actor in the line of a limiter.
+pub(crate) struct Lane {
+    limiter: RateLimiter,
+    index: usize,
+}
+
+fn index_of(lane: Option<&Arc<Lane>>) -> usize {
+    lane.map_or(OPEN_LANE, |lane| lane.index)
+}
+
+impl Lane {
+    pub(crate) fn new(limiter: &RateLimiter) -> Arc<Lane> {
+        let (limiter, index) = (limiter.clone(), spin_lock(&limiter.0.state).line.add_lane());
+        Arc::new(Lane { limiter, index })
+    }
+
+    /// Like [`RateLimiter::interrupt`], for the senders to this actor.
+    pub(crate) fn interrupt(&self) {
+        self.limiter.serve(self.limiter.now(), &mut |state, woken| {
+            state.line.interrupt(Some(self.index), woken);
+            state.line.interrupt(Some(OPEN_LANE), woken);
+        });
+    }
+}
+
+impl Drop for Lane {
+    fn drop(&mut self) {
+        spin_lock(&self.limiter.0.state)
+            .line
+            .remove_lane(self.index);
+    }
+}
+
+/// A slot in a lane, which an admitted message has until its handler starts.
+pub(crate) struct Slot(Arc<Lane>);
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        let Lane { limiter, index } = &*self.0;
+        let mut state = spin_lock(&limiter.0.state);
+        state.line.free_slot(*index);
+        if state.line.has_turns() {
+            drop(state);
+            limiter.resume();
+        }
+    }
+}
+
+/// A sender's position in the line.
+pub(crate) struct Waiter {
+    limiter: RateLimiter,
+    /// None for the open lane.
+    lane: Option<Arc<Lane>>,
+    /// Kept after a grant, because the sender may come back from a full mailbox.
+    ticket: Option<Ticket>,
+    /// The sender waits, or has a grant to collect.
+    has_joined: bool,
+}
+
+impl Waiter {
+    pub(crate) fn new(limiter: &RateLimiter, lane: Option<&Arc<Lane>>) -> Waiter {
+        Waiter {
+            limiter: limiter.clone(),
+            lane: lane.cloned(),
+            ticket: None,
+            has_joined: false,
+        }
+    }
+
+    /// Waits for a permit, like [`RateLimiter::take`]. Fails only if the system has shut down.
+    pub(crate) fn poll(
+        &mut self,
+        takes_slot: bool,
+        now: Instant,
+        cx: &Context<'_>,
+    ) -> Poll<Result<Option<Slot>, Limited>> {
+        if self.ticket.is_none()
+            && let Ok(slot) = self.limiter.take(self.lane.as_ref(), takes_slot, now)
+        {
+            return Poll::Ready(Ok(slot));
+        }
+        let Waiter {
+            limiter,
+            lane,
+            ticket,
+            has_joined,
+        } = self;
+        let (index, lane) = (
+            index_of(lane.as_ref()),
+            lane.as_ref().filter(|_| takes_slot),
+        );
+        // Cloned and dropped without the lock.
+        let (now, mut waker, mut polled) = (limiter.0.nanos(now), cx.waker().clone(), None);
+        while polled.is_none() {
+            limiter.serve(now, &mut |State {
+                                         line, has_ended, ..
+                                     },
+                                     _| match ticket
+                .filter(|_| *has_joined)
+            {
+                _ if *has_ended => polled = Some(Poll::Ready(None)),
+                None => {
+                    line.join(index, ticket);
+                    *has_joined = true;
+                }
+                Some(ticket) if line.is_waiting(index, ticket, &mut waker) => {
+                    polled = Some(Poll::Pending)
+                }
+                Some(_) => {
+                    *has_joined = false;
+                    if line.collect(index, lane.is_some(), now) {
+                        polled = Some(Poll::Ready(lane.cloned().map(Slot)));
+                    }
+                }
+            });
+        }
+        match polled {
+            Some(Poll::Ready(slot)) => Poll::Ready(Ok(slot)),
+            _ if limiter.0.executor.is_terminated() => Poll::Ready(Err(Limited {
+                retry_after: limiter.rate().interval(),
+            })),
+            _ => Poll::Pending,
+        }
+    }
+
+    /// Like [`RateLimiter::put_back`], because the actor's mailbox has refused the message.
+    #[cold]
+    pub(crate) fn put_back(&mut self) {
+        let (index, now) = (index_of(self.lane.as_ref()), self.limiter.now());
+        self.limiter.serve(now, &mut |state, _| {
+            state.line.bucket.put_back();
+            state.line.pause(index, &mut self.ticket, now);
+        });
+    }
+
+    /// Returns true if only the rate applies to this sender.
+    pub(crate) fn is_in_open_lane(&self) -> bool {
+        self.lane.is_none()
+    }
+
+    pub(crate) fn move_to_open_lane(&mut self) {
+        if self.lane.is_some() {
+            *self = Waiter::new(&self.limiter, None);
+        }
+    }
+}
+
+impl Drop for Waiter {
+    fn drop(&mut self) {
+        if let Some(ticket) = self.ticket.filter(|_| self.has_joined) {
+            let (index, now, mut waker) = (index_of(self.lane.as_ref()), self.limiter.now(), None);
+            self.limiter.serve(now, &mut |state, _| {
+                waker = state.line.leave(index, ticket, now)
+            });
+            drop(waker);
+        }
+    }
+}
+
 /// A wait for a permit: see [`RateLimiter::acquire`].
 #[must_use = "nothing is acquired unless it is awaited"]
-pub struct Acquire {
-    limiter: RateLimiter,
-    /// The time of its permit on the limiter's clock, once it has one.
-    permit: Option<Instant>,
-    /// Its key in `State::reserved`, while it waits.
-    arrival: Option<u64>,
-    /// The time at which the permit is due, unless the limiter's clock stops before.
-    deadline: Option<Deadline>,
-    ticket: Option<Ticket>,
-    /// Set while it waits for the end of a stall.
-    stalled: Option<Ticket>,
-    ignores_stalls: bool,
-}
+pub struct Acquire(Waiter);
 
 impl Future for Acquire {
     type Output = Result<(), Limited>;
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.get_mut().poll_take(false, cx).map_ok(drop)
-    }
-}
-
-impl Acquire {
-    /// Waits for the permit. With `enters`, it also waits for a slot in the backlog.
-    pub(crate) fn poll_take(
-        &mut self,
-        enters: bool,
-        cx: &mut Context<'_>,
-    ) -> Poll<Result<Option<Unstarted>, Limited>> {
-        let enters = enters && !self.ignores_stalls;
-        let executor = Arc::clone(&self.limiter.0.executor);
-        loop {
-            // Wakers are foreign code, so they are cloned and dropped without the lock.
-            let (waker, mut second) = (cx.waker().clone(), Some(cx.waker().clone()));
-            let now = executor.now();
-            let mut state = lock(&self.limiter.0.state);
-            let clock = state.backlog.clock(now);
-            let last_seen = self.permit;
-            self.permit = state.permit_of(self.arrival).or(last_seen);
-            let permit = *self
-                .permit
-                .get_or_insert_with(|| state.bucket.reserve(clock));
-            let due = match self.deadline.as_ref().and_then(Deadline::at) {
-                Some(due) if self.ignores_stalls && last_seen == Some(permit) => due,
-                _ if self.ignores_stalls => state.backlog.due_despite_stall(permit, now),
-                _ => now + permit.saturating_duration_since(clock),
-            };
-            let lacks_slot = enters && state.backlog.is_full();
-            if state.ended || due <= now && !lacks_slot {
-                if self.ignores_stalls {
-                    state.backlog.note_bypass(permit, now);
-                }
-                let slot = (enters && !state.ended).then(|| self.limiter.enter(&mut state, now));
-                state.unreserve(self.arrival.take());
-                drop(state);
-                // The permit is used, so the drop must not give it back.
-                (self.permit, self.deadline) = (None, None);
-                self.leave();
-                return Poll::Ready(Ok(slot));
-            }
-            self.arrival
-                .get_or_insert_with(|| state.note_reserved(permit));
-            if due <= now {
-                state.backlog.stall(now);
-            }
-            let is_stalled = state.backlog.is_stalled(now) && !self.ignores_stalls;
-            let old = state.waiters.register(&mut self.ticket, waker);
-            let older = match (second.take_if(|_| is_stalled), self.stalled) {
-                (Some(waker), _) => state.stalled.register(&mut self.stalled, waker),
-                (None, ticket) => ticket.and_then(|ticket| state.stalled.leave(ticket)),
-            };
-            drop(state);
-            drop((old, older));
-            if executor.is_terminated() {
-                let retry_after = self.limiter.rate().interval();
-                return Poll::Ready(Err(Limited { retry_after }));
-            }
-            if is_stalled {
-                self.deadline = None;
-                return Poll::Pending;
-            }
-            self.stalled = None;
-            let earlier = self.deadline.take().filter(|it| it.at() == Some(due));
-            let deadline =
-                earlier.unwrap_or_else(|| Deadline::new(Arc::clone(&executor), Some(due)));
-            ready!(self.deadline.insert(deadline).poll_passed(cx));
-        }
-    }
-
-    /// Ready when the limiter's actor has exited. A sender that waits for another limiter polls this too.
-    pub(crate) fn poll_ended(&mut self, cx: &Context<'_>) -> Poll<()> {
-        let waker = cx.waker().clone();
-        let mut state = lock(&self.limiter.0.state);
-        if state.ended {
-            return Poll::Ready(());
-        }
-        let old = state.waiters.register(&mut self.ticket, waker);
-        drop(state);
-        drop(old);
-        Poll::Pending
-    }
-
-    /// Returns true if it waits for the actor to start an earlier message, and not only for a time.
-    pub(crate) fn is_stalled(&self) -> bool {
-        self.stalled.is_some()
-    }
-
-    /// Lets it wait only for the time of its permit, because the actor cannot start a message before.
-    pub(crate) fn ignore_stalls(&mut self) {
-        self.ignores_stalls = true;
-    }
-
-    fn leave(&mut self) {
-        if let Some(ticket) = self.ticket.take() {
-            let mut state = lock(&self.limiter.0.state);
-            let stalled = self.stalled.take().and_then(|it| state.stalled.leave(it));
-            let waker = state.waiters.leave(ticket);
-            drop(state);
-            drop((waker, stalled));
-        }
-    }
-}
-
-impl Drop for Acquire {
-    fn drop(&mut self) {
-        self.leave();
-        if let Some(permit) = self.permit {
-            let now = self.limiter.0.executor.now();
-            let mut state = lock(&self.limiter.0.state);
-            let clock = state.backlog.clock(now);
-            let permit = state.unreserve(self.arrival).unwrap_or(permit);
-            state.bucket.give_back(clock, permit);
-        }
+        let waiter = &mut self.get_mut().0;
+        let now = waiter.limiter.0.executor.now();
+        waiter.poll(false, now, cx).map_ok(drop)
     }
 }
 
 impl fmt::Debug for Acquire {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Acquire({})", self.limiter.rate())
+        write!(f, "Acquire({})", self.0.limiter.rate())
     }
 }
 

@@ -5,274 +5,267 @@
 //! `thiserror` and with that a second `syn`, a quarter of the time of a clean build. `governor` 0.10.4
 //! brings thirteen crates, and does not compile without its standard clock.
 
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
-use std::time::{Duration, Instant};
-
 use crate::resilience::rate::Rate;
 
-#[derive(Debug, Default)]
+/// A time since the start of a limiter, or a duration, in nanoseconds. `Rate::check` keeps the time in which a bucket
+/// fills below 2⁶², and a limiter's clock stops at 2⁶³, so their sums fit.
+pub(crate) type Nanos = u64;
+
+/// The delay by which a timer or a woken task is still on time. Timers have steps of a millisecond.
+pub(crate) const TOLERANCE: Nanos = 4_000_000;
+
+#[derive(Debug)]
 pub(crate) struct Bucket {
-    /// The time between two permits.
-    interval: Duration,
-    /// The time that an empty bucket takes to fill.
-    fill_time: Duration,
-    /// The time when the bucket is full again: the theoretical arrival time of the standard. It is
-    /// past, or none, if the bucket is full.
-    full: Option<Instant>,
-    /// The latest time that was passed. A thread may pass a time that it read before another one
-    /// passed a later time.
-    now: Option<Instant>,
-    /// The times of permits that were reserved and given back, the earliest first.
-    freed: BinaryHeap<Reverse<Instant>>,
-    /// The time of the permit that was reserved last.
-    last: Option<Instant>,
-    /// The used permits that exceed a lowered burst: the time until which they refill, and their interval. They
-    /// count again if the burst is raised before that time.
-    excess: Option<Box<(Instant, Duration)>>,
-    /// The number of permits that [`reserve`](Bucket::reserve) grants immediately, beyond the rate.
-    spare: u32,
+    level: Level,
+    /// The level under the most generous settings so far, if they have changed. No change raises `level` above it.
+    ceiling: Option<Box<Level>>,
+    /// The latest time that was passed. A thread may pass a time that it read before another one passed a later time.
+    now: Nanos,
+    /// A sender has had to wait, and the bucket has not caught up with its schedule since.
+    is_behind: bool,
 }
 
-/// The time by which the bucket has replaced a permit, so that a refund would add one too many.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Receipt(Instant);
+struct Level {
+    /// The time between two permits.
+    interval: Nanos,
+    burst: u32,
+    /// The time at which the bucket is full: the theoretical arrival time of the standard.
+    full_at: Nanos,
+}
+
+impl Level {
+    fn fill_time(&self) -> Nanos {
+        self.interval * u64::from(self.burst)
+    }
+
+    /// Returns the time from which there is a permit.
+    fn due(&self) -> Nanos {
+        (self.full_at + self.interval).saturating_sub(self.fill_time())
+    }
+
+    /// Returns the time in which the permits that are left would accrue at `interval`.
+    fn left(&self, interval: Nanos, now: Nanos) -> u128 {
+        let left = (now + self.fill_time()).saturating_sub(self.full_at.max(now));
+        u128::from(left) * u128::from(interval) / u128::from(self.interval)
+    }
+
+    /// Like [`left`](Level::left), for the permits that are used.
+    fn used(&self, interval: Nanos, now: Nanos) -> u128 {
+        u128::from(interval) * u128::from(self.burst) - self.left(interval, now)
+    }
+
+    /// Returns a level with other settings, in which as many permits are used, or all. At most `most` is left.
+    fn resized(&self, interval: Nanos, burst: u32, most: u128, now: Nanos) -> Level {
+        let size = u128::from(interval) * u128::from(burst);
+        let left = size.saturating_sub(self.used(interval, now)).min(most);
+        Level {
+            interval,
+            burst,
+            full_at: now + (size - left) as Nanos,
+        }
+    }
+}
 
 impl Bucket {
     /// Makes a full bucket. The rate was checked.
     pub(crate) fn new(rate: Rate) -> Bucket {
-        let interval = rate.interval();
         Bucket {
-            interval,
-            fill_time: interval.saturating_mul(rate.burst),
-            ..Bucket::default()
+            level: Level {
+                interval: rate.interval().as_nanos() as Nanos,
+                burst: rate.burst,
+                full_at: 0,
+            },
+            ceiling: None,
+            now: 0,
+            is_behind: false,
         }
     }
 
-    /// Takes a permit. The error is the time until there is one.
-    pub(crate) fn take(&mut self, now: Instant) -> Result<(), Duration> {
-        let now = self.latest(now);
-        self.take_at(now)
-            .map_err(|at| at.saturating_duration_since(now))
+    pub(crate) fn burst(&self) -> u32 {
+        self.level.burst
     }
 
-    /// Reserves the next free permit, and returns the time from which it may be used.
-    pub(crate) fn reserve(&mut self, now: Instant) -> Instant {
-        let now = self.latest(now);
-        if self.spare > 0 {
-            self.spare -= 1;
-            return now;
-        }
-        while let Some(Reverse(at)) = self.freed.pop() {
-            // A permit that was not used in time is lost, as in a full bucket.
-            if at >= now {
-                return at;
-            }
-        }
-        let at = match self.take_at(now) {
-            Ok(()) => now,
-            Err(at) => self.take_at(at).err().unwrap_or(at),
-        };
-        self.last = Some(at);
-        at
+    pub(crate) fn interval(&self) -> Nanos {
+        self.level.interval
     }
 
-    /// Gives back a permit that was reserved for `at` and is not used.
-    pub(crate) fn give_back(&mut self, now: Instant, at: Instant) {
-        let now = self.latest(now);
-        if at < now {
-            return;
-        }
-        if self.last == Some(at) {
-            self.last = None;
-            self.full = self.full.and_then(|full| full.checked_sub(self.interval));
-        } else {
-            self.freed.push(Reverse(at));
-        }
+    /// Returns the time from which there is a permit.
+    pub(crate) fn due(&self) -> Nanos {
+        self.level.due()
     }
 
-    /// Returns the receipt for the permit that was just taken.
-    pub(crate) fn receipt(&self) -> Option<Receipt> {
-        self.full.map(Receipt)
+    /// Takes a permit, if there is one.
+    #[inline]
+    pub(crate) fn take(&mut self, now: Nanos) -> bool {
+        self.now = self.now.max(now);
+        let (level, now) = (&mut self.level, self.now);
+        if level.due() > now {
+            return false;
+        }
+        // The permits that overflow while a timer is late are not lost. A longer delay is a stall or a pause.
+        let catches_up = self.is_behind && now <= level.full_at + TOLERANCE;
+        level.full_at = level.interval
+            + if catches_up {
+                level.full_at
+            } else {
+                level.full_at.max(now)
+            };
+        self.is_behind &= level.full_at <= now;
+        if let Some(ceiling) = &mut self.ceiling {
+            ceiling.full_at = ceiling.full_at.max(now) + ceiling.interval;
+        }
+        true
     }
 
-    /// Takes back the part of an unused permit that is not replaced yet. It is lost if later permits are
-    /// reserved, because moving them all would be most expensive during an overload.
-    pub(crate) fn refund(&mut self, Receipt(until): Receipt, now: Instant) {
-        let now = self.latest(now);
-        if self.refills_in(now) <= self.fill_time {
-            let part = until.saturating_duration_since(now).min(self.interval);
-            self.full = self.full.and_then(|full| full.checked_sub(part));
+    /// Notes that a sender waits for a timer, because there is no permit.
+    pub(crate) fn fall_behind(&mut self) {
+        self.is_behind = true;
+    }
+
+    /// Undoes a `take` of a moment ago. Later than that, the bucket may have replaced the permit already.
+    pub(crate) fn put_back(&mut self) {
+        for level in [Some(&mut self.level), self.ceiling.as_deref_mut()]
+            .into_iter()
+            .flatten()
+        {
+            level.full_at = level.full_at.saturating_sub(level.interval);
         }
     }
 
-    pub(crate) fn keep_spare(&mut self) {
-        self.spare = self.spare.saturating_add(1);
-    }
-
-    /// Changes the rate, and cancels the `reserved` permits that are not due yet. The permits that were used stay
-    /// used, so a change does not fill the bucket.
-    pub(crate) fn set_rate(&mut self, rate: Rate, reserved: usize, now: Instant) {
-        let now = self.latest(now);
-        let unused = reserved + self.freed.iter().filter(|at| at.0 > now).count();
-        let old_interval = self.interval.as_nanos();
-        let owed = self
-            .refills_in(now)
-            .as_nanos()
-            .saturating_sub(old_interval * unused as u128);
-        // `Rate::check` keeps each of these times below 2⁶² ns, so their products fit.
-        let interval = rate.interval().as_nanos();
-        let mut owed = owed.min(self.fill_time.as_nanos()) * interval / old_interval;
-        let added = u128::from(rate.burst).saturating_sub(self.fill_time.as_nanos() / old_interval);
-        let at_most = owed + added * interval;
-        let mut pace = self.interval;
-        if let Some((until, earlier)) = self.excess.as_deref().filter(|it| it.0 > now) {
-            owed += (*until - now).as_nanos() * interval / earlier.as_nanos();
-            pace = pace.min(*earlier);
-        }
-        *self = Bucket {
-            spare: self.spare,
-            ..Bucket::new(rate)
-        };
-        let kept = owed.min(at_most).min(self.fill_time.as_nanos());
-        self.full = Some(self.latest(now) + Duration::from_nanos(kept as u64));
-        let rest = ((owed - kept) * pace.as_nanos() / interval).min(1 << 62) as u64;
-        self.excess = (rest > 0).then(|| Box::new((now + Duration::from_nanos(rest), pace)));
+    /// Changes the rate. The permits that were used stay used, as far as the new bucket has as many.
+    ///
+    /// A larger bucket thus has more permits immediately. Without the ceiling, lowering and raising the burst would
+    /// gain permits each time.
+    pub(crate) fn set_rate(&mut self, rate: Rate, now: Nanos) {
+        self.now = self.now.max(now);
+        let (interval, now) = (rate.interval().as_nanos() as Nanos, self.now);
+        // A ceiling matters only while it remembers permits that a smaller bucket has forgotten.
+        let remembers_more = |it: &Level| it.used(interval, now) > self.level.used(interval, now);
+        let old = self
+            .ceiling
+            .as_deref()
+            .copied()
+            .filter(remembers_more)
+            .unwrap_or(self.level);
+        let ceiling = old.resized(
+            old.interval.min(interval),
+            old.burst.max(rate.burst),
+            u128::MAX,
+            now,
+        );
+        self.level = self
+            .level
+            .resized(interval, rate.burst, ceiling.left(interval, now), now);
+        self.ceiling = Some(Box::new(ceiling));
     }
 
     /// Returns the time until the bucket is full.
-    pub(crate) fn refills_in(&self, now: Instant) -> Duration {
-        self.full
-            .map_or(Duration::ZERO, |full| full.saturating_duration_since(now))
-    }
-
-    fn latest(&mut self, now: Instant) -> Instant {
-        *self
-            .now
-            .insert(self.now.map_or(now, |latest| latest.max(now)))
-    }
-
-    /// Takes a permit. The error is the time when there is one.
-    fn take_at(&mut self, at: Instant) -> Result<(), Instant> {
-        let full = self.full.map_or(at, |full| full.max(at)) + self.interval;
-        if full > at + self.fill_time {
-            return Err(full - self.fill_time);
-        }
-        self.full = Some(full);
-        Ok(())
+    #[cfg(feature = "extend")]
+    pub(crate) fn refills_in(&self, now: Nanos) -> Nanos {
+        self.level.full_at.saturating_sub(now)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
-    #[test]
-    fn late_refund_does_not_cancel_a_later_permit() {
-        let (start, second) = (Instant::now(), Duration::from_secs(1));
-        let mut bucket = Bucket::new(Rate::new(1, second));
-        bucket.take(start).unwrap();
-        let receipt = bucket.receipt().unwrap();
-        bucket.take(start + second).unwrap();
-        bucket.refund(receipt, start + second);
-        assert_eq!(bucket.take(start + second), Err(second));
-    }
+    const MS: Nanos = 1_000_000;
+    const SECOND: Duration = Duration::from_secs(1);
+    const HOUR: Duration = Duration::from_secs(3600);
 
-    fn bucket(rate: Rate) -> impl FnMut(u64) -> Result<(), Duration> {
-        let (mut bucket, start) = (Bucket::new(rate), Instant::now());
-        move |ms| bucket.take(start + Duration::from_millis(ms))
+    fn take_all(bucket: &mut Bucket, now: Nanos) -> u64 {
+        (0..).take_while(|_| bucket.take(now)).count() as u64
     }
 
     #[test]
     fn burst_is_followed_by_one_permit_each_interval() {
-        let ms = Duration::from_millis;
-        let mut take = bucket(Rate::new(100, ms(1_000)));
-        (0..100).for_each(|_| assert_eq!(take(5), Ok(())));
-        assert_eq!(take(5), Err(ms(10)));
-        assert_eq!(take(12), Err(ms(3)));
-        assert_eq!(take(15), Ok(()));
-        assert_eq!(take(15), Err(ms(10)));
-        (0..100).for_each(|_| assert_eq!(take(9_000), Ok(())));
-        assert!(take(9_000).is_err(), "no more than it holds");
-        assert_eq!(take(0), Err(ms(10)), "time does not go back");
-    }
-
-    #[test]
-    fn reserved_permits_come_one_after_the_other() {
-        let ms = Duration::from_millis;
-        let start = Instant::now();
-        let mut bucket = Bucket::new(Rate::new(10, ms(1_000)).burst(2));
-        let mut reserve = || bucket.reserve(start) - start;
-        let times: Vec<_> = (0..5).map(|_| reserve()).collect();
-        assert_eq!(times, [0, 0, 100, 200, 300].map(ms));
-        // The last permit is reserved anew.
-        bucket.give_back(start, start + ms(300));
-        assert_eq!(bucket.reserve(start) - start, ms(300));
-        // An earlier one goes to the next caller that comes in time.
-        bucket.give_back(start, start + ms(100));
-        bucket.give_back(start, start + ms(200));
-        assert_eq!(bucket.reserve(start + ms(150)) - start, ms(200));
-        assert_eq!(bucket.reserve(start + ms(150)) - start, ms(400));
-        assert!(bucket.take(start + ms(450)).is_err());
-        assert!(bucket.take(start + ms(500)).is_ok());
-    }
-
-    /// Many callers give up before their time: no permit is lost, and none is used twice.
-    #[test]
-    fn permits_of_callers_that_give_up_are_used_again() {
-        let ms = Duration::from_millis;
-        let start = Instant::now();
-        let mut bucket = Bucket::new(Rate::new(10, ms(1_000)).burst(1));
-        let (mut waiting, mut used) = (Vec::new(), Vec::new());
-        for tick in 0..10_000 {
-            let now = start + ms(tick);
-            if tick % 10 == 0 {
-                waiting.push((now, bucket.reserve(now)));
-            }
-            waiting.retain(|(came, at)| {
-                if *at <= now {
-                    used.push(*at);
-                    return false;
-                }
-                let patient = *came + ms(500) > now;
-                if !patient {
-                    bucket.give_back(now, *at);
-                }
-                patient
-            });
-        }
-        assert!(used.len() >= 95, "{}", used.len());
-        assert!(used.windows(2).all(|two| two[1] - two[0] >= ms(100)));
+        let mut bucket = Bucket::new(Rate::new(100, SECOND));
+        assert_eq!(take_all(&mut bucket, 5 * MS), 100);
+        assert_eq!(bucket.due(), 15 * MS);
+        assert_eq!(take_all(&mut bucket, 12 * MS), 0);
+        assert_eq!(take_all(&mut bucket, 15 * MS), 1);
+        assert!(bucket.take(9_000 * MS));
+        assert_eq!(take_all(&mut bucket, 0), 99, "time does not go back");
     }
 
     #[test]
     fn burst_of_one_is_even() {
-        let mut take = bucket(Rate::new(10, Duration::from_secs(1)).burst(1));
-        let passed: Vec<u64> = (0..500).filter(|at| take(*at).is_ok()).collect();
+        let mut bucket = Bucket::new(Rate::new(10, SECOND).burst(1));
+        let passed = Vec::from_iter((0..500).filter(|at| bucket.take(at * MS)));
         assert_eq!(passed, [0, 100, 200, 300, 400]);
     }
 
-    /// In any span of time there are the burst and the permits that came back meanwhile.
     #[test]
-    fn random_calls_never_exceed_the_rate() {
+    fn late_timer_loses_no_permit_but_a_stall_does() {
+        let passed_after = |delay: Nanos, has_waited: bool| {
+            let mut bucket = Bucket::new(Rate::new(10_000, SECOND).burst(1));
+            assert_eq!(take_all(&mut bucket, 0), 1);
+            if has_waited {
+                bucket.fall_behind();
+            }
+            take_all(&mut bucket, delay)
+        };
+        assert_eq!(passed_after(MS, true), 10);
+        assert_eq!(passed_after(MS, false), 1);
+        assert_eq!(passed_after(5 * MS, true), 1);
+    }
+
+    #[test]
+    fn raised_rate_admits_its_additional_burst_and_lowered_one_blocks_for_one_interval() {
+        let mut bucket = Bucket::new(Rate::new(1, HOUR));
+        assert_eq!(take_all(&mut bucket, 0), 1);
+        bucket.set_rate(Rate::new(1_000, HOUR), 0);
+        assert_eq!(take_all(&mut bucket, 0), 999);
+        bucket.set_rate(Rate::new(10, HOUR), 0);
+        assert_eq!(bucket.due(), 360_000 * MS);
+        bucket.set_rate(Rate::new(1_000, HOUR), 0);
+        assert_eq!(take_all(&mut bucket, 0), 0);
+    }
+
+    #[test]
+    fn extreme_rates_do_not_overflow() {
+        let slowest = Rate::new(1, Duration::from_nanos(u64::MAX / 4));
+        let fastest = Rate::new(10_000_000, SECOND).burst(u32::MAX);
+        for now in [0, 1 << 63] {
+            let mut bucket = Bucket::new(slowest);
+            assert!(bucket.take(now));
+            for rate in [fastest, slowest, fastest, slowest] {
+                assert_eq!(rate.check(), Ok(()));
+                bucket.set_rate(rate, now);
+                bucket.take(now);
+            }
+            assert!(!bucket.take(now));
+        }
+    }
+
+    /// In any span of time there are at most the largest burst, and the permits of the highest rate.
+    #[test]
+    fn random_calls_and_reloads_never_exceed_the_most_generous_rate() {
         for seed in 0..200 {
             let mut random = fastrand::Rng::with_seed(seed);
             let (count, burst) = (random.u32(1..50), random.u32(1..50));
-            let rate = Rate::new(count, Duration::from_secs(1)).burst(burst);
-            let mut take = bucket(rate);
-            let (mut now, mut passed) = (0, Vec::new());
+            let generous = Rate::new(count, SECOND).burst(burst);
+            let (mut bucket, mut now, mut passed) = (Bucket::new(generous), 0, Vec::new());
             for _ in 0..3_000 {
-                now += random.u64(..3) * random.u64(..20);
-                if take(now).is_ok() {
+                now += random.u64(..3) * random.u64(..20) * MS;
+                if seed % 2 == 0 && random.u8(..20) == 0 {
+                    let lower =
+                        Rate::new(random.u32(1..=count), SECOND).burst(random.u32(1..=burst));
+                    bucket.set_rate(if random.bool() { lower } else { generous }, now);
+                }
+                if bucket.take(now) {
                     passed.push(now);
                 }
             }
-            let interval = rate.interval().as_nanos();
+            let interval = generous.interval().as_nanos() as Nanos;
             for (first, from) in passed.iter().enumerate() {
-                for (last, to) in passed.iter().enumerate().skip(first).take(120) {
-                    let time = u128::from(to - from) * 1_000_000;
-                    let most = u128::from(burst) + time / interval + 1;
-                    assert!((last - first + 1) as u128 <= most, "seed {seed}");
+                for (later, to) in passed[first..].iter().enumerate().take(120) {
+                    let most = u64::from(burst) + (to - from) / interval;
+                    assert!((later as u64) < most, "seed {seed}");
                 }
             }
         }

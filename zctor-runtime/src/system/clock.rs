@@ -138,6 +138,11 @@ impl CircuitBreaker {
     /// If the settings are invalid.
     pub fn new(settings: BreakerSettings, system: &System) -> Result<Self, InvalidBreaker> {
         settings.check()?;
+        if settings.lacks_window() {
+            system
+                .inner()
+                .report_rate_without_window("a `CircuitBreaker`", false);
+        }
         Ok(CircuitBreaker::checked(settings, &system.inner().executor))
     }
 }

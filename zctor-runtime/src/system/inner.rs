@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::Mutex;
-use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use std::sync::atomic::Ordering::{Acquire, Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::time::Duration;
 
@@ -129,7 +129,10 @@ impl SystemInner {
     }
 
     pub(crate) fn set_shutting_down(&self) {
-        self.is_shutting_down.store(true, Release);
+        if !self.is_shutting_down.swap(true, SeqCst) {
+            // A key without a state refuses messages from now on, and no stop comes to it.
+            self.limits.interrupt(None);
+        }
     }
 
     pub(crate) fn is_shutting_down(&self) -> bool {

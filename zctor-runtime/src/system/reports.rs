@@ -73,6 +73,18 @@ impl SystemInner {
         );
     }
 
+    /// Reports settings of a breaker that have a failure rate but no window.
+    pub(crate) fn report_rate_without_window(&self, breaker: &str, keeps_declared: bool) {
+        let effect = match keeps_declared {
+            true => "the window of its attribute stays",
+            false => "it opens only by consecutive failures",
+        };
+        self.report(
+            LogEntry::warn("breaker_settings"),
+            format_args!("the settings for {breaker} have a `rate` but no window, so {effect}; add `.calls(…)` or `.time(…)`"),
+        );
+    }
+
     /// Reports work that an actor leaves undone because it stops.
     pub(crate) fn report_cut_short(&self, actor: &ActorLabel, text: fmt::Arguments<'_>) {
         self.report(

@@ -61,12 +61,8 @@ impl WaitQueue {
     /// dropped without the lock that guards this queue.
     #[must_use]
     pub(crate) fn register(&mut self, ticket: &mut Option<Ticket>, waker: Waker) -> Option<Waker> {
+        let ticket = self.give_ticket(ticket);
         let entries = self.0.get_or_insert_default();
-        let ticket = *ticket.get_or_insert_with(|| {
-            let ticket = Ticket::MIN.saturating_add(entries.given);
-            entries.given = ticket.get();
-            ticket
-        });
         if entries.waiting.is_empty() && entries.first.as_ref().is_none_or(|it| it.0 == ticket) {
             return entries.first.replace((ticket, waker)).map(|(_, old)| old);
         }
@@ -85,6 +81,34 @@ impl WaitQueue {
                     entries.waiting.insert(place, (ticket, waker));
                 }
                 None
+            }
+        }
+    }
+
+    /// Fills an empty `ticket` with the next one, and returns it.
+    pub(crate) fn give_ticket(&mut self, ticket: &mut Option<Ticket>) -> Ticket {
+        *ticket.get_or_insert_with(|| {
+            let entries = self.0.get_or_insert_default();
+            let ticket = Ticket::MIN.saturating_add(entries.given);
+            entries.given = ticket.get();
+            ticket
+        })
+    }
+
+    /// Returns the waker of `ticket`. None if it was woken.
+    pub(crate) fn waker_mut(&mut self, ticket: Ticket) -> Option<&mut Waker> {
+        let entries = self.0.as_mut()?;
+        let position = entries.find(ticket).ok();
+        let first = entries.first.as_mut().filter(|first| first.0 == ticket);
+        let (_, waker) = first.or_else(|| entries.waiting.get_mut(position?))?;
+        Some(waker)
+    }
+
+    /// Moves all wakers to `taken`. Their tickets stay in the queue, until their futures leave new wakers.
+    pub(crate) fn take_wakers(&mut self, taken: &mut Vec<Waker>) {
+        if let Some(Entries { first, waiting, .. }) = self.0.as_deref_mut() {
+            for (_, waker) in first.iter_mut().chain(waiting) {
+                taken.push(std::mem::replace(waker, Waker::noop().clone()));
             }
         }
     }

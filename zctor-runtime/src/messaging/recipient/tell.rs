@@ -54,11 +54,8 @@ impl RecipientTell {
         let kind = P::kind(&envelope);
         let variant = &P::VARIANTS[kind.index()];
         let mut tell = tell_wait(handle, envelope);
-        if variant.limit().is_some() {
+        if variant.limit().is_some() || variant.breaker().is_some() {
             tell = limit(tell, kind);
-        }
-        if variant.breaker().is_some() {
-            tell.refuse_if_open(kind);
         }
         RecipientTell(Box::new(tell))
     }

@@ -39,19 +39,30 @@ pub(crate) enum Outcome {
 #[must_use]
 pub(crate) struct Admitted {
     pub(super) term: u64,
-    began: Instant,
+    /// The start of the time by which the call is judged. None if that time does not matter, which saves the clock.
+    pub(crate) began: Option<Instant>,
+    /// The time at which it took a trial slot.
+    trial: Option<Instant>,
     /// It was counted as ignored when its caller left.
     is_abandoned: bool,
 }
 
 impl Admitted {
-    pub(super) fn new(term: u64, began: Instant) -> Admitted {
+    pub(super) fn new(term: u64, began: Option<Instant>) -> Admitted {
         Admitted {
             term,
             began,
+            trial: None,
             is_abandoned: false,
         }
     }
+}
+
+/// The last run of one actor's handler that had a good outcome, and the last that had a bad one.
+#[derive(Debug, Default)]
+pub(crate) struct LastRuns {
+    good: Option<u64>,
+    bad: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -63,8 +74,6 @@ pub(crate) struct BreakerMachine {
     counts: BreakerMetrics,
     /// The change of the last step, until the listeners are told.
     changed: Option<CircuitChange>,
-    /// The last [run](Self::settle_shared) that had a good outcome, and the last that had a bad one.
-    last_runs: [Option<u64>; 2],
     /// The time of the last failed or slow call that still counts.
     failed_at: Option<Instant>,
     /// The start of the last recovery time. None if the breaker was opened by hand.
@@ -99,7 +108,6 @@ impl BreakerMachine {
             term: 0,
             counts: BreakerMetrics::NONE,
             changed: None,
-            last_runs: [None; 2],
             failed_at: None,
             opened_at: None,
         }
@@ -137,11 +145,13 @@ impl BreakerMachine {
             self.counts.rejected += 1;
             return Err(CircuitOpen { retry_after: None });
         }
+        let mut call = Admitted::new(self.term, Some(now));
         if let State::HalfOpen { trying, .. } = &mut self.state {
+            call.trial = Some(now);
             trying.retain(|began| now.saturating_duration_since(*began) < self.settings.recovery);
             trying.push(now);
         }
-        Ok(Admitted::new(self.term, now))
+        Ok(call)
     }
 
     /// Refuses a call while the breaker is open. A call that is not refused is not let through yet:
@@ -191,7 +201,7 @@ impl BreakerMachine {
         // A trial that took too long has lost its slot to another call.
         if let State::HalfOpen { trying, .. } = &mut self.state
             && call.term == self.term
-            && let Some(slot) = trying.iter().position(|began| *began == call.began)
+            && let Some(slot) = trying.iter().position(|began| Some(*began) == call.trial)
         {
             trying.swap_remove(slot);
         }
@@ -218,9 +228,14 @@ impl BreakerMachine {
             .min(self.settings.successes - succeeded) as usize
     }
 
+    /// Returns true if calls can be slow, so that their time matters.
+    pub(super) fn times_calls(&self) -> bool {
+        self.settings.slow.is_some()
+    }
+
     /// Returns the time from which a call is slow.
     pub(crate) fn slow_at(&self, call: Admitted) -> Option<Instant> {
-        call.began.checked_add(self.settings.slow?)
+        call.began?.checked_add(self.settings.slow?)
     }
 
     /// Returns how much longer this breaker must be kept, because a new one would act differently. Failures
@@ -241,50 +256,43 @@ impl BreakerMachine {
         lasts.saturating_sub(now.saturating_duration_since(since))
     }
 
-    /// Like [`settle`](Self::settle), for a call that may share one `run` of the guarded work with others,
-    /// as the asks of a batch do. A run counts as one bad call at most, and as one successful trial at most.
-    pub(crate) fn settle_shared(
-        &mut self,
+    /// Returns the outcome to [`settle`](Self::settle) for a call that shares one `run` of a handler with others, as the
+    /// asks of a batch do. A run counts as one bad call at most, and as one successful trial at most.
+    pub(crate) fn outcome_in_run(
+        &self,
         call: Admitted,
-        mut outcome: Outcome,
-        run: Option<u64>,
+        outcome: Outcome,
+        run: u64,
+        last: &mut LastRuns,
         now: Instant,
-    ) {
-        let is_bad = outcome == Outcome::Failure || self.is_slow(call, outcome, now);
-        if run.is_some()
-            && (is_bad || outcome == Outcome::Success && self.state() == CircuitState::HalfOpen)
-            && std::mem::replace(&mut self.last_runs[usize::from(is_bad)], run) == run
-        {
-            outcome = Outcome::Ignored;
+    ) -> Outcome {
+        let last = match outcome {
+            _ if outcome == Outcome::Failure || self.is_slow(call, outcome, now) => &mut last.bad,
+            Outcome::Success if self.state() == CircuitState::HalfOpen => &mut last.good,
+            _ => return outcome,
+        };
+        if last.replace(run) == Some(run) {
+            Outcome::Ignored
+        } else {
+            outcome
         }
-        self.settle(call, outcome, now);
     }
 
     fn is_slow(&self, call: Admitted, outcome: Outcome, now: Instant) -> bool {
         outcome != Outcome::Ignored && self.slow_at(call).is_some_and(|at| now >= at)
     }
 
-    /// Counts a success and returns true if the breaker has been closed since it admitted the call, and the call is
-    /// neither slow nor past its `deadline`. It reads the clock only if the time matters.
-    pub(crate) fn settle_plain_success(
-        &mut self,
-        call: Admitted,
-        deadline: Option<Instant>,
-        clock: &dyn Fn() -> Instant,
-    ) -> bool {
-        if self.closed_term() != Some(call.term) {
-            return false;
+    /// Counts a success of a call that is not timed, in a closed breaker without a window, and returns true. That is
+    /// the most common step, and it needs no clock. Otherwise returns false, and counts nothing.
+    pub(crate) fn settle_untimed_success(&mut self, call: Admitted) -> bool {
+        match &mut self.state {
+            State::Closed(Closed::Row(row)) if call.term == self.term && call.began.is_none() => {
+                *row = 0
+            }
+            _ => return false,
         }
-        let limit = deadline.into_iter().chain(self.slow_at(call)).min();
-        let now = match limit.is_some() || self.settings.window.is_some() {
-            true => clock(),
-            false => call.began,
-        };
-        let is_in_time = limit.is_none_or(|limit| now < limit);
-        if is_in_time {
-            self.settle(call, Outcome::Success, now);
-        }
-        is_in_time
+        self.count(call, Outcome::Success);
+        true
     }
 
     /// Counts the outcome of a call that was let through.
@@ -416,7 +424,7 @@ fn closed(settings: &BreakerSettings) -> State {
 fn reaches_threshold(settings: &BreakerSettings, window: Window, tally: Tally) -> bool {
     let reached = |part: u64, percent: u8| part * 100 >= u64::from(percent) * tally.calls;
     tally.calls >= settings.minimum_calls(window)
-        && (reached(tally.failures, settings.rate)
+        && (reached(tally.failures, settings.failure_rate())
             || settings.slow.is_some() && reached(tally.slow, settings.slow_rate))
 }
 

@@ -385,7 +385,7 @@ fn random_calls_keep_all_rules() {
             }
             let term = bench.machine.term;
             let trying = calls.iter().filter(|(call, state, of)| {
-                let lasts = bench.now - call.began;
+                let lasts = bench.now - call.began.unwrap();
                 (*of, *state) == (term, HalfOpen) && lasts < settings.recovery
             });
             assert!(trying.count() <= settings.trials as usize, "seed {seed}");

@@ -6,8 +6,8 @@ pub(crate) mod state;
 pub(crate) mod window;
 
 use std::fmt;
-use std::sync::atomic::AtomicU64;
-use std::sync::atomic::Ordering::{Acquire, Release};
+use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
@@ -78,16 +78,19 @@ pub struct CircuitBreaker(Arc<Shared>);
 
 const NOT_CLOSED: u64 = u64::MAX;
 
-/// For each ask, senders write the count of references before this struct, and the actor writes `state`. Both
-/// read the fields between the gaps, so the three parts are in separate cache lines.
+/// For each ask, senders read the fields before the gap, and the actor writes those behind it. So the two parts are in
+/// separate cache lines.
 #[repr(C)]
 struct Shared {
     listeners: Mutex<Vec<Listener>>,
-    _first_gap: [u64; 3],
     /// The machine's closed term or [`NOT_CLOSED`], so that a closed breaker admits calls without its lock.
     closed_term: AtomicU64,
+    /// A copy of [`BreakerMachine::times_calls`].
+    times_calls: AtomicBool,
     clock: Clock,
-    _second_gap: [u64; 7],
+    _gap: [u64; 7],
+    /// The number of calls that the service has answered, with a success or with an error that is ignored.
+    answers: AtomicU64,
     state: Mutex<State>,
 }
 
@@ -138,6 +141,8 @@ impl CircuitBreaker {
     fn make(settings: BreakerSettings, clock: Clock) -> Self {
         CircuitBreaker(Arc::new(Shared {
             closed_term: AtomicU64::new(0),
+            times_calls: AtomicBool::new(settings.slow.is_some()),
+            answers: AtomicU64::new(0),
             clock,
             state: Mutex::new(State {
                 machine: BreakerMachine::new(settings),
@@ -145,8 +150,7 @@ impl CircuitBreaker {
                 reporting: false,
             }),
             listeners: Mutex::new(Vec::new()),
-            _first_gap: [0; 3],
-            _second_gap: [0; 7],
+            _gap: [0; 7],
         }))
     }
 
@@ -255,12 +259,41 @@ impl CircuitBreaker {
         }
     }
 
-    /// Lets a call through or refuses it, for a caller that has read the clock.
-    pub(crate) fn admit(&self, now: Instant) -> Result<Admitted, CircuitOpen> {
+    /// Lets a call through or refuses it. `now` is None if the time of the call does not matter.
+    #[inline]
+    pub(crate) fn admit(&self, now: Option<Instant>) -> Result<Admitted, CircuitOpen> {
         match self.0.closed_term.load(Acquire) {
             NOT_CLOSED => self.step(BreakerMachine::admit),
             term => Ok(Admitted::new(term, now)),
         }
+    }
+
+    /// Changes to settings that were checked.
+    pub(crate) fn configure(&self, settings: BreakerSettings) {
+        self.step_without_clock(|machine| {
+            machine.configure(settings);
+            self.0.times_calls.store(machine.times_calls(), Relaxed);
+        });
+    }
+
+    #[inline]
+    pub(crate) fn times_calls(&self) -> bool {
+        self.0.times_calls.load(Relaxed)
+    }
+
+    #[inline]
+    pub(crate) fn answers(&self) -> u64 {
+        self.0.answers.load(Relaxed)
+    }
+
+    /// Notes that the service has answered a call.
+    #[inline]
+    pub(crate) fn note_answer(&self) {
+        self.0.answers.fetch_add(1, Relaxed);
+    }
+
+    pub(crate) fn now(&self) -> Instant {
+        (self.0.clock)()
     }
 
     /// Returns true if the breaker has been closed since it admitted the call.
@@ -270,18 +303,14 @@ impl CircuitBreaker {
 
     /// Runs one step of the machine at the current time, and reports a change of its state.
     pub(crate) fn step<T>(&self, step: impl FnOnce(&mut BreakerMachine, Instant) -> T) -> T {
-        let now = (self.0.clock)();
-        self.step_with_clock(|machine, _| step(machine, now))
+        let now = self.now();
+        self.step_without_clock(|machine| step(machine, now))
     }
 
-    /// Like [`step`](Self::step), for a step that may not need the time. It reads the clock under the lock, which
-    /// only the clock of an executor is known to allow.
-    pub(crate) fn step_with_clock<T>(
-        &self,
-        step: impl FnOnce(&mut BreakerMachine, &dyn Fn() -> Instant) -> T,
-    ) -> T {
+    /// Like [`step`](Self::step), for a step that does not need the time.
+    pub(crate) fn step_without_clock<T>(&self, step: impl FnOnce(&mut BreakerMachine) -> T) -> T {
         let mut state = lock(&self.0.state);
-        let result = step(&mut state.machine, &*self.0.clock);
+        let result = step(&mut state.machine);
         let term = state.machine.closed_term().unwrap_or(NOT_CLOSED);
         // A needless store would take the cache line from the senders.
         if self.0.closed_term.load(Acquire) != term {
@@ -361,6 +390,9 @@ impl GuardedCall {
 
     fn settle(&mut self, outcome: Outcome) {
         if let Some(admitted) = self.admitted.take() {
+            if outcome == Outcome::Success {
+                self.breaker.note_answer();
+            }
             self.breaker
                 .step(|machine, now| machine.settle(admitted, outcome, now));
         }

@@ -40,12 +40,31 @@ pub struct BreakerSettings {
     pub(crate) failures: u32,
     pub(crate) window: Option<Window>,
     pub(crate) minimum: Option<u32>,
-    pub(crate) rate: u8,
+    rate: Percent,
     pub(crate) slow: Option<Duration>,
     pub(crate) slow_rate: u8,
     pub(crate) recovery: Duration,
     pub(crate) successes: u32,
     pub(crate) trials: u32,
+}
+
+/// The failure rate, which knows whether the program has set it. That makes no difference to a comparison.
+#[derive(Clone, Copy, Eq)]
+struct Percent {
+    value: u8,
+    is_set: bool,
+}
+
+impl PartialEq for Percent {
+    fn eq(&self, other: &Percent) -> bool {
+        self.value == other.value
+    }
+}
+
+impl fmt::Debug for Percent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.value.fmt(f)
+    }
 }
 
 /// The calls among which the share of failures is counted.
@@ -71,7 +90,10 @@ impl BreakerSettings {
             failures: 5,
             window: None,
             minimum: None,
-            rate: 50,
+            rate: Percent {
+                value: 50,
+                is_set: false,
+            },
             slow: None,
             slow_rate: 100,
             recovery: Duration::from_secs(30),
@@ -108,8 +130,14 @@ impl BreakerSettings {
     }
 
     /// Sets the failure rate in the window, in percent, at which the breaker opens. By default 50.
+    ///
+    /// It needs [`calls`](Self::calls) or [`time`](Self::time). Without them, `configure_breaker` keeps the window of the
+    /// attribute, and logs a warning.
     pub const fn rate(mut self, percent: u8) -> Self {
-        self.rate = percent;
+        self.rate = Percent {
+            value: percent,
+            is_set: true,
+        };
         self
     }
 
@@ -164,7 +192,11 @@ impl BreakerSettings {
         if self.recovery.is_zero() {
             return Err(InvalidBreaker::NoRecovery);
         }
-        if self.rate == 0 || self.rate > 100 || self.slow_rate == 0 || self.slow_rate > 100 {
+        if self.rate.value == 0
+            || self.rate.value > 100
+            || self.slow_rate == 0
+            || self.slow_rate > 100
+        {
             return Err(InvalidBreaker::Rate);
         }
         if let Some(slow) = self.slow
@@ -197,6 +229,24 @@ impl BreakerSettings {
             Ok(()) => self,
             Err(wrong) => panic!("{}", wrong.text()),
         }
+    }
+
+    pub(crate) fn failure_rate(&self) -> u8 {
+        self.rate.value
+    }
+
+    /// Returns true if the program has set a failure rate, but no window in which it would apply.
+    pub(crate) fn lacks_window(&self) -> bool {
+        self.rate.is_set && self.window.is_none()
+    }
+
+    /// Returns these settings with the window of `declared`, and with its minimum unless they have one.
+    pub(crate) fn with_window_of(mut self, declared: &BreakerSettings) -> BreakerSettings {
+        (self.window, self.minimum) = (declared.window, self.minimum.or(declared.minimum));
+        if let Some(Window::Calls(calls)) = self.window {
+            self.minimum = self.minimum.map(|minimum| minimum.min(calls));
+        }
+        self
     }
 
     /// Returns the minimum number of calls in the window.

@@ -1,0 +1,245 @@
+//! The outcome of an ask, as its circuit breaker counts it. A breaker judges calls, and not queues.
+//!
+//! A call that has started counts once, by its own result and its own duration, whether or not its caller still waits.
+//! The actor counts it when it sends the reply, because it would otherwise start further asks before a caller has read
+//! the failure that opens the breaker. If the caller stops waiting, a timer counts a call that does not end in time.
+//! An ask that has not started counts only if the service has been silent: see [`Admission::judge_silence`].
+//!
+//! A breaker ignores results that say nothing about the health of the service: the actor has stopped, or its mailbox
+//! is full. `NoReply` is a failure, since a deferred or batched ask ends with it when its handler fails.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Weak};
+use std::time::Instant;
+
+use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+use crate::id::ActorLabel;
+use crate::messaging::ask_error::AskError;
+use crate::messaging::reply_channel::{self, NoReply};
+use crate::messaging::reply_slot::Inspector;
+use crate::protocol::Fault;
+use crate::resilience::breaker::machine::Outcome;
+use crate::resilience::pass::{Admission, HasAdmission, Silence};
+use crate::system::registry::AnyActor;
+use crate::util::catch_panic;
+
+/// Returns true for errors that do not count as failures.
+pub(crate) type Ignores<E> = Option<fn(&AskError<E>) -> bool>;
+
+/// The admission of an ask, with all that counts its outcome. The caller, the message and the reply channel share it.
+pub(super) struct Judge<E> {
+    pub(super) admission: Admission,
+    pub(super) actor: Weak<dyn AnyActor>,
+    pub(super) message: &'static str,
+    pub(super) ignores: Ignores<E>,
+}
+
+pub(super) trait AnyJudge: HasAdmission {
+    fn actor(&self) -> Option<Arc<dyn AnyActor>>;
+    /// Returns the outcome of a call that has failed in this way, unless the predicate `ignore` accepts the error.
+    fn outcome_of(&self, failed: Failed, actor: ActorLabel) -> Outcome;
+}
+
+/// The errors for which no caller may be left to build the value that `ignore` gets.
+#[derive(Clone, Copy)]
+pub(super) enum Failed {
+    Timeout,
+    Crashed,
+    NoReply,
+}
+
+impl<E> HasAdmission for Judge<E> {
+    fn admission(&self) -> &Admission {
+        &self.admission
+    }
+}
+
+impl<E> AnyJudge for Judge<E> {
+    fn actor(&self) -> Option<Arc<dyn AnyActor>> {
+        self.actor.upgrade()
+    }
+
+    fn outcome_of(&self, failed: Failed, actor: ActorLabel) -> Outcome {
+        let (message, limit) = (self.message, self.admission.timeout().unwrap_or_default());
+        let error = match failed {
+            Failed::Timeout => AskError::Timeout {
+                actor,
+                message,
+                limit,
+            },
+            Failed::Crashed => AskError::Crashed {
+                actor,
+                message,
+                crash: None,
+            },
+            Failed::NoReply => AskError::NoReply { actor, message },
+        };
+        outcome_of(&error, self.ignores)
+    }
+}
+
+impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
+    fn inspect(
+        &self,
+        reply: Option<reply_channel::Outcome<T, E>>,
+        has_left: bool,
+    ) -> Option<reply_channel::Outcome<T, E>> {
+        if matches!(reply, Some(Ok(_))) && self.admission.settle_plain_success() {
+            return reply;
+        }
+        let is_running = before_reply(self);
+        let failed = match reply {
+            Some(Ok(_)) => {
+                answered(&self.admission, || Outcome::Success);
+                return reply;
+            }
+            Some(Err(NoReply::Failed(error))) => {
+                let error = AskError::Failed(error);
+                answered(&self.admission, || outcome_of(&error, self.ignores));
+                return error
+                    .into_failed()
+                    .ok()
+                    .map(|error| Err(NoReply::Failed(error)));
+            }
+            Some(Err(NoReply::Crashed(_) | NoReply::Fault(Fault::Crashed))) => {
+                Some(Failed::Crashed)
+            }
+            Some(Err(NoReply::Forwarded(_))) if is_running => Some(Failed::NoReply),
+            // A handler may drop the reply of a caller who has left, and a forwarded ask is withdrawn.
+            None if is_running && has_left => None,
+            None if is_running => Some(Failed::NoReply),
+            _ => return reply,
+        };
+        // Only the caller can give `ignore` the whole error, with its cause.
+        if self.admission.has_started() && (self.ignores.is_none() || has_left) {
+            settle(self, failed);
+        }
+        reply
+    }
+}
+
+/// Counts a call that is overdue, whatever its reply is. Returns false if its actor is exiting.
+fn before_reply(judge: &dyn AnyJudge) -> bool {
+    let (Some(actor), admission) = (judge.actor(), judge.admission()) else {
+        return false;
+    };
+    if actor.is_current() {
+        admission.share(actor.handled.load(Relaxed));
+    }
+    if admission
+        .overdue_at()
+        .is_some_and(|at| at <= actor.executor().now())
+    {
+        settle(judge, Some(Failed::Timeout));
+    }
+    !actor.is_ending()
+}
+
+/// Counts a call that the service has answered in time.
+fn answered(admission: &Admission, outcome: impl FnOnce() -> Outcome) {
+    admission.settle(|| {
+        let outcome = outcome();
+        if let Some(breaker) = admission.breaker().filter(|_| outcome != Outcome::Failure) {
+            breaker.note_answer();
+        }
+        outcome
+    });
+}
+
+/// Counts a call that has `failed`, or else that has no result.
+fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
+    let admission = judge.admission();
+    admission.settle(|| {
+        let Some(actor) = judge.actor() else {
+            return Outcome::Ignored;
+        };
+        match (failed, admission.judge_silence(actor.executor().now())) {
+            (Some(failed), _) => judge.outcome_of(failed, actor.label()),
+            (None, Silence::TimedOut) => judge.outcome_of(Failed::Timeout, actor.label()),
+            (None, Silence::Other(outcome)) => outcome,
+        }
+    });
+}
+
+pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {
+    let is_failure = matches!(
+        error,
+        AskError::Failed(_)
+            | AskError::Crashed { .. }
+            | AskError::Timeout { .. }
+            | AskError::Unavailable { .. }
+            | AskError::OutcomeUnknown { .. }
+            | AskError::Rejected { .. }
+            | AskError::NoReply { .. }
+    );
+    // The predicate is the user's code. If it panics, the error counts.
+    let is_ignored =
+        |ignores: fn(&_) -> bool| catch_panic::catch(|| ignores(error)).unwrap_or(false);
+    match is_failure && !ignores.is_some_and(is_ignored) {
+        true => Outcome::Failure,
+        false => Outcome::Ignored,
+    }
+}
+
+#[cold]
+pub(super) fn caller_timed_out(judge: &Arc<dyn AnyJudge>) {
+    match judge.admission().has_started() {
+        true => set_alarm(judge, judge.admission().overdue_at()),
+        false => settle(&**judge, None),
+    }
+}
+
+#[cold]
+pub(super) fn caller_left(judge: &Arc<dyn AnyJudge>) {
+    let admission = judge.admission();
+    if !admission.has_started() {
+        return settle(&**judge, None);
+    }
+    admission.abandon();
+    set_alarm(
+        judge,
+        admission
+            .overdue_at()
+            .into_iter()
+            .chain(admission.slow_at())
+            .min(),
+    );
+}
+
+/// Counts a running call at this time, unless its handler replies before.
+fn set_alarm(judge: &Arc<dyn AnyJudge>, at: Option<Instant>) {
+    let Some((at, actor)) = at.zip(judge.actor()) else {
+        return;
+    };
+    let executor = actor.executor();
+    if at <= executor.now() {
+        return count_late(&**judge, at);
+    }
+    let alarm = Arc::new(Alarm(Arc::downgrade(judge)));
+    let timer = executor.set_timer(at, TimerAction::Notify(alarm));
+    judge.admission().set_alarm(timer, executor);
+}
+
+/// Counts a running call that has become overdue or slow at this time.
+fn count_late(judge: &dyn AnyJudge, at: Instant) {
+    match judge.admission().overdue_at() == Some(at) {
+        true => settle(judge, Some(Failed::Timeout)),
+        false => judge.admission().settle(|| Outcome::Abandoned),
+    }
+}
+
+struct Alarm(Weak<dyn AnyJudge>);
+
+impl TimerTarget for Alarm {
+    fn timer_fired(&self, timer: TimerId) {
+        // A shutdown fires all timers early.
+        let is_due = |judge: &Arc<dyn AnyJudge>| {
+            judge
+                .actor()
+                .is_some_and(|it| !it.executor().is_terminated())
+        };
+        if let Some(judge) = self.0.upgrade().filter(is_due) {
+            count_late(&*judge, timer.at);
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! [`Line`]: the senders that wait for the permits of a bucket. It is pure: callers pass the time.
+//!
+//! A waiting sender holds nothing. [`serve`](Line::serve) *grants* each permit when it is due, and the sender
+//! *collects* it in its next poll. So a sender that leaves needs no refund, and a new rate moves no permit. No sender
+//! waits for the poll of another: a grant that is not collected within [`TOLERANCE`] is forgotten.
+//!
+//! Each actor has a *lane* in the line, and the lanes take turns. A lane is passed over while `burst` of its messages
+//! are admitted and not started. Otherwise a stalled actor would collect them, and then call its provider with all
+//! together.
+
+use std::collections::VecDeque;
+use std::task::Waker;
+
+use crate::resilience::token_bucket::{Bucket, Nanos, TOLERANCE};
+use crate::util::wait_queue::{Ticket, WaitQueue};
+
+/// The lane of the senders to which only the rate applies. It is never passed over.
+pub(crate) const OPEN_LANE: usize = 0;
+
+#[derive(Debug)]
+pub(crate) struct Line {
+    pub(crate) bucket: Bucket,
+    lanes: Vec<Lane>,
+    /// The indices of the lanes that no actor has any more.
+    vacant: Vec<usize>,
+    /// The lanes that may have a sender to serve, the next one first.
+    turns: VecDeque<usize>,
+}
+
+#[derive(Debug, Default)]
+struct Lane {
+    waiting: WaitQueue,
+    /// The messages that were admitted, and whose handlers have not started.
+    unstarted: u32,
+    /// The grants that were not collected yet. They count until `grants_expire`.
+    uncollected: u32,
+    grants_expire: Nanos,
+    /// The end of the pause after the actor's mailbox was full. Without it, all senders would be woken in vain.
+    paused_until: Nanos,
+    is_in_turns: bool,
+}
+
+impl Lane {
+    fn uncollected_at(&self, now: Nanos) -> u32 {
+        if now < self.grants_expire {
+            self.uncollected
+        } else {
+            0
+        }
+    }
+
+    /// Returns true if the lane has a slot that no sender has or was promised.
+    fn has_slot(&self, capacity: u32, now: Nanos) -> bool {
+        self.unstarted.saturating_add(self.uncollected_at(now)) < capacity
+    }
+}
+
+impl Line {
+    pub(crate) fn new(bucket: Bucket) -> Line {
+        Line {
+            bucket,
+            lanes: vec![Lane::default()],
+            vacant: Vec::new(),
+            turns: VecDeque::new(),
+        }
+    }
+
+    pub(crate) fn add_lane(&mut self) -> usize {
+        self.vacant.pop().unwrap_or_else(|| {
+            self.lanes.push(Lane::default());
+            self.lanes.len() - 1
+        })
+    }
+
+    /// Removes a lane that has no senders and no unstarted messages.
+    pub(crate) fn remove_lane(&mut self, index: usize) {
+        let lane = &mut self.lanes[index];
+        *lane = Lane {
+            is_in_turns: lane.is_in_turns,
+            ..Lane::default()
+        };
+        self.vacant.push(index);
+    }
+
+    fn capacity(&self, index: usize) -> u32 {
+        if index == OPEN_LANE {
+            u32::MAX
+        } else {
+            self.bucket.burst()
+        }
+    }
+
+    /// Returns true if [`serve`](Line::serve) may have something to do.
+    #[inline]
+    pub(crate) fn has_turns(&self) -> bool {
+        !self.turns.is_empty()
+    }
+
+    /// Takes a permit for a sender that has not waited. Serve the line first, so that this overtakes no other lane.
+    /// With `takes_slot` the message counts as unstarted. The error estimates the time until there is a permit.
+    #[inline]
+    pub(crate) fn take(&mut self, index: usize, takes_slot: bool, now: Nanos) -> Result<(), Nanos> {
+        let (capacity, lane) = (self.capacity(index), &mut self.lanes[index]);
+        if lane.waiting.len() == 0 && lane.has_slot(capacity, now) && self.bucket.take(now) {
+            lane.unstarted += u32::from(takes_slot);
+            return Ok(());
+        }
+        let ahead = self
+            .bucket
+            .interval()
+            .saturating_mul(lane.waiting.len() as u64);
+        let wait = self.bucket.due().saturating_sub(now).saturating_add(ahead);
+        Err(if wait == 0 {
+            self.bucket.interval()
+        } else {
+            wait
+        })
+    }
+
+    /// Puts a sender into a lane. One that has a ticket already gets its former position. It comes back from a full
+    /// mailbox, which it has seen to have room again, or has lost its slot.
+    pub(crate) fn join(&mut self, index: usize, ticket: &mut Option<Ticket>) {
+        let lane = &mut self.lanes[index];
+        if ticket.is_some() {
+            lane.paused_until = 0;
+        }
+        // The sender leaves its own waker only if it has to wait.
+        let _ = lane.waiting.register(ticket, Waker::noop().clone());
+        self.give_turn(index);
+    }
+
+    /// Swaps `waker` with the one that a waiting sender has left. Returns false if the sender has its grant.
+    pub(crate) fn is_waiting(&mut self, index: usize, ticket: Ticket, waker: &mut Waker) -> bool {
+        let stored = self.lanes[index].waiting.waker_mut(ticket);
+        stored.map(|stored| std::mem::swap(stored, waker)).is_some()
+    }
+
+    /// Collects a grant. Returns false if its slot has gone to another sender meanwhile.
+    pub(crate) fn collect(&mut self, index: usize, takes_slot: bool, now: Nanos) -> bool {
+        if self.lanes[index].unstarted >= self.capacity(index) {
+            self.decline(index, now);
+            return false;
+        }
+        let lane = &mut self.lanes[index];
+        lane.uncollected = lane.uncollected.saturating_sub(1);
+        lane.unstarted += u32::from(takes_slot);
+        true
+    }
+
+    /// Removes a sender, with its grant if it has one. Returns its waker for the caller to drop.
+    pub(crate) fn leave(&mut self, index: usize, ticket: Ticket, now: Nanos) -> Option<Waker> {
+        let waker = self.lanes[index].waiting.leave(ticket);
+        if waker.is_none() {
+            self.decline(index, now);
+        }
+        waker
+    }
+
+    /// Puts the permit of a grant back, unless the grant was forgotten.
+    fn decline(&mut self, index: usize, now: Nanos) {
+        let lane = &mut self.lanes[index];
+        if lane.uncollected_at(now) > 0 {
+            lane.uncollected -= 1;
+            self.bucket.put_back();
+        }
+    }
+
+    /// Pauses a lane, because its actor's mailbox is full. The sender that has found that gets a ticket if it has
+    /// none, so that it stays ahead of later senders.
+    pub(crate) fn pause(&mut self, index: usize, ticket: &mut Option<Ticket>, now: Nanos) {
+        let lane = &mut self.lanes[index];
+        lane.waiting.give_ticket(ticket);
+        if index != OPEN_LANE {
+            lane.paused_until = now + TOLERANCE;
+        }
+    }
+
+    /// Frees the slot of a message whose handler starts, or that is dropped.
+    #[inline]
+    pub(crate) fn free_slot(&mut self, index: usize) {
+        self.lanes[index].unstarted -= 1;
+        self.give_turn(index);
+    }
+
+    /// Gives each lane a turn, because the burst may have grown.
+    pub(crate) fn give_turns(&mut self) {
+        (0..self.lanes.len()).for_each(|index| self.give_turn(index));
+    }
+
+    #[inline]
+    fn give_turn(&mut self, index: usize) {
+        let lane = &mut self.lanes[index];
+        if lane.waiting.len() > 0 && !std::mem::replace(&mut lane.is_in_turns, true) {
+            self.turns.push_back(index);
+        }
+    }
+
+    /// Grants the permits that are due, and adds their senders to `woken`. Returns the time of the next call.
+    pub(crate) fn serve(&mut self, now: Nanos, woken: &mut Vec<Waker>) -> Option<Nanos> {
+        let (mut passed_over, mut next) = (Vec::new(), Nanos::MAX);
+        while let Some(&index) = self.turns.front() {
+            let (capacity, lane) = (self.capacity(index), &mut self.lanes[index]);
+            let grants_expire = if lane.has_slot(capacity, now) {
+                0
+            } else {
+                lane.grants_expire
+            };
+            let blocked_until = grants_expire.max(lane.paused_until);
+            if lane.waiting.len() == 0 || lane.unstarted >= capacity {
+                // The next sender or the next free slot gives it a turn again.
+                lane.is_in_turns = false;
+            } else if now < blocked_until {
+                next = next.min(blocked_until);
+                passed_over.push(index);
+            } else if self.bucket.take(now) {
+                woken.extend(lane.waiting.pop());
+                lane.uncollected = lane.uncollected_at(now) + 1;
+                lane.grants_expire = now + TOLERANCE;
+                self.turns.push_back(index);
+            } else {
+                self.bucket.fall_behind();
+                next = self.bucket.due();
+                break;
+            }
+            self.turns.pop_front();
+        }
+        self.turns.extend(passed_over);
+        self.has_turns().then_some(next)
+    }
+
+    /// Adds the senders of one lane, or of all, to `woken`. They keep their positions.
+    pub(crate) fn interrupt(&mut self, only: Option<usize>, woken: &mut Vec<Waker>) {
+        let lanes = only.map_or(0..self.lanes.len(), |index| index..index + 1);
+        for lane in &mut self.lanes[lanes] {
+            lane.waiting.take_wakers(woken);
+        }
+    }
+}
+
+#[cfg(test)]
+#[path = "line_tests.rs"]
+mod tests;
