@@ -7,8 +7,11 @@
 //! - `run.rs` carries a history out. Callers and handlers write what they see into the `ledger.rs`.
 //! - `judge.rs` knows only the rules, and compares the ledger with them and with zctor's counts.
 //!
+//! `harmless.rs` needs no judge. It runs the traffic of `service.rs` with and without an option, and compares the outcomes.
+//! `gateway.rs` runs a recipe of the manual under load.
+//!
 //! `cases.rs`, `commands.rs` and `counts.rs` check exact times, texts and counts, and `traces.rs` the spans.
-//! `local_states.rs`, `recipients.rs` and `settings.rs` do the same for one feature each.
+//! `guards.rs`, `local_states.rs`, `recipients.rs` and `settings.rs` do the same for one feature each.
 //! `replicas.rs` has the histories of a replicated actor.
 //!
 //! A failure prints the shortest history that breaks the same rule. `ZCTOR_SIM_SEED=7` repeats one seed.
@@ -18,6 +21,9 @@ mod cases;
 mod commands;
 mod counts;
 mod coverage;
+mod gateway;
+mod guards;
+mod harmless;
 mod history;
 mod judge;
 mod ledger;
@@ -28,6 +34,7 @@ mod programs;
 mod recipients;
 mod replicas;
 mod run;
+mod service;
 mod settings;
 #[path = "../support/mod.rs"]
 mod support;

@@ -46,8 +46,6 @@ pub struct Plot {
     pub clock: Clock,
     /// An accepted message may be dropped by the mailbox's policy.
     pub drops: bool,
-    /// A guard may refuse a message.
-    pub refuses: bool,
     /// A crash, a stop or a kill is followed by a new state.
     pub restarts: bool,
     /// The actor sends itself messages, or its counts do not outlive it.
@@ -231,7 +229,7 @@ impl Plot {
             count(&|it| it.outcome == Outcome::Answered && !it.is_handled) == 0,
             "an answered ask was handled",
         );
-        if event == Event::Nothing && !may_lose && !has_timeouts && !self.refuses {
+        if event == Event::Nothing && !may_lose && !has_timeouts {
             check(
                 count(&|it| it.outcome == Outcome::Refused) == 0,
                 "a live actor refuses nothing",

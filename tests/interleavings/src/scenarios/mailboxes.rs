@@ -104,7 +104,6 @@ pub(super) const PLAIN: Plot = Plot {
     most_messages_of_a_sender: 3,
     clock: Clock::Stands,
     drops: false,
-    refuses: false,
     restarts: false,
     has_other_counts: false,
 };

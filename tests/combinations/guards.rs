@@ -1,0 +1,410 @@
+//! Limits and breakers, where they have exact times or counts.
+
+use std::future::{pending, poll_fn};
+use std::pin::pin;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::{join, join_all};
+use zctor::prelude::*;
+use zctor::sim::Sim;
+use zctor::{BreakerSettings, CircuitState, EventKind, EventKinds, Rate, RateLimiter, Undelivered};
+use zctor_keyed::prelude::*;
+
+use crate::cases::SECOND;
+use crate::programs::MS;
+
+const HOUR: Duration = Duration::from_secs(3600);
+const NEVER: Duration = Duration::MAX;
+
+#[actor(key = u32)]
+enum Api {
+    #[reply(())]
+    #[limit(10, per = "1s", overflow = wait)]
+    Paced(Duration),
+    #[reply(())]
+    #[limit(100, per = "1s", overflow = wait, shared)]
+    Pooled,
+    #[reply((), error = ())]
+    #[breaker(failures = 2, recovery = "30s", successes = 1)]
+    #[limit(4, per = HOUR, overflow = wait)]
+    Rationed(Duration, Result<(), ()>),
+    #[reply((), error = ())]
+    #[timeout("5s")]
+    #[breaker(failures = 3, recovery = "30s")]
+    Charge(Duration, Result<(), ()>),
+    #[reply((), error = ())]
+    #[breaker(failures = 3, recovery = "30s", shared)]
+    #[limit(3, per = HOUR, overflow = wait, shared)]
+    Text(Result<(), ()>),
+    #[reply((), error = ())]
+    #[breaker(calls = 20, rate = 50)]
+    Windowed(Result<(), ()>),
+    #[reply(())]
+    #[breaker(failures = 3, slow = "2s")]
+    Slow(Duration),
+    /// Forwards a call that never ends.
+    #[reply((), deferred)]
+    #[timeout("5s")]
+    #[breaker(failures = 3)]
+    Forward(ApiHandle),
+    #[reply(())]
+    Sleep(Duration),
+}
+
+struct ApiState;
+
+async fn take(time: Duration, ctx: &mut Context<Api>) {
+    match time {
+        Duration::ZERO => {}
+        NEVER => pending().await,
+        _ => ctx.system().sleep(time).await,
+    }
+}
+
+#[handlers]
+impl ApiActor for ApiState {
+    async fn paced(&mut self, time: Duration, ctx: &mut Context<Api>) {
+        take(time, ctx).await;
+    }
+    fn pooled(&mut self) {}
+    async fn rationed(
+        &mut self,
+        time: Duration,
+        result: Result<(), ()>,
+        ctx: &mut Context<Api>,
+    ) -> Result<(), ()> {
+        take(time, ctx).await;
+        result
+    }
+    async fn charge(
+        &mut self,
+        time: Duration,
+        result: Result<(), ()>,
+        ctx: &mut Context<Api>,
+    ) -> Result<(), ()> {
+        take(time, ctx).await;
+        result
+    }
+    fn text(&mut self, result: Result<(), ()>) -> Result<(), ()> {
+        result
+    }
+    fn windowed(&mut self, result: Result<(), ()>) -> Result<(), ()> {
+        result
+    }
+    async fn slow(&mut self, time: Duration, ctx: &mut Context<Api>) {
+        take(time, ctx).await;
+    }
+    fn forward(&self, to: ApiHandle, reply: Reply<()>) {
+        to.sleep(NEVER).forward(reply);
+    }
+    async fn sleep(&mut self, time: Duration, ctx: &mut Context<Api>) {
+        take(time, ctx).await;
+    }
+}
+
+fn start() -> (Sim, ApiHandle, Keyed<Api>) {
+    let sim = Sim::builder(0).quiet().time_limit(100 * HOUR).build();
+    let (alone, keys) = (
+        Api::spawn(sim.system(), ApiState),
+        Api::keyed(sim.system(), |_| ApiState),
+    );
+    (sim, alone, keys)
+}
+
+/// Returns the output of `call`, which begins after `delay`, and the time that it has taken.
+async fn after<T>(sim: &Sim, delay: Duration, call: impl Future<Output = T>) -> (T, Duration) {
+    sim.system().sleep(delay).await;
+    let began = sim.elapsed();
+    (call.await, sim.elapsed() - began)
+}
+
+fn state(api: &ApiHandle, kind: ApiKind) -> CircuitState {
+    api.breaker(kind).unwrap().state()
+}
+
+#[test]
+fn callers_who_have_left_delay_no_other() {
+    let (sim, api, _) = start();
+    let spike = join_all((0..1_000).map(|_| api.paced(Duration::ZERO).timeout(SECOND)));
+    let patient = after(&sim, SECOND / 2, api.paced(Duration::ZERO));
+    let (answer, waited) = sim.block_on(join(spike, patient)).unwrap().1;
+    assert!(answer.is_ok() && waited <= 600 * MS, "{waited:?}");
+    sim.advance(SECOND);
+    let burst = [(); 10].map(|()| api.paced(Duration::ZERO).send());
+    assert!(burst.into_iter().all(|it| it.wait().is_ok()));
+}
+
+#[test]
+fn slow_handler_wakes_each_waiting_sender_only_for_its_turn() {
+    let (sim, api, _) = start();
+    let polls_of_one = async |_| {
+        let (mut ask, mut polls) = (pin!(api.paced(SECOND)), 0);
+        let counted = poll_fn(|cx| {
+            polls += 1;
+            ask.as_mut().poll(cx)
+        });
+        counted.await.unwrap();
+        polls
+    };
+    let polls = sim.block_on(join_all((0..300).map(polls_of_one))).unwrap();
+    assert_eq!(polls.into_iter().max(), Some(3));
+}
+
+#[test]
+fn quiet_key_waits_for_one_call_of_each_busy_key() {
+    let (sim, _, keys) = start();
+    let imports = join_all((0..1_000).map(|it| keys.get(it % 10).pooled()));
+    let (answer, waited) = sim
+        .block_on(join(imports, after(&sim, SECOND, keys.get(99).pooled())))
+        .unwrap()
+        .1;
+    assert!(answer.is_ok() && waited <= 110 * MS, "{waited:?}");
+}
+
+#[test]
+fn asks_that_a_half_open_breaker_refuses_use_no_permit() {
+    let (sim, api, _) = start();
+    (0..2).for_each(|_| _ = api.rationed(Duration::ZERO, Err(())).wait());
+    sim.advance(30 * SECOND);
+    let answers = sim
+        .block_on(join_all((0..50).map(|_| api.rationed(SECOND, Ok(())))))
+        .unwrap();
+    assert_eq!(answers.iter().filter(|it| it.is_ok()).count(), 1);
+    api.rationed(Duration::ZERO, Ok(())).send().wait().unwrap();
+    assert!(
+        api.rationed(Duration::ZERO, Ok(()))
+            .send()
+            .wait()
+            .unwrap_err()
+            .is_limited()
+    );
+}
+
+#[test]
+fn waiting_sender_learns_of_an_open_breaker_a_stop_and_a_shutdown_immediately() {
+    for event in ["open", "stop", "shutdown"] {
+        let (sim, alone, keys) = start();
+        let api = if event == "shutdown" {
+            keys.get(1)
+        } else {
+            alone
+        };
+        (0..4).for_each(|_| api.rationed(Duration::ZERO, Ok(())).wait().unwrap());
+        // The actor has not exited when its sender is refused, and the key has no state.
+        let _work = (event == "stop").then(|| api.sleep(5 * SECOND).send());
+        let happens = async {
+            match event {
+                "open" => api.breaker(ApiKind::Rationed).unwrap().force_open(),
+                "stop" => api.stop(),
+                _ => {
+                    api.stop();
+                    sim.system().sleep(MS).await;
+                    sim.system().shutdown().await.unwrap();
+                }
+            }
+        };
+        let waits = after(&sim, Duration::ZERO, api.rationed(Duration::ZERO, Ok(())));
+        let ((answer, waited), _) = sim
+            .block_on(join(waits, after(&sim, SECOND, happens)))
+            .unwrap();
+        let error = answer.unwrap_err();
+        assert!(
+            if event == "open" {
+                error.is_circuit_open()
+            } else {
+                error.is_stopped()
+            },
+            "{error}"
+        );
+        assert!(waited <= SECOND + MS, "{event}: {waited:?}");
+    }
+}
+
+#[test]
+fn lowering_a_limit_for_a_while_admits_no_more() {
+    let (sim, api, _) = start();
+    let (limiter, minute) = (api.limiter(ApiKind::Paced).unwrap(), 60 * SECOND);
+    let take_all = || (0..).take_while(|_| limiter.try_acquire().is_ok()).count();
+    api.configure_limit(ApiKind::Paced, Rate::new(100, minute))
+        .unwrap();
+    take_all();
+    let mut passed = 0;
+    for quota in [50, 100].repeat(10) {
+        api.configure_limit(ApiKind::Paced, Rate::new(quota, minute))
+            .unwrap();
+        for _ in 0..300 {
+            sim.advance(minute / 600);
+            passed += take_all();
+        }
+    }
+    assert!((750..=1_000).contains(&passed), "{passed}");
+}
+
+#[test]
+fn timer_with_steps_of_a_millisecond_keeps_a_higher_rate() {
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    runtime
+        .enable_time()
+        .start_paused(true)
+        .build()
+        .unwrap()
+        .block_on(async {
+            let system = System::on_tokio().unwrap();
+            let rate = Rate::new(10_000, SECOND).burst(1);
+            let (limiter, api) = (
+                RateLimiter::new(rate, &system).unwrap(),
+                Api::spawn(&system, ApiState),
+            );
+            api.configure_limit(ApiKind::Paced, rate).unwrap();
+            let began = system.now();
+            for _ in 0..2_000 {
+                limiter.acquire().await.unwrap();
+            }
+            join_all((0..2_000).map(|_| api.paced(Duration::ZERO))).await;
+            let taken = system.now() - began;
+            assert!((399 * MS..=410 * MS).contains(&taken), "{taken:?}");
+            system.shutdown().await.unwrap();
+        });
+}
+
+#[test]
+fn backlog_behind_one_slow_call_opens_no_breaker() {
+    let (sim, api, _) = start();
+    let times = [4 * SECOND].into_iter().chain([SECOND * 3 / 5; 20]);
+    let answers = sim
+        .block_on(join_all(times.map(|time| api.charge(time, Ok(())))))
+        .unwrap();
+    assert_eq!(answers.iter().filter(|it| it.is_ok()).count(), 2);
+    sim.advance(SECOND);
+    // The third call has succeeded after its caller's timeout.
+    let metrics = api.breaker(ApiKind::Charge).unwrap().metrics();
+    assert_eq!(
+        (metrics.state, metrics.succeeded, metrics.failed),
+        (CircuitState::Closed, 3, 0)
+    );
+}
+
+#[test]
+fn call_that_never_ends_fails_when_it_has_itself_run_for_the_timeout() {
+    let (sim, api, _) = start();
+    let asks = join(api.charge(3 * SECOND, Ok(())), api.charge(NEVER, Ok(())));
+    assert!(sim.block_on(asks).unwrap().1.unwrap_err().is_timeout());
+    let failed = || api.breaker(ApiKind::Charge).unwrap().metrics().failed;
+    sim.advance(3 * SECOND - MS);
+    assert_eq!(failed(), 0);
+    sim.advance(MS);
+    assert_eq!(failed(), 1);
+    (0..2).for_each(|_| assert!(api.charge(SECOND, Ok(())).wait().unwrap_err().is_timeout()));
+    assert_eq!(state(&api, ApiKind::Charge), CircuitState::Open);
+    api.kill();
+}
+
+#[test]
+fn hang_opens_a_breaker_with_slow_although_its_callers_leave() {
+    let (sim, api, _) = start();
+    for _ in 0..3 {
+        sim.block_on(sim.system().timeout(3 * SECOND, api.slow(NEVER)))
+            .unwrap()
+            .unwrap_err();
+    }
+    assert_eq!(state(&api, ApiKind::Slow), CircuitState::Open);
+    api.kill();
+}
+
+#[test]
+fn hang_behind_a_forward_opens_the_breaker_although_the_ask_is_withdrawn() {
+    let (sim, api, keys) = start();
+    for _ in 0..3 {
+        // Each call starts a moment after its ask, so it has not run for the whole timeout when it is withdrawn.
+        let asks = join(api.sleep(MS), api.forward(keys.get(1)));
+        assert!(sim.block_on(asks).unwrap().1.unwrap_err().is_timeout());
+        sim.run_until_idle();
+    }
+    assert_eq!(state(&api, ApiKind::Forward), CircuitState::Open);
+    keys.get(1).kill();
+}
+
+#[test]
+fn open_breaker_refuses_a_queued_message_that_was_sent_without_a_reply() {
+    let (sim, api, _) = start();
+    let _work = api.sleep(SECOND).send();
+    let slow = api.recipient(Api::Slow);
+    slow.send(Duration::ZERO).now_or_never().unwrap().unwrap();
+    api.breaker(ApiKind::Slow).unwrap().force_open();
+    assert_eq!(
+        slow.send(Duration::ZERO).try_now().unwrap_err().reason(),
+        Undelivered::Limited
+    );
+    sim.advance(2 * SECOND);
+    assert_eq!(api.stats().handled(), 1);
+}
+
+#[test]
+fn shared_breaker_counts_for_all_actors_and_outlasts_them() {
+    let (sim, alone, keys) = start();
+    let mut events = sim.system().events_of(EventKinds::CIRCUITS);
+    let calls = join_all((1..=4).map(|key| keys.get(key).text(Err(()))));
+    let answers = sim.block_on(calls).unwrap();
+    // The fourth key has waited for a permit.
+    assert!(answers[3].as_ref().unwrap_err().is_circuit_open() && sim.elapsed().is_zero());
+    assert!(alone.text(Ok(())).wait().unwrap_err().is_circuit_open());
+    assert_eq!(state(&keys.get(9), ApiKind::Text), CircuitState::Open);
+    assert!(matches!(
+        events.try_next().unwrap().kind(),
+        EventKind::Circuit {
+            message: "Text",
+            ..
+        }
+    ));
+    assert!(events.try_next().is_none());
+
+    let settings = BreakerSettings::new().recovery(SECOND);
+    let error = alone
+        .configure_breaker(ApiKind::Text, settings)
+        .unwrap_err();
+    assert!(
+        error.to_string().contains("its breaker is `shared`"),
+        "{error}"
+    );
+    sim.system()
+        .configure_breaker::<Api>(ApiKind::Text, settings)
+        .unwrap();
+    sim.advance(SECOND);
+    assert!(alone.text(Ok(())).send().wait().unwrap_err().is_limited());
+}
+
+#[test]
+fn rate_without_a_window_keeps_the_declared_window() {
+    let (sim, api, _) = start();
+    let calls_until_open = |settings| {
+        sim.system()
+            .configure_breaker::<Api>(ApiKind::Windowed, settings)
+            .unwrap();
+        api.breaker(ApiKind::Windowed).unwrap().force_close();
+        let result = |number: u32| {
+            if number.is_multiple_of(4) {
+                Ok(())
+            } else {
+                Err(())
+            }
+        };
+        (0..200).find(|it| {
+            api.windowed(result(*it))
+                .wait()
+                .is_err_and(|error| error.is_circuit_open())
+        })
+    };
+    assert_eq!(
+        calls_until_open(BreakerSettings::new().rate(20).minimum(10)),
+        Some(10)
+    );
+    assert_eq!(
+        calls_until_open(BreakerSettings::new().rate(50).minimum(100)),
+        Some(20)
+    );
+    assert_eq!(
+        calls_until_open(BreakerSettings::new().failures(3)),
+        Some(4)
+    );
+}
