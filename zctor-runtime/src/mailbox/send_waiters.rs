@@ -67,7 +67,7 @@ impl SendWaiters {
         }
     }
 
-    /// Removes a sender. If it was woken and a slot is still free, the next sender is woken.
+    /// Removes a sender. If a slot is free, the next sender is woken.
     ///
     /// Even a sender whose message is queued may have used up the wake of another. It stays in the queue until it
     /// leaves, and the actor may free the same slot again before that. Or its message has needed no slot.
@@ -76,8 +76,9 @@ impl SendWaiters {
         let waker = waiters.leave(ticket);
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
+        drop(waker);
         // If the mailbox is full now, the actor offers the next slot that it frees.
-        if waker.is_none() && mailbox.ordinary() < self.capacity {
+        if mailbox.ordinary() < self.capacity {
             self.offer();
         }
     }

@@ -6,7 +6,7 @@ use zctor_keyed::prelude::*;
 use crate::actors::{Key, State, Target, keys};
 use crate::ledger::{check, ledger};
 use crate::plot::Op::{Ask, Tell, TellMade};
-use crate::plot::{Plot, send_twice};
+use crate::plot::{Event, Plot, send_twice};
 use crate::scenarios::Scenario;
 use crate::scenarios::mailboxes::{ANY, CRASH, ENDS, NARROW, PLAIN};
 use crate::stage::{Clock, MS, Stage, finish};
@@ -42,6 +42,17 @@ pub(super) const ALL: &[Scenario] = &[
         Plot {
             spawn: |system| keys(system, coin(), 9),
             ops: CRASH.ops,
+            ..KEY
+        }
+        .run()
+    }),
+    // An idle stop would wake all senders, and so hide a lost wake-up.
+    ("key_hand_over", || {
+        Plot {
+            spawn: |system| keys(system, true, 9),
+            ops: &[Tell],
+            events: &[Event::Stop],
+            clock: Clock::Stands,
             ..KEY
         }
         .run()

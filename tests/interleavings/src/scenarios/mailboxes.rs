@@ -1,12 +1,15 @@
 //! Each kind of mailbox, with timeouts, stops and crashes.
 
+use std::task::Waker;
 use std::thread;
 
 use checker::{choose, pause, pick, saw, settle};
+use zctor::extend::remote::Inlet;
 use zctor::prelude::*;
 
 use crate::actors::{
-    Batched, Deferred, Holding, Lanes, Local, LocalState, Narrow, Plain, Ring, State, agent, one,
+    Batched, Deferred, Holding, Lanes, Local, LocalState, Narrow, Plain, Ring, State, Ticker,
+    agent, one,
 };
 use crate::ledger::Act::{AnswerLater, Error, NeverAnswer, Nothing, Panic};
 use crate::ledger::{Entry, Item, Ledger, check, ledger};
@@ -82,6 +85,8 @@ pub(super) const ALL: &[Scenario] = &[
     }),
     ("local", || LOCAL.run()),
     ("hand_over", hand_over),
+    ("unneeded_slot", unneeded_slot),
+    ("credit", credit),
     ("queued", queued),
     ("latest", latest),
     ("flush", flush),
@@ -203,6 +208,54 @@ fn hand_over() {
         });
     }
     finish(2, Clock::Stands, Ledger::all_handled);
+    stage.shut_down();
+}
+
+/// A sender that is woken for a slot replaces a queued message, or has a high priority, and so leaves the slot free.
+fn unneeded_slot() {
+    let stage = Stage::new();
+    let ticker = Ticker::spawn(&stage, State::new(0));
+    for sender in 0..3 {
+        let ticker = ticker.clone();
+        stage.run_sender(async move {
+            for turn in 0..2 {
+                let item = Item::of(2 * sender + turn);
+                let is_accepted = match choose(4) {
+                    0 => ticker.put(item).await.is_ok(),
+                    1 => ticker.recipient(Ticker::Alarm).send(item).await.is_ok(),
+                    _ => ticker.price(item).await.is_ok(),
+                };
+                check(is_accepted, "a live actor refuses nothing");
+            }
+        });
+    }
+    finish(3, Clock::Stands, Ledger::all_dropped);
+    stage.shut_down();
+}
+
+/// A transport waits for credit beside a sender. It is polled without a wake, and takes no slot.
+fn credit() {
+    let stage = Stage::on_own_workers(1, System::builder());
+    let reserved = Narrow::reserve(&stage);
+    let narrow = reserved.handle();
+    narrow.put(Item::of(0)).try_now().unwrap();
+    let mut credit = Box::pin(Inlet::of(narrow.actor()).credit());
+    check(
+        credit
+            .as_mut()
+            .poll(&mut std::task::Context::from_waker(Waker::noop()))
+            .is_pending(),
+        "the mailbox is full",
+    );
+    thread::spawn(move || {
+        narrow.put(Item::of(1)).wait().unwrap();
+        sender_is_done();
+    });
+    settle();
+    let _actor = reserved.spawn(State::new(0));
+    pause(100);
+    zctor::wait(credit).unwrap();
+    finish(1, Clock::Stands, Ledger::all_handled);
     stage.shut_down();
 }
 
