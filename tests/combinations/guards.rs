@@ -48,8 +48,27 @@ enum Api {
     #[timeout("5s")]
     #[breaker(failures = 3)]
     Forward(ApiHandle),
+    /// Forwards a call of 200 ms.
+    #[reply((), deferred)]
+    #[timeout("5s")]
+    #[breaker]
+    #[limit(10, per = "1s", overflow = wait)]
+    PacedForward(ApiHandle),
+    /// Replies from the background after this time.
+    #[reply((), error = (), deferred)]
+    #[timeout("5s")]
+    #[breaker(failures = 1, recovery = "30s", successes = 2, shared)]
+    Fetch(Duration, Result<(), ()>),
     #[reply(())]
     Sleep(Duration),
+}
+
+/// Never started, so it needs no handlers.
+#[actor(mailbox = 1)]
+enum Narrow {
+    #[reply(())]
+    #[breaker(shared)]
+    Call,
 }
 
 struct ApiState;
@@ -97,6 +116,22 @@ impl ApiActor for ApiState {
     }
     fn forward(&self, to: ApiHandle, reply: Reply<()>) {
         to.sleep(NEVER).forward(reply);
+    }
+    fn paced_forward(&self, to: ApiHandle, reply: Reply<()>) {
+        to.sleep(200 * MS).forward(reply);
+    }
+    fn fetch(
+        &mut self,
+        time: Duration,
+        result: Result<(), ()>,
+        reply: Reply<(), ()>,
+        ctx: &mut Context<Api>,
+    ) {
+        let call = ctx.system().sleep(time);
+        ctx.spawn(call.map(move |()| match result {
+            Ok(()) => reply.send(()),
+            Err(()) => reply.fail(()),
+        }));
     }
     async fn sleep(&mut self, time: Duration, ctx: &mut Context<Api>) {
         take(time, ctx).await;
@@ -326,6 +361,47 @@ fn hang_behind_a_forward_opens_the_breaker_although_the_ask_is_withdrawn() {
 }
 
 #[test]
+fn overload_at_a_limit_opens_no_breaker_although_each_forward_is_withdrawn() {
+    let (sim, api, _) = start();
+    let forward = async |number: u32| {
+        let provider = Api::spawn(sim.system(), ApiState);
+        after(&sim, number * 50 * MS, api.paced_forward(provider))
+            .await
+            .0
+    };
+    let answers = sim.block_on(join_all((0..600).map(forward))).unwrap();
+    assert!(
+        answers[500..]
+            .iter()
+            .all(|it| !it.as_ref().is_err_and(AskError::is_circuit_open))
+    );
+    assert!(
+        answers[300..400]
+            .iter()
+            .all(|it| it.as_ref().is_err_and(AskError::is_timeout))
+    );
+}
+
+#[test]
+fn sender_that_waits_for_capacity_learns_of_an_open_breaker_immediately() {
+    let sim = Sim::builder(0).quiet().build();
+    let unstarted = Narrow::reserve(sim.system());
+    let narrow = unstarted.handle();
+    let _queued = narrow.call().send();
+    let waits = join(narrow.call(), narrow.recipient(|()| Narrow::Call).send(()));
+    let opens = async { narrow.breaker(NarrowKind::Call).unwrap().force_open() };
+    let (asked, told) = sim
+        .block_on(join(waits, after(&sim, SECOND, opens)))
+        .unwrap()
+        .0;
+    assert!(asked.unwrap_err().is_circuit_open() && told.is_err());
+    assert_eq!(
+        narrow.breaker(NarrowKind::Call).unwrap().metrics().rejected,
+        2
+    );
+}
+
+#[test]
 fn open_breaker_refuses_a_queued_message_that_was_sent_without_a_reply() {
     let (sim, api, _) = start();
     let _work = api.sleep(SECOND).send();
@@ -372,6 +448,43 @@ fn shared_breaker_counts_for_all_actors_and_outlasts_them() {
         .unwrap();
     sim.advance(SECOND);
     assert!(alone.text(Ok(())).send().wait().unwrap_err().is_limited());
+}
+
+#[test]
+fn stalled_key_does_not_keep_a_shared_breaker_open() {
+    let (sim, _, keys) = start();
+    let (stalled, healthy) = (keys.get(0), keys.get(1));
+    healthy.fetch(MS, Err(())).wait().unwrap_err();
+    let _stall = stalled.sleep(200 * SECOND).send();
+    sim.advance(30 * SECOND);
+    let queued = stalled.fetch(MS, Ok(())).send();
+    assert!(
+        stalled
+            .fetch(MS, Ok(()))
+            .wait()
+            .unwrap_err()
+            .is_circuit_open()
+    );
+    (0..2).for_each(|_| healthy.fetch(MS, Ok(())).wait().unwrap());
+    assert!(queued.wait().unwrap_err().is_timeout());
+    assert_eq!(state(&healthy, ApiKind::Fetch), CircuitState::Closed);
+}
+
+#[test]
+fn one_trial_runs_at_a_time_although_its_caller_leaves_and_keys_share_the_breaker() {
+    let (sim, api, keys) = start();
+    api.fetch(MS, Err(())).wait().unwrap_err();
+    sim.advance(30 * SECOND);
+    let leaves = |key| {
+        sim.system()
+            .timeout(SECOND, keys.get(key).fetch(4 * SECOND, Ok(())))
+    };
+    let answers = sim.block_on(join_all((0..4).map(leaves))).unwrap();
+    assert_eq!(answers.iter().filter(|it| it.is_err()).count(), 1);
+    assert!(api.fetch(MS, Ok(())).wait().unwrap_err().is_circuit_open());
+    sim.advance(4 * SECOND);
+    api.fetch(MS, Ok(())).wait().unwrap();
+    assert_eq!(state(&api, ApiKind::Fetch), CircuitState::Closed);
 }
 
 #[test]

@@ -233,7 +233,7 @@ fn ask_that_has_timed_out_uses_up_no_wake_although_it_is_kept() {
         sim.system()
             .spawn(async move { answered.send(waiting.await.is_ok()).unwrap() });
         sim.run_until_idle();
-        unstarted.spawn(worker(0));
+        unstarted.spawn(worker(0)).unwrap();
         sim.run_until_idle();
         assert_eq!(answer.try_recv(), Ok(true));
     });

@@ -200,3 +200,31 @@ fn forwarded_change_that_a_shutdown_refuses_is_reported_and_a_read_is_not() {
         assert!(!stderr.contains("`Hang`"), "{stderr}");
     });
 }
+
+/// Never started, so it needs no handlers.
+#[actor]
+enum Guarded {
+    #[reply(())]
+    #[breaker(calls = 20, rate = 50)]
+    Call,
+}
+
+#[test]
+fn breaker_settings_with_a_rate_but_no_window_are_reported() {
+    within(60, || {
+        let stderr = stderr_of(|| {
+            let (system, rate) = (
+                System::new().unwrap(),
+                zctor::BreakerSettings::new().rate(20),
+            );
+            for settings in [rate, rate.calls(10)] {
+                system
+                    .configure_breaker::<Guarded>(GuardedKind::Call, settings)
+                    .unwrap();
+            }
+            system.shutdown().wait().unwrap();
+        });
+        let report = "have a `rate` but no window, so the window of its attribute stays";
+        assert_eq!(stderr.matches(report).count(), 1, "{stderr}");
+    });
+}

@@ -33,7 +33,7 @@ pub enum Site {
     Plain,
     /// Failures in a row.
     #[reply(u32)]
-    #[breaker(failures = 5, recovery = "30s", successes = MANY, trials = 3, ignore = is_harmless)]
+    #[breaker(failures = 5, recovery = "30s", successes = MANY, trials = 3, ignore = is_harmless, shared)]
     InARow,
     /// A share of the calls.
     #[reply(u32, error = fmt::Error)]

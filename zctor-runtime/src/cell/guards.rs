@@ -43,14 +43,6 @@ impl Guards {
         let member = &self.limit.get()?.member;
         (!member.is_shared()).then_some(&member.guard)
     }
-
-    fn interrupt_senders(&self) {
-        self.limit
-            .get()
-            .and_then(|it| it.lane.as_deref())
-            .into_iter()
-            .for_each(Lane::interrupt);
-    }
 }
 
 /// The guards that a message passes before it is queued.
@@ -89,11 +81,11 @@ impl Core {
                 .of(id, settings, variant.shares_breaker, executor);
             let member = group.join(executor);
             if !member.is_shared() {
-                member.guard.on_change(own_listener(actor(), id.1));
-            } else if member.is_first() {
                 member
                     .guard
-                    .on_change(self.shared_listener(id, variant.name()));
+                    .on_change(own_listener(actor(), variant.name()));
+            } else if member.is_first() {
+                member.guard.on_change(self.shared_listener(variant.name()));
             }
             Arc::new(ActorBreaker {
                 member,
@@ -103,32 +95,22 @@ impl Core {
     }
 
     /// Like [`own_listener`]. A shared breaker outlives its actors, so its events have the ID of the first one.
-    fn shared_listener(
-        &self,
-        id: VariantId,
-        message: &'static str,
-    ) -> impl Fn(CircuitChange) + use<> {
-        let (system, actor) = (
-            Arc::downgrade(&self.system),
+    fn shared_listener(&self, message: &'static str) -> impl Fn(CircuitChange) + use<> {
+        let (events, actor) = (
+            Arc::downgrade(&self.system.events),
             ActorLabel::new(self.profile.name, self.id, None),
         );
         move |change| {
-            let Some(system) = system.upgrade() else {
-                return;
-            };
-            if system.events.wants(EventKinds::CIRCUITS) {
+            if let Some(events) = events.upgrade().filter(|it| it.wants(EventKinds::CIRCUITS)) {
                 let source = Source {
                     actor: actor.clone(),
                     incarnation: 0,
                 };
-                system.events.record(
+                events.record(
                     EventKinds::CIRCUITS,
                     Some(source),
                     EventKind::Circuit { message, change },
                 );
-            }
-            if change.to == CircuitState::Open {
-                system.limits.interrupt(Some(id));
             }
         }
     }
@@ -142,8 +124,8 @@ impl Core {
 
     /// Returns true if each breaker would let a call through now.
     pub(crate) fn breakers_admit(&self) -> bool {
-        let mut breakers = self.used_guards().iter().filter_map(Guards::breaker);
-        breakers.all(|breaker| breaker.step(|machine, now| machine.would_admit(now)))
+        let mut breakers = self.used_guards().iter().filter_map(|it| it.breaker.get());
+        breakers.all(|breaker| breaker.would_admit())
     }
 
     /// Returns how much longer a guard is in a state that a new one would not have.
@@ -206,9 +188,11 @@ impl Core {
     pub(crate) fn interrupt_senders(&self) {
         // Either this finds a limit, or the sender that makes it finds the mailbox closed: see `make_limit`.
         fence(SeqCst);
-        self.used_guards()
+        let lanes = self
+            .used_guards()
             .iter()
-            .for_each(Guards::interrupt_senders);
+            .filter_map(|it| it.limit.get()?.lane.as_deref());
+        lanes.for_each(Lane::interrupt);
     }
 
     /// Like [`interrupt_senders`](Core::interrupt_senders), because the actor has exited. Its own limits end with it.
@@ -224,21 +208,14 @@ impl Core {
     }
 }
 
-/// Returns a listener that records the changes of an actor's breaker, and tells its waiting senders when that opens.
-fn own_listener(actor: Weak<dyn AnyActor>, index: usize) -> impl Fn(CircuitChange) {
+/// Returns a listener that records the changes of an actor's breaker as its events.
+fn own_listener(actor: Weak<dyn AnyActor>, message: &'static str) -> impl Fn(CircuitChange) {
     move |change| {
-        let Some(actor) = actor.upgrade() else { return };
-        let Some((row, variant)) = actor.row(index) else {
-            return;
-        };
-        let message = variant.name();
-        actor.record(EventKinds::CIRCUITS, || EventKind::Circuit {
-            message,
-            change,
-        });
-        if change.to == CircuitState::Open {
-            fence(SeqCst);
-            row.interrupt_senders();
+        if let Some(actor) = actor.upgrade() {
+            actor.record(EventKinds::CIRCUITS, || EventKind::Circuit {
+                message,
+                change,
+            });
         }
     }
 }

@@ -97,7 +97,7 @@ impl SendWaiters {
         let first = waiters.pop();
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
-        if let Some(waker) = first {
+        if let Some((_, waker)) = first {
             wake(waker);
         }
     }

@@ -2,7 +2,7 @@
 //! breaker gets.
 
 use std::sync::{Arc, Weak};
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
 use crate::cell::guards::Gate;
@@ -14,6 +14,7 @@ use crate::messaging::judge::{
 use crate::messaging::reply_future::Answer;
 use crate::messaging::send::AnyDelivery;
 use crate::messaging::throttle::Throttle;
+use crate::resilience::breaker::OpenWatch;
 use crate::resilience::breaker::machine::Outcome;
 use crate::resilience::pass::{Admission, HasAdmission, Pass, Sent};
 use crate::system::registry::AnyActor;
@@ -29,6 +30,8 @@ pub(crate) struct Call {
     /// None if the actor needs to know nothing of the guards, as with a limit that does not wait.
     judge: Option<Arc<dyn AnyJudge>>,
     throttle: Option<Throttle>,
+    /// Set while the ask waits to be queued.
+    watch: Option<OpenWatch>,
     stage: Stage,
 }
 
@@ -70,6 +73,7 @@ impl<E> Guard<E> {
         let call = Call {
             throttle: Throttle::new(&gate),
             judge,
+            watch: None,
             stage: Stage::Unpolled,
         };
         Box::new(Guard { call, ignores })
@@ -136,10 +140,18 @@ impl Call {
             let breaker = admission.and_then(Admission::breaker);
             let breaker = breaker.filter(|it| timeout.is_some() || it.times_calls());
             let answers = breaker.map_or(0, |it| it.answers());
-            self.stage = Stage::Sent(Sent { timeout, answers });
+            self.stage = Stage::Sent(Sent {
+                timeout,
+                answers,
+                has_waited: false,
+            });
         }
         if let Some((throttle, now)) = self.throttle.as_mut().zip(now) {
-            ready!(throttle.poll(now, admission, delivery, cx))?;
+            let polled = throttle.poll(now, admission, delivery, cx);
+            if let Stage::Sent(sent) = &mut self.stage {
+                sent.has_waited |= polled.is_pending();
+            }
+            ready!(polled)?;
         }
         if let (Stage::Sent(sent), Some(admission)) = (self.stage, admission) {
             let now = now.filter(|_| {
@@ -159,6 +171,21 @@ impl Call {
         Poll::Ready(Ok(()))
     }
 
+    /// Called after each attempt to queue the message. While the ask `waits`, it fails as soon as its breaker opens.
+    #[inline]
+    pub(crate) fn watch_breaker(&mut self, waits: bool, waker: &Waker) -> Result<(), Refused> {
+        match self.judge.as_deref().filter(|_| waits) {
+            Some(judge) => judge
+                .admission()
+                .watch_breaker(&mut self.watch, waker)
+                .map_err(Refused::CircuitOpen),
+            None => {
+                self.watch = None;
+                Ok(())
+            }
+        }
+    }
+
     /// Returns the permit of a message that the mailbox has not taken.
     #[cold]
     pub(crate) fn put_back(&mut self, actor: &dyn AnyActor) {
@@ -170,6 +197,7 @@ impl Call {
 
     /// Frees all that the ask has at the rate limit, because its caller waits no longer. Returns the judge.
     fn end_waits(&mut self) -> Option<&Arc<dyn AnyJudge>> {
+        self.watch = None;
         let waited_for_permit = self.throttle.take().is_some_and(|it| it.is_waiting());
         let judge = self.judge.as_ref()?;
         judge.admission().leave_backlog();

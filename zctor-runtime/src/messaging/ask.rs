@@ -443,32 +443,47 @@ enum Patience {
 /// Queues the message, after it has passed its circuit breaker and its rate limit.
 #[inline(never)]
 fn queue<T, E>(
-    mut guard: Option<&mut Guard<E>>,
+    guard: Option<&mut Guard<E>>,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
     patience: Patience,
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), AskError<E>>> {
-    match guard.as_deref_mut().filter(|_| delivery.is_pending()) {
-        Some(guard) => ready!(pass(guard, delivery, answer, patience, cx))?,
-        None => {
-            guard = None;
-            answer.begin(delivery)?;
+    let Some(guard) = guard.filter(|_| delivery.is_pending()) else {
+        answer.begin(delivery)?;
+        return enter(delivery, answer, patience, cx);
+    };
+    let mut queued = pass(guard, delivery, answer, patience, cx);
+    if let Poll::Ready(Ok(())) = queued {
+        queued = enter(delivery, answer, patience, cx);
+        if !matches!(queued, Poll::Ready(Ok(()))) {
+            guard.call().put_back(delivery.actor());
         }
     }
-    let queued = match patience {
-        Patience::Await => answer.queue(delivery, cx),
-        Patience::HandOver => match delivery.queue_now() {
-            Err(Refused::Full) if delivery.actor().overflow == Overflow::Wait => Poll::Pending,
-            Err(refused) => answer.reroute(refused, delivery, Some(Waker::noop())),
-            Ok(()) => Poll::Ready(Ok(())),
-        },
-        Patience::None => Poll::Ready(queue_now(delivery, answer)),
-    };
-    if let Some(guard) = guard.filter(|_| !matches!(queued, Poll::Ready(Ok(())))) {
-        guard.call().put_back(delivery.actor());
+    match guard.call().watch_breaker(queued.is_pending(), cx.waker()) {
+        Ok(()) => queued,
+        Err(open) => Poll::Ready(Err(answer.refused(open, delivery))),
     }
-    queued
+}
+
+/// Queues the message in the mailbox, or sends it to another node.
+fn enter<T, E>(
+    delivery: &mut dyn AnyDelivery,
+    answer: &mut Answer<T, E>,
+    patience: Patience,
+    cx: &mut Context<'_>,
+) -> Poll<Result<(), AskError<E>>> {
+    if patience == Patience::Await {
+        return answer.queue(delivery, cx);
+    }
+    let waker = (patience == Patience::HandOver).then_some(cx.waker());
+    match delivery.queue_now() {
+        Ok(()) => Poll::Ready(Ok(())),
+        Err(Refused::Full) if waker.is_some() && delivery.actor().overflow == Overflow::Wait => {
+            Poll::Pending
+        }
+        Err(refused) => answer.reroute(refused, delivery, waker),
+    }
 }
 
 fn pass<T, E>(
@@ -497,19 +512,6 @@ fn pass<T, E>(
         }
         Poll::Pending => answer.poll_late(delivery, cx).map(Err),
     }
-}
-
-/// Queues the message without waiting.
-fn queue_now<T, E>(
-    delivery: &mut dyn AnyDelivery,
-    answer: &mut Answer<T, E>,
-) -> Result<(), AskError<E>> {
-    delivery
-        .queue_now()
-        .or_else(|refused| match answer.reroute(refused, delivery, None) {
-            Poll::Ready(sent) => sent,
-            Poll::Pending => Err(answer.refused(Refused::Full, delivery)),
-        })
 }
 
 impl<P: Protocol, T, E> Future for Ask<P, T, E> {

@@ -153,7 +153,10 @@ fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
         let Some(actor) = judge.actor() else {
             return Outcome::Ignored;
         };
-        match (failed, admission.judge_silence(actor.executor().now())) {
+        match (
+            failed,
+            admission.judge_silence(actor.executor().now(), actor.is_proxy()),
+        ) {
             (Some(failed), _) => judge.outcome_of(failed, actor.label()),
             (None, Silence::TimedOut) => judge.outcome_of(Failed::Timeout, actor.label()),
             (None, Silence::Other(outcome)) => outcome,

@@ -17,6 +17,7 @@ use crate::messaging::tell_error::TellError;
 use crate::messaging::throttle::Throttle;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
+use crate::resilience::breaker::OpenWatch;
 use crate::resilience::pass::Admission;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
@@ -67,6 +68,7 @@ pub struct Tell<P: Protocol> {
 struct Guards {
     throttle: Option<Throttle>,
     admission: Option<Arc<Admission>>,
+    watch: Option<OpenWatch>,
 }
 
 impl Guards {
@@ -153,6 +155,7 @@ pub fn limit<P: Protocol>(mut tell: Tell<P>, kind: P::Kind) -> Tell<P> {
     *tell.guards = Some(Box::new(Guards {
         throttle,
         admission,
+        watch: None,
     }));
     tell
 }
@@ -161,6 +164,7 @@ impl<P: Protocol> Tell<P> {
     /// Returns the error that gives the message back.
     #[cold]
     fn refused(&mut self, refused: Refused) -> Result<(), TellError<P>> {
+        self.delivery.stop_waiting();
         let slot = &mut self.delivery.take();
         tell_refused(self.delivery.handle().cell(), refused, slot)
     }
@@ -168,20 +172,31 @@ impl<P: Protocol> Tell<P> {
     /// Passes the guards, and queues the message. Without `cx` it does not wait.
     #[inline(never)]
     fn poll_guarded(&mut self, cx: Option<&Context<'_>>) -> Poll<Result<(), TellError<P>>> {
-        if let Some(guards) = &mut *self.guards
-            && let Err(refused) = ready!(guards.poll(&mut self.delivery, cx))
+        let Some(mut guards) = self.guards.take() else {
+            return self.poll_queue(cx);
+        };
+        let told = match guards.poll(&mut self.delivery, cx) {
+            Poll::Ready(Ok(())) => {
+                let told = self.poll_queue(cx);
+                if !matches!(told, Poll::Ready(Ok(()))) {
+                    guards.bounce(self.delivery.actor());
+                }
+                told
+            }
+            Poll::Ready(Err(refused)) => Poll::Ready(self.refused(refused)),
+            Poll::Pending => Poll::Pending,
+        };
+        let Some(cx) = cx.filter(|_| told.is_pending()) else {
+            return told;
+        };
+        if let Some(admission) = &guards.admission
+            && let Err(open) = admission.watch_breaker(&mut guards.watch, cx.waker())
         {
-            return Poll::Ready(self.refused(refused));
+            return Poll::Ready(self.refused(Refused::CircuitOpen(open)));
         }
-        let told = self.poll_queue(cx);
-        if let Some(guards) = self
-            .guards
-            .as_mut()
-            .filter(|_| !matches!(told, Poll::Ready(Ok(()))))
-        {
-            guards.bounce(self.delivery.actor());
-        }
-        told
+        // Only a tell that waits still needs its guards.
+        *self.guards = Some(guards);
+        Poll::Pending
     }
 
     #[inline]
@@ -197,12 +212,6 @@ impl<P: Protocol> Tell<P> {
             Ok(()) => Poll::Ready(Ok(())),
             Err(refused) => self.poll_refused(refused, cx),
         }
-    }
-
-    /// Returns true if the message still has to pass a guard.
-    #[inline]
-    fn is_guarded(&self) -> bool {
-        self.guards.is_some() && self.delivery.is_pending()
     }
 
     /// Like [`refused`](Tell::refused), but waits for room in the queue to another node.
@@ -241,7 +250,7 @@ impl<P: Protocol> Tell<P> {
     /// The error contains the message.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
         self.held.take().map_or(Ok(()), Err)?;
-        let told = if const { has_guards::<P>() } && self.is_guarded() {
+        let told = if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(None)
         } else {
             self.poll_queue(None)
@@ -265,7 +274,7 @@ impl<P: Protocol> Future for Tell<P> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.held.take().map_or(Ok(()), Err)?;
         self.was_polled = true;
-        let told = if const { has_guards::<P>() } && self.is_guarded() {
+        let told = if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(Some(cx))
         } else {
             self.poll_queue(Some(cx))

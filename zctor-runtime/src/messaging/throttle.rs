@@ -100,32 +100,24 @@ impl Throttle {
         delivery: &mut dyn AnyDelivery,
         cx: Option<&Context<'_>>,
     ) -> Poll<Result<(), Refused>> {
-        let check_breaker = || {
-            admission
-                .map_or(Ok(()), Admission::check_breaker)
-                .map_err(Refused::CircuitOpen)
-        };
-        let polled = match check_breaker() {
+        let polled = match admission.map_or(Ok(()), Admission::check_breaker) {
             Ok(()) => self.poll_permit(now, admission, delivery, cx.filter(|_| self.may_wait)),
-            open => Poll::Ready(open),
+            Err(open) => Poll::Ready(Err(Refused::CircuitOpen(open))),
         };
-        // A sender that has joined the line before these checks is interrupted if they fail later.
         let refused = match polled {
             Poll::Ready(Ok(())) => return polled,
+            // The sender has joined the line before this check, so it is interrupted if the actor stops later.
             Poll::Ready(Err(Refused::Limited(_))) | Poll::Pending
                 if delivery.actor().refuses_senders() =>
             {
                 Refused::Closed
             }
             Poll::Ready(Err(refused)) => refused,
-            Poll::Pending => match check_breaker() {
-                Ok(()) => {
-                    // It may have been woken for a slot of the mailbox, which it cannot use now.
-                    delivery.stop_waiting();
-                    return Poll::Pending;
-                }
-                Err(open) => open,
-            },
+            Poll::Pending => {
+                // It may have been woken for a slot of the mailbox, which it cannot use now.
+                delivery.stop_waiting();
+                return Poll::Pending;
+            }
         };
         self.wait = None;
         Poll::Ready(Err(refused))

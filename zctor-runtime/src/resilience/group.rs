@@ -94,13 +94,10 @@ impl<G: Configurable> Groups<G> {
 }
 
 impl Groups<RateLimiter> {
-    /// [Interrupts](RateLimiter::interrupt) the limits of one variant, or of all.
-    pub(crate) fn interrupt(&self, only: Option<VariantId>) {
+    /// [Interrupts](RateLimiter::interrupt) all limits.
+    pub(crate) fn interrupt(&self) {
         let groups = lock(&self.0).clone();
-        for group in groups
-            .iter()
-            .filter(|it| only.is_none_or(|variant| it.variant == variant))
-        {
+        for group in &groups {
             let limiters = lock(&group.state).members.pick(|it| Some(it.guard.clone()));
             limiters
                 .iter()

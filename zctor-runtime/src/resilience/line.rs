@@ -2,7 +2,8 @@
 //!
 //! A waiting sender holds nothing. [`serve`](Line::serve) *grants* each permit when it is due, and the sender
 //! *collects* it in its next poll. So a sender that leaves needs no refund, and a new rate moves no permit. No sender
-//! waits for the poll of another: a grant that is not collected within [`TOLERANCE`] is forgotten.
+//! waits for the poll of another: after [`TOLERANCE`] a grant keeps no slot for its sender, and is not taken back. The
+//! sender can still collect it, or a busy machine would let no sender pass.
 //!
 //! Each actor has a *lane* in the line, and the lanes take turns. A lane is passed over while `burst` of its messages
 //! are admitted and not started. Otherwise a stalled actor would collect them, and then call its provider with all
@@ -12,6 +13,7 @@ use std::collections::VecDeque;
 use std::task::Waker;
 
 use crate::resilience::token_bucket::{Bucket, Nanos, TOLERANCE};
+use crate::util::shrink;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// The lane of the senders to which only the rate applies. It is never passed over.
@@ -32,26 +34,40 @@ struct Lane {
     waiting: WaitQueue,
     /// The messages that were admitted, and whose handlers have not started.
     unstarted: u32,
-    /// The grants that were not collected yet. They count until `grants_expire`.
-    uncollected: u32,
-    grants_expire: Nanos,
+    /// The recent grants that were not collected yet, with the times at which they expire.
+    grants: VecDeque<(Ticket, Nanos)>,
     /// The end of the pause after the actor's mailbox was full. Without it, all senders would be woken in vain.
     paused_until: Nanos,
     is_in_turns: bool,
 }
 
 impl Lane {
-    fn uncollected_at(&self, now: Nanos) -> u32 {
-        if now < self.grants_expire {
-            self.uncollected
-        } else {
-            0
+    #[inline]
+    fn expire_grants(&mut self, now: Nanos) {
+        while self
+            .grants
+            .front()
+            .is_some_and(|(_, expiry)| *expiry <= now)
+        {
+            shrink::pop(&mut self.grants);
         }
     }
 
     /// Returns true if the lane has a slot that no sender has or was promised.
-    fn has_slot(&self, capacity: u32, now: Nanos) -> bool {
-        self.unstarted.saturating_add(self.uncollected_at(now)) < capacity
+    #[inline]
+    fn has_slot(&mut self, capacity: u32, now: Nanos) -> bool {
+        self.expire_grants(now);
+        self.unstarted as usize + self.grants.len() < capacity as usize
+    }
+
+    /// Removes a grant. Returns false if it has expired.
+    fn remove_grant(&mut self, ticket: Ticket, now: Nanos) -> bool {
+        self.expire_grants(now);
+        let position = self
+            .grants
+            .iter()
+            .position(|(granted, _)| *granted == ticket);
+        position.and_then(|it| self.grants.remove(it)).is_some()
     }
 }
 
@@ -136,33 +152,31 @@ impl Line {
     }
 
     /// Collects a grant. Returns false if its slot has gone to another sender meanwhile.
-    pub(crate) fn collect(&mut self, index: usize, takes_slot: bool, now: Nanos) -> bool {
-        if self.lanes[index].unstarted >= self.capacity(index) {
-            self.decline(index, now);
-            return false;
+    pub(crate) fn collect(
+        &mut self,
+        index: usize,
+        ticket: Ticket,
+        takes_slot: bool,
+        now: Nanos,
+    ) -> bool {
+        let (capacity, lane) = (self.capacity(index), &mut self.lanes[index]);
+        let (is_recent, has_slot) = (lane.remove_grant(ticket, now), lane.unstarted < capacity);
+        if has_slot {
+            lane.unstarted += u32::from(takes_slot);
+        } else if is_recent {
+            self.bucket.put_back();
         }
-        let lane = &mut self.lanes[index];
-        lane.uncollected = lane.uncollected.saturating_sub(1);
-        lane.unstarted += u32::from(takes_slot);
-        true
+        has_slot
     }
 
     /// Removes a sender, with its grant if it has one. Returns its waker for the caller to drop.
     pub(crate) fn leave(&mut self, index: usize, ticket: Ticket, now: Nanos) -> Option<Waker> {
-        let waker = self.lanes[index].waiting.leave(ticket);
-        if waker.is_none() {
-            self.decline(index, now);
-        }
-        waker
-    }
-
-    /// Puts the permit of a grant back, unless the grant was forgotten.
-    fn decline(&mut self, index: usize, now: Nanos) {
         let lane = &mut self.lanes[index];
-        if lane.uncollected_at(now) > 0 {
-            lane.uncollected -= 1;
+        let waker = lane.waiting.leave(ticket);
+        if waker.is_none() && lane.remove_grant(ticket, now) {
             self.bucket.put_back();
         }
+        waker
     }
 
     /// Pauses a lane, because its actor's mailbox is full. The sender that has found that gets a ticket if it has
@@ -200,12 +214,13 @@ impl Line {
         let (mut passed_over, mut next) = (Vec::new(), Nanos::MAX);
         while let Some(&index) = self.turns.front() {
             let (capacity, lane) = (self.capacity(index), &mut self.lanes[index]);
-            let grants_expire = if lane.has_slot(capacity, now) {
-                0
-            } else {
-                lane.grants_expire
-            };
-            let blocked_until = grants_expire.max(lane.paused_until);
+            let has_slot = lane.has_slot(capacity, now);
+            let promised_until = lane
+                .grants
+                .front()
+                .filter(|_| !has_slot)
+                .map_or(0, |(_, expiry)| *expiry);
+            let blocked_until = promised_until.max(lane.paused_until);
             if lane.waiting.len() == 0 || lane.unstarted >= capacity {
                 // The next sender or the next free slot gives it a turn again.
                 lane.is_in_turns = false;
@@ -213,9 +228,10 @@ impl Line {
                 next = next.min(blocked_until);
                 passed_over.push(index);
             } else if self.bucket.take(now) {
-                woken.extend(lane.waiting.pop());
-                lane.uncollected = lane.uncollected_at(now) + 1;
-                lane.grants_expire = now + TOLERANCE;
+                if let Some((ticket, waker)) = lane.waiting.pop() {
+                    lane.grants.push_back((ticket, now + TOLERANCE));
+                    woken.push(waker);
+                }
                 self.turns.push_back(index);
             } else {
                 self.bucket.fall_behind();

@@ -110,7 +110,7 @@ impl Real {
         assert!(
             granted
                 .iter()
-                .all(|it| self.line.collect(it.lane, true, now))
+                .all(|it| self.line.collect(it.lane, it.ticket, true, now))
         );
         assert_eq!(self.serve(now), 0);
         granted.iter().map(|it| it.number).collect()
@@ -178,8 +178,11 @@ fn grant_that_is_not_collected_delays_the_next_only_by_the_tolerance() {
     assert_eq!((real.serve(0), real.alarm), (1, Some(TOLERANCE)));
     assert_eq!(real.serve(TOLERANCE), 1);
     // Both come for the only slot.
-    assert!(real.line.collect(1, true, TOLERANCE));
-    assert!(!real.line.collect(1, true, TOLERANCE));
+    let collected = real
+        .senders
+        .iter()
+        .map(|it| real.line.collect(1, it.ticket, true, TOLERANCE));
+    assert_eq!(Vec::from_iter(collected), [true, false]);
 }
 
 #[test]
@@ -194,5 +197,16 @@ fn sender_that_leaves_returns_a_fresh_grant_but_not_an_old_one() {
                 .is_none()
         );
         assert_eq!(real.line.take(1, true, leaves_at).is_ok(), is_returned);
+    }
+}
+
+#[test]
+fn old_grants_are_not_returned_beside_a_fresh_one() {
+    let mut real = Real::new(Rate::new(1, Duration::from_millis(10)));
+    (0..10).for_each(|number| real.join(number, 0));
+    (0..9).for_each(|turn| assert_eq!(real.serve(turn * 10 * MS), 1));
+    for sender in Vec::from_iter(real.senders.drain(..8)) {
+        assert!(real.line.leave(1, sender.ticket, 80 * MS).is_none());
+        assert_eq!(real.serve(80 * MS), 0);
     }
 }

@@ -7,14 +7,16 @@
 
 use std::fmt;
 use std::ops::Deref;
+use std::ptr::NonNull;
 use std::sync::Arc;
+use std::task::Waker;
 use std::time::{Duration, Instant};
 
 use crate::executor::Executor;
 use crate::executor::timer_queue::TimerId;
-use crate::resilience::breaker::CircuitBreaker;
-use crate::resilience::breaker::machine::{Admitted, LastRuns, Outcome};
+use crate::resilience::breaker::machine::{Admitted, LastRuns, Outcome, Queue};
 use crate::resilience::breaker::state::CircuitOpen;
+use crate::resilience::breaker::{CircuitBreaker, OpenWatch};
 use crate::resilience::group::Member;
 use crate::resilience::rate_limiter::Slot;
 use crate::resilience::retried::Request;
@@ -74,6 +76,19 @@ pub(crate) struct ActorBreaker {
     pub(crate) last_runs: SpinMutex<LastRuns>,
 }
 
+impl ActorBreaker {
+    fn queue(&self) -> Queue {
+        NonNull::from(self).addr()
+    }
+
+    /// Returns true if the breaker would let a call into this actor's mailbox now.
+    pub(crate) fn would_admit(&self) -> bool {
+        self.member
+            .guard
+            .step(|machine, now| machine.would_admit(Some(self.queue()), now))
+    }
+}
+
 /// The state of one message at its guards.
 #[derive(Default)]
 pub(crate) struct Admission {
@@ -98,13 +113,15 @@ struct State {
     request: Option<Arc<Request>>,
 }
 
-/// The facts about an ask at its first poll.
+/// The facts about an ask before it was queued.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Sent {
     /// The ask's timeout, and the time at which its caller stops waiting.
     pub(crate) timeout: Option<(Duration, Instant)>,
-    /// The breaker's [`answers`](CircuitBreaker::answers).
+    /// The breaker's [`answers`](CircuitBreaker::answers) at the ask's first poll.
     pub(crate) answers: u64,
+    /// A part of its timeout has gone by in the wait for a permit.
+    pub(crate) has_waited: bool,
 }
 
 /// The verdict on a call that has no result.
@@ -132,10 +149,27 @@ impl Admission {
             .map_or(Ok(()), CircuitBreaker::refuse_if_open)
     }
 
+    /// Has a sender that waits for a permit or for capacity woken when the breaker opens. Fails if that is open.
+    #[cold]
+    pub(crate) fn watch_breaker(
+        &self,
+        watch: &mut Option<OpenWatch>,
+        waker: &Waker,
+    ) -> Result<(), CircuitOpen> {
+        let Some(breaker) = self.breaker() else {
+            return Ok(());
+        };
+        let watch = watch.get_or_insert_with(|| OpenWatch::new(breaker));
+        // The call is counted as refused, even if the breaker had admitted it.
+        watch
+            .register(waker)
+            .inspect_err(|_| spin_lock(&self.state).call = None)
+    }
+
     /// Begins the call at the breaker. `now` is None if the time of the call does not matter.
     pub(crate) fn begin(&self, now: Option<Instant>, sent: Sent) -> Result<(), CircuitOpen> {
-        if let Some(breaker) = self.breaker() {
-            let call = breaker.admit(now)?;
+        if let Some(breaker) = &self.breaker {
+            let call = breaker.member.guard.admit_to(breaker.queue(), now)?;
             let mut state = spin_lock(&self.state);
             (state.call, state.sent) = (Some(call), sent);
         }
@@ -176,7 +210,12 @@ impl Admission {
                     None => breaker.refuse_if_open().map(|()| None),
                 };
                 state = spin_lock(&self.state);
-                // If the caller has counted an outcome meanwhile, a trial slot expires by itself.
+                if let (None, Ok(Some(call))) = (state.call, confirmed) {
+                    // The caller has counted an outcome meanwhile.
+                    drop(state);
+                    breaker.step_without_clock(|machine| machine.free_slot(call));
+                    state = spin_lock(&self.state);
+                }
                 (state.call, state.refusal) =
                     (state.call.and(confirmed.ok().flatten()), confirmed.err());
                 confirmed?;
@@ -239,11 +278,17 @@ impl Admission {
 
     /// Judges a call whose caller has stopped waiting, and that will have no result: it was still queued, or its
     /// handler has dropped the reply. Its time says something of the service only if that has answered no call since.
-    pub(crate) fn judge_silence(&self, now: Instant) -> Silence {
+    ///
+    /// A call to another node `is_remote`, and may have started there.
+    pub(crate) fn judge_silence(&self, now: Instant, is_remote: bool) -> Silence {
         let state = spin_lock(&self.state);
-        let is_silent = self
-            .breaker()
-            .is_some_and(|it| it.answers() == state.sent.answers);
+        // Under overload each ask gets its permit just before its timeout. If each call is then cut off, the service
+        // has no time to answer.
+        let is_cut_short = state.sent.has_waited && (state.has_started || is_remote);
+        let is_silent = !is_cut_short
+            && self
+                .breaker()
+                .is_some_and(|it| it.answers() == state.sent.answers);
         let has_timed_out = state
             .sent
             .timeout

@@ -211,27 +211,24 @@ impl RateLimiter {
 
     fn set_timer(&self, alarm: Nanos) {
         let executor = &self.0.executor;
-        // After the shutdown a timer fires immediately, and would be set again without end.
-        let Some(at) = self
-            .0
-            .origin
-            .checked_add(Duration::from_nanos(alarm))
-            .filter(|_| !executor.is_terminated())
-        else {
+        if executor.is_terminated() {
+            // No timer fires any more, which the senders see in their next polls.
+            let mut woken = Vec::new();
+            spin_lock(&self.0.state).line.interrupt(None, &mut woken);
+            return catch_panic::wake_all(woken);
+        }
+        let Some(at) = self.0.origin.checked_add(Duration::from_nanos(alarm)) else {
             return;
         };
         let timer = executor.set_timer(at, TimerAction::Notify(Arc::new(self.clone())));
         let mut state = spin_lock(&self.0.state);
-        // Another thread may have chosen another time meanwhile.
-        let outdated = if state.alarm == Some(alarm) {
-            state.timer.replace(timer)
+        if state.alarm == Some(alarm) {
+            // If another thread has set a timer for the same time, both stay: one of them may have fired already.
+            state.timer = Some(timer);
         } else {
-            Some(timer)
-        };
-        drop(state);
-        outdated
-            .into_iter()
-            .for_each(|timer| executor.cancel_timer(timer));
+            drop(state);
+            executor.cancel_timer(timer);
+        }
     }
 }
 
@@ -361,9 +358,9 @@ impl Waiter {
                 Some(ticket) if line.is_waiting(index, ticket, &mut waker) => {
                     polled = Some(Poll::Pending)
                 }
-                Some(_) => {
+                Some(ticket) => {
                     *has_joined = false;
-                    if line.collect(index, lane.is_some(), now) {
+                    if line.collect(index, ticket, lane.is_some(), now) {
                         polled = Some(Poll::Ready(lane.cloned().map(Slot)));
                     }
                 }

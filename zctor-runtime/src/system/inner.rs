@@ -131,7 +131,7 @@ impl SystemInner {
     pub(crate) fn set_shutting_down(&self) {
         if !self.is_shutting_down.swap(true, SeqCst) {
             // A key without a state refuses messages from now on, and no stop comes to it.
-            self.limits.interrupt(None);
+            self.limits.interrupt();
         }
     }
 

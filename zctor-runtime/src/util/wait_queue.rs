@@ -127,12 +127,10 @@ impl WaitQueue {
     }
 
     /// Removes the first waker, for the caller to wake.
-    pub(crate) fn pop(&mut self) -> Option<Waker> {
+    pub(crate) fn pop(&mut self) -> Option<(Ticket, Waker)> {
         let entries = self.0.as_mut()?;
         let first = entries.first.take();
-        first
-            .or_else(|| shrink::pop(&mut entries.waiting))
-            .map(|(_, waker)| waker)
+        first.or_else(|| shrink::pop(&mut entries.waiting))
     }
 
     /// Removes all wakers, for the caller to wake.

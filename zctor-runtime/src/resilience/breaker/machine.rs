@@ -17,6 +17,7 @@
 //! it. Its own outcome still counts, however late: otherwise calls that always take longer than the
 //! recovery time would never close the breaker.
 
+use std::num::NonZeroUsize;
 use std::time::{Duration, Instant};
 
 use crate::resilience::breaker::settings::{BreakerSettings, Window};
@@ -41,10 +42,20 @@ pub(crate) struct Admitted {
     pub(super) term: u64,
     /// The start of the time by which the call is judged. None if that time does not matter, which saves the clock.
     pub(crate) began: Option<Instant>,
-    /// The time at which it took a trial slot.
-    trial: Option<Instant>,
+    trial: Option<Trial>,
     /// It was counted as ignored when its caller left.
     is_abandoned: bool,
+}
+
+/// Identifies the mailbox of one of the actors that use a breaker.
+pub(crate) type Queue = NonZeroUsize;
+
+/// A trial slot that is taken. A trial that is still in a `queue` takes it only from the other calls in that queue, so
+/// a stalled actor does not keep a shared breaker from trying the service through another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Trial {
+    since: Instant,
+    queue: Option<Queue>,
 }
 
 impl Admitted {
@@ -86,8 +97,7 @@ enum State {
     /// Open until then. None: until it is closed by hand.
     Open(Option<Instant>),
     HalfOpen {
-        /// The start times of the trials that hold a place.
-        trying: Vec<Instant>,
+        trying: Vec<Trial>,
         succeeded: u32,
     },
 }
@@ -132,8 +142,17 @@ impl BreakerMachine {
         }
     }
 
-    /// Lets a call through, or refuses it.
+    /// Lets a call start, or refuses it.
     pub(crate) fn admit(&mut self, now: Instant) -> Result<Admitted, CircuitOpen> {
+        self.admit_to(None, now)
+    }
+
+    /// Like [`admit`](Self::admit), for a call that may first wait in a `queue`.
+    pub(crate) fn admit_to(
+        &mut self,
+        queue: Option<Queue>,
+        now: Instant,
+    ) -> Result<Admitted, CircuitOpen> {
         self.refuse_if_open(now)?;
         if let State::Open(_) = self.state {
             self.enter(State::HalfOpen {
@@ -141,15 +160,15 @@ impl BreakerMachine {
                 succeeded: 0,
             });
         }
-        if !self.would_admit(now) {
+        if !self.would_admit(queue, now) {
             self.counts.rejected += 1;
             return Err(CircuitOpen { retry_after: None });
         }
         let mut call = Admitted::new(self.term, Some(now));
         if let State::HalfOpen { trying, .. } = &mut self.state {
-            call.trial = Some(now);
-            trying.retain(|began| now.saturating_duration_since(*began) < self.settings.recovery);
-            trying.push(now);
+            call.trial = Some(Trial { since: now, queue });
+            trying.retain(|it| now.saturating_duration_since(it.since) < self.settings.recovery);
+            trying.extend(call.trial);
         }
         Ok(call)
     }
@@ -167,20 +186,17 @@ impl BreakerMachine {
         }
     }
 
-    /// Confirms a call that has waited since it was let through. If the state has changed meanwhile, the
-    /// call needs a new admission.
+    /// Lets a call start that has waited in its queue, or refuses it.
     pub(crate) fn confirm(
         &mut self,
         call: Admitted,
         now: Instant,
     ) -> Result<Admitted, CircuitOpen> {
-        match call.term == self.term {
-            true => Ok(call),
-            false => self.admit(now),
-        }
+        self.free_slot(call);
+        self.admit(now)
     }
 
-    /// Counts a running call as ignored, and frees its trial slot, because its caller has left. Its outcome can
+    /// Counts a running call as ignored, because its caller has left. It keeps its trial slot, and its outcome can
     /// still change the state, so [`settle`](Self::settle) the returned call.
     pub(crate) fn abandon(&mut self, mut call: Admitted) -> Admitted {
         self.count(call, Outcome::Abandoned);
@@ -188,35 +204,37 @@ impl BreakerMachine {
         call
     }
 
-    /// Counts a call once, and frees its trial slot.
+    /// Counts a call once.
     fn count(&mut self, call: Admitted, outcome: Outcome) {
-        if call.is_abandoned {
-            return;
-        }
         match outcome {
+            _ if call.is_abandoned => {}
             Outcome::Success => self.counts.succeeded += 1,
             Outcome::Failure => self.counts.failed += 1,
             Outcome::Ignored | Outcome::Abandoned => self.counts.ignored += 1,
         }
+    }
+
+    pub(crate) fn free_slot(&mut self, call: Admitted) {
         // A trial that took too long has lost its slot to another call.
         if let State::HalfOpen { trying, .. } = &mut self.state
             && call.term == self.term
-            && let Some(slot) = trying.iter().position(|began| Some(*began) == call.trial)
+            && let Some(slot) = trying.iter().position(|it| Some(*it) == call.trial)
         {
             trying.swap_remove(slot);
         }
     }
 
-    /// Returns true if [`admit`](Self::admit) would let a call through.
-    pub(crate) fn would_admit(&self, now: Instant) -> bool {
+    /// Returns true if [`admit_to`](Self::admit_to) would let a call through.
+    pub(crate) fn would_admit(&self, queue: Option<Queue>, now: Instant) -> bool {
         match &self.state {
             State::Closed(_) => true,
             State::Open(until) => until.is_some_and(|until| until <= now),
             State::HalfOpen { trying, succeeded } => {
-                let is_recent = |began: &&Instant| {
-                    now.saturating_duration_since(**began) < self.settings.recovery
+                let is_in_the_way = |trial: &&Trial| {
+                    (trial.queue.is_none() || trial.queue == queue)
+                        && now.saturating_duration_since(trial.since) < self.settings.recovery
                 };
-                trying.iter().filter(is_recent).count() < self.trial_slots(*succeeded)
+                trying.iter().filter(is_in_the_way).count() < self.trial_slots(*succeeded)
             }
         }
     }
@@ -299,6 +317,7 @@ impl BreakerMachine {
     pub(crate) fn settle(&mut self, call: Admitted, mut outcome: Outcome, now: Instant) {
         let slow = self.is_slow(call, outcome, now);
         self.count(call, outcome);
+        self.free_slot(call);
         self.counts.slow += u64::from(slow);
         if call.term != self.term {
             return;

@@ -9,17 +9,19 @@ use std::fmt;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
+use std::task::Waker;
 use std::time::Instant;
 
 use crate::executor::Executor;
 use crate::executor::budget;
-use crate::resilience::breaker::machine::{Admitted, BreakerMachine, Outcome};
+use crate::resilience::breaker::machine::{Admitted, BreakerMachine, Outcome, Queue};
 use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::breaker::state::{
     BreakerMetrics, CircuitChange, CircuitOpen, CircuitState, GuardedError,
 };
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
+use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// A circuit breaker: it lets calls through while they succeed, and refuses them immediately when
 /// too many have failed. So callers do not wait for a service that is down, and the service can
@@ -104,6 +106,8 @@ struct State {
     unreported: Vec<CircuitChange>,
     /// A thread is calling the listeners, in order.
     reporting: bool,
+    /// The senders that wait for a permit or for capacity. They are woken when the breaker opens.
+    watchers: WaitQueue,
 }
 
 impl CircuitBreaker {
@@ -148,6 +152,7 @@ impl CircuitBreaker {
                 machine: BreakerMachine::new(settings),
                 unreported: Vec::new(),
                 reporting: false,
+                watchers: WaitQueue::default(),
             }),
             listeners: Mutex::new(Vec::new()),
             _gap: [0; 7],
@@ -259,11 +264,15 @@ impl CircuitBreaker {
         }
     }
 
-    /// Lets a call through or refuses it. `now` is None if the time of the call does not matter.
+    /// Lets a call into its queue or refuses it. `now` is None if the time of the call does not matter.
     #[inline]
-    pub(crate) fn admit(&self, now: Option<Instant>) -> Result<Admitted, CircuitOpen> {
+    pub(crate) fn admit_to(
+        &self,
+        queue: Queue,
+        now: Option<Instant>,
+    ) -> Result<Admitted, CircuitOpen> {
         match self.0.closed_term.load(Acquire) {
-            NOT_CLOSED => self.step(BreakerMachine::admit),
+            NOT_CLOSED => self.step(|machine, now| machine.admit_to(Some(queue), now)),
             term => Ok(Admitted::new(term, now)),
         }
     }
@@ -318,8 +327,11 @@ impl CircuitBreaker {
         }
         if let Some(change) = state.machine.take_change() {
             state.unreported.push(change);
-            if !std::mem::replace(&mut state.reporting, true) {
-                drop(state);
+            let is_reported = std::mem::replace(&mut state.reporting, true);
+            let watchers = (change.to == CircuitState::Open).then(|| state.watchers.take_all());
+            drop(state);
+            watchers.unwrap_or_default().wake();
+            if !is_reported {
                 self.call_listeners();
             }
         }
@@ -343,6 +355,41 @@ impl CircuitBreaker {
                 }
             }
         }
+    }
+}
+
+/// A waiting sender's request to be woken when a breaker opens.
+pub(crate) struct OpenWatch {
+    breaker: CircuitBreaker,
+    ticket: Option<Ticket>,
+}
+
+impl OpenWatch {
+    pub(crate) fn new(breaker: &CircuitBreaker) -> OpenWatch {
+        OpenWatch {
+            breaker: breaker.clone(),
+            ticket: None,
+        }
+    }
+
+    /// Leaves the waker, and fails if the breaker is open already.
+    pub(crate) fn register(&mut self, waker: &Waker) -> Result<(), CircuitOpen> {
+        // Cloned and dropped without the lock.
+        let waker = waker.clone();
+        let replaced = lock(&self.breaker.0.state)
+            .watchers
+            .register(&mut self.ticket, waker);
+        drop(replaced);
+        self.breaker.refuse_if_open()
+    }
+}
+
+impl Drop for OpenWatch {
+    fn drop(&mut self) {
+        let waker = self
+            .ticket
+            .and_then(|it| lock(&self.breaker.0.state).watchers.leave(it));
+        drop(waker);
     }
 }
 
