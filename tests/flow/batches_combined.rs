@@ -228,15 +228,15 @@ fn restarted_state_is_asked_if_it_is_ready_for_the_old_batch() {
 // ---- failed states and group restarts
 
 #[actor]
-enum Failing {
+enum Store {
     #[batch(max = 100, within = "1h")]
     Many(u32),
     Other(u32),
 }
 
 #[handlers]
-impl FailingActor for Log {
-    fn many(&mut self, batch: Batch<u32>, ctx: &mut Context<Failing>) {
+impl StoreActor for Log {
+    fn many(&mut self, batch: Batch<u32>, ctx: &mut Context<Store>) {
         self.add(format!("many {}", batch.len()));
         ctx.fail(Failure::msg("broken"));
     }
@@ -249,7 +249,7 @@ impl FailingActor for Log {
 fn failed_state_handles_no_further_batch() {
     within(20, || {
         let (sim, log) = (Sim::builder(1).quiet().build(), Log::default());
-        let failing = Failing::spawn(sim.system(), log.clone());
+        let failing = Store::spawn(sim.system(), log.clone());
         failing.many(1).unwrap();
         failing.other(2).unwrap();
         sim.run_until_idle();
@@ -277,18 +277,11 @@ impl SiblingActor for Sister {
     }
 }
 
-#[actor]
-enum Slow {
-    #[batch(max = 10, within = "1h")]
-    Many(u32),
-    Other(u32),
-}
-
 struct Brother(u32, Log);
 
 #[handlers]
-impl SlowActor for Brother {
-    async fn many(&mut self, batch: Batch<u32>, ctx: &mut Context<Slow>) {
+impl StoreActor for Brother {
+    async fn many(&mut self, batch: Batch<u32>, ctx: &mut Context<Store>) {
         let Brother(number, log) = self;
         log.add(format!("{number} begins {}", batch.len()));
         ctx.system().sleep(10 * MS).await;
@@ -304,7 +297,7 @@ enum Family {
     #[child]
     Sibling(Sibling),
     #[child]
-    Slow(Slow),
+    Slow(Store),
 }
 
 struct House(u32, Log);
@@ -313,9 +306,9 @@ impl FamilyChildren for House {
     fn sibling(&mut self, _: &FamilyHandle) -> Child<Sibling> {
         Sibling::child(Sister(self.1.clone()))
     }
-    fn slow(&mut self, _: &FamilyHandle) -> Child<Slow> {
+    fn slow(&mut self, _: &FamilyHandle) -> Child<Store> {
         self.0 += 1;
-        Slow::child(Brother(self.0, self.1.clone()))
+        Store::child(Brother(self.0, self.1.clone()))
     }
 }
 

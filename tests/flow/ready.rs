@@ -375,30 +375,28 @@ fn held_ask_is_skipped_after_its_timeout() {
 #[test]
 fn panic_in_ready_is_a_crash_with_its_place() {
     within(20, || {
-        #[actor]
-        enum Fragile {
-            #[reply(())]
-            Touch,
-        }
         struct Glass;
         #[handlers]
-        impl FragileActor for Glass {
-            fn ready(&self, _: FragileKind) -> bool {
+        impl BarrierActor for Glass {
+            fn ready(&self, _: BarrierKind) -> bool {
                 panic!("it broke")
             }
-            fn touch(&mut self) {}
+            fn arrive(&mut self) {}
+            fn pass(&self) -> u32 {
+                0
+            }
         }
         let system = executors::system();
-        let fragile = Fragile::spawn(&system, Glass);
-        let touch = fragile.touch().wait();
+        let fragile = Barrier::spawn(&system, Glass);
+        let pass = fragile.pass().wait();
         // The message was still queued when `ready` panicked.
-        assert!(matches!(touch, Err(AskError::Stopped { .. })), "{touch:?}");
+        assert!(matches!(pass, Err(AskError::Stopped { .. })), "{pass:?}");
         match fragile.stopped().wait().unwrap() {
             ExitReason::Crashed(crash) => {
-                assert_eq!(crash.place(), Place::Ready("Touch"));
+                assert_eq!(crash.place(), Place::Ready("Pass"));
                 assert_eq!(
                     crash.to_string(),
-                    "in `ready`, asked for `Touch`: panicked: it broke"
+                    "in `ready`, asked for `Pass`: panicked: it broke"
                 );
             }
             other => panic!("{other}"),
@@ -412,30 +410,24 @@ fn panic_in_ready_is_a_crash_with_its_place() {
 #[test]
 fn ready_works_without_the_handlers_macro() {
     within(20, || {
-        #[actor]
-        enum Plain {
-            Go,
-            #[reply(bool)]
-            Gone,
-        }
-        struct ByHand(bool);
+        struct ByHand(u32);
         #[allow(refining_impl_trait)]
-        impl PlainActor for ByHand {
-            fn ready(&self, next: PlainKind) -> bool {
-                self.0 || next == PlainKind::Go
+        impl BarrierActor for ByHand {
+            fn ready(&self, next: BarrierKind) -> bool {
+                self.0 > 0 || next == BarrierKind::Arrive
             }
-            async fn go(&mut self, _: &mut Context<Plain>) {
-                self.0 = true;
+            async fn arrive(&mut self, _: &mut Context<Barrier>) {
+                self.0 += 1;
             }
-            async fn gone(&mut self, _: &mut Context<Plain>) -> bool {
+            async fn pass(&mut self, _: &mut Context<Barrier>) -> u32 {
                 self.0
             }
         }
         let system = executors::system();
-        let plain = Plain::spawn(&system, ByHand(false));
-        let gone = plain.gone().send();
-        plain.go().unwrap();
-        assert!(gone.wait().unwrap());
+        let barrier = Barrier::spawn(&system, ByHand(0));
+        let pass = barrier.pass().send();
+        barrier.arrive().unwrap();
+        assert_eq!(pass.wait().unwrap(), 1);
         system.shutdown().wait().unwrap();
     });
 }

@@ -18,7 +18,7 @@ use zctor::{Exit, PipeKey};
 enum Desk {
     Pipe(u32),
     Attach(Arc<AtomicU32>, Option<u32>),
-    Watch(PostHandle),
+    Watch(DeskHandle),
     Abort,
     Unlock,
     #[internal]
@@ -31,18 +31,6 @@ enum Desk {
     Gone(u64),
     #[reply(Vec<String>)]
     Read,
-}
-
-#[actor]
-enum Post {
-    Stand,
-}
-
-struct Idle;
-
-#[handlers]
-impl PostActor for Idle {
-    fn stand(&mut self) {}
 }
 
 #[derive(Default)]
@@ -81,8 +69,8 @@ impl DeskActor for Clerk {
         let numbers = Numbers(given, last);
         self.pipe = Some(ctx.attach_then(numbers, Desk::Item, Desk::End));
     }
-    fn watch(&mut self, post: PostHandle, ctx: &mut Context<Desk>) {
-        ctx.monitor(&post, |exit: Exit| Desk::Gone(exit.incarnation()));
+    fn watch(&mut self, other: DeskHandle, ctx: &mut Context<Desk>) {
+        ctx.monitor(&other, |exit: Exit| Desk::Gone(exit.incarnation()));
     }
     fn abort(&mut self, ctx: &mut Context<Desk>) {
         if let Some(pipe) = self.pipe.take() {
@@ -176,11 +164,11 @@ fn monitor_notification_waits_until_it_is_ready() {
     within(20, || {
         let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
-        let post = Post::spawn(&system, Idle);
-        desk.watch(post.clone()).unwrap();
+        let other = Desk::spawn(&system, Clerk::default());
+        desk.watch(other.clone()).unwrap();
         desk.read().wait().unwrap();
-        post.stop();
-        post.stopped().wait().unwrap();
+        other.stop();
+        other.stopped().wait().unwrap();
         settle(&desk);
         desk.unlock().unwrap();
         eventually("it has come", || desk.read().wait().unwrap() == ["gone"]);
@@ -193,12 +181,12 @@ fn held_results_are_dropped_and_counted_at_the_end() {
     within(20, || {
         let system = executors::system();
         let desk = Desk::spawn(&system, Clerk::default());
-        let post = Post::spawn(&system, Idle);
-        desk.watch(post.clone()).unwrap();
+        let other = Desk::spawn(&system, Clerk::default());
+        desk.watch(other.clone()).unwrap();
         desk.pipe(1).unwrap();
         desk.read().wait().unwrap();
-        post.stop();
-        post.stopped().wait().unwrap();
+        other.stop();
+        other.stopped().wait().unwrap();
         settle(&desk);
         desk.stop();
         assert!(desk.stopped().wait().unwrap().is_orderly());
