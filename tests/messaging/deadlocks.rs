@@ -234,30 +234,24 @@ fn deferred_and_forwarded_replies_are_no_deadlock() {
 #[test]
 fn actor_that_passed_its_reply_to_a_thread_may_ask_back() {
     #[actor]
-    enum Front {
+    enum Partner {
         #[reply(u32)]
-        Start { back: BackHandle },
+        Start { back: PartnerHandle },
         #[reply(u32)]
         More,
-    }
-    #[actor]
-    enum Back {
         #[reply(u32, deferred)]
-        Work { front: FrontHandle },
+        Work { front: PartnerHandle },
     }
     struct Desk;
     #[handlers]
-    impl FrontActor for Desk {
-        async fn start(&mut self, back: BackHandle, ctx: &mut Context<Front>) -> u32 {
+    impl PartnerActor for Desk {
+        async fn start(&mut self, back: PartnerHandle, ctx: &mut Context<Partner>) -> u32 {
             back.work(ctx.handle()).await.unwrap()
         }
         fn more(&mut self) -> u32 {
             2
         }
-    }
-    #[handlers]
-    impl BackActor for Desk {
-        async fn work(&mut self, front: FrontHandle, reply: Reply<u32>) {
+        async fn work(&mut self, front: PartnerHandle, reply: Reply<u32>) {
             thread::spawn(move || {
                 thread::sleep(Duration::from_millis(20));
                 reply.send(1);
@@ -267,7 +261,7 @@ fn actor_that_passed_its_reply_to_a_thread_may_ask_back() {
     }
     within(10, || {
         let system = executors::system();
-        let (front, back) = (Front::spawn(&system, Desk), Back::spawn(&system, Desk));
+        let (front, back) = (Partner::spawn(&system, Desk), Partner::spawn(&system, Desk));
         assert_eq!(front.start(back.clone()).wait().unwrap(), 1);
         back.stop();
         assert!(back.stopped().wait().unwrap().is_orderly());

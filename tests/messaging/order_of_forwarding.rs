@@ -201,17 +201,21 @@ fn forwarded_asks_that_wait_for_room_arrive_in_order() {
     });
 }
 
+/// Forwards its asks to one actor.
+#[actor]
+enum Front {
+    #[reply((), deferred)]
+    Put(u32),
+    #[reply(())]
+    Ping,
+}
+
 /// Asks before and behind it arrive all the same.
 #[test]
 fn forwarded_ask_leaves_the_queue_after_its_timeout() {
-    #[actor]
-    enum Hasty {
-        #[reply((), deferred)]
-        Put(u32),
-    }
     struct Runner(NarrowHandle);
     #[handlers]
-    impl HastyActor for Runner {
+    impl FrontActor for Runner {
         fn put(&mut self, value: u32, reply: Reply<()>) {
             let ask = self.0.put(value);
             match value % 2 {
@@ -219,11 +223,12 @@ fn forwarded_ask_leaves_the_queue_after_its_timeout() {
                 _ => ask.timeout(Duration::from_millis(1)).forward(reply),
             }
         }
+        fn ping(&self) {}
     }
     within(60, || {
         let system = executors::system();
         let House { narrow, .. } = house(&system);
-        let hasty = Hasty::spawn(&system, Runner(narrow.clone()));
+        let hasty = Front::spawn(&system, Runner(narrow.clone()));
         let gate = Gate::default();
         narrow.wait(gate.clone()).wait().unwrap();
         gate.await_arrival();
@@ -259,13 +264,6 @@ fn shutdown_drops_many_queued_forwarded_asks() {
         async fn put(&mut self, _: u32) {
             std::future::pending().await
         }
-    }
-    #[actor]
-    enum Front {
-        #[reply((), deferred)]
-        Put(u32),
-        #[reply(())]
-        Ping,
     }
     struct Door(StuckHandle);
     #[handlers]

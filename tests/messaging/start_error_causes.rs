@@ -1,36 +1,25 @@
 //! The error of a child or a worker that did not start offers the exit reason.
 
 use crate::executors;
+use crate::timeouts_in_turn::{Sleeper, SleeperState};
 use std::error::Error;
 
 use zctor::prelude::*;
 use zctor::{ChildError, ExitReason, ResizeError};
 
-#[actor]
-enum Lamp {
-    On,
-}
-
-struct LampState;
-
-#[handlers]
-impl LampActor for LampState {
-    fn on(&mut self) {}
-}
-
 #[test]
 fn exit_reason_is_the_source() {
     let system = executors::system();
-    let label = Lamp::spawn(&system, LampState).label();
+    let label = Sleeper::spawn(&system, SleeperState).label();
     let child = ChildError::NotStarted {
         supervisor: label.clone(),
-        child: "lamp".into(),
+        child: "sleeper".into(),
         actor: label.clone(),
         reason: Box::new(ExitReason::Killed),
     };
     let worker = ResizeError::NotStarted {
         pool: label.clone(),
-        worker: "lamp".into(),
+        worker: "sleeper".into(),
         actor: label,
         reason: Box::new(ExitReason::Killed),
     };

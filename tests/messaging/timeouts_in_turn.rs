@@ -11,12 +11,12 @@ const SHORT: Duration = Duration::from_millis(30);
 const HOUR: Duration = Duration::from_secs(3600);
 
 #[actor]
-enum Sleeper {
+pub(crate) enum Sleeper {
     #[reply(())]
     Sleep(Duration),
 }
 
-struct SleeperState;
+pub(crate) struct SleeperState;
 
 #[handlers]
 impl SleeperActor for SleeperState {
