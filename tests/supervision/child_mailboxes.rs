@@ -1,6 +1,7 @@
 //! Capacities of children's mailboxes: `#[child(mailbox = 64)]` for declared children, and
 //! `.mailbox(64)` for those of `start_child`.
 
+use crate::actors::{Member, MemberActor};
 use crate::executors;
 use crate::support::within;
 use zctor::prelude::*;
@@ -25,16 +26,13 @@ impl DeskActor for Clerk {
     fn ping(&self) {}
 }
 
-#[actor]
-enum Counter {
-    #[reply(())]
-    Ping,
-}
-
-struct Tally;
+struct MemberState;
 
 #[handlers]
-impl CounterActor for Tally {
+impl MemberActor for MemberState {
+    fn crash(&mut self) -> Result<(), Failure> {
+        Err(Failure::msg("on purpose"))
+    }
     fn ping(&self) {}
 }
 
@@ -47,9 +45,9 @@ enum Office {
     #[child(mailbox = SIX, count = 2)]
     Several(Desk),
     #[child(mailbox = 7)]
-    Limited(Counter),
+    Limited(Member),
     #[child(mailbox = 8)]
-    Pool(PoolOf<Counter>),
+    Pool(PoolOf<Member>),
     #[child(dynamic, mailbox = 9)]
     Visit(Desk, Option<usize>),
 }
@@ -78,11 +76,11 @@ impl OfficeChildren for Floor {
     fn several(&mut self, _: &OfficeHandle, _index: usize) -> Child<Desk> {
         desk(None)
     }
-    fn limited(&mut self, _: &OfficeHandle) -> Child<Counter> {
-        Counter::child(Tally)
+    fn limited(&mut self, _: &OfficeHandle) -> Child<Member> {
+        Member::child(MemberState)
     }
-    fn pool(&mut self, _: &OfficeHandle) -> Child<PoolOf<Counter>> {
-        Counter::pool_builder(|_index| Tally).size(2).child()
+    fn pool(&mut self, _: &OfficeHandle) -> Child<PoolOf<Member>> {
+        Member::pool_builder(|_index| MemberState).size(2).child()
     }
     fn visit(&mut self, _: &OfficeHandle, value: Option<usize>) -> Child<Desk> {
         desk(value)
@@ -188,7 +186,9 @@ fn child_of_start_child_has_its_own_capacity() {
         extra.ping().wait().unwrap();
         assert_eq!(extra.capacity(), Some(11));
 
-        let pool = Counter::pool_builder(|_index| Tally).size(2).mailbox(12);
+        let pool = Member::pool_builder(|_index| MemberState)
+            .size(2)
+            .mailbox(12);
         let pool = office.start_child("tellers", pool.child()).wait().unwrap();
         assert_eq!(pool.len(), 2);
         for worker in pool.workers() {

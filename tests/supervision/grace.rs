@@ -7,27 +7,19 @@ use zctor::test::TestClock;
 use zctor::{ExitReason, Patience};
 
 #[actor]
-enum Kid {
+enum Relative {
     Block(Gate),
-}
-struct Blocks;
-#[handlers]
-impl KidActor for Blocks {
-    fn block(&mut self, value: Gate) {
-        value.pass();
-    }
-}
-
-#[actor]
-enum Elder {
-    #[reply(KidHandle)]
+    #[reply(RelativeHandle)]
     Raise,
 }
 struct Home;
 #[handlers]
-impl ElderActor for Home {
-    fn raise(&mut self, ctx: &mut Context<Elder>) -> Result<KidHandle, Failure> {
-        Ok(ctx.spawn_child(Kid::child(Blocks).shutdown(Patience::Brutal))?)
+impl RelativeActor for Home {
+    fn block(&mut self, value: Gate) {
+        value.pass();
+    }
+    fn raise(&mut self, ctx: &mut Context<Relative>) -> Result<RelativeHandle, Failure> {
+        Ok(ctx.spawn_child(Relative::child(Home).shutdown(Patience::Brutal))?)
     }
 }
 
@@ -45,7 +37,7 @@ fn parent_waits_twice_the_grace_for_a_killed_child() {
             .quiet()
             .build()
             .unwrap();
-        let elder = Elder::spawn(&system, Home);
+        let elder = Relative::spawn(&system, Home);
         let kid = elder.raise().wait().unwrap();
         let gate = Gate::default();
         kid.block(gate.clone()).unwrap();

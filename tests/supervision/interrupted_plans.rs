@@ -8,6 +8,7 @@ use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::task::{self, Poll, Waker};
 
+use crate::actors::{Member, MemberActor};
 use crate::support::within;
 use zctor::prelude::*;
 use zctor::sim::{Schedule, Sim};
@@ -15,11 +16,6 @@ use zctor::{Handle, PoolOf};
 
 /// More children than two turns take.
 const SIZE: usize = 300;
-
-#[actor]
-enum Member {
-    Crash,
-}
 
 #[supervisor(strategy = one_for_all)]
 enum Team {
@@ -63,6 +59,7 @@ impl MemberActor for Counted {
     fn crash(&mut self) -> Result<(), Failure> {
         Err(Failure::msg("on purpose"))
     }
+    fn ping(&self) {}
 }
 
 impl TeamChildren for Starts {
@@ -295,6 +292,7 @@ impl MemberActor for Failing {
         Err(Failure::msg("on purpose"))
     }
     fn crash(&mut self) {}
+    fn ping(&self) {}
 }
 
 #[test]

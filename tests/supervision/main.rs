@@ -9,6 +9,7 @@ mod executors;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod actors;
 mod backoff;
 mod child_mailboxes;
 mod concurrent_stop;

@@ -49,12 +49,13 @@ impl JobActor for Hands {
     }
 }
 
-/// Sends jobs in all ways.
+/// Acts on a pool, one step for each message to itself.
 #[actor]
 enum Client {
     Go,
 }
 
+/// Sends jobs in all ways.
 struct Hurry {
     pool: ActorPool<Job>,
     left: u64,
@@ -262,11 +263,6 @@ fn pool_stopped_at_once_handles_queued_messages() {
 }
 
 /// Stops, kills and resizes the pool and its workers at random.
-#[actor]
-enum Vandal {
-    Go,
-}
-
 struct Malice {
     pool: ActorPool<Job>,
     left: u64,
@@ -274,8 +270,8 @@ struct Malice {
 }
 
 #[handlers]
-impl VandalActor for Malice {
-    fn go(&mut self, ctx: &mut Context<Vandal>) -> Result<(), Failure> {
+impl ClientActor for Malice {
+    fn go(&mut self, ctx: &mut Context<Client>) -> Result<(), Failure> {
         let Some(left) = self.left.checked_sub(1) else {
             ctx.stop();
             return Ok(());
@@ -296,7 +292,7 @@ impl VandalActor for Malice {
                 account.1 += u64::from(self.pool.next().tell(Job::Do(left)).is_err());
             }
         }
-        ctx.send_after(Duration::from_micros(ctx.random() % 60), Vandal::Go);
+        ctx.send_after(Duration::from_micros(ctx.random() % 60), Client::Go);
         Ok(())
     }
 }
@@ -326,7 +322,7 @@ fn ended_pool_drops_its_factory_and_states() {
                     left: 30,
                     account: Arc::clone(&account),
                 };
-                Vandal::spawn(sim.system(), malice)
+                Client::spawn(sim.system(), malice)
             });
             vandals.iter().for_each(|vandal| vandal.go().unwrap());
             let at = Duration::from_micros(seed * 7 % 900);

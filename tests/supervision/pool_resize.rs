@@ -366,20 +366,10 @@ fn resize_under_load_loses_no_message() {
 
 #[test]
 fn shrink_kills_late_workers_of_several_turns() {
-    #[actor]
-    enum Idler {
-        Hang,
-    }
-    struct Idle;
-    #[handlers]
-    impl IdlerActor for Idle {
-        async fn hang(&mut self) {
-            std::future::pending::<()>().await;
-        }
-    }
     within(30, || {
         let system = quiet();
-        let builder = Idler::pool_builder(|_| Idle).shutdown(Duration::from_millis(10));
+        let books = Books::default();
+        let builder = Counter::pool_builder(books.factory()).shutdown(Duration::from_millis(10));
         let pool = builder.size(500).spawn(&system).unwrap();
         let late: Vec<_> = pool.workers().skip(1).step_by(2).collect();
         for worker in &late {

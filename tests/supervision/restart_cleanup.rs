@@ -5,6 +5,7 @@ use std::future::pending;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crate::actors::{Member, MemberActor, MemberHandle};
 use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
@@ -12,17 +13,10 @@ use zctor::{AskError, EventKind, Exit, ExitReason};
 
 const MS: Duration = Duration::from_millis(1);
 
-#[actor]
-enum Helper {
-    Crash,
-    #[reply(())]
-    Ping,
-}
-
 struct Aid(Arc<Mutex<Vec<String>>>);
 
 #[handlers]
-impl HelperActor for Aid {
+impl MemberActor for Aid {
     fn crash(&mut self) -> Result<(), Failure> {
         Err(Failure::msg("helpless"))
     }
@@ -38,7 +32,7 @@ impl Drop for Aid {
 #[actor]
 enum Desk {
     /// Sets a timer, pipes a future, attaches a stream, monitors `other`, and spawns a child.
-    Tie(HelperHandle),
+    Tie(MemberHandle),
     Panic,
     /// Reports its arrival at the gate, and waits forever.
     #[reply(())]
@@ -83,13 +77,13 @@ impl DeskActor for Clerk {
         }
         Ok(())
     }
-    fn tie(&mut self, value: HelperHandle, ctx: &mut Context<Desk>) -> Result<(), Failure> {
+    fn tie(&mut self, value: MemberHandle, ctx: &mut Context<Desk>) -> Result<(), Failure> {
         let n = self.incarnation;
         ctx.send_every(MS, move || Desk::Old(n));
         ctx.pipe(pending(), move |()| Desk::Old(n));
         ctx.monitor(&value, move |_| Desk::Old(n));
         ctx.send(Desk::Old(n))?;
-        ctx.spawn_child(Helper::child(Aid(Arc::clone(&self.log))))?
+        ctx.spawn_child(Member::child(Aid(Arc::clone(&self.log))))?
             .detach();
         Ok(())
     }
@@ -154,8 +148,8 @@ impl OfficeChildren for Floor {
     }
 }
 
-fn helper(system: &System) -> HelperHandle {
-    Helper::spawn(system, Aid(Arc::default()))
+fn helper(system: &System) -> MemberHandle {
+    Member::spawn(system, Aid(Arc::default()))
 }
 
 #[test]
