@@ -248,37 +248,6 @@ fn double_answers_callers_on_many_threads() {
 }
 
 #[supervisor]
-enum Shop {
-    #[child]
-    Counter(Counter),
-}
-
-struct Premises(Arc<CounterDouble>);
-
-impl ShopChildren for Premises {
-    fn counter(&mut self, _: &ShopHandle) -> Child<Counter> {
-        self.0.child()
-    }
-}
-
-#[test]
-fn double_can_be_a_restarted_child() {
-    within(30, || {
-        let sim = Sim::new(1);
-        let double = Arc::new(CounterDouble::new(sim.system()));
-        double.expect_get(|| 1).on_get(|| 2);
-        let shop = Shop::start(sim.system(), Premises(Arc::clone(&double)))
-            .wait()
-            .unwrap();
-        assert_eq!(shop.counter().get().wait().unwrap(), 1);
-        shop.counter().kill();
-        sim.run_until_idle();
-        assert_eq!(shop.counter().get().wait().unwrap(), 2);
-        double.verify().wait();
-    });
-}
-
-#[supervisor]
 enum Twins {
     #[child]
     One(Counter),
@@ -295,6 +264,23 @@ impl TwinsChildren for Pair {
     fn other(&mut self, _: &TwinsHandle) -> Child<Counter> {
         self.0.child()
     }
+}
+
+#[test]
+fn double_can_be_a_restarted_child() {
+    within(30, || {
+        let sim = Sim::new(1);
+        let double = Arc::new(CounterDouble::new(sim.system()));
+        double.expect_get(|| 1).on_get(|| 2);
+        let twins = Twins::start(sim.system(), Pair(Arc::clone(&double)))
+            .wait()
+            .unwrap();
+        assert_eq!(twins.one().get().wait().unwrap(), 1);
+        twins.one().kill();
+        sim.run_until_idle();
+        assert_eq!(twins.one().get().wait().unwrap(), 2);
+        double.verify().wait();
+    });
 }
 
 /// An `on_…` script may run in two actors at the same time.

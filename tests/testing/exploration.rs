@@ -352,20 +352,9 @@ fn report_names_the_cycle_of_a_deadlock() {
 
 #[test]
 fn endless_run_fails_at_its_limits() {
-    #[actor]
-    enum Clock {
-        #[every("1s")]
-        #[internal]
-        Tick,
-    }
-    struct Hand;
-    #[handlers]
-    impl ClockActor for Hand {
-        fn tick(&mut self) {}
-    }
     within(60, || {
         let forever = |system: SimSystem| async move {
-            let clock = Clock::spawn(&system, Hand);
+            let clock = Clock::spawn(&system, Rod);
             clock.stopped().await;
         };
         let hour = Duration::from_secs(3600);
@@ -880,7 +869,7 @@ fn pending_eventually_at_a_limit_is_reported_as_the_limit() {
         let sim = Sim::builder(1).step_limit(100).build();
         let stalled = sim.run(|system| async move {
             system.eventually("pigs fly", Duration::from_secs(1000), || false);
-            Metronome::spawn(&system, Rod).detach();
+            Clock::spawn(&system, Rod).detach();
         });
         let text = stalled.unwrap_err().to_string();
         assert!(
@@ -891,7 +880,7 @@ fn pending_eventually_at_a_limit_is_reported_as_the_limit() {
 }
 
 #[actor]
-enum Metronome {
+enum Clock {
     #[every("1s")]
     #[internal]
     Tick,
@@ -900,7 +889,7 @@ enum Metronome {
 struct Rod;
 
 #[handlers]
-impl MetronomeActor for Rod {
+impl ClockActor for Rod {
     fn tick(&mut self) {}
 }
 

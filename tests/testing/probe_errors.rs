@@ -6,29 +6,14 @@ use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::test::Probe;
 
+use crate::probes::{Counter, Tally};
 use crate::support::within;
-
-#[derive(Clone)]
-#[actor]
-enum Counter {
-    #[reply(u32)]
-    Get,
-}
-
-struct CounterState;
-
-#[handlers]
-impl CounterActor for CounterState {
-    fn get(&self) -> u32 {
-        7
-    }
-}
 
 #[test]
 fn spy_of_stopped_actor_names_that_actor() {
     within(30, || {
         let sim = Sim::new(1);
-        let counter = Counter::spawn(sim.system(), CounterState);
+        let counter = Counter::spawn(sim.system(), Tally::default());
         let spy = Probe::spy(&counter);
         counter.stop();
         let error = spy.handle().get().wait().unwrap_err();

@@ -11,7 +11,7 @@ use zctor::test::Probe;
 
 #[derive(Clone, Debug, PartialEq)]
 #[actor]
-enum Counter {
+pub(crate) enum Counter {
     Add {
         by: i64,
     },
@@ -33,7 +33,7 @@ enum Counter {
 }
 
 #[derive(Default)]
-struct Tally(i64);
+pub(crate) struct Tally(i64);
 
 #[handlers]
 impl CounterActor for Tally {

@@ -71,12 +71,13 @@ async fn yields(mut times: u64) {
     .await;
 }
 
-/// Sends numbers to a log, one for each message to itself, and some by timers.
+/// Sends to a log when it is told to go.
 #[actor]
 enum Sender {
     Go,
 }
 
+/// Sends numbers to a log, one for each message to itself, and some by timers.
 struct Pen {
     log: LogHandle,
     name: u32,
@@ -316,16 +317,11 @@ fn simulation_reports_each_deadlock_and_no_other_wait() {
     });
 }
 
-#[actor]
-enum Waiter {
-    Wait,
-}
-
 struct Impatient(LogHandle);
 
 #[handlers]
-impl WaiterActor for Impatient {
-    fn wait(&mut self) {
+impl SenderActor for Impatient {
+    fn go(&mut self) {
         let refused = self.0.count().wait().unwrap_err();
         assert!(matches!(refused, AskError::WaitInHandler { .. }));
     }
@@ -338,8 +334,8 @@ fn wait_drives_the_simulation_outside_handlers() {
         let log = Log::spawn(sim.system(), Book::default());
         log.note(0, 0).unwrap();
         assert_eq!(log.count().wait().unwrap(), 1);
-        let waiter = Waiter::spawn(sim.system(), Impatient(log.clone()));
-        waiter.wait().unwrap();
+        let waiter = Sender::spawn(sim.system(), Impatient(log.clone()));
+        waiter.go().unwrap();
         waiter.stop();
         assert!(waiter.stopped().wait().unwrap().is_orderly());
         // Inside `run`, `.wait()` works as on any plain thread.

@@ -448,25 +448,22 @@ fn detection_of_blocked_threads_uses_real_time() {
 }
 
 #[actor]
-enum Listener {
-    Ring,
-}
-
-#[actor]
 enum Alarm {
-    Wind(ListenerHandle),
+    Wind(AlarmHandle),
     #[internal]
-    Over(ListenerHandle),
+    Over(AlarmHandle),
+    Ring,
 }
 struct Bell;
 #[handlers]
 impl AlarmActor for Bell {
-    fn wind(&mut self, value: ListenerHandle, ctx: &mut Context<Alarm>) {
+    fn wind(&mut self, value: AlarmHandle, ctx: &mut Context<Alarm>) {
         ctx.send_after(HOUR, Alarm::Over(value));
     }
-    fn over(&mut self, value: ListenerHandle) {
+    fn over(&mut self, value: AlarmHandle) {
         value.ring().or_drop();
     }
+    fn ring(&mut self) {}
 }
 
 #[test]
@@ -474,13 +471,13 @@ fn timeouts_of_probes_use_real_time() {
     within(60, || {
         let clock = TestClock::new();
         let system = system(&clock);
-        let probe = Probe::<Listener>::new(&system);
+        let probe = Probe::<Alarm>::new(&system);
         let alarm = Alarm::spawn(&system, Bell);
         alarm.wind(probe.handle()).unwrap();
         clock.advance(HOUR - SECOND);
         probe.expect_none(Duration::ZERO).wait();
         clock.advance(SECOND);
-        let _ = probe.expect(ListenerKind::Ring).wait();
+        let _ = probe.expect(AlarmKind::Ring).wait();
         // The timeout of the probe ends while the clock stands still.
         let missing = std::thread::spawn(move || {
             let _ = probe.next().timeout(Duration::from_millis(10)).wait();
