@@ -7,6 +7,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use crate::actors::{Idler, IdlerActor};
 use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
@@ -180,21 +181,17 @@ fn panic_in_the_future_names_its_place() {
 
 #[test]
 fn crash_in_on_start_names_on_start_and_not_the_future() {
-    #[actor]
-    enum Lamp {
-        On,
-    }
     struct Bulb;
     #[handlers]
-    impl LampActor for Bulb {
+    impl IdlerActor for Bulb {
         fn on_start(&mut self) {
             panic!("burnt out")
         }
-        fn on(&mut self) {}
+        fn nothing(&mut self) {}
     }
     within(10, || {
         let system = quiet();
-        let lamp = Lamp::spawn_from(&system, async { Ok::<_, Failure>(Bulb) });
+        let lamp = Idler::spawn_from(&system, async { Ok::<_, Failure>(Bulb) });
         let Err(StartError::Crashed(crash)) = lamp.started().wait() else {
             panic!("it started")
         };
@@ -520,13 +517,7 @@ fn closure_makes_a_future_for_each_start() {
 #[supervisor]
 enum Tree {
     #[child]
-    Branch(Branch),
-}
-
-#[supervisor]
-enum Branch {
-    #[child]
-    Leaf(Store),
+    Branch(Shop),
 }
 
 /// The future of the leaf's second state never completes.
@@ -537,13 +528,13 @@ struct Slow {
 }
 
 impl TreeChildren for Slow {
-    fn branch(&mut self, _: &TreeHandle) -> Child<Branch> {
-        Branch::child(self.clone())
+    fn branch(&mut self, _: &TreeHandle) -> Child<Shop> {
+        Shop::child(self.clone())
     }
 }
 
-impl BranchChildren for Slow {
-    fn leaf(&mut self, _: &BranchHandle) -> Child<Store> {
+impl ShopChildren for Slow {
+    fn stock(&mut self, _: &ShopHandle) -> Child<Store> {
         match self.starts.fetch_add(1, SeqCst) {
             1 => Store::child_from(never(Guard(self.dropped.clone()))),
             _ => Store::child_from(open(Log::default())),
@@ -559,7 +550,7 @@ fn end_while_a_leaf_starts(end: impl FnOnce(&TreeHandle) + Send + 'static) {
         let starts = Arc::default();
         let slow = Slow { starts, dropped };
         let tree = Tree::start(&system, slow.clone()).wait().unwrap();
-        let leaf = tree.branch().leaf();
+        let leaf = tree.branch().stock();
         leaf.r#break().unwrap();
         eventually("it starts again", || slow.starts.load(SeqCst) == 2);
         leaf.put(3).unwrap();
@@ -573,7 +564,7 @@ fn end_while_a_leaf_starts(end: impl FnOnce(&TreeHandle) + Send + 'static) {
 
 #[test]
 fn child_killed_before_its_future_completes_is_restarted() {
-    end_while_a_leaf_starts(|tree| tree.branch().leaf().kill());
+    end_while_a_leaf_starts(|tree| tree.branch().stock().kill());
 }
 
 #[test]

@@ -13,6 +13,7 @@ enum Bomb {
     Fail(String),
     AwaitAndPanic,
     Hold(Counted),
+    Take(Nasty),
     Wait,
     #[reply(u32)]
     Ping,
@@ -54,6 +55,9 @@ impl BombActor for Fuse {
         panic!("later");
     }
     fn hold(&mut self, _value: Counted) {}
+    fn take(&mut self, value: Nasty) {
+        std::mem::forget(value);
+    }
     fn wait(&mut self) {
         self.gate.pass();
     }
@@ -150,12 +154,6 @@ fn crash_drops_queued_messages_once_before_stopped_returns() {
     });
 }
 
-#[actor]
-enum Trap {
-    Take(Nasty),
-    Wait,
-}
-
 /// Panics when it is dropped.
 struct Nasty;
 
@@ -167,37 +165,27 @@ impl Drop for Nasty {
     }
 }
 
-#[handlers]
-impl TrapActor for Fuse {
-    fn take(&mut self, value: Nasty) {
-        std::mem::forget(value);
-    }
-    fn wait(&mut self) {
-        self.gate.pass();
-    }
-}
-
 #[test]
 fn panicking_drop_of_a_queued_message_is_caught() {
     within(10, || {
         let system = executors::builder_with(1).build().unwrap();
         let gate = Gate::default();
-        let trap = Trap::spawn(
+        let bomb = Bomb::spawn(
             &system,
             Fuse {
                 gate: gate.clone(),
                 ..Fuse::default()
             },
         );
-        trap.wait().unwrap();
+        bomb.wait().unwrap();
         gate.await_arrival();
         for _ in 0..10 {
-            trap.take(Nasty).unwrap();
+            bomb.take(Nasty).unwrap();
         }
-        trap.kill();
+        bomb.kill();
         gate.open();
-        assert!(matches!(trap.stopped().wait().unwrap(), ExitReason::Killed));
-        assert_eq!(trap.dropped(), 10);
+        assert!(matches!(bomb.stopped().wait().unwrap(), ExitReason::Killed));
+        assert_eq!(bomb.dropped(), 10);
         let bomb = Bomb::spawn(&system, Fuse::default());
         assert_eq!(bomb.ping().wait().unwrap(), 1, "the worker lives");
         system.shutdown().wait().unwrap();

@@ -5,6 +5,7 @@ mod executors;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod actors;
 mod async_states;
 mod crashes;
 mod ctx_fail;

@@ -1,5 +1,6 @@
 //! A system shuts down within its time limit, and names the actors that did not stop.
 
+use crate::actors::{Idler, IdlerActor};
 use crate::executors;
 #[cfg(target_os = "linux")]
 use crate::support::eventually;
@@ -281,17 +282,12 @@ fn shutdown_ends_actors_queued_behind_a_blocked_worker() {
     });
 }
 
-#[actor]
-enum Packer {
-    Pack,
-}
-
 /// Takes its time to drop.
 struct Trunk;
 
 #[handlers]
-impl PackerActor for Trunk {
-    fn pack(&mut self) {}
+impl IdlerActor for Trunk {
+    fn nothing(&mut self) {}
 }
 
 impl Drop for Trunk {
@@ -310,11 +306,11 @@ fn actors_with_slow_drops_are_not_reported_as_stuck() {
             .unwrap();
         // All of them together take much longer than twice the grace period, when each worker is in
         // the middle of one. A single one takes much less than the grace period.
-        let packers: Vec<_> = (0..600).map(|_| Packer::spawn(&system, Trunk)).collect();
+        let idlers: Vec<_> = (0..600).map(|_| Idler::spawn(&system, Trunk)).collect();
         let failure = system.shutdown().wait().unwrap_err();
         let error = failure.downcast_ref::<ShutdownError>().unwrap();
         assert_eq!(error.stuck(), []);
-        assert!(packers.iter().all(|packer| !packer.is_alive()));
+        assert!(idlers.iter().all(|idler| !idler.is_alive()));
     });
 }
 

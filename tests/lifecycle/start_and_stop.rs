@@ -1,5 +1,6 @@
 //! Life of an actor: start hook, messages queued before the stop, stop hook, end.
 
+use crate::actors::{Idler, IdlerActor};
 use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::sync::{Arc, Mutex};
@@ -282,13 +283,8 @@ fn spawn_with_a_taken_name_returns_the_state() {
     });
 }
 
-#[actor]
-enum Other {
-    Nothing,
-}
-
 #[handlers]
-impl OtherActor for Hands {
+impl IdlerActor for Hands {
     fn nothing(&mut self) {}
 }
 
@@ -298,9 +294,9 @@ fn names_are_unique_across_protocols() {
         let (system, hands, _log, _gate) = hands();
         let worker = Worker::builder(hands).name("main").spawn(&system).unwrap();
         assert_eq!(system.whereis::<Worker>("main"), Some(worker));
-        assert_eq!(system.whereis::<Other>("main"), None);
+        assert_eq!(system.whereis::<Idler>("main"), None);
         assert!(
-            Other::builder(Hands::default())
+            Idler::builder(Hands::default())
                 .name("main")
                 .spawn(&system)
                 .is_err()
