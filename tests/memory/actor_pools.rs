@@ -6,14 +6,15 @@ use zctor::prelude::*;
 
 #[actor]
 #[derive(Clone)]
-enum Guest {
+pub(crate) enum Guest {
     Note(Vec<u8>),
     Crash,
     #[reply(usize)]
     Ping(Vec<u8>),
 }
 
-struct Room(Vec<u8>);
+#[derive(Default)]
+pub(crate) struct Room(Vec<u8>);
 
 #[handlers]
 impl GuestActor for Room {

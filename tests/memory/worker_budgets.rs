@@ -2,37 +2,21 @@
 
 use zctor::prelude::*;
 
+use crate::actor_pools::{Guest, Room};
 use crate::heap::bytes_in_use;
 use crate::support::{alone, eventually};
-
-#[actor]
-enum Parser {
-    Crash,
-    #[reply(())]
-    Ping,
-}
-
-struct ParserState;
-
-#[handlers]
-impl ParserActor for ParserState {
-    fn crash(&mut self) -> Result<(), Failure> {
-        Err(Failure::msg("on purpose"))
-    }
-    fn ping(&self) {}
-}
 
 #[test]
 fn resizes_of_a_pool_with_crashed_workers_leave_no_memory() {
     alone(60, || {
         let system = System::builder().workers(2).quiet().build().unwrap();
-        let builder = Parser::pool_builder(|_| ParserState).max_restarts_per_worker(1);
+        let builder = Guest::pool_builder(|_| Room::default()).max_restarts_per_worker(1);
         let pool = builder.spawn(&system).unwrap();
         let round = |_| {
             pool.resize(5).wait().unwrap();
             for worker in pool.workers().skip(1) {
                 worker.crash().unwrap();
-                worker.ping().wait().unwrap();
+                worker.ping(Vec::new()).wait().unwrap();
             }
             pool.resize(1).wait().unwrap();
         };
