@@ -344,23 +344,18 @@ impl Waiter {
         // Cloned and dropped without the lock.
         let (now, mut waker, mut polled) = (limiter.0.nanos(now), cx.waker().clone(), None);
         while polled.is_none() {
-            limiter.serve(now, &mut |State {
-                                         line, has_ended, ..
-                                     },
-                                     _| match ticket
-                .filter(|_| *has_joined)
-            {
-                _ if *has_ended => polled = Some(Poll::Ready(None)),
+            limiter.serve(now, &mut |state, _| match ticket.filter(|_| *has_joined) {
+                _ if state.has_ended => polled = Some(Poll::Ready(None)),
                 None => {
-                    line.join(index, ticket);
+                    state.line.join(index, ticket);
                     *has_joined = true;
                 }
-                Some(ticket) if line.is_waiting(index, ticket, &mut waker) => {
+                Some(ticket) if state.line.is_waiting(index, ticket, &mut waker) => {
                     polled = Some(Poll::Pending)
                 }
                 Some(ticket) => {
                     *has_joined = false;
-                    if line.collect(index, ticket, lane.is_some(), now) {
+                    if state.line.collect(index, ticket, lane.is_some(), now) {
                         polled = Some(Poll::Ready(lane.cloned().map(Slot)));
                     }
                 }
