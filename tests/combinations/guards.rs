@@ -48,12 +48,12 @@ enum Api {
     #[timeout("5s")]
     #[breaker(failures = 3)]
     Forward(ApiHandle),
-    /// Forwards a call of 200 ms.
+    /// Forwards a call of this length.
     #[reply((), deferred)]
     #[timeout("5s")]
     #[breaker]
     #[limit(10, per = "1s", overflow = wait)]
-    PacedForward(ApiHandle),
+    PacedForward(ApiHandle, Duration),
     /// Replies from the background after this time.
     #[reply((), error = (), deferred)]
     #[timeout("5s")]
@@ -117,8 +117,8 @@ impl ApiActor for ApiState {
     fn forward(&self, to: ApiHandle, reply: Reply<()>) {
         to.sleep(NEVER).forward(reply);
     }
-    fn paced_forward(&self, to: ApiHandle, reply: Reply<()>) {
-        to.sleep(200 * MS).forward(reply);
+    fn paced_forward(&self, to: ApiHandle, time: Duration, reply: Reply<()>) {
+        to.sleep(time).forward(reply);
     }
     fn fetch(
         &mut self,
@@ -365,9 +365,13 @@ fn overload_at_a_limit_opens_no_breaker_although_each_forward_is_withdrawn() {
     let (sim, api, _) = start();
     let forward = async |number: u32| {
         let provider = Api::spawn(sim.system(), ApiState);
-        after(&sim, number * 50 * MS, api.paced_forward(provider))
-            .await
-            .0
+        after(
+            &sim,
+            number * 50 * MS,
+            api.paced_forward(provider, 200 * MS),
+        )
+        .await
+        .0
     };
     let answers = sim.block_on(join_all((0..600).map(forward))).unwrap();
     assert!(
@@ -383,18 +387,70 @@ fn overload_at_a_limit_opens_no_breaker_although_each_forward_is_withdrawn() {
 }
 
 #[test]
+fn hang_behind_a_forward_opens_the_breaker_although_each_ask_has_waited_for_a_permit() {
+    let (sim, api, keys) = start();
+    let limiter = api.limiter(ApiKind::PacedForward).unwrap();
+    for _ in 0..5 {
+        while limiter.try_acquire().is_ok() {}
+        assert!(
+            api.paced_forward(keys.get(1), NEVER)
+                .wait()
+                .unwrap_err()
+                .is_timeout()
+        );
+        sim.run_until_idle();
+    }
+    assert_eq!(state(&api, ApiKind::PacedForward), CircuitState::Open);
+    keys.get(1).kill();
+}
+
+#[test]
+fn waiting_sender_learns_that_a_breaker_is_opened_again_after_its_recovery_time() {
+    let (sim, api, _) = start();
+    for result in [Ok(()), Ok(()), Err(()), Err(())] {
+        _ = api.rationed(Duration::ZERO, result).wait();
+    }
+    sim.advance(30 * SECOND);
+    let waits = after(&sim, Duration::ZERO, api.rationed(Duration::ZERO, Ok(())));
+    let opens = async { api.breaker(ApiKind::Rationed).unwrap().force_open() };
+    let (answer, waited) = sim
+        .block_on(join(waits, after(&sim, SECOND, opens)))
+        .unwrap()
+        .0;
+    assert!(
+        answer.unwrap_err().is_circuit_open() && waited == SECOND,
+        "{waited:?}"
+    );
+}
+
+#[test]
 fn sender_that_waits_for_capacity_learns_of_an_open_breaker_immediately() {
     let sim = Sim::builder(0).quiet().build();
     let unstarted = Narrow::reserve(sim.system());
     let narrow = unstarted.handle();
     let _queued = narrow.call().send();
-    let waits = join(narrow.call(), narrow.recipient(|()| Narrow::Call).send(()));
-    let opens = async { narrow.breaker(NarrowKind::Call).unwrap().force_open() };
-    let (asked, told) = sim
-        .block_on(join(waits, after(&sim, SECOND, opens)))
+    let opens = async || narrow.breaker(NarrowKind::Call).unwrap().force_open();
+    let asks = after(&sim, Duration::ZERO, narrow.call());
+    let (asked, waited) = sim
+        .block_on(join(asks, after(&sim, SECOND, opens())))
         .unwrap()
         .0;
-    assert!(asked.unwrap_err().is_circuit_open() && told.is_err());
+    assert!(asked.unwrap_err().is_circuit_open() && waited == SECOND);
+
+    narrow.breaker(NarrowKind::Call).unwrap().force_close();
+    let tells = after(
+        &sim,
+        Duration::ZERO,
+        narrow.recipient(|()| Narrow::Call).send(()),
+    );
+    let (told, waited) = sim
+        .block_on(join(tells, after(&sim, SECOND, opens())))
+        .unwrap()
+        .0;
+    assert_eq!(
+        (told.unwrap_err().reason(), waited),
+        (Undelivered::Limited, SECOND)
+    );
     assert_eq!(
         narrow.breaker(NarrowKind::Call).unwrap().metrics().rejected,
         2

@@ -140,24 +140,16 @@ impl Call {
             let breaker = admission.and_then(Admission::breaker);
             let breaker = breaker.filter(|it| timeout.is_some() || it.times_calls());
             let answers = breaker.map_or(0, |it| it.answers());
-            self.stage = Stage::Sent(Sent {
-                timeout,
-                answers,
-                has_waited: false,
-            });
+            self.stage = Stage::Sent(Sent { timeout, answers });
         }
         if let Some((throttle, now)) = self.throttle.as_mut().zip(now) {
-            let polled = throttle.poll(now, admission, delivery, cx);
-            if let Stage::Sent(sent) = &mut self.stage {
-                sent.has_waited |= polled.is_pending();
-            }
-            ready!(polled)?;
+            ready!(throttle.poll(now, admission, delivery, cx))?;
         }
         if let (Stage::Sent(sent), Some(admission)) = (self.stage, admission) {
             let now = now.filter(|_| {
                 timeout.is_some() || admission.breaker().is_some_and(|it| it.times_calls())
             });
-            if let Err(open) = admission.begin(now, sent) {
+            if let Err(open) = admission.begin(now, sent, || delivery.actor().is_proxy()) {
                 self.throttle
                     .iter()
                     .for_each(|it| it.put_back(delivery.actor()));

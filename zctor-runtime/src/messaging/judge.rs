@@ -149,19 +149,16 @@ fn answered(admission: &Admission, outcome: impl FnOnce() -> Outcome) {
 /// Counts a call that has `failed`, or else that has no result.
 fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
     let admission = judge.admission();
-    admission.settle(|| {
-        let Some(actor) = judge.actor() else {
-            return Outcome::Ignored;
-        };
-        match (
-            failed,
-            admission.judge_silence(actor.executor().now(), actor.is_proxy()),
-        ) {
-            (Some(failed), _) => judge.outcome_of(failed, actor.label()),
-            (None, Silence::TimedOut) => judge.outcome_of(Failed::Timeout, actor.label()),
-            (None, Silence::Other(outcome)) => outcome,
-        }
-    });
+    let Some(actor) = judge.actor() else {
+        return admission.settle(|| Outcome::Ignored);
+    };
+    let silence = || admission.judge_silence(actor.executor().now(), actor.is_proxy());
+    let failed = match failed.ok_or_else(silence) {
+        Ok(failed) => failed,
+        Err(Silence::TimedOut) => Failed::Timeout,
+        Err(Silence::Other(outcome)) => return admission.settle(|| outcome),
+    };
+    admission.settle(|| judge.outcome_of(failed, actor.label()));
 }
 
 pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {

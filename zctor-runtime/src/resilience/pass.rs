@@ -120,8 +120,6 @@ pub(crate) struct Sent {
     pub(crate) timeout: Option<(Duration, Instant)>,
     /// The breaker's [`answers`](CircuitBreaker::answers) at the ask's first poll.
     pub(crate) answers: u64,
-    /// A part of its timeout has gone by in the wait for a permit.
-    pub(crate) has_waited: bool,
 }
 
 /// The verdict on a call that has no result.
@@ -145,31 +143,39 @@ impl Admission {
 
     /// Fails if the breaker is open, and does not begin the call.
     pub(crate) fn check_breaker(&self) -> Result<(), CircuitOpen> {
-        self.breaker()
-            .map_or(Ok(()), CircuitBreaker::refuse_if_open)
+        let checked = self
+            .breaker()
+            .map_or(Ok(()), CircuitBreaker::refuse_if_open);
+        // The call is counted as refused, even if the breaker had admitted it.
+        checked.inspect_err(|_| spin_lock(&self.state).call = None)
     }
 
-    /// Has a sender that waits for a permit or for capacity woken when the breaker opens. Fails if that is open.
+    /// Registers `waker` to be woken when the breaker opens. Fails if the breaker is already open.
     #[cold]
     pub(crate) fn watch_breaker(
         &self,
         watch: &mut Option<OpenWatch>,
         waker: &Waker,
     ) -> Result<(), CircuitOpen> {
-        let Some(breaker) = self.breaker() else {
-            return Ok(());
-        };
-        let watch = watch.get_or_insert_with(|| OpenWatch::new(breaker));
-        // The call is counted as refused, even if the breaker had admitted it.
-        watch
-            .register(waker)
-            .inspect_err(|_| spin_lock(&self.state).call = None)
+        if let Some(breaker) = self.breaker() {
+            watch
+                .get_or_insert_with(|| OpenWatch::new(breaker))
+                .register(waker);
+        }
+        self.check_breaker()
     }
 
-    /// Begins the call at the breaker. `now` is None if the time of the call does not matter.
-    pub(crate) fn begin(&self, now: Option<Instant>, sent: Sent) -> Result<(), CircuitOpen> {
+    /// Begins the call at the breaker. `now` is None if the time of the call does not matter. A call that `is_remote`
+    /// has no start on this node, so it is a running trial from now on.
+    pub(crate) fn begin(
+        &self,
+        now: Option<Instant>,
+        sent: Sent,
+        is_remote: impl FnOnce() -> bool,
+    ) -> Result<(), CircuitOpen> {
         if let Some(breaker) = &self.breaker {
-            let call = breaker.member.guard.admit_to(breaker.queue(), now)?;
+            let queue = || (!is_remote()).then(|| breaker.queue());
+            let call = breaker.member.guard.admit_to(queue, now)?;
             let mut state = spin_lock(&self.state);
             (state.call, state.sent) = (Some(call), sent);
         }
@@ -198,27 +204,21 @@ impl Admission {
         let _slot;
         let mut state = spin_lock(&self.state);
         _slot = state.slot.take();
-        if let Some(breaker) = self.breaker() {
-            let call = state.call;
-            if !call.is_some_and(|call| breaker.is_closed_since(call)) {
+        if let Some(own) = &self.breaker {
+            let breaker = &own.member.guard;
+            if !state.call.is_some_and(|call| breaker.is_closed_since(call)) {
                 drop(state);
-                // A message that was sent without a reply has no outcome, and so is no call.
-                let confirmed = match call {
-                    Some(call) => breaker
-                        .step(|machine, now| machine.confirm(call, now))
-                        .map(Some),
-                    None => breaker.refuse_if_open().map(|()| None),
-                };
+                breaker.step(|machine, now| {
+                    let state = &mut *spin_lock(&self.state);
+                    let confirmed = match state.call {
+                        Some(call) => machine.confirm(call, own.queue(), now).map(Some),
+                        // A message that was sent without a reply has no outcome, and so is no call.
+                        None => machine.refuse_if_open(now).map(|()| None),
+                    };
+                    (state.call, state.refusal) = (confirmed.ok().flatten(), confirmed.err());
+                    confirmed
+                })?;
                 state = spin_lock(&self.state);
-                if let (None, Ok(Some(call))) = (state.call, confirmed) {
-                    // The caller has counted an outcome meanwhile.
-                    drop(state);
-                    breaker.step_without_clock(|machine| machine.free_slot(call));
-                    state = spin_lock(&self.state);
-                }
-                (state.call, state.refusal) =
-                    (state.call.and(confirmed.ok().flatten()), confirmed.err());
-                confirmed?;
             }
             if let Some(began) = state.call.as_mut().and_then(|call| call.began.as_mut()) {
                 *began = breaker.now();
@@ -282,9 +282,18 @@ impl Admission {
     /// A call to another node `is_remote`, and may have started there.
     pub(crate) fn judge_silence(&self, now: Instant, is_remote: bool) -> Silence {
         let state = spin_lock(&self.state);
-        // Under overload each ask gets its permit just before its timeout. If each call is then cut off, the service
-        // has no time to answer.
-        let is_cut_short = state.sent.has_waited && (state.has_started || is_remote);
+        // Under overload each ask gets its turn just before its timeout, and the service has no time to answer. So a call
+        // is not to blame if it has had less of the timeout than the wait before it.
+        let began = state
+            .call
+            .and_then(|call| call.began)
+            .filter(|_| state.has_started || is_remote);
+        let is_cut_short =
+            began
+                .zip(state.sent.timeout)
+                .is_some_and(|(began, (timeout, deadline))| {
+                    deadline.saturating_duration_since(began) < timeout / 2
+                });
         let is_silent = !is_cut_short
             && self
                 .breaker()

@@ -13,7 +13,7 @@
 //! open it again after its recovery.
 //!
 //! A trial (a call let through in the half-open state) may never end, if its caller hangs or forgets
-//! it. So it holds its place for the recovery time at most, and then another call is tried beside
+//! it. So it holds its slot for the recovery time at most, and then another call is tried beside
 //! it. Its own outcome still counts, however late: otherwise calls that always take longer than the
 //! recovery time would never close the breaker.
 
@@ -186,12 +186,16 @@ impl BreakerMachine {
         }
     }
 
-    /// Lets a call start that has waited in its queue, or refuses it.
+    /// Lets a call start that has waited in its `queue`, or refuses it.
     pub(crate) fn confirm(
         &mut self,
-        call: Admitted,
+        mut call: Admitted,
+        queue: Queue,
         now: Instant,
     ) -> Result<Admitted, CircuitOpen> {
+        if call.term != self.term {
+            call = self.admit_to(Some(queue), now)?;
+        }
         self.free_slot(call);
         self.admit(now)
     }
@@ -214,7 +218,7 @@ impl BreakerMachine {
         }
     }
 
-    pub(crate) fn free_slot(&mut self, call: Admitted) {
+    fn free_slot(&mut self, call: Admitted) {
         // A trial that took too long has lost its slot to another call.
         if let State::HalfOpen { trying, .. } = &mut self.state
             && call.term == self.term

@@ -223,6 +223,7 @@ impl CircuitBreaker {
     /// Opens the breaker until [`force_close`](CircuitBreaker::force_close).
     pub fn force_open(&self) {
         self.step(|machine, _| machine.force_open());
+        self.wake_watchers();
     }
 
     /// Closes the breaker, and starts counting again. From then on its settings apply again.
@@ -268,11 +269,14 @@ impl CircuitBreaker {
     #[inline]
     pub(crate) fn admit_to(
         &self,
-        queue: Queue,
+        queue: impl FnOnce() -> Option<Queue>,
         now: Option<Instant>,
     ) -> Result<Admitted, CircuitOpen> {
         match self.0.closed_term.load(Acquire) {
-            NOT_CLOSED => self.step(|machine, now| machine.admit_to(Some(queue), now)),
+            NOT_CLOSED => {
+                let queue = queue();
+                self.step(|machine, now| machine.admit_to(queue, now))
+            }
             term => Ok(Admitted::new(term, now)),
         }
     }
@@ -283,6 +287,14 @@ impl CircuitBreaker {
             machine.configure(settings);
             self.0.times_calls.store(machine.times_calls(), Relaxed);
         });
+        self.wake_watchers();
+    }
+
+    /// Has the waiting senders look at the breaker again. An open breaker whose recovery time has passed lets senders
+    /// wait, and it can begin to refuse them without a change of its state.
+    fn wake_watchers(&self) {
+        let watchers = lock(&self.0.state).watchers.take_all();
+        watchers.wake();
     }
 
     #[inline]
@@ -328,9 +340,10 @@ impl CircuitBreaker {
         if let Some(change) = state.machine.take_change() {
             state.unreported.push(change);
             let is_reported = std::mem::replace(&mut state.reporting, true);
-            let watchers = (change.to == CircuitState::Open).then(|| state.watchers.take_all());
             drop(state);
-            watchers.unwrap_or_default().wake();
+            if change.to == CircuitState::Open {
+                self.wake_watchers();
+            }
             if !is_reported {
                 self.call_listeners();
             }
@@ -372,15 +385,14 @@ impl OpenWatch {
         }
     }
 
-    /// Leaves the waker, and fails if the breaker is open already.
-    pub(crate) fn register(&mut self, waker: &Waker) -> Result<(), CircuitOpen> {
+    /// Leaves the waker. The caller must check the breaker afterwards.
+    pub(crate) fn register(&mut self, waker: &Waker) {
         // Cloned and dropped without the lock.
         let waker = waker.clone();
         let replaced = lock(&self.breaker.0.state)
             .watchers
             .register(&mut self.ticket, waker);
         drop(replaced);
-        self.breaker.refuse_if_open()
     }
 }
 
