@@ -527,7 +527,7 @@ fn stalled_key_does_not_keep_a_shared_breaker_open() {
 }
 
 #[test]
-fn one_trial_runs_at_a_time_although_its_caller_leaves_and_keys_share_the_breaker() {
+fn keys_share_one_trial_and_callers_who_leave_start_only_one_more() {
     let (sim, api, keys) = start();
     api.fetch(MS, Err(())).wait().unwrap_err();
     sim.advance(30 * SECOND);
@@ -535,11 +535,12 @@ fn one_trial_runs_at_a_time_although_its_caller_leaves_and_keys_share_the_breake
         sim.system()
             .timeout(SECOND, keys.get(key).fetch(4 * SECOND, Ok(())))
     };
-    let answers = sim.block_on(join_all((0..4).map(leaves))).unwrap();
-    assert_eq!(answers.iter().filter(|it| it.is_err()).count(), 1);
-    assert!(api.fetch(MS, Ok(())).wait().unwrap_err().is_circuit_open());
+    let started = [(); 3].map(|()| {
+        let answers = sim.block_on(join_all((0..4).map(leaves))).unwrap();
+        answers.iter().filter(|it| it.is_err()).count()
+    });
+    assert_eq!(started, [1, 1, 0]);
     sim.advance(4 * SECOND);
-    api.fetch(MS, Ok(())).wait().unwrap();
     assert_eq!(state(&api, ApiKind::Fetch), CircuitState::Closed);
 }
 

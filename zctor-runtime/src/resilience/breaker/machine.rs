@@ -50,12 +50,21 @@ pub(crate) struct Admitted {
 /// Identifies the mailbox of one of the actors that use a breaker.
 pub(crate) type Queue = NonZeroUsize;
 
-/// A trial slot that is taken. A trial that is still in a `queue` takes it only from the other calls in that queue, so
-/// a stalled actor does not keep a shared breaker from trying the service through another.
+/// A trial slot that is taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Trial {
     since: Instant,
-    queue: Option<Queue>,
+    stage: Stage,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    /// It takes the slot only from the other calls in this queue, so a stalled actor does not keep a shared breaker
+    /// from trying the service through another.
+    Queued(Queue),
+    Running,
+    /// It still runs, but has left its slot to another call.
+    Abandoned,
 }
 
 impl Admitted {
@@ -166,7 +175,8 @@ impl BreakerMachine {
         }
         let mut call = Admitted::new(self.term, Some(now));
         if let State::HalfOpen { trying, .. } = &mut self.state {
-            call.trial = Some(Trial { since: now, queue });
+            let stage = queue.map_or(Stage::Running, Stage::Queued);
+            call.trial = Some(Trial { since: now, stage });
             trying.retain(|it| now.saturating_duration_since(it.since) < self.settings.recovery);
             trying.extend(call.trial);
         }
@@ -200,11 +210,26 @@ impl BreakerMachine {
         self.admit(now)
     }
 
-    /// Counts a running call as ignored, because its caller has left. It keeps its trial slot, and its outcome can
-    /// still change the state, so [`settle`](Self::settle) the returned call.
+    /// Counts a running call as ignored, because its caller has left. Its outcome can still change the state, so
+    /// [`settle`](Self::settle) the returned call.
+    ///
+    /// Each trial slot is given up for one such call at a time. Otherwise impatient callers would start any number of
+    /// trials.
     pub(crate) fn abandon(&mut self, mut call: Admitted) -> Admitted {
         self.count(call, Outcome::Abandoned);
         call.is_abandoned = true;
+        if let State::HalfOpen { trying, .. } = &mut self.state
+            && call.term == self.term
+            && trying
+                .iter()
+                .filter(|it| it.stage == Stage::Abandoned)
+                .count()
+                < self.settings.trials as usize
+            && let Some(trial) = trying.iter_mut().find(|it| Some(**it) == call.trial)
+        {
+            trial.stage = Stage::Abandoned;
+            call.trial = Some(*trial);
+        }
         call
     }
 
@@ -235,7 +260,7 @@ impl BreakerMachine {
             State::Open(until) => until.is_some_and(|until| until <= now),
             State::HalfOpen { trying, succeeded } => {
                 let is_in_the_way = |trial: &&Trial| {
-                    (trial.queue.is_none() || trial.queue == queue)
+                    (trial.stage == Stage::Running || Some(trial.stage) == queue.map(Stage::Queued))
                         && now.saturating_duration_since(trial.since) < self.settings.recovery
                 };
                 trying.iter().filter(is_in_the_way).count() < self.trial_slots(*succeeded)
