@@ -56,6 +56,17 @@ impl Peer {
         });
     }
 
+    /// Sends the progress of all children, because the session is closing. A shutdown sees the end of a child before
+    /// the child reports it, so the relay would otherwise count a finished message as lost.
+    pub(crate) fn report_last_progress(&self) {
+        self.with(|tables| {
+            let leased: Vec<u64> = tables.leases.keys().copied().collect();
+            for actor in leased {
+                tables.push_progress(actor);
+            }
+        });
+    }
+
     /// Passes the progress of an actor of the other node to its relay.
     pub(super) fn progressed(&self, actor: u64, progress: Progress) {
         let proxy = self.with(|tables| {

@@ -66,6 +66,7 @@ impl Conversation for Session {
     fn closing(&mut self) {
         self.reader.is_closing = true;
         self.reader.peer.refuse_senders();
+        self.reader.peer.report_last_progress();
     }
 
     fn shuts_down(&mut self) {
