@@ -157,14 +157,19 @@ impl Call {
             }
         }
         self.stage = Stage::Admitted;
-        self.throttle
-            .iter_mut()
-            .for_each(|it| it.drop_if_full(admission, delivery));
+        if let Some(throttle) = &mut self.throttle {
+            throttle.drop_if_full(admission, delivery);
+        }
         Poll::Ready(Ok(()))
     }
 
-    /// Called after each attempt to queue the message. While the ask `waits`, it fails as soon as its breaker opens.
     #[inline]
+    pub(crate) fn stop_watching(&mut self) {
+        self.watch = None;
+    }
+
+    /// Called after each failed attempt to queue the message. While the ask `waits`, it fails as soon as its breaker opens.
+    #[cold]
     pub(crate) fn watch_breaker(&mut self, waits: bool, waker: &Waker) -> Result<(), Refused> {
         match self.judge.as_deref().filter(|_| waits) {
             Some(judge) => judge
@@ -172,7 +177,7 @@ impl Call {
                 .watch_breaker(&mut self.watch, waker)
                 .map_err(Refused::CircuitOpen),
             None => {
-                self.watch = None;
+                self.stop_watching();
                 Ok(())
             }
         }

@@ -401,7 +401,7 @@ fn poll_with_options<T, E>(
     }
     if delivery.is_pending() {
         let queued = match guard {
-            Some(guard) => queue(Some(guard), delivery, answer, Patience::Await, cx),
+            Some(guard) => queue_guarded(guard, delivery, answer, Patience::Await, cx),
             None => answer.queue(delivery, cx),
         };
         if let Err(error) = ready!(queued) {
@@ -453,12 +453,25 @@ fn queue<T, E>(
         answer.begin(delivery)?;
         return enter(delivery, answer, patience, cx);
     };
+    queue_guarded(guard, delivery, answer, patience, cx)
+}
+
+#[cfg_attr(not(debug_assertions), inline(always))]
+fn queue_guarded<T, E>(
+    guard: &mut Guard<E>,
+    delivery: &mut dyn AnyDelivery,
+    answer: &mut Answer<T, E>,
+    patience: Patience,
+    cx: &mut Context<'_>,
+) -> Poll<Result<(), AskError<E>>> {
     let mut queued = pass(guard, delivery, answer, patience, cx);
     if let Poll::Ready(Ok(())) = queued {
         queued = enter(delivery, answer, patience, cx);
-        if !matches!(queued, Poll::Ready(Ok(()))) {
-            guard.call().put_back(delivery.actor());
+        if matches!(queued, Poll::Ready(Ok(()))) {
+            guard.call().stop_watching();
+            return Poll::Ready(Ok(()));
         }
+        guard.call().put_back(delivery.actor());
     }
     match guard.call().watch_breaker(queued.is_pending(), cx.waker()) {
         Ok(()) => queued,
@@ -467,6 +480,7 @@ fn queue<T, E>(
 }
 
 /// Queues the message in the mailbox, or sends it to another node.
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn enter<T, E>(
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
@@ -486,6 +500,7 @@ fn enter<T, E>(
     }
 }
 
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn pass<T, E>(
     guard: &mut Guard<E>,
     delivery: &mut dyn AnyDelivery,

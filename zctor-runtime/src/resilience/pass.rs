@@ -309,7 +309,7 @@ impl Admission {
         }
     }
 
-    /// Counts a success and returns true, if the call is not overdue, and the breaker has been closed since it admitted
+    /// Counts a success and returns true, if the call is not slow, its caller has not timed out, and the breaker has been closed since it admitted
     /// the call. The run of its handler does not matter then. Otherwise returns false, and counts nothing.
     pub(crate) fn settle_plain_success(&self) -> bool {
         let Some(breaker) = self.breaker() else {
@@ -317,20 +317,16 @@ impl Admission {
         };
         let is_counted = breaker.step_without_clock(|machine| {
             let state = &mut *spin_lock(&self.state);
-            let overdue_at = state.overdue_at();
+            let deadline = state.sent.timeout.map(|(_, deadline)| deadline);
             let counts = |call: &mut Admitted| {
-                machine.settle_untimed_success(*call)
-                    || breaker.is_closed_since(*call) && {
-                        // The clock of an executor can be read under these locks.
-                        let now = breaker.now();
-                        let is_in_time = overdue_at
-                            .into_iter()
-                            .chain(machine.slow_at(*call))
-                            .all(|at| now < at);
-                        is_in_time
-                            .then(|| machine.settle(*call, Outcome::Success, now))
-                            .is_some()
-                    }
+                // The clock of an executor can be read under these locks.
+                let now = call.began.map(|_| breaker.now());
+                let is_in_time = |now| {
+                    deadline.is_none_or(|it| now < it)
+                        && machine.slow_at(*call).is_none_or(|it| now < it)
+                };
+                now.is_none_or(is_in_time)
+                    && machine.settle_timely_success(*call, || now.unwrap_or_else(|| breaker.now()))
             };
             state.call.take_if(counts).is_some()
         });

@@ -110,7 +110,7 @@ impl RateLimiter {
     }
 
     /// Takes a permit without waiting. With `takes_slot`, it also takes a slot in the lane.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn take(
         &self,
         lane: Option<&Arc<Lane>>,

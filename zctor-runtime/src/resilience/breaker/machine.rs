@@ -329,16 +329,23 @@ impl BreakerMachine {
         outcome != Outcome::Ignored && self.slow_at(call).is_some_and(|at| now >= at)
     }
 
-    /// Counts a success of a call that is not timed, in a closed breaker without a window, and returns true. That is
-    /// the most common step, and it needs no clock. Otherwise returns false, and counts nothing.
-    pub(crate) fn settle_untimed_success(&mut self, call: Admitted) -> bool {
+    /// Counts a success that is not slow and returns true, if the breaker has been closed since it admitted the call.
+    /// That is the most common step, and only a window needs the time for it. Otherwise returns false, and counts nothing.
+    #[inline]
+    pub(crate) fn settle_timely_success(
+        &mut self,
+        call: Admitted,
+        now: impl FnOnce() -> Instant,
+    ) -> bool {
         match &mut self.state {
-            State::Closed(Closed::Row(row)) if call.term == self.term && call.began.is_none() => {
-                *row = 0
+            _ if call.term != self.term => return false,
+            State::Closed(Closed::Row(row)) => {
+                *row = 0;
+                self.count(call, Outcome::Success);
             }
+            State::Closed(_) => self.settle(call, Outcome::Success, now()),
             _ => return false,
         }
-        self.count(call, Outcome::Success);
         true
     }
 
