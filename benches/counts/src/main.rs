@@ -27,9 +27,9 @@ const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("ask from an actor on tokio", Work::ActorAsks, Tokio, 1_535),
     ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_595),
     ("ask with a timeout", Work::Timeout, Tokio, 1_975),
-    ("ask with a breaker", Work::Breaker, Tokio, 3_235),
-    ("ask with a limit", Work::Limit, Tokio, 2_815),
-    ("ask with all options", Work::AllOptions, Tokio, 3_895),
+    ("ask with a breaker", Work::Breaker, Tokio, 3_270),
+    ("ask with a limit", Work::Limit, Tokio, 2_905),
+    ("ask with all options", Work::AllOptions, Tokio, 4_085),
 ];
 
 const IDLE_BYTES: u64 = 528;
