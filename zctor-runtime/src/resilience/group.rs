@@ -24,7 +24,7 @@ pub(crate) trait Configurable: Clone {
     /// [`resume`](Configurable::resume) must do that.
     fn apply(&self, settings: Self::Settings) -> bool;
 
-    fn resume(&self) {}
+    fn resume(&self);
 }
 
 impl Configurable for RateLimiter {
@@ -52,7 +52,11 @@ impl Configurable for CircuitBreaker {
 
     fn apply(&self, settings: BreakerSettings) -> bool {
         self.configure(settings);
-        false
+        true
+    }
+
+    fn resume(&self) {
+        self.wake_watchers();
     }
 }
 

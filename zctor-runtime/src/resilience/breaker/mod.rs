@@ -281,18 +281,17 @@ impl CircuitBreaker {
         }
     }
 
-    /// Changes to settings that were checked.
+    /// Changes to settings that were checked. Call [`wake_watchers`](Self::wake_watchers) afterwards.
     pub(crate) fn configure(&self, settings: BreakerSettings) {
         self.step_without_clock(|machine| {
             machine.configure(settings);
             self.0.times_calls.store(machine.times_calls(), Relaxed);
         });
-        self.wake_watchers();
     }
 
     /// Has the waiting senders look at the breaker again. An open breaker whose recovery time has passed lets senders
     /// wait, and it can begin to refuse them without a change of its state.
-    fn wake_watchers(&self) {
+    pub(crate) fn wake_watchers(&self) {
         let watchers = lock(&self.0.state).watchers.take_all();
         watchers.wake();
     }
