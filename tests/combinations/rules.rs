@@ -8,9 +8,10 @@
 //! - `judge.rs` knows only the rules, and compares the ledger with them and with zctor's counts.
 //!
 //! `harmless.rs` needs no judge. It runs the traffic of `service.rs` with and without an option, and compares the outcomes.
+//! `tree_rules.rs` has the rules for actors that call one another, in the programs of `trees.rs`.
 //! `gateway.rs` runs a recipe of the manual under load.
 //!
-//! `cases.rs`, `commands.rs` and `counts.rs` check exact times, texts and counts, and `traces.rs` the spans.
+//! `cases.rs`, `commands.rs`, `counts.rs` and `ends.rs` check exact times, texts and counts, and `traces.rs` the spans.
 //! `guards.rs`, `local_states.rs`, `recipients.rs` and `settings.rs` do the same for one feature each.
 //! `replicas.rs` has the histories of a replicated actor.
 //!
@@ -21,6 +22,7 @@ mod cases;
 mod commands;
 mod counts;
 mod coverage;
+mod ends;
 mod gateway;
 mod guards;
 mod harmless;
@@ -39,6 +41,8 @@ mod settings;
 #[path = "../support/mod.rs"]
 mod support;
 mod traces;
+mod tree_rules;
+mod trees;
 
 use std::collections::BTreeMap;
 use std::time::Duration;

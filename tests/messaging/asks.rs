@@ -393,13 +393,39 @@ fn timeout_may_be_zero_or_the_longest_duration() {
 }
 
 #[test]
-fn reply_after_the_timeout_is_a_timeout() {
-    within(10, || {
-        let (_system, library) = shelf();
-        let late = library.counted().timeout(Duration::from_millis(5)).send();
-        assert_eq!(library.counted().wait().unwrap(), 2);
-        thread::sleep(Duration::from_millis(20));
+fn time_of_the_reply_decides_a_timeout_and_not_the_time_of_reading() {
+    #[actor]
+    enum Clerk {
+        #[reply(())]
+        Serve(Gate),
+    }
+    struct ClerkState;
+    #[handlers]
+    impl ClerkActor for ClerkState {
+        fn serve(&self, gate: Gate) {
+            gate.pass();
+        }
+    }
+    within(60, || {
+        let system = executors::system();
+        let clerk = Clerk::builder(ClerkState)
+            .dedicated()
+            .spawn(&system)
+            .unwrap();
+        let (gate, limit) = (Gate::default(), Duration::from_millis(50));
+        let late = clerk.serve(gate.clone()).timeout(limit).send();
+        thread::sleep(limit);
+        gate.open();
+        clerk.serve(gate.clone()).wait().unwrap();
         assert!(late.wait().unwrap_err().is_timeout());
+
+        let began = Instant::now();
+        let timely = clerk.serve(gate.clone()).timeout(limit).send();
+        clerk.serve(gate).wait().unwrap();
+        // A slow machine may have made it late.
+        let was_timely = began.elapsed() < limit;
+        thread::sleep(limit);
+        assert!(timely.wait().is_ok() || !was_timely);
     });
 }
 

@@ -148,12 +148,8 @@ fn dropped_reply_returns_an_error_at_once() {
             error.to_string(),
             "`Forget` was not answered: Desk#1 dropped it without a reply"
         );
-        // The crash may be visible before the drop.
-        let error = desk.fail().wait().unwrap_err();
-        assert!(
-            matches!(error, AskError::NoReply { .. } | AskError::Stopped { .. }),
-            "{error:?}"
-        );
+        // `tree_rules.rs` of the combinations checks the error of a handler that fails.
+        desk.fail().wait().unwrap_err();
         desk.stopped().wait().unwrap();
     });
 }

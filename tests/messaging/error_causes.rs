@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 use std::error::Error;
+use std::mem::discriminant;
 use std::num::ParseIntError;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::time::Duration;
@@ -85,10 +86,17 @@ fn stop(archive: &ArchiveHandle) {
 fn forwarded(desk: &DeskHandle, ask: zctor::Ask<Archive, u32>) -> AskError {
     let order = desk.order(Box::new(|reply| ask.forward(reply)));
     let error = order.wait().unwrap_err();
-    assert!(
-        matches!(&error, AskError::NoReply { actor, message: "Order" } if *actor == desk.label()),
+    assert_eq!(
+        discriminant(&error),
+        discriminant(cause(&error)),
         "{error:?}"
     );
+    assert!(
+        error
+            .to_string()
+            .starts_with(&format!("`Order` was not answered: {}", desk.label()))
+    );
+    assert!(error.may_have_been_handled(), "the handler of the desk ran");
     error
 }
 
@@ -121,7 +129,6 @@ fn forward_to_stopped_actor_names_that_actor() {
         assert!(
             matches!(cause(&error), AskError::Stopped { actor, .. } if *actor == archive.label())
         );
-        assert!(error.may_have_been_handled(), "the handler of the desk ran");
         assert!(!cause(&error).may_have_been_handled());
         assert_shown_once(error);
     });
@@ -225,7 +232,7 @@ fn label_in_an_error_is_an_ordinary_label() {
             .name("front")
             .spawn(system)
             .unwrap();
-        let AskError::NoReply { actor, message } = forwarded(&desk, archive.find()) else {
+        let AskError::Stopped { actor, message, .. } = forwarded(&desk, archive.find()) else {
             unreachable!()
         };
         assert_eq!(actor.to_string(), "Desk#3 \"front\"");
@@ -255,10 +262,10 @@ fn crash_is_the_source_of_asks_and_tells() {
 }
 
 #[test]
-fn kill_is_a_source_and_normal_exit_is_not() {
+fn stop_and_kill_are_sources() {
     with_actors(|system, archive, _| {
         stop(&archive);
-        assert!(archive.find().wait().unwrap_err().source().is_none());
+        assert_shown_once(archive.find().wait().unwrap_err());
         let archive = Archive::spawn(system, ArchiveState::default());
         archive.kill();
         archive.stopped().wait().unwrap();

@@ -238,7 +238,7 @@ fn forwarded_ask_leaves_the_queue_after_its_timeout() {
             .enumerate()
             .partition(|(number, _)| number % 2 == 1);
         for (_, ask) in late {
-            assert!(matches!(ask.wait(), Err(AskError::NoReply { .. })));
+            assert!(ask.wait().unwrap_err().is_timeout());
         }
         gate.open();
         for (_, ask) in in_time {

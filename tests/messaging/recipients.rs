@@ -257,7 +257,7 @@ fn concurrent_tells_to_recipients_lose_no_message() {
 /// An actor may crash with the error of a recipient of itself. The error names the state in which
 /// the value was refused, and not the crash. In a handler the same refusal is no crash.
 #[test]
-fn actor_can_crash_with_the_error_of_its_own_recipient() {
+fn refusal_by_its_own_recipient_does_not_crash_a_stopping_actor() {
     #[actor]
     enum Echo {
         Begin,
@@ -280,11 +280,8 @@ fn actor_can_crash_with_the_error_of_its_own_recipient() {
     let system = executors::system();
     let echo = Echo::spawn(&system, Cave(None));
     echo.begin().unwrap();
-    let reason = echo.stopped().wait().unwrap();
-    let text = "crashed in `on_stop`: the actor Echo#1 has stopped";
-    assert_eq!(reason.to_string(), text);
-    let error = echo.begin().unwrap_err().to_string();
-    assert!(error.ends_with(text), "{error}");
+    assert!(echo.stopped().wait().unwrap().is_orderly());
+    assert_eq!(echo.stats().failed(), 1);
     system.shutdown().wait().unwrap();
 }
 

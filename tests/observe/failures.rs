@@ -278,7 +278,7 @@ fn each_attempt_pipe_and_forward_is_a_request() {
     assert!(desk.forward(slow).wait().is_err());
     sim.run_until_idle();
     assert_eq!(failures(&sim, "Get"), [(TimedOut, 5)]);
-    assert_eq!(failures(&sim, "Forward"), [(Refused, 1)]);
+    assert_eq!(failures(&sim, "Forward"), [(TimedOut, 1)]);
     assert!(texts(&sim, "Forward")[0].ends_with("Desk#1 took longer than 1s"));
 }
 

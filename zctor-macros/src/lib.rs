@@ -458,7 +458,8 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// - A supervisor does not wait for the start of a dynamic child, or of a child of `start_child`, unless it
 ///   restarts a group. The caller that has added the child does wait.
 /// - Under `one_for_one`, a supervisor restarts other children while `terminate_child` or `restart_child` waits.
-/// - The crashes of an ask and of three of its retries count as one restart.
+/// - Of the crashes that a retried ask causes, in its handler or in what that starts, only one in four counts as a
+///   restart.
 /// - Dynamic children have the position of their declaration among the other children. The dynamic
 ///   children of one declaration are told to stop together, the last one first, and each has its
 ///   own shutdown timeout, as under a `simple_one_for_one` supervisor. All other children stop one

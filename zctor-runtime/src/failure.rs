@@ -13,6 +13,19 @@ use std::fmt;
 #[cfg_attr(not(feature = "extend"), expect(unreachable_pub))]
 pub const NO_HANDLER: &str = " (no handler ran)";
 
+/// The cause of an error by which a stop refuses something, unless an `ExitReason` is that cause. The error says so
+/// itself, so reports leave this cause out.
+#[derive(Debug)]
+pub(crate) struct RefusedByStop;
+
+impl fmt::Display for RefusedByStop {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("refused because of a stop")
+    }
+}
+
+impl Error for RefusedByStop {}
+
 /// A boxed error of any type, similar to `anyhow::Error`. Handlers can return it, and every zctor
 /// error converts into it.
 ///
@@ -199,7 +212,7 @@ impl Failure {
     fn visit_causes(&self, visit: &mut dyn FnMut(&(dyn Error + 'static), &str)) {
         let mut shown = String::new();
         let mut next = Some(self.as_error() as &(dyn Error + 'static));
-        while let Some(error) = next {
+        while let Some(error) = next.filter(|it| !it.is::<RefusedByStop>()) {
             let text = error.to_string();
             if shown.is_empty() || !quotes(&shown, &text) {
                 visit(error, &text);

@@ -58,6 +58,7 @@ pub mod observe;
 pub mod private;
 mod protocol;
 pub mod queue;
+mod request;
 mod resilience;
 mod routing;
 mod supervision;

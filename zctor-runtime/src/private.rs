@@ -68,6 +68,7 @@ pub use crate::protocol::habits::{AskByValue, SpawnOfAState};
 pub use crate::protocol::parameter_names::{
     Checked, check_names, compare_names, refuse, refuse_query, refuse_view, replies_itself,
 };
+pub use crate::protocol::terms::Terms;
 pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
     StateOf, Table, again, again_unvouched, by_key, hash_key, key, rows, same_key,

@@ -62,10 +62,12 @@ pub fn answers(system: &System) {
     gate.open();
     drop(refuse);
     assert_eq!(worker.ping().wait().unwrap(), 1, "the actor lives");
-    let late = worker.give(gate).timeout(MS).send();
-    worker.ping().wait().unwrap();
+    let gate = Gate::default();
+    let late = worker.give(gate.clone()).timeout(MS).send();
     std::thread::sleep(2 * MS);
-    assert!(late.wait().err().is_none_or(|error| error.is_timeout()));
+    gate.open();
+    worker.ping().wait().unwrap();
+    assert!(late.wait().is_err_and(|error| error.is_timeout()));
 }
 
 pub fn topics(system: &System) {

@@ -19,7 +19,7 @@ fn has_deadline(actor: &Actor, variant: &Variant) -> bool {
 fn has_pass(_: &Actor, variant: &Variant) -> bool {
     let piles_up = variant.latest.is_none() || variant.key().is_some();
     let is_paced = variant.limit.as_ref().is_some_and(|limit| limit.waits);
-    variant.breaker.is_some() || variant.idempotent || is_paced && piles_up
+    variant.breaker.is_some() || is_paced && piles_up
 }
 
 fn is_remote(actor: &Actor) -> bool {
@@ -85,7 +85,7 @@ fn port_accessors(actor: &Actor) -> TokenStream {
         };
         let kind = port_name(ask);
         callers.extend([
-            quote!(#cfg #envelope::#ident { ref #port, .. } => #zp::#kind::caller_waits(#port),),
+            quote!(#cfg #envelope::#ident { ref #port, .. } => #zp::#kind::terms(#port),),
         ]);
         if ask.deferred.is_some() {
             links.extend([quote!(#cfg #envelope::#ident { ref mut #port, .. } => #zp::Some(#zp::#kind::link(#port)),)]);
@@ -100,11 +100,11 @@ fn port_accessors(actor: &Actor) -> TokenStream {
         let phantom = phantom_arm(actor, &quote!(#envelope));
         quote!(#arms #phantom)
     };
-    let caller_waits = (!callers.is_empty()).then(|| {
+    let terms = (!callers.is_empty()).then(|| {
         let rest = rest(|variant| variant.ask.is_some());
         quote! {
             #[inline]
-            fn caller_waits(#value: &#envelope #arguments) -> #zp::Option<#zp::bool> {
+            fn terms(#value: &#envelope #arguments) -> #zp::Option<&#zp::Terms> {
                 match *#value { #callers #rest }
             }
         }
@@ -123,7 +123,7 @@ fn port_accessors(actor: &Actor) -> TokenStream {
             }
         }
     });
-    quote!(#caller_waits #reply_link)
+    quote!(#terms #reply_link)
 }
 
 fn accessor(

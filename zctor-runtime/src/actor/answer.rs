@@ -7,16 +7,16 @@ use crate::cell::ends::End;
 use crate::failure::Failure;
 use crate::messaging::reply_channel::{DeferredPort, NoReply, Port};
 use crate::protocol::any_reply::WithoutCaller;
+use crate::protocol::terms::Terms;
 
 impl<T, E> Port<T, E> {
     /// Returns false, and counts a skipped message, if the caller has stopped waiting.
     #[must_use]
     pub fn claim(&self, counters: Counters<'_>) -> bool {
-        let withdrawn = self.is_withdrawn();
-        if withdrawn {
-            counters.0.count_end(counters.0.place_name(), End::Skipped);
+        match self.terms() {
+            Some(terms) if !terms.is_plain() => claim_by_terms(terms, counters),
+            _ => true,
         }
-        !withdrawn
     }
 
     fn finish(self, result: Result<Result<T, E>, Failure>) -> Result<(), Failure> {
@@ -27,6 +27,16 @@ impl<T, E> Port<T, E> {
         self.settle(reply);
         result
     }
+}
+
+#[cold]
+fn claim_by_terms(terms: &Terms, Counters(actor): Counters<'_>) -> bool {
+    let is_withdrawn = terms.is_closed();
+    match is_withdrawn {
+        true => actor.count_end(actor.place_name(), End::Skipped),
+        false => actor.begin_request(terms.take_request()),
+    }
+    !is_withdrawn
 }
 
 impl<T, E> DeferredPort<T, E> {

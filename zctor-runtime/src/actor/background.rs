@@ -112,11 +112,12 @@ impl<P: Protocol> Context<P> {
     /// The future runs on the system's workers, so it must not block its thread. It is aborted when
     /// this actor exits, even if a supervisor restarts the actor, and does not keep the actor
     /// alive. [`abort`](Context::abort) cancels the future earlier. If a future must outlive this
-    /// actor, spawn it from an actor that lives longer.
+    /// actor, spawn it from an actor that lives longer. The exit or the restart waits until the future is dropped, at
+    /// most for the system's [`grace`](crate::SystemBuilder::grace).
     ///
     /// A graceful stop waits for the futures of `spawn` and `pipe` while the caller of a deferred or held ask
     /// waits. The wait ends after four fifths of the time until the parent would kill this actor, or half of the
-    /// time until the shutdown would, whichever is sooner. If nothing would kill it, the wait takes 5 s at most.
+    /// time until the shutdown would, whichever is sooner, and before the last third of a shutdown. If nothing would kill it, the wait takes 5 s at most.
     /// The callers of deferred asks then get [`NoReply`](crate::AskError::NoReply), which is reported.
     ///
     /// If the future panics, so does this actor: otherwise the panic would go unnoticed.

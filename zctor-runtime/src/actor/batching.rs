@@ -36,6 +36,7 @@ use crate::mailbox::batch_settings::{Due, reduced_capacity};
 use crate::mailbox::batch_shared::{Kept, Open};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
+use crate::request::Request;
 use crate::util::shrink;
 
 /// The number of messages that are taken before the clock is read again.
@@ -79,6 +80,8 @@ pub(crate) struct Collecting<P: Protocol> {
     items: VecDeque<P::Envelope>,
     /// The places of the items that the actor has sent to itself.
     own: Vec<usize>,
+    /// The requests for which it has sent them.
+    requests: Vec<Request>,
     /// The messages that have closed the batch, and are handled after it; also those that the hook
     /// `ready` has refused.
     waiting: VecDeque<(P::Envelope, Origin)>,
@@ -125,6 +128,7 @@ impl<P: Protocol> Collecting<P> {
             open,
             items,
             own: Vec::new(),
+            requests: Vec::new(),
             waiting,
             refused: false,
             deadline: None,
@@ -238,6 +242,7 @@ impl<P: Protocol> Collecting<P> {
         }
         if from == Origin::Local {
             self.own.push(self.items.len());
+            self.requests.extend(self.cell.end_request());
         }
         // Otherwise a batch could never be larger than the burst of its rate limit.
         P::pass(&mut envelope)
@@ -332,6 +337,12 @@ impl<P: Protocol> Collecting<P> {
                     .extend(next.and_then(|it| self.cell.start(it, Start::InBatch)));
             }
         }
+        let mut requests = mem::take(&mut self.requests);
+        requests.extend(
+            self.items
+                .iter()
+                .filter_map(|it| P::terms(it)?.take_request()),
+        );
         let all = self.items.len();
         let slot = self.cell.batches().slot(open.kind.index())?;
         if message_hooks::EXIST && message_hooks::is_on() {
@@ -360,8 +371,10 @@ impl<P: Protocol> Collecting<P> {
             }
         }
         self.count();
+        let items = batch?;
+        self.cell.begin_request(Request::of_all(&requests));
         Some(Work::Batch(Batched {
-            items: batch?,
+            items,
             #[cfg(feature = "tracing")]
             causes,
         }))

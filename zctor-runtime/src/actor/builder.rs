@@ -117,7 +117,12 @@ where
         // The refused actor is ended and not only dropped, because another actor may have found it by its name, and
         // would wait for it forever.
         actor.end_unstarted(ExitReason::Shutdown);
-        Err(SpawnError::new::<P>(self.name, refusal, self.state))
+        Err(SpawnError::new::<P>(
+            &actor.system,
+            self.name,
+            refusal,
+            self.state,
+        ))
     }
 }
 

@@ -111,7 +111,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         }
         let mut next = None;
         if std::mem::take(&mut self.signal_last) {
-            next = self.sent.next(&mut ready);
+            next = self.next_sent(cell, &mut ready);
         }
         let may_wait = !matches!(self.stop_wait, StopWait::Expired);
         if next.is_none() && (signals == Signals::All || signals == Signals::OfFutures && may_wait)
@@ -129,7 +129,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                 (None, cause) => drop(cause),
             }
         }
-        let next = next.or_else(|| self.sent.next(&mut ready))?;
+        let next = next.or_else(|| self.next_sent(cell, &mut ready))?;
         cell.set_own_waiting(self.sent.len());
         (self.active, self.handles_own) = (true, !self.signal_last);
         Some(next)
@@ -160,8 +160,8 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                 None => {}
             }
         }
-        self.pipes.close();
-        while let Some(envelope) = self.sent.next(&mut None) {
+        self.pipes.close(cell);
+        while let Some((envelope, _)) = self.sent.next(&mut None) {
             cell.discard_own(envelope, End::Abandoned);
         }
         cell.set_own_waiting(0);
@@ -210,6 +210,16 @@ impl<P: Protocol> LocalEvents<P> {
         self.mails += messages;
         self.handles_own &= messages == 0;
         self.active = true;
+    }
+
+    fn next_sent(
+        &mut self,
+        cell: &Cell<P>,
+        ready: &mut Option<Ready<'_, P>>,
+    ) -> Option<P::Envelope> {
+        let (envelope, request) = self.sent.next(ready)?;
+        cell.begin_request(request);
+        Some(envelope)
     }
 
     fn next_signal(&mut self, cell: &Arc<Cell<P>>, mut no_mail: bool) -> Option<P> {
@@ -352,6 +362,23 @@ impl<P: Protocol> LocalEvents<P> {
         }
         #[cfg(feature = "tracing")]
         self.keep_cause(&signal);
+        // Before the message is made, because that may resume the panic of a future.
+        cell.begin_request(match &signal {
+            Signal::TimerFired(timer) => self.timers.request_of(*timer),
+            Signal::PipeDone(tag)
+            | Signal::StreamItem(tag, _)
+            | Signal::StreamEnded(tag)
+            | Signal::Panicked(tag, _) => self.pipes.request_of(*tag),
+            Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
+        });
+        let message = self.make_message(cell, signal);
+        if message.is_none() {
+            cell.end_request();
+        }
+        message
+    }
+
+    fn make_message(&mut self, cell: &Arc<Cell<P>>, signal: Signal) -> Option<P> {
         match signal {
             Signal::TimerFired(timer) => self.timers.fire(cell, timer),
             Signal::PipeDone(tag) => self.pipes.take_piped(tag),

@@ -10,15 +10,15 @@ use pin_project_lite::pin_project;
 
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::failed_handler::unless_refused;
 use crate::actor::handler::Counters;
-use crate::actor::stopping;
 use crate::actor::turn::Turn;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
 use crate::children::queue::Stage;
 use crate::exit::{ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::lifecycle::state::{End, MessageLoop};
-use crate::messaging::reply_channel;
+use crate::messaging::reply_channel::{self, Ended};
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::Protocol;
 #[cfg(feature = "extend")]
@@ -32,6 +32,19 @@ fn kind(end: &End, core: &Core) -> ExitKind {
         End::Shutdown(_) => ExitKind::Shutdown,
         End::Failed(_) => ExitKind::Error,
         End::Remote(reason) => reason.kind(),
+    }
+}
+
+/// Called before the state is dropped, and with it the replies that it keeps. Their callers are told of the end, even
+/// if another incarnation follows.
+fn begin_end(core: &Core, end: &End) -> Ended {
+    let kind = kind(end, core);
+    if !core.may_go_on(kind) {
+        core.set_ending();
+    }
+    Ended {
+        actor: core.id,
+        has_crashed: kind == ExitKind::Error,
     }
 }
 
@@ -113,7 +126,7 @@ where
                     .await;
                     turn.end();
                     if let Err(failure) = handled
-                        && let Some(failure) = stopping::unless_refused(&*cell, failure)
+                        && let Some(failure) = unless_refused(&cell, failure)
                     {
                         break 'life End::failed(cell.place(), failure);
                     }
@@ -145,15 +158,9 @@ where
             }
             cell.at_stop();
             let stopped = at_end(&cell, state.on_stop(&mut ctx)).await;
-            after_stop(stopped, ctx.take_failure(), ctx.take_leaving())
+            after_stop(&cell, stopped, ctx.take_failure(), ctx.take_leaving())
         };
-        // Before the state is dropped, and with it the replies that it keeps: callers that wait for
-        // them are told of the end, also if another incarnation follows.
-        if cell.may_go_on(kind(&end, &cell)) {
-            reply_channel::ended_with(cell.id, || drop(state));
-        } else {
-            cell.set_ending();
-        }
+        reply_channel::ended_with(begin_end(&cell, &end), || drop(state));
         end
     }
 }
@@ -169,11 +176,16 @@ fn note_waiting<P: Protocol, S: Behavior<P>>(_core: &Core, _is_waiting: bool) {
 
 /// Returns the end of an incarnation whose `on_stop` has returned.
 fn after_stop(
+    core: &Core,
     stopped: Result<(), Failure>,
     failure: Option<Failure>,
     why: Option<Box<ShutdownReason>>,
 ) -> End {
-    match stopped.err().or(failure) {
+    match stopped
+        .err()
+        .and_then(|it| unless_refused(core, it))
+        .or(failure)
+    {
         Some(failure) => End::failed(Place::Stop, failure),
         None => why.map_or(End::Orderly, End::Shutdown),
     }

@@ -20,6 +20,7 @@ pub(crate) mod context_timers;
 pub(crate) mod durable;
 #[cfg(feature = "extend")]
 pub(crate) mod effects;
+mod failed_handler;
 pub(crate) mod handler;
 pub(crate) mod launch;
 pub(crate) mod local_events;
@@ -44,3 +45,4 @@ pub(crate) mod task;
 pub(crate) mod timer_name;
 pub(crate) mod timers;
 mod turn;
+mod work;

@@ -4,21 +4,26 @@ use std::collections::VecDeque;
 use std::convert::Infallible;
 
 use crate::cell::Cell;
+use crate::deadlock::tracker;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::receiver::Next;
 use crate::mailbox::selective_receive::{Source, offer};
 use crate::mailbox::stash::{Place, Stash};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
+use crate::request::Request;
 use crate::util::shrink;
 
 /// Asks the hook `ready` for a kind of message.
 pub(crate) type Ready<'a, P> = &'a mut dyn FnMut(<P as Protocol>::Kind) -> bool;
 
+/// A message, and the request of the handler that has sent it.
+pub(crate) type Own<P> = (<P as Protocol>::Envelope, Option<Request>);
+
 /// A queue of messages, with a stash for those that were not ready.
 pub(crate) struct OwnMessages<P: Protocol> {
-    sent: VecDeque<P::Envelope>,
-    stash: Stash<P::Envelope>,
+    sent: VecDeque<Own<P>>,
+    stash: Stash<Own<P>>,
     /// The newer messages with `#[latest]`, which have replaced those in the queue.
     latest: Option<Box<Latest<P::Latest, P::Envelope>>>,
 }
@@ -41,7 +46,7 @@ impl<P: Protocol> OwnMessages<P> {
                 self.latest.get_or_insert_with(|| Box::new(Latest::new())),
             );
             let queue = |envelope| -> Result<(), Infallible> {
-                self.sent.push_back(envelope);
+                self.sent.push_back((envelope, tracker::request()));
                 Ok(())
             };
             if let Put::Replaced(older) = latest.put(key, envelope, queue) {
@@ -49,7 +54,7 @@ impl<P: Protocol> OwnMessages<P> {
             }
             return;
         }
-        self.sent.push_back(envelope);
+        self.sent.push_back((envelope, tracker::request()));
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -62,48 +67,48 @@ impl<P: Protocol> OwnMessages<P> {
 
     /// Adds a message to the stash.
     pub(crate) fn stash(&mut self, envelope: P::Envelope) {
-        self.stash.put(P::kind(&envelope).index(), envelope);
+        self.stash.put(P::kind(&envelope).index(), (envelope, None));
     }
 
     /// Takes the first message; with `ready`, the first that is ready.
-    pub(crate) fn next(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<P::Envelope> {
+    pub(crate) fn next(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<Own<P>> {
         let queued = self.next_queued(ready)?;
         if const { used_options(P::VARIANTS).latest }
             && let Some(latest) = &self.latest
         {
-            return Some(latest.newest(queued, P::latest));
+            return Some((latest.newest(queued.0, P::latest), queued.1));
         }
         Some(queued)
     }
 
-    fn next_queued(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<P::Envelope> {
+    fn next_queued(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<Own<P>> {
         let Some(ready) = ready else {
             let oldest = self.stash.take_oldest();
             return oldest.or_else(|| shrink::pop(&mut self.sent));
         };
         match offer(self, ready) {
-            Next::Item(envelope) => Some(envelope),
+            Next::Item(own) => Some(own),
             _ => None,
         }
     }
 }
 
-impl<P: Protocol> Source<P::Kind, P::Envelope> for OwnMessages<P> {
+impl<P: Protocol> Source<P::Kind, Own<P>> for OwnMessages<P> {
     fn held_after(&self, place: Option<Place>) -> Option<(Place, P::Kind)> {
-        let (place, envelope) = self.stash.front_after(place)?;
+        let (place, (envelope, _)) = self.stash.front_after(place)?;
         Some((place, P::kind(envelope)))
     }
 
-    fn release(&mut self, kind: P::Kind) -> Option<P::Envelope> {
+    fn release(&mut self, kind: P::Kind) -> Option<Own<P>> {
         self.stash.take(kind.index())
     }
 
     fn fetch(&mut self) -> Next<P::Kind> {
-        let Some(envelope) = shrink::pop(&mut self.sent) else {
+        let Some(own) = shrink::pop(&mut self.sent) else {
             return Next::Nothing;
         };
-        let kind = P::kind(&envelope);
-        self.stash(envelope);
+        let kind = P::kind(&own.0);
+        self.stash.put(kind.index(), own);
         Next::Item(kind)
     }
 }

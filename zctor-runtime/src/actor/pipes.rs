@@ -13,12 +13,14 @@ use std::task::Poll;
 use futures_core::Stream;
 
 use crate::actor::pipe_results::{PIPED, Results};
+use crate::actor::work::{self, Tasks};
 use crate::cell::Cell;
-use crate::executor::background::{BackgroundTask, spawn_background};
-use crate::executor::task::TaskTag;
+use crate::deadlock::tracker;
+use crate::executor::background::BackgroundTask;
 use crate::exit::crash::attach_site;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::{Protocol, with_kind};
+use crate::request::Request;
 #[cfg(feature = "tracing")]
 use crate::trace::{Trace, scope::current_trace, spans::Source};
 use crate::util::catch_panic::{self, Contained};
@@ -29,6 +31,7 @@ pub(crate) struct Pipes<P: Protocol> {
     running: OrderedMap<Tag, Running<P>>,
     /// The number of streams among them.
     streams: usize,
+    tasks: Tasks,
 }
 
 struct Running<P: Protocol> {
@@ -38,6 +41,7 @@ struct Running<P: Protocol> {
     is_stream: bool,
     /// The message at the end of a stream.
     then: Option<P>,
+    request: Option<Request>,
     /// The cause of its messages.
     #[cfg(feature = "tracing")]
     cause: Trace,
@@ -48,6 +52,7 @@ impl<P: Protocol> Pipes<P> {
         Pipes {
             running: OrderedMap::new(),
             streams: 0,
+            tasks: Tasks::default(),
         }
     }
 
@@ -161,17 +166,19 @@ impl<P: Protocol> Pipes<P> {
         stream: Option<Option<P>>,
         work: impl Future<Output = Option<Signal>> + Send + 'static,
     ) {
-        let (executor, actor) = (Arc::clone(&cell.system.executor), Arc::clone(cell));
-        let task = spawn_background(executor, TaskTag::background(cell.id), async move {
+        let actor = Arc::clone(cell);
+        let work = async move {
             if let Some(signal) = work.await {
-                actor.arrive(signal);
+                work::finish(&actor, signal);
             }
-        });
+        };
+        let task = self.tasks.spawn(cell, Box::pin(work));
         let running = Running {
             task,
             results,
             is_stream: stream.is_some(),
             then: stream.flatten(),
+            request: tracker::request(),
             #[cfg(feature = "tracing")]
             cause: Trace::NONE,
         };
@@ -209,8 +216,14 @@ impl<P: Protocol> Pipes<P> {
         self.running.is_empty()
     }
 
+    /// Returns the request of the handler that has started a pipe.
+    pub(crate) fn request_of(&self, tag: Tag) -> Option<Request> {
+        self.running.get(&tag)?.request.clone()
+    }
+
     /// Aborts all pipes.
-    pub(crate) fn close(&mut self) {
+    pub(crate) fn close(&mut self, cell: &Cell<P>) {
+        self.tasks.end(cell);
         for tag in self.running.keys() {
             self.abort(tag);
         }

@@ -71,7 +71,12 @@ pub trait Reserve: Spawn {
             Err(refusal) => {
                 // It was not registered, so there is nothing to end.
                 seat.handle.cell().claim();
-                Err(SpawnError::new::<Self>(Some(name), refusal, ()))
+                Err(SpawnError::new::<Self>(
+                    system.inner(),
+                    Some(name),
+                    refusal,
+                    (),
+                ))
             }
         }
     }
@@ -161,7 +166,12 @@ impl<P: Protocol> Seat<P> {
         let cell = self.handle.cell();
         if !cell.claim() {
             let refusal = Refusal::Ended;
-            return Err(SpawnError::new::<P>(cell.name().cloned(), refusal, state));
+            return Err(SpawnError::new::<P>(
+                &cell.system,
+                cell.name().cloned(),
+                refusal,
+                state,
+            ));
         }
         task::start(self.actor(), first(cell, state));
         Ok(self.handle())

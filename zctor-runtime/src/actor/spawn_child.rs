@@ -118,8 +118,14 @@ impl<P: Protocol> Context<P> {
         let first = first.expect("a child that was not started has a state of its protocol");
         actor.set_spawned_child();
         if let Err(refusal) = actor.register() {
-            return Err(SpawnError::new::<Q>(settings.name, refusal, ()));
+            return Err(SpawnError::new::<Q>(
+                &actor.system,
+                settings.name,
+                refusal,
+                (),
+            ));
         }
+        actor.system.spawners.add(actor.id, self.cell().id);
         task::start(Arc::clone(&actor), first);
         if !ends_with_last_handle {
             actor.hold();

@@ -4,8 +4,10 @@ use std::fmt;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use crate::failure::RefusedByStop;
 use crate::id::ActorId;
 use crate::protocol::Protocol;
+use crate::system::inner::SystemInner;
 use crate::system::registry::Refusal;
 
 /// The error of a failed spawn. It contains the actor's state.
@@ -42,16 +44,21 @@ pub enum NotSpawned {
 
 impl<S> SpawnError<S> {
     pub(crate) fn new<P: Protocol>(
+        system: &SystemInner,
         name: Option<Arc<str>>,
         refusal: Refusal,
         state: S,
     ) -> SpawnError<S> {
-        SpawnError(Box::new(Refused {
+        let error = SpawnError(Box::new(Refused {
             protocol: P::NAME,
             name,
             refusal,
             state: Mutex::new(state),
-        }))
+        }));
+        if let Refusal::Closed = error.0.refusal {
+            system.note_refusal(&error);
+        }
+        error
     }
 
     /// Returns the state.
@@ -108,6 +115,7 @@ impl<S> std::error::Error for SpawnError<S> {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match &self.0.refusal {
             Refusal::NoThread(error) => Some(error),
+            Refusal::Closed | Refusal::Ended => Some(&RefusedByStop),
             _ => None,
         }
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::children::queue::Stage;
 use crate::children::stop::Next;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
@@ -17,8 +18,10 @@ pub(super) fn stop_order(
         // The engine of a supervisor that was killed or has crashed.
         let engine = lock(&table.engine).take();
         drop(engine);
-        if goes_on {
-            table.pause();
+        // Before the children stop, because one of them may wait for the answer to a command.
+        match goes_on {
+            true => table.pause(),
+            false => table.close(Stage::Closed),
         }
         supervised = Some(Arc::clone(table).stop_order(goes_on));
     }

@@ -1,21 +1,13 @@
-//! The rules by which a graceful stop finishes what the actor has accepted.
-//!
-//! After its last message, an actor waits for its background work if a caller still waits for a reply. And a
-//! handler that fails only because its message was refused by a stopping actor is no crash. In a shutdown many
-//! actors stop together, so the first `?` would otherwise drop the rest of the queue, and skip `on_stop`.
+//! The wait of a stopping actor for its background work. It waits after its last message, if a caller still waits for
+//! a reply.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use crate::actor::context::Context;
 use crate::cell::Core;
-use crate::deadlock::tracker;
 use crate::executor::deadline::Deadline;
-use crate::exit::{Crash, ExitReason, Fate, Place};
-use crate::failure::{Failure, WithCauses};
+use crate::exit::{ExitReason, Place};
 use crate::protocol::Protocol;
-use crate::system::registry::AnyActor;
-use crate::util::catch_panic;
 
 /// The wait of a stopping actor for its background work.
 pub(crate) enum StopWait {
@@ -137,40 +129,4 @@ impl<P: Protocol> Context<P> {
         let is_awaited = cell.open_replies() > 0 && !matches!(own.stop_wait, StopWait::Expired);
         cell.place() != Place::Stop && !cell.stops_itself_now() && (!own.handles_own || is_awaited)
     }
-}
-
-/// Returns the failure of a handler, unless it is only a refusal that the stop has caused. Then it counts as a
-/// failed message, and the actor continues.
-#[cold]
-pub(super) fn unless_refused(actor: &dyn AnyActor, failure: Failure) -> Option<Failure> {
-    let supervisor = actor
-        .parent_link()
-        .and_then(|link| link.supervisor.upgrade());
-    let is_stopping = actor.mailbox_state().is_closed()
-        || actor.system.is_shutting_down()
-        || supervisor.is_some_and(|supervisor: Arc<dyn AnyActor>| supervisor.is_ending());
-    if !is_stopping || actor.has_failed() || !is_refusal(&failure) {
-        return Some(failure);
-    }
-    let errors = tracker::take_errors();
-    let crash = Crash::new(actor.label(), actor.place(), errors.cause_of(failure));
-    let crash = crash.with_batch(actor.batch_in_hand());
-    actor.count_crash(&crash);
-    actor.system.report_cut_short(
-        crash.actor(),
-        format_args!("continues its stop, although it has failed {crash}"),
-    );
-    errors.report(&crash);
-    None
-}
-
-/// Returns true if `failure` or one of its causes says that a receiver has stopped, even one that the asked actor
-/// has asked. The errors of tells and asks are generic, and handlers wrap them in their own, so only their text
-/// can be recognized.
-fn is_refusal(failure: &Failure) -> bool {
-    // This formats the failure, which is the user's code.
-    let text = catch_panic::catch(|| WithCauses(failure).text(&mut |_| None));
-    let text = text.unwrap_or_default();
-    text.split_once("the actor ")
-        .is_some_and(|(_, rest)| Fate::STOPS.iter().any(|fate| rest.contains(fate)))
 }

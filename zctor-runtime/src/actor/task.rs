@@ -10,14 +10,14 @@
 //! ```
 //!
 //! **Running**: an incarnation handles messages, until it is stopped or its last handle is dropped,
-//! or until it fails, panics or is killed. **StoppingChildren**: its state is dropped, and its
-//! children end. **Paused**: an actor whose supervisor may restart it waits for its next state. It
+//! or until it fails, panics or is killed. **StoppingChildren**: its state is dropped; its children end, and its
+//! background work is dropped. **Paused**: an actor whose supervisor may restart it waits for its next state. It
 //! keeps its mail, and its mailbox is open. **Ended**: the actor has ended for good.
 //!
 //! The end of an actor has one order, whatever its reason: the handler in progress and the state
 //! are dropped, callers whose asks it has crashed with get the reason, the mailbox is closed and
 //! emptied (asks are answered with [`Fault::Stopped`](crate::protocol::Fault::Stopped)), the
-//! children end, the id and the name are free, the end is recorded as an event, and then those that
+//! children end and the background work is dropped, the id and the name are free, the end is recorded as an event, and then those that
 //! wait for the end, or monitor the actor, are told. An actor that was killed and still blocks its
 //! thread is ended from outside; its task ends it once more, without effect, when the handler
 //! returns.
@@ -32,20 +32,23 @@ use std::task::{Context, Poll, ready};
 use async_task::{ScheduleInfo, WithInfo};
 
 use crate::actor::stop_order::stop_order;
+use crate::actor::work::AbortedWork;
 use crate::cell::Core;
 use crate::cell::flags::WAITED;
+use crate::cell::parent_link::ParentLink;
 use crate::children::ending::Cleanup;
+use crate::children::queue::Cost;
 use crate::children::stop::StopChildren;
 use crate::children::turns::end_turn;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
 use crate::executor::load;
 use crate::executor::task::TaskTag;
-use crate::exit::{Cause, Crash, ExitReason, Place};
+use crate::exit::{Cause, Crash, ExitKind, ExitReason, Place};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::{End, MessageLoop};
-use crate::messaging::reply_channel;
+use crate::messaging::reply_channel::{self, Ended};
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -67,6 +70,7 @@ enum State {
 }
 
 struct Stopping {
+    work: Option<AbortedWork>,
     children: StopChildren,
     cleanup: Cleanup,
     /// The reason for which the incarnation has ended.
@@ -146,6 +150,10 @@ impl ActorTask {
                     stopping.children.kill_all();
                 }
                 ready!(stopping.children.poll(cx));
+                if let Some(work) = &mut stopping.work {
+                    ready!(work.poll(core, cx));
+                    stopping.work = None;
+                }
                 if let Some(table) = core.child_table()
                     && !stopping.cleanup.advance(table)
                 {
@@ -160,13 +168,18 @@ impl ActorTask {
                     core.finish(reason);
                 }
             }
-            State::Paused(reason) if core.is_final() => {
-                let reason = reason.clone();
-                self.end_incarnation(reason);
-            }
-            State::Paused(_) => {
-                let Some(next) = core.take_next() else {
-                    return Poll::Pending;
+            State::Paused(reason) => {
+                // A restart that has begun before the stop is completed, so that the new state handles the queue.
+                let is_final = core.is_final();
+                let may_begin = !(is_final && core.is_on_demand());
+                let Some(next) = may_begin.then(|| core.take_next()).flatten() else {
+                    if !is_final {
+                        return Poll::Pending;
+                    }
+                    let reason = reason.clone();
+                    report_lost_queue(&*self.actor);
+                    self.end_incarnation(reason);
+                    return Poll::Ready(());
                 };
                 core.set_rests_waiting(false);
                 if let Some(table) = core.child_table() {
@@ -187,12 +200,21 @@ impl ActorTask {
         let state = take_state(core, &mut self.state);
         let goes_on = core.may_go_on(reason.kind());
         if goes_on {
-            reply_channel::ended_with(core.id, || catch_panic::dispose(state));
+            core.end_request();
+            core.parent_link()
+                .into_iter()
+                .for_each(ParentLink::set_restarting);
+            let ended = Ended {
+                actor: core.id,
+                has_crashed: !reason.is_stop(),
+            };
+            reply_channel::ended_with(ended, || catch_panic::dispose(state));
         } else {
             drop_state_and_mail(&*self.actor, state, &reason);
         }
-        if core.has_had_children() {
-            self.state = stop_children(&self.actor, reason, goes_on);
+        let work = AbortedWork::of(core);
+        if core.has_had_children() || work.is_some() {
+            self.state = stop_children(&self.actor, work, reason, goes_on);
         } else if goes_on {
             self.pause(reason);
         } else {
@@ -231,7 +253,7 @@ fn poll_incarnation(
     poll_message_loop(actor, core, incarnation, cx)
 }
 
-/// Polls an actor that is killed, is stopped for a restart, has a dedicated thread, or is hosted.
+/// Polls an actor that is killed, is stopped for a restart, has a dedicated thread, is hosted, or works for a request.
 #[cold]
 fn poll_signalled(
     actor: &Arc<dyn AnyActor>,
@@ -242,6 +264,7 @@ fn poll_signalled(
     if core.is_killed() {
         return Poll::Ready(core.kill_reason());
     }
+    core.resume_request();
     if core.is_dedicated() {
         let owner = Arc::clone(actor) as Arc<dyn Waiter>;
         tracker::set_owner(Some(owner));
@@ -304,13 +327,34 @@ fn reason_of(core: &Core, end: std::thread::Result<End>) -> ExitReason {
     if let Place::Message(_) = place {
         core.count_crash(&crash);
     }
-    if let Some(link) = core.parent_link().filter(|link| link.is_started()) {
-        link.set_free_exit(core.crash_is_repeated());
+    if let Some(link) = core
+        .parent_link()
+        .filter(|_| core.may_go_on(ExitKind::Error))
+    {
+        // Before the caller learns of the crash, because it may retry or choose a worker immediately.
+        link.set_restarting();
+        if core
+            .end_request()
+            .is_some_and(|request| request.count_crash())
+        {
+            link.set_cost(Cost::Repeated);
+        }
     }
     core.system.report_crash(&crash);
     core.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));
     errors.report(&crash);
     ExitReason::Crashed(crash)
+}
+
+/// Reports the queue of a child that is stopped while it waits for its restart.
+fn report_lost_queue(actor: &dyn AnyActor) {
+    let queued = actor.queued();
+    if queued > 0 {
+        actor.system.report_cut_short(
+            &actor.label(),
+            format_args!("is stopped while it waits for its restart, so its queued messages are dropped: {queued}"),
+        );
+    }
 }
 
 /// Takes the state of the task, so that a panic in its drop leaves nothing behind.
@@ -356,8 +400,14 @@ impl Drop for ActorTask {
 /// Begins to stop the children of an actor. The children that it restarts keep their mail if it
 /// `goes_on` itself.
 #[cold]
-fn stop_children(actor: &Arc<dyn AnyActor>, reason: ExitReason, goes_on: bool) -> State {
+fn stop_children(
+    actor: &Arc<dyn AnyActor>,
+    work: Option<AbortedWork>,
+    reason: ExitReason,
+    goes_on: bool,
+) -> State {
     State::StoppingChildren(Box::new(Stopping {
+        work,
         children: StopChildren::new(stop_order(actor, goes_on), &actor.system),
         cleanup: Cleanup::new(goes_on),
         reason,

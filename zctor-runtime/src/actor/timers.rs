@@ -14,8 +14,10 @@ use std::time::{Duration, Instant};
 use crate::actor::timer_name::AnyTimerName;
 use crate::cell::Cell;
 use crate::cell::ends::End;
+use crate::deadlock::tracker;
 use crate::executor::timer_queue::{TimerId, never};
 use crate::protocol::{Protocol, with_kind};
+use crate::request::Request;
 #[cfg(feature = "tracing")]
 use crate::trace::{Trace, spans::Source};
 use crate::util::catch_panic;
@@ -58,6 +60,7 @@ struct Timer<P> {
     /// next time is set when it is handled.
     message: Option<P>,
     repeat: Option<Repeat<P>>,
+    request: Option<Request>,
     #[cfg(feature = "tracing")]
     cause: Trace,
 }
@@ -114,6 +117,7 @@ impl<P: Protocol> Timers<P> {
             #[cfg(feature = "tracing")]
             cause: cell.source_trace(Source::Timer, Some(delay)),
             repeat: None,
+            request: tracker::request(),
         };
         self.insert(cell, id, timer)
     }
@@ -132,6 +136,7 @@ impl<P: Protocol> Timers<P> {
             message: None,
             #[cfg(feature = "tracing")]
             cause: cell.source_trace(Source::Timer, None),
+            request: tracker::request(),
             repeat: Some(Repeat {
                 key: TimerKey(id),
                 period,
@@ -172,6 +177,11 @@ impl<P: Protocol> Timers<P> {
 
     pub(crate) fn is_set(&self, name: &AnyTimerName) -> bool {
         self.named.contains_key(name)
+    }
+
+    /// Returns the request of the handler that has set a timer.
+    pub(crate) fn request_of(&self, id: TimerId) -> Option<Request> {
+        self.set.get(&id)?.request.clone()
     }
 
     /// Returns the cause of the messages of a timer.

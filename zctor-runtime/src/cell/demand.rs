@@ -39,7 +39,7 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::{Context, Poll};
 
 use crate::cell::Core;
-use crate::cell::flags::{END_RECORDED, FAILED, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
+use crate::cell::flags::{FAILED, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::watchers::Scope;
 use crate::executor::ask_depth;
 use crate::exit::{Exit, ExitReason, Place, ShutdownReason};
@@ -375,7 +375,8 @@ impl Demand {
     /// Completes [`end_unused`](Demand::end_unused), outside the locks of the activator.
     pub(crate) fn finish_unused(&self, core: &Core) {
         // The end of each activation was recorded already.
-        core.signal(FINAL | END_RECORDED);
+        core.stage.set_end_recorded();
+        core.signal(FINAL);
         let has_task = self.state().has_task;
         if has_task {
             core.wake();

@@ -1,9 +1,6 @@
 //! Records the events of an actor.
 
-use std::sync::atomic::Ordering::AcqRel;
-
 use crate::cell::core::Core;
-use crate::cell::flags::END_RECORDED;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::ExitReason;
 use crate::lifecycle::event::{EventKind, Source};
@@ -14,7 +11,7 @@ impl Core {
     /// Records an event of this actor, if one of its `sets` is read. There is none after the end.
     #[inline]
     pub(crate) fn record(&self, sets: EventKinds, kind: impl FnOnce() -> EventKind) {
-        if self.system.events.wants(sets) && !self.has_signal(END_RECORDED) {
+        if self.system.events.wants(sets) && !self.stage.is_end_recorded() {
             self.add_event(sets, kind());
         }
     }
@@ -39,7 +36,7 @@ impl Core {
 
     /// Records the end, once.
     pub(crate) fn record_end(&self, reason: &ExitReason) {
-        let first = self.signals.fetch_or(END_RECORDED, AcqRel) & END_RECORDED == 0;
+        let first = self.stage.set_end_recorded();
         let sets = EventKinds::STOPS | EventKinds::of_reason(reason);
         if first && self.system.events.wants(sets) {
             self.add_event(sets, EventKind::Stopped(reason.clone()));

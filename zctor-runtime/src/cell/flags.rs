@@ -20,8 +20,8 @@ pub(crate) const GIVEN_UP: u16 = 1 << 4;
 pub(crate) const DEDICATED: u16 = 1 << 5;
 /// The actor has rested in a handler that waits for another actor.
 pub(crate) const WAITED: u16 = 1 << 6;
-/// The end was recorded in the event log.
-pub(crate) const END_RECORDED: u16 = 1 << 7;
+/// The current handler works for a retried ask: see `requests.rs`.
+pub(crate) const IN_REQUEST: u16 = 1 << 7;
 /// `Context::fail` was called.
 pub(crate) const FAILED: u16 = 1 << 8;
 /// The incarnation ends after the current message, and leaves the mail to the next one.
@@ -51,7 +51,7 @@ impl Core {
     /// Returns true if the task has no flag to check before it polls the handler.
     #[inline]
     pub(crate) fn is_plain(&self) -> bool {
-        !self.has_signal(KILLED | DEDICATED | SUSPENDED | HOSTED)
+        !self.has_signal(KILLED | DEDICATED | SUSPENDED | HOSTED | IN_REQUEST)
     }
 
     pub(crate) fn is_killed(&self) -> bool {
@@ -129,10 +129,10 @@ impl Core {
         self.has_signal(KILLED | FAILED | SUSPENDED)
     }
 
-    /// Returns whether it [is over](Core::is_over) or inspected: one check before each message.
+    /// Returns whether it [is over](Core::is_over), is inspected or has a request to end: one check before each message.
     #[inline]
     pub(crate) fn is_interrupted(&self) -> bool {
-        self.has_signal(KILLED | FAILED | SUSPENDED | INSPECTED)
+        self.has_signal(KILLED | FAILED | SUSPENDED | INSPECTED | IN_REQUEST)
     }
 
     /// Returns whether its supervisor or its system has told it to end.

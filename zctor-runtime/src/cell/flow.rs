@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::cell::core::Core;
 use crate::cell::guards::Guards;
-use crate::resilience::retried::{Request, Retried};
+use crate::request::Request;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
@@ -21,7 +21,10 @@ pub(crate) struct Flow {
     pub(super) open_replies: AtomicU32,
     /// The last incarnation that has stopped with open replies, after it had waited for them in vain.
     pub(super) gave_up: AtomicU64,
-    retried: Mutex<Retried>,
+    /// See `requests.rs`.
+    pub(super) request: Mutex<Option<Request>>,
+    /// Closed when the aborted futures and streams of the last incarnation are dropped: see `actor/work.rs`.
+    aborted_work: Mutex<Option<oneshot::AsyncReceiver<()>>>,
 }
 
 /// The messages that wait for a permit, or are the results of pipes.
@@ -84,14 +87,12 @@ impl Core {
         Some(self.system.events.since_start().saturating_sub(since))
     }
 
-    /// Notes that the handler for an attempt of a retried ask starts.
-    pub(super) fn attempt_starts(&self, request: Arc<Request>) {
-        lock(&self.flow().retried).attempt_starts(request);
+    pub(crate) fn set_aborted_work(&self, all_dropped: oneshot::AsyncReceiver<()>) {
+        *lock(&self.flow().aborted_work) = Some(all_dropped);
     }
 
-    /// Called for a crash after the start. Returns true if it only repeats the crash of an earlier attempt.
-    pub(crate) fn crash_is_repeated(&self) -> bool {
-        self.flow_if_any()
-            .is_some_and(|flow| lock(&flow.retried).crash())
+    #[inline]
+    pub(crate) fn take_aborted_work(&self) -> Option<oneshot::AsyncReceiver<()>> {
+        lock(&self.flow_if_any()?.aborted_work).take()
     }
 }

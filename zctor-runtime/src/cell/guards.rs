@@ -122,6 +122,13 @@ impl Core {
         guards.map_or(&[], |guards| guards)
     }
 
+    pub(crate) fn breakers_are_closed(&self) -> bool {
+        self.used_guards()
+            .iter()
+            .filter_map(Guards::breaker)
+            .all(CircuitBreaker::is_closed)
+    }
+
     /// Returns true if each breaker would let a call through now.
     pub(crate) fn breakers_admit(&self) -> bool {
         let mut breakers = self.used_guards().iter().filter_map(|it| it.breaker.get());

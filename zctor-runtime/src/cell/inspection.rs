@@ -115,6 +115,9 @@ impl Core {
     /// Answers the requests for the state. Returns true if the actor is on hold.
     #[cold]
     pub(crate) fn serve_inspection(&self, show: Show<'_>) -> bool {
+        if !self.has_signal(INSPECTED) {
+            return false;
+        }
         let take = |it: &mut Inspection| (std::mem::take(&mut it.readers), it.on_hold);
         let (readers, on_hold) = self.change_inspection(take);
         if readers.iter().any(|reader| !reader.is_closed()) {

@@ -36,6 +36,7 @@ pub(crate) mod links;
 pub(crate) mod metrics;
 pub(crate) mod open_reply;
 pub(crate) mod parent_link;
+mod requests;
 #[cfg(feature = "extend")]
 pub(crate) mod role;
 mod root;

@@ -6,7 +6,7 @@
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::AtomicU64;
-use std::sync::atomic::Ordering::{AcqRel, Acquire};
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use crate::cell::core::Core;
@@ -16,8 +16,7 @@ use crate::cell::flags::{
 use crate::cell::watchers::Scope;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
-use crate::children::queue::ExitReport;
-use crate::children::queue::Queued;
+use crate::children::queue::{Cost, ExitReport, Queued};
 use crate::children::record::Key;
 use crate::children::wait_node::PlanNode;
 use crate::deadlock::Wait;
@@ -41,6 +40,8 @@ pub(crate) struct ParentLink {
     pub(crate) is_relay: AtomicBool,
     /// The relay keeps its messages, because its target is stopping or the next one has not started.
     pub(crate) is_draining: AtomicBool,
+    /// An incarnation has ended, and the next has not started.
+    is_restarting: AtomicBool,
     name: Option<ChildName>,
     /// The number of incarnations that have begun. Written under the lock of `current`.
     incarnations: AtomicU64,
@@ -59,8 +60,7 @@ struct Current {
     previous: Option<Exit>,
     /// No plan waits for this start, so the child reports it: see `supervision/lone_starts.rs`.
     starts_alone: bool,
-    /// See [`ExitReport::is_free`].
-    is_free: bool,
+    cost: Cost,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -92,6 +92,7 @@ impl Core {
             is_registered: AtomicBool::new(false),
             is_relay: AtomicBool::new(false),
             is_draining: AtomicBool::new(false),
+            is_restarting: AtomicBool::new(false),
             incarnations: AtomicU64::new(0),
             current: Mutex::default(),
             dropped_supervisor: OnceLock::new(),
@@ -221,7 +222,7 @@ impl ParentLink {
             current.start = start;
             current.phase = Phase::Starting;
             current.next = next;
-            (current.starts_alone, current.is_free) = (is_alone, false);
+            (current.starts_alone, current.cost) = (is_alone, Cost::Charged);
             drop(current);
         }
         actor.core().wake();
@@ -250,6 +251,7 @@ impl ParentLink {
 
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
     pub(crate) fn set_started(&self) {
+        self.is_restarting.store(false, Release);
         let mut current = lock(&self.current);
         let is_starting = current.phase == Phase::Starting;
         if is_starting {
@@ -270,8 +272,17 @@ impl ParentLink {
         (current.starts_alone && current.phase == Phase::Starting).then_some(current.start)
     }
 
-    pub(crate) fn set_free_exit(&self, is_free: bool) {
-        lock(&self.current).is_free = is_free;
+    /// Sets the cost of the restart after the current incarnation.
+    pub(crate) fn set_cost(&self, cost: Cost) {
+        lock(&self.current).cost = cost;
+    }
+
+    pub(crate) fn set_restarting(&self) {
+        self.is_restarting.store(true, Release);
+    }
+
+    pub(crate) fn is_restarting(&self) -> bool {
+        self.is_restarting.load(Acquire)
     }
 
     /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
@@ -297,7 +308,7 @@ impl ParentLink {
         }
         let next = current.next.take();
         let previous = std::mem::replace(&mut current.previous, exit);
-        let (start, is_free) = (current.start, current.is_free);
+        let (start, cost) = (current.start, current.cost);
         drop(current);
         catch_panic::dispose(previous);
         catch_panic::dispose(next);
@@ -305,7 +316,7 @@ impl ParentLink {
             child: self.key,
             start,
             started: before == Phase::Started,
-            is_free,
+            cost,
             reason,
         })
     }

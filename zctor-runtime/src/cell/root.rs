@@ -17,7 +17,7 @@ impl Core {
             && !self.rare().is_spawned_child.load(Relaxed)
     }
 
-    /// Marks a child of `spawn_child`, which does not store its parent. Called before it is
+    /// Marks a child of `spawn_child`. Called before it is
     /// registered.
     pub(crate) fn set_spawned_child(&self) {
         if self.child_table().is_some() {

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use crate::cell::Cell;
 use crate::cell::ends::End;
 use crate::cell::open_reply::OpenReply;
-use crate::protocol::{Fault, Kind, Protocol};
+use crate::protocol::{Fault, Kind, Protocol, caller_waits};
 use crate::resilience::pass::Pass;
 use crate::util::catch_panic;
 
@@ -32,7 +32,7 @@ impl<P: Protocol> Cell<P> {
         start: Start,
     ) -> Option<P::Envelope> {
         let admission = P::pass(&mut envelope).and_then(|pass| pass.0.take());
-        if P::caller_waits(&envelope) == Some(false) {
+        if caller_waits::<P>(&envelope) == Some(false) {
             drop(Pass(admission));
             // The caller has left, so the guards are not asked. The generated dispatch skips the handler of such an
             // ask.
@@ -41,21 +41,16 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         // Each run of a handler has the number of its first message.
         let run = self.handled.load(Relaxed) + 1;
-        if let Some(admission) = admission {
-            match admission.start(matches!(start, Start::InBatch).then_some(run)) {
-                Ok(Some(request)) if self.parent_link().is_some() => self.attempt_starts(request),
-                Ok(_) => {}
-                Err(_) => {
-                    if let Start::Alone {
-                        is_queued: true, ..
-                    } = start
-                    {
-                        self.count_evicted(kind.index());
-                    }
-                    self.discard(envelope, Fault::CircuitOpen);
-                    return None;
-                }
+        let batch = matches!(start, Start::InBatch).then_some(run);
+        if admission.is_some_and(|admission| admission.start(batch).is_err()) {
+            if let Start::Alone {
+                is_queued: true, ..
+            } = start
+            {
+                self.count_evicted(kind.index());
             }
+            self.discard(envelope, Fault::CircuitOpen);
+            return None;
         }
         if let Some(link) = P::reply_link(&mut envelope) {
             let only_reads = matches!(

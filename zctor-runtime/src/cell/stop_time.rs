@@ -45,12 +45,14 @@ impl Core {
     /// Returns the end of a wait that has begun at `since`. Both are times since the start of the system.
     pub(crate) fn waits_for_work_until(&self, since: Duration) -> Duration {
         // In a shutdown the wait takes only half of the remaining time, because other actors and the services stop
-        // after this actor.
-        let in_shutdown = self
+        // after this actor. The waits of a supervisor's children add up, so none extends into the last third.
+        let last_third = self.system.shutdown_limit / 3;
+        let left = self
             .system
             .shutdown
             .deadline()
-            .map(|at| at.saturating_sub(since) / 2);
+            .map(|at| at.saturating_sub(since));
+        let in_shutdown = left.map(|left| left.saturating_sub(last_third).min(left / 2));
         let by_parent = self.killed_at().map(|at| at.saturating_sub(since) / 5 * 4);
         let wait = in_shutdown.into_iter().chain(by_parent).min();
         since.saturating_add(wait.unwrap_or(WITHOUT_KILL))

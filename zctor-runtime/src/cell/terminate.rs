@@ -7,7 +7,7 @@ use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
 use crate::cell::watchers::Scope;
 use crate::executor::message_hooks;
-use crate::exit::{Exit, ExitReason, ShutdownReason};
+use crate::exit::{Exit, ExitReason, HasExited, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, Refusal};
 use crate::util::lock::lock;
@@ -55,6 +55,20 @@ impl Core {
             return Some(ExitReason::ShutdownFor(Box::new(why)));
         }
         reason.map(ExitReason::truncated)
+    }
+
+    /// Like [`end_reason`](Core::end_reason), for an error that refuses a message now.
+    pub(crate) fn reason_of_refusal(&self) -> Option<ExitReason> {
+        let reason = self.end_reason();
+        self.note_refusal(reason.as_ref());
+        reason
+    }
+
+    /// Records the refusal of a message, if this exit reason is that of a stop.
+    pub(crate) fn note_refusal(&self, reason: Option<&ExitReason>) {
+        if reason.is_none_or(ExitReason::is_stop) {
+            self.system.note_refusal(&HasExited(&self.label(), reason));
+        }
     }
 
     /// Returns the reason of a kill: by a link, or by a call.

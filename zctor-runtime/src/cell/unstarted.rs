@@ -7,7 +7,7 @@ use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
-use crate::protocol::{Fault, Kind, Protocol};
+use crate::protocol::{Fault, Kind, Protocol, caller_waits};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
@@ -16,7 +16,7 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn shed_asks(&self, demand: &Demand, refusal: Option<&str>) -> u64 {
         let mut refused = 0;
         let mut shed = |envelope| {
-            match (P::caller_waits(&envelope), refusal) {
+            match (caller_waits::<P>(&envelope), refusal) {
                 (Some(false), _) => {
                     self.skip(envelope);
                     demand.discount_message();

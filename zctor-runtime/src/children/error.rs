@@ -8,6 +8,7 @@ use crate::child_name::ChildName;
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::ExitReason;
+use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
@@ -179,6 +180,7 @@ impl std::error::Error for ChildError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
             Self::NotStarted { reason, .. } => reason.as_source(),
+            Self::Stopped { .. } | Self::SupervisorRestarting { .. } => Some(&RefusedByStop),
             Self::WaitInHandler(error) => Some(error),
             _ => None,
         }

@@ -29,10 +29,21 @@ pub(crate) struct ExitReport {
     pub(crate) start: u64,
     /// `on_start` had returned.
     pub(crate) started: bool,
-    /// The exit is not charged to the restart budget, because it only repeats the crash of a retried ask, or
-    /// because the child's node leaves in order.
-    pub(crate) is_free: bool,
+    pub(crate) cost: Cost,
     pub(crate) reason: ExitReason,
+}
+
+/// What the restart after an exit costs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Cost {
+    /// A restart of the budget, and the backoff.
+    #[default]
+    Charged,
+    /// Only the backoff, because the cause has been charged already: a retried ask, or a node that is gone.
+    Repeated,
+    /// Nothing, because the child moves to another node in order.
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
+    Orderly,
 }
 
 pub(crate) struct Command {

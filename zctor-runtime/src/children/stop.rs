@@ -38,6 +38,9 @@ pub(crate) struct Entry {
 
 impl Drop for Entry {
     fn drop(&mut self) {
+        if self.child.parent_link().is_none() {
+            self.child.system.spawners.remove(self.child.id);
+        }
         if self.held {
             self.child.release();
         }

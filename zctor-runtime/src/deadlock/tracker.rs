@@ -1,5 +1,5 @@
-//! Records the waits and errors of the actor that this thread polls, until the poll is over: see
-//! `deadlock/mod.rs`.
+//! Records the waits, the errors and the request of the actor that this thread polls, until the poll is over: see
+//! `deadlock/mod.rs`, `exit/poll_errors.rs` and `cell/requests.rs`.
 
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
@@ -11,6 +11,7 @@ use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::detector::examine;
 use crate::deadlock::{HandedOver, Subtask, Subtasks, Verdict, Wait, Waiter, Waits};
 use crate::exit::poll_errors::{CrashReceiver, FailedAsk, PollErrors};
+use crate::request::Request;
 
 thread_local! {
     /// The address of the waker that the current actor is polled with; 0 outside of actors.
@@ -26,18 +27,22 @@ thread_local! {
             limited: false,
             verdict: None,
             errors: PollErrors::new(),
+            request: None,
         })
     };
     /// The current actor, if this thread is its own: it may block it.
     static OWNER: RefCell<Option<Arc<dyn Waiter>>> = const { RefCell::new(None) };
+    /// This thread polls a background future of an actor, whose panic crashes that actor.
+    static IN_WORK: Cell<bool> = const { Cell::new(false) };
     static NEXT_ID: Cell<u64> = const { Cell::new(0) };
     /// The current actor is being stopped, so that its group can be restarted.
     static LEAVING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// The bits of `RECORDED`: there are `waits`; there are other records.
+/// The bits of `RECORDED`: there are `waits`; there is a `request`; there are other records.
 const WAITS: u8 = 1;
-const OTHERS: u8 = 2;
+const REQUEST: u8 = 2;
+const OTHERS: u8 = 4;
 
 struct Records {
     waits: Vec<Wait>,
@@ -47,6 +52,7 @@ struct Records {
     limited: bool,
     verdict: Option<Verdict>,
     errors: PollErrors,
+    request: Option<Request>,
 }
 
 impl Records {
@@ -55,7 +61,9 @@ impl Records {
             || self.limited
             || self.verdict.is_some()
             || !self.errors.is_empty();
-        u8::from(!self.waits.is_empty()) * WAITS + u8::from(others) * OTHERS
+        u8::from(!self.waits.is_empty()) * WAITS
+            + u8::from(self.request.is_some()) * REQUEST
+            + u8::from(others) * OTHERS
     }
 }
 
@@ -211,12 +219,60 @@ pub(crate) fn limit() {
 }
 
 /// Returns the receiver of the reason why the current actor crashes, for the caller of an ask. It
-/// is closed when the poll is over. None outside of actors.
+/// is closed when the poll is over. None outside of actors and their background work.
 pub(crate) fn crash_receiver() -> Option<CrashReceiver> {
-    if current_actor() == 0 {
+    if current_actor() == 0 && !IN_WORK.get() {
         return None;
     }
     update(|records| records.errors.add_caller())
+}
+
+/// Polls a background future of an actor, which works for `request`.
+pub(crate) fn poll_work<T>(request: Option<&Request>, poll: impl FnOnce() -> T) -> T {
+    IN_WORK.set(true);
+    if let Some(request) = request {
+        set_request(Some(request.clone()));
+    }
+    let _end = scopeguard::guard((), |()| {
+        IN_WORK.set(false);
+        if has_records() {
+            set_request(None);
+            drop(take_errors());
+        }
+    });
+    poll()
+}
+
+/// Returns true if a caller waits for the reason of a crash, which only the end of the poll settles.
+pub(crate) fn has_callers() -> bool {
+    RECORDED.get() & OTHERS != 0
+        && with_records(|records| records.errors.has_callers()) == Some(true)
+}
+
+/// Records that a tell of the current actor was refused, so its error has the message.
+pub(crate) fn tell_refused() {
+    if current_actor() != 0 {
+        update(|records| records.errors.has_refused_tell = true);
+    }
+}
+
+pub(crate) fn has_refused_tell() -> bool {
+    with_records(|records| records.errors.has_refused_tell) == Some(true)
+}
+
+#[inline]
+pub(crate) fn has_request() -> bool {
+    RECORDED.get() & REQUEST != 0
+}
+
+/// Returns the request for which this thread works.
+pub(crate) fn request() -> Option<Request> {
+    has_request().then(|| with_records(|records| records.request.clone()))??
+}
+
+/// Sets that request, until the end of the poll.
+pub(crate) fn set_request(request: Option<Request>) {
+    update(|records| records.request = request);
 }
 
 /// Records an ask of the current actor that was answered with an error.
@@ -304,8 +360,16 @@ pub(crate) fn end_poll<'a>(
             }
             true
         }
-        _ => publish(&shared),
+        _ => end_poll_with_others(&shared),
     }
+}
+
+#[inline(never)]
+fn end_poll_with_others(shared: &dyn Fn() -> Arc<dyn Waiter>) -> bool {
+    if has_request() {
+        set_request(None);
+    }
+    publish(shared)
 }
 
 #[inline]
@@ -375,6 +439,7 @@ fn clear() -> PollErrors {
 pub(crate) fn end_last_poll() -> PollErrors {
     leave_actor();
     let errors = if has_records() {
+        set_request(None);
         clear()
     } else {
         PollErrors::new()

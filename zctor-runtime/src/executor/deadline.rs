@@ -4,12 +4,38 @@
 
 use std::fmt;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use crate::executor::Executor;
 use crate::executor::timer_queue::{TimerAction, TimerId};
+
+/// A point in time with its clock, for a thread that has no executor at hand.
+pub(crate) struct Expiry {
+    at: Instant,
+    /// None for the real clock, which spares each ask the contended count of its executor.
+    clock: Option<Weak<dyn Executor>>,
+}
+
+impl Expiry {
+    #[inline]
+    pub(crate) fn in_real_time(at: Instant) -> Expiry {
+        Expiry { at, clock: None }
+    }
+
+    pub(crate) fn by(executor: &Arc<dyn Executor>, at: Instant) -> Expiry {
+        let clock = Some(Arc::downgrade(executor));
+        Expiry { at, clock }
+    }
+
+    pub(crate) fn has_passed(&self) -> bool {
+        match &self.clock {
+            None => Instant::now() >= self.at,
+            Some(clock) => clock.upgrade().is_some_and(|it| it.now() >= self.at),
+        }
+    }
+}
 
 /// A point in time that a future waits for. Without one it is never ready.
 ///

@@ -167,6 +167,11 @@ pub(crate) trait Executor: Send + Sync {
         false
     }
 
+    /// Keeps a clock that [jumps](Executor::clock_jumps) from doing so, until the result is dropped.
+    fn hold_clock(&self) -> Option<Box<dyn Send>> {
+        None
+    }
+
     /// Returns true if handlers may not make progress while the calling thread blocks.
     fn needs_this_thread(&self) -> bool {
         self.context().needs_this_thread()

@@ -23,6 +23,11 @@ thread_local! {
     static POLL_BEGAN: Cell<u32> = const { Cell::new(TICKING) };
 }
 
+/// Lets the current poll look expired, so that its actor considers a yield before its next message.
+pub(crate) fn expire_poll() {
+    POLL_BEGAN.set(POLL_BEGAN.get().wrapping_sub(ONE_TICK));
+}
+
 pub(crate) struct Ticker {
     reading: CachePadded<AtomicU32>,
     /// The monitor thread sleeps without a timeout, or is about to.

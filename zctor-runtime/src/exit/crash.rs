@@ -11,7 +11,8 @@ use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::failure::{Failure, WithCauses};
+use crate::exit::is_refusal;
+use crate::failure::{Failure, RefusedByStop, WithCauses};
 use crate::id::ActorLabel;
 use crate::util::backports::floor_char_boundary;
 use crate::util::catch_panic::{self, Contained};
@@ -102,6 +103,14 @@ impl Cause {
     pub(crate) fn panic(payload: Payload) -> Cause {
         let (payload, site) = take_site(payload);
         Cause::Panic(Cause::take_text(payload), site.map(Arc::new))
+    }
+
+    /// Returns the cause of a panic that stays to be resumed, without its site.
+    pub(crate) fn of_resumed_panic(payload: &(dyn Any + Send)) -> Cause {
+        let original = payload
+            .downcast_ref::<WithSite>()
+            .map_or(payload, |both| &*both.0);
+        Cause::Panic(Cause::text_of(original), None)
     }
 
     /// Returns the text of a panic, and drops its payload.
@@ -209,8 +218,8 @@ impl Crash {
     pub(crate) fn truncated(&self) -> Crash {
         let cause = match &*self.0.cause {
             Cause::Panic(text, site) => Cause::Panic(truncate(text), site.clone()),
-            Cause::Error(failure) => Cause::Error(Failure::msg(truncate(&WithCauses(failure)))),
-            Cause::Ask(_, text) => Cause::Error(Failure::msg(truncate(text))),
+            Cause::Error(failure) => Cause::Error(summary(failure, &WithCauses(failure))),
+            Cause::Ask(failure, text) => Cause::Error(summary(failure, text)),
         };
         Crash::new(self.actor().clone(), self.place(), cause).with_batch(self.batch())
     }
@@ -328,6 +337,35 @@ impl Error for Cause {}
 impl fmt::Debug for Crash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {self}", self.0.actor)
+    }
+}
+
+/// Returns a failure that has only this text, and is a refusal if `failure` is one.
+pub(crate) fn summary(failure: &Failure, text: &dyn fmt::Display) -> Failure {
+    match is_refusal(failure.as_error()) {
+        true => RefusedFor(truncate(text)).into(),
+        false => Failure::msg(truncate(text)),
+    }
+}
+
+/// The text of an error whose cause was the refusal by a stop.
+pub(crate) struct RefusedFor(pub(crate) String);
+
+impl fmt::Display for RefusedFor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl fmt::Debug for RefusedFor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(&self.0, f)
+    }
+}
+
+impl Error for RefusedFor {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        Some(&RefusedByStop)
     }
 }
 

@@ -13,7 +13,9 @@ use crate::child_name::ChildName;
 pub(crate) use crate::exit::crash::Cause;
 use crate::exit::crash::truncate;
 pub use crate::exit::crash::{Crash, Place};
+use crate::failure::RefusedByStop;
 use crate::id::{ActorId, ActorLabel};
+use crate::util::catch_panic;
 
 /// The reason why an actor exited.
 ///
@@ -115,6 +117,19 @@ impl ExitReason {
         }
     }
 
+    /// Returns the `source()` of an error by which an actor refuses something, because it has exited for this reason
+    /// or is stopping.
+    pub(crate) fn as_cause_of_refusal(reason: Option<&ExitReason>) -> &(dyn Error + 'static) {
+        reason
+            .and_then(ExitReason::as_source)
+            .unwrap_or(&RefusedByStop)
+    }
+
+    /// Returns true for the ways in which a stop or a shutdown ends an actor. One that is late ends by a kill.
+    pub(crate) fn is_stop(&self) -> bool {
+        self.kind() != ExitKind::Error
+    }
+
     /// Returns the reason as other actors get it: texts of errors in place of the errors, and
     /// not too long.
     pub(crate) fn truncated(self) -> ExitReason {
@@ -131,6 +146,18 @@ impl ExitReason {
             other => other,
         }
     }
+}
+
+/// Returns true if the cause of `error` is that a stop has refused something.
+pub(crate) fn is_refusal(error: &(dyn Error + 'static)) -> bool {
+    let verdict = |cause: &(dyn Error + 'static)| match cause.downcast_ref::<ExitReason>() {
+        Some(reason) => Some(reason.is_stop()),
+        None => cause.is::<RefusedByStop>().then_some(true),
+    };
+    // `source` is the user's code.
+    let search = || std::iter::successors(error.source(), |&it| it.source()).find_map(verdict);
+    // A handler that returns an exit reason itself was refused nothing.
+    !error.is::<ExitReason>() && catch_panic::catch(search).flatten() == Some(true)
 }
 
 /// The kinds of exit that Erlang/OTP's supervisor distinguishes. A transient child is restarted
@@ -251,11 +278,6 @@ impl Error for ExitReason {
 /// there is none.
 pub(crate) struct Fate<'a>(pub(crate) Option<&'a ExitReason>);
 
-impl Fate<'_> {
-    /// The words for an actor that a stop or a shutdown has ended.
-    pub(crate) const STOPS: [&'static str; 3] = [" has stopped", " was shut down", " was killed"];
-}
-
 impl fmt::Display for Fate<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
@@ -264,6 +286,15 @@ impl fmt::Display for Fate<'_> {
             Some(reason @ ExitReason::Linked(_)) => write!(f, "was {reason}"),
             Some(reason) => reason.fmt(f),
         }
+    }
+}
+
+/// Displays why an actor refuses a message: it has exited for this reason, or is stopping.
+pub(crate) struct HasExited<'a>(pub(crate) &'a ActorLabel, pub(crate) Option<&'a ExitReason>);
+
+impl fmt::Display for HasExited<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the actor {} {}", self.0, Fate(self.1))
     }
 }
 

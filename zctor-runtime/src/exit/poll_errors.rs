@@ -6,8 +6,8 @@
 //! alone. So each ask that fails in a handler is remembered, and a handler that ends by such an
 //! error is reported with the ask, the actor, and the error's own text.
 //!
-//! **Callers.** The reply channel of an ask is dropped while the panic of the handler unwinds, and
-//! the reason is known only when the panic has been caught. So the caller gets a channel for the
+//! **Callers.** The reply channel of an ask is dropped while the panic of the handler unwinds, or by the `?` with
+//! which a handler leaves its `Reply`. The reason is known only afterwards. So the caller gets a channel for the
 //! [`Crash`], which is closed when the poll is over, with the reason or without.
 
 use std::any::Any;
@@ -52,6 +52,7 @@ pub(crate) struct PollErrors {
     /// The latest last.
     failed_asks: Vec<FailedAsk>,
     callers: Vec<oneshot::Sender<Crash>>,
+    pub(crate) has_refused_tell: bool,
 }
 
 impl PollErrors {
@@ -59,11 +60,16 @@ impl PollErrors {
         PollErrors {
             failed_asks: Vec::new(),
             callers: Vec::new(),
+            has_refused_tell: false,
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.failed_asks.is_empty() && self.callers.is_empty()
+        self.failed_asks.is_empty() && self.callers.is_empty() && !self.has_refused_tell
+    }
+
+    pub(crate) fn has_callers(&self) -> bool {
+        !self.callers.is_empty()
     }
 
     pub(crate) fn add_failed_ask(&mut self, ask: FailedAsk) {

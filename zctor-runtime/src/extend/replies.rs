@@ -32,7 +32,7 @@ pub fn no_caller<T: TypedPort>() -> T {
 /// Returns `Some(true)` if the caller waits, `Some(false)` if the caller has stopped waiting, and
 /// `None` if the message never had a caller.
 pub fn is_awaited<T: TypedPort>(port: &T) -> Option<bool> {
-    port.port().caller_waits()
+    Some(!port.port().terms()?.is_closed())
 }
 
 /// Answers an ask in place of its handler, and wakes the caller. The outcome is dropped if no
@@ -94,8 +94,9 @@ pub fn ask_error<E>(error: RouteError, actor: ActorLabel, message: &'static str)
 pub struct PendingReply<T, E> {
     actor: Actor,
     awaited: AwaitedReply<T, E>,
-    /// Set when the handler has crashed, until the reason is known.
+    /// Set when the handler has crashed or dropped the reply, until the reason is known.
     crash: Option<oneshot::AsyncReceiver<Crash>>,
+    has_crashed: bool,
     timer: Option<Deadline>,
 }
 
@@ -112,6 +113,7 @@ impl<T, E> PendingReply<T, E> {
             actor,
             awaited,
             crash: None,
+            has_crashed: false,
             timer: None,
         };
         (port, pending)
@@ -128,22 +130,35 @@ impl<T, E> PendingReply<T, E> {
     /// Returns how long to wait for the reason of a crash, if a poll has found that the handler has
     /// crashed. After that time, report [`Unanswered::Crashed`] without a reason.
     pub fn crash_limit(&self) -> Option<Duration> {
-        self.crash.as_ref().map(|_| CRASH_REASON_LIMIT)
+        self.has_crashed.then_some(CRASH_REASON_LIMIT)
     }
 
     /// Polls for the outcome. Do not poll again after it is ready.
     pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Outcome<T, E>> {
-        if let Some(crash) = &mut self.crash {
-            let crash = ready!(Pin::new(crash).poll(cx)).ok();
-            let report = crash.map(|crash| ExitReport::of(&ExitReason::Crashed(crash)));
-            return Poll::Ready(Err(Unanswered::Crashed(report)));
-        }
         let actor = self.actor.0.core();
         let stopped = || Unanswered::refused(Refused::Closed, actor);
-        Poll::Ready(match ready!(self.awaited.reply.poll(None, cx)) {
+        let dropped = || {
+            if actor.is_ending() {
+                stopped()
+            } else {
+                Unanswered::NoReply
+            }
+        };
+        if let Some(crash) = &mut self.crash {
+            let crash = ready!(Pin::new(crash).poll(cx)).ok();
+            return Poll::Ready(Err(
+                match crash.map(|it| ExitReport::of(&ExitReason::Crashed(it))) {
+                    None if !self.has_crashed => dropped(),
+                    report => Unanswered::Crashed(report),
+                },
+            ));
+        }
+        let outcome = ready!(self.awaited.reply.poll(None, cx));
+        self.has_crashed = matches!(outcome, Some(Err(NoReply::Crashed(_))));
+        Poll::Ready(match outcome {
             Some(Ok(reply)) => Ok(Ok(reply)),
             Some(Err(NoReply::Failed(error))) => Ok(Err(error)),
-            Some(Err(NoReply::Crashed(crash))) => {
+            Some(Err(NoReply::Crashed(crash) | NoReply::Dropped(crash))) => {
                 self.crash = Some(crash.into_inner().unwrap_or_else(PoisonError::into_inner));
                 return self.poll(cx);
             }
@@ -162,9 +177,9 @@ impl<T, E> PendingReply<T, E> {
             Some(Err(NoReply::NotStarted(reason))) => {
                 Err(Unanswered::Stopped(Some(ExitReport::of(&reason))))
             }
-            Some(Err(NoReply::EndedWith(id))) if id == actor.id => Err(stopped()),
-            None if actor.is_ending() => Err(stopped()),
-            Some(Err(NoReply::EndedWith(_) | NoReply::GivenUp)) | None => Err(Unanswered::NoReply),
+            Some(Err(NoReply::EndedWith(ended))) if ended.actor == actor.id => Err(stopped()),
+            Some(Err(NoReply::GivenUp)) => Err(Unanswered::NoReply),
+            Some(Err(NoReply::EndedWith(_))) | None => Err(dropped()),
         })
     }
 }

@@ -39,6 +39,8 @@ pub(crate) struct Stage(Mutex<Inner>);
 struct Inner {
     started: bool,
     ended: bool,
+    /// The end is in the event log.
+    is_end_recorded: bool,
     /// Known before the end, if it is not a normal one.
     reason: Option<ExitReason>,
     watchers: WaitQueue,
@@ -95,6 +97,15 @@ impl Stage {
                 stage.reason = Some(reason);
             }
         });
+    }
+
+    /// Returns true for the first call.
+    pub(crate) fn set_end_recorded(&self) -> bool {
+        !std::mem::replace(&mut lock(&self.0).is_end_recorded, true)
+    }
+
+    pub(crate) fn is_end_recorded(&self) -> bool {
+        lock(&self.0).is_end_recorded
     }
 
     pub(crate) fn has_started(&self) -> bool {

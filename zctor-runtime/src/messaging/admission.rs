@@ -90,6 +90,7 @@ impl<E> Guard<E> {
         };
         let admission = judge.admission();
         match error {
+            _ if error.is_forwarded() => {}
             AskError::Timeout { .. } => return caller_timed_out(judge),
             AskError::CircuitOpen { retry_after, .. } => {
                 *retry_after = admission

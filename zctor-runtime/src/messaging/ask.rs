@@ -25,8 +25,7 @@ use crate::messaging::reply_future::Answer;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::throttle::Throttle;
 use crate::protocol::{Kind, Overflow, Protocol};
-use crate::resilience::pass::Admission;
-use crate::resilience::retried::Request;
+use crate::request::Request;
 use crate::system::forward_order::Route;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
@@ -151,10 +150,9 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     }
 
     /// Marks this ask as an attempt of a retried one.
-    pub(crate) fn attempt_of(mut self, request: &Arc<Request>) -> Self {
-        if let (_, Some(pass)) = self.delivery.cell_and_pass() {
-            let admission = pass.0.get_or_insert_with(|| Arc::new(Admission::default()));
-            admission.set_request(Arc::clone(request));
+    pub(crate) fn attempt_of(self, request: &Request) -> Self {
+        if let Some(terms) = self.answer.terms() {
+            terms.work_for(request.clone());
         }
         self
     }
@@ -184,10 +182,10 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// Sends this ask and passes its result to a [`Reply`], without waiting here. Use it in a
     /// handler with a deferred reply, to let another actor answer.
     ///
-    /// If the other actor replies with an error, the original caller gets that error. If this ask
-    /// fails in any other way, the caller gets [`AskError::NoReply`], or `Stopped` if the
-    /// forwarding actor is stopping. The message of the caller's error names the failure of this
-    /// ask, and its `source()` is this ask's error, as an [`AskError`] of `Infallible`.
+    /// If this ask fails, the original caller gets an error of the same variant, such as `Timeout`, or `Limited` with
+    /// its `retry_after`. That error names the forwarding actor, and its `source()` is this ask's error, as an
+    /// [`AskError`] of `Infallible`. Its [`may_have_been_handled`](AskError::may_have_been_handled) is true, because
+    /// the forwarding handler has run. A caller on another node gets [`AskError::NoReply`] with the message of the error.
     ///
     /// If a handler with `&self` calls this, the ask is withdrawn when the original caller leaves. After a
     /// handler with `&mut self` it is handled anyway, because it may complete a change of the state, such as
@@ -368,8 +366,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         if is_simple && delivery.is_pending() {
             // Most actors have no bounded mailbox.
             is_simple = answer.try_begin(delivery) && delivery.queue_unbounded();
-        } else if is_simple && let Some(value) = answer.take_value_in_time(delivery.handle().cell())
-        {
+        } else if is_simple && let Some(value) = answer.take_timed_value() {
             return Poll::Ready(Ok(value));
         }
         if !is_simple {
@@ -408,11 +405,10 @@ fn poll_with_options<T, E>(
             return end(Err(error), guard, held, cx);
         }
     }
-    let actor = delivery.actor();
-    if let Some(value) = answer.take_value_in_time(actor) {
+    if let Some(value) = answer.take_timed_value() {
         return end(Ok(value), guard, held, cx);
     }
-    let result = ready!(answer.poll(actor, &|| delivery.waiter(), cx));
+    let result = ready!(answer.poll(delivery.actor(), &|| delivery.waiter(), cx));
     end(result, guard, held, cx)
 }
 

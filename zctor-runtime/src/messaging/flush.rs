@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::cell::route::Command;
+use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 use crate::messaging::handle::Handle;
@@ -15,6 +16,7 @@ use crate::protocol::{Kind, Protocol};
 /// If the actor has ended.
 pub fn flush<P: Protocol>(handle: &Handle<P>, kind: P::Kind) -> Result<(), FlushError> {
     if !handle.is_alive() {
+        handle.cell().note_refusal(None);
         return Err(FlushError {
             actor: handle.label(),
             message: kind.name(),
@@ -102,4 +104,8 @@ impl fmt::Display for FlushError {
     }
 }
 
-impl std::error::Error for FlushError {}
+impl std::error::Error for FlushError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        Some(&RefusedByStop)
+    }
+}

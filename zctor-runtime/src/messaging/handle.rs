@@ -151,17 +151,16 @@ impl<P: Protocol> Handle<P> {
     /// |---|---|
     /// | `stop()`, the drop of its last handle, or a parent without a timeout | 5 s |
     /// | its supervisor, pool or parent | four fifths of its `shutdown` timeout, so 4 s by default |
-    /// | the shutdown of the system | half of the remaining `shutdown_limit`, or less if the row above applies |
+    /// | the shutdown of the system | half of the remaining `shutdown_limit`, but not into its last third, or less if the row above applies |
     ///
     /// The caller of a deferred ask that still waits then gets `AskError::NoReply`, and the caller of
     /// a held ask gets `Stopped`. That is reported, but the stop is still orderly. A child that is
     /// stopped for the restart of its group does not wait.
     ///
-    /// In a shutdown many actors stop together, and refuse one another's messages. If the handler of
-    /// a stopping actor returns such a refusal, or an error that has the refusal as its source, its
-    /// message counts as failed and is reported, and the actor continues with its queue instead of
-    /// crashing. [`Context::send`](crate::Context::send) says when a stopping actor can still send to
-    /// itself.
+    /// In a shutdown many actors stop together, and refuse one another's messages. If a handler or `on_stop` returns
+    /// such a refusal while its actor or any parent above it stops, that is reported, and the actor continues instead of
+    /// crashing: see [the guide](https://docs.rs/zctor/latest/zctor/guide/lifecycle/index.html#refusals-during-a-stop).
+    /// [`Context::send`](crate::Context::send) says when a stopping actor can still send to itself.
     ///
     /// # Examples
     ///

@@ -6,7 +6,7 @@
 //! An ask that has not started counts only if the service has been silent: see [`Admission::judge_silence`].
 //!
 //! A breaker ignores results that say nothing about the health of the service: the actor has stopped, or its mailbox
-//! is full. `NoReply` is a failure, since a deferred or batched ask ends with it when its handler fails.
+//! is full. A dropped reply is a failure, and so is any error of a forwarded ask.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
@@ -106,8 +106,8 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
             }
             Some(Err(NoReply::Forwarded(_))) if is_running => Some(Failed::NoReply),
             // A handler may drop the reply of a caller who has left, and a forwarded ask is withdrawn.
-            None if is_running && has_left => None,
-            None if is_running => Some(Failed::NoReply),
+            None | Some(Err(NoReply::Dropped(_))) if is_running && has_left => None,
+            None | Some(Err(NoReply::Dropped(_))) if is_running => Some(Failed::NoReply),
             _ => return reply,
         };
         // Only the caller can give `ignore` the whole error, with its cause.
@@ -162,16 +162,17 @@ fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
 }
 
 pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {
-    let is_failure = matches!(
-        error,
-        AskError::Failed(_)
-            | AskError::Crashed { .. }
-            | AskError::Timeout { .. }
-            | AskError::Unavailable { .. }
-            | AskError::OutcomeUnknown { .. }
-            | AskError::Rejected { .. }
-            | AskError::NoReply { .. }
-    );
+    let is_failure = error.is_forwarded()
+        || matches!(
+            error,
+            AskError::Failed(_)
+                | AskError::Crashed { .. }
+                | AskError::Timeout { .. }
+                | AskError::Unavailable { .. }
+                | AskError::OutcomeUnknown { .. }
+                | AskError::Rejected { .. }
+                | AskError::NoReply { .. }
+        );
     // The predicate is the user's code. If it panics, the error counts.
     let is_ignored =
         |ignores: fn(&_) -> bool| catch_panic::catch(|| ignores(error)).unwrap_or(false);

@@ -11,6 +11,7 @@ use std::task::{self, Poll, Waker};
 use crate::cell::open_reply::OpenReply;
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
+use crate::executor::ticker;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::failure::Failure;
 use crate::id::ActorId;
@@ -21,6 +22,7 @@ use crate::protocol::any_reply::{
 };
 #[cfg(feature = "extend")]
 use crate::protocol::exit_report::Unanswered;
+use crate::protocol::terms::Terms;
 use crate::util::catch_panic;
 
 /// The content of a reply channel.
@@ -34,8 +36,10 @@ pub(crate) enum NoReply<E> {
     Fault(Fault),
     /// The handler has crashed, and the reason will be known soon.
     Crashed(Box<CrashReceiver>),
-    /// The reply was in the state of this actor when that was dropped.
-    EndedWith(ActorId),
+    /// A handler has dropped the reply. The channel gets a reason if that was because the handler has failed.
+    Dropped(Box<CrashReceiver>),
+    /// The reply was in the state or in the background work of an actor when that was dropped.
+    EndedWith(Ended),
     /// The actor has stopped after it had waited in vain for the background work that was to reply.
     GivenUp,
     /// The route of a proxy has no reply. The number is the code of `extend::refuse`.
@@ -46,6 +50,13 @@ pub(crate) enum NoReply<E> {
     /// An on-demand actor could not start for this reason.
     #[cfg(feature = "extend")]
     NotStarted(Box<crate::exit::ExitReason>),
+}
+
+/// An actor whose incarnation has ended.
+#[derive(Clone, Copy)]
+pub(crate) struct Ended {
+    pub(crate) actor: ActorId,
+    pub(crate) has_crashed: bool,
 }
 
 impl<E> NoReply<E> {
@@ -72,19 +83,19 @@ impl<T, E> Port<T, E> {
     }
 
     fn is_awaited(&self) -> bool {
-        self.0.as_ref().is_some_and(|sender| !sender.is_closed())
+        self.terms().is_some_and(|terms| !terms.is_closed())
     }
 
     /// Returns true if the caller has stopped waiting.
     pub(crate) fn is_withdrawn(&self) -> bool {
-        self.0.as_ref().is_some_and(Sender::is_closed)
+        self.terms().is_some_and(Terms::is_closed)
     }
 
-    /// Returns whether the caller still waits, or None if the message never had one.
+    /// Returns None if the message never had a caller.
     #[doc(hidden)]
     #[inline]
-    pub fn caller_waits(&self) -> Option<bool> {
-        self.0.as_ref().map(|sender| !sender.is_closed())
+    pub fn terms(&self) -> Option<&Terms> {
+        Some(self.0.as_ref()?.terms())
     }
 
     #[cfg(feature = "extend")]
@@ -138,12 +149,27 @@ fn leave_unanswered<T, E>(sender: Sender<Outcome<T, E>>) {
 
 thread_local! {
     /// The actor whose state is being dropped on this thread.
-    static ENDED: Cell<Option<ActorId>> = const { Cell::new(None) };
+    static ENDED: Cell<Option<Ended>> = const { Cell::new(None) };
 }
 
-/// Drops the state of an actor that will be restarted. Replies in it carry the actor's id, so that
-/// their callers get `Stopped`: when they look, the actor may run again.
-pub(crate) fn ended_with(actor: ActorId, dropping: impl FnOnce()) {
+/// Returns true unless this thread drops replies because of a panic, or with the state of an actor.
+fn drops_by_choice() -> bool {
+    !std::thread::panicking() && ENDED.try_with(Cell::get).ok().flatten().is_none()
+}
+
+/// Returns the channel on which the caller of a reply that is dropped now learns whether the handler then fails, as
+/// after a `?`. None outside of handlers.
+#[cold]
+fn await_verdict() -> Option<Box<CrashReceiver>> {
+    let verdict = drops_by_choice().then(tracker::crash_receiver)??;
+    // The end of the poll closes the channel, and must come before another handler can fail.
+    ticker::expire_poll();
+    Some(Box::new(verdict))
+}
+
+/// Drops the state of an actor. Replies in it carry the actor's id, so that their callers get
+/// `Stopped`: when they look, the actor may run again.
+pub(crate) fn ended_with(actor: Ended, dropping: impl FnOnce()) {
     // Restored even if the drop panics. A function pointer gives all callers one type of guard.
     let restore: fn(_) = |before| ENDED.set(before);
     let _before = scopeguard::guard(ENDED.replace(Some(actor)), restore);
@@ -193,7 +219,9 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             Some(Err(NoReply::NotStarted(_))) => Received::Fault(Fault::Stopped),
             #[cfg(feature = "extend")]
             Some(Err(NoReply::Remote(_))) => Received::Never,
-            Some(Err(NoReply::EndedWith(_) | NoReply::GivenUp)) | None => Received::Never,
+            Some(Err(NoReply::Dropped(_) | NoReply::EndedWith(_) | NoReply::GivenUp)) | None => {
+                Received::Never
+            }
         }
     }
 }
@@ -358,10 +386,10 @@ impl<T, E> fmt::Debug for AwaitedReply<T, E> {
 pub struct DeferredPort<T, E = Infallible>(pub(crate) Port<T, E>, Option<HandedOver>, ReplyLink);
 
 impl<T, E> DeferredPort<T, E> {
-    /// Like [`Port::caller_waits`].
+    /// Like [`Port::terms`].
     #[inline]
-    pub fn caller_waits(&self) -> Option<bool> {
-        self.0.caller_waits()
+    pub fn terms(&self) -> Option<&Terms> {
+        self.0.terms()
     }
 
     #[inline]
@@ -398,8 +426,8 @@ impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
 /// and can reply now, reply later, or pass it on.
 ///
 /// You can store a `Reply`, or send it to another actor or thread. Replying consumes it, so an ask
-/// is answered at most once. If it is dropped without a reply, the caller immediately gets
-/// [`AskError::NoReply`](crate::AskError::NoReply).
+/// is answered at most once. If it is dropped without a reply, the caller gets
+/// [`AskError::NoReply`](crate::AskError::NoReply), or `Crashed` if the handler that drops it then fails, as with `?`.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -486,6 +514,10 @@ impl<T, E> Drop for Linked<T, E> {
         let port = Port(self.port.0.take());
         if port.0.is_some() && self.open.was_given_up() {
             port.settle(Err(NoReply::GivenUp));
+        } else if port.is_awaited()
+            && let Some(verdict) = await_verdict()
+        {
+            port.settle(Err(NoReply::Dropped(verdict)));
         } else {
             // The port is dropped before `close` lets a stopping actor exit, because that exit would change the
             // caller's error.
@@ -532,7 +564,7 @@ impl<T, E> Reply<T, E> {
     #[cold]
     pub(crate) fn fail_forward(mut self, error: Failure) {
         // In a panic, or in the drop of a state, the drop of the port reports that exit instead.
-        if !std::thread::panicking() && ENDED.try_with(Cell::get).ok().flatten().is_none() {
+        if drops_by_choice() {
             let failed = Box::new(FailedForward { fault: None, error });
             self.0.take_port().settle(Err(NoReply::Forwarded(failed)));
         }

@@ -5,14 +5,14 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
-use crate::cell::Core;
 use crate::cell::ends::End;
 use crate::cell::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
 use crate::deadlock::{HandedOver, Waiter};
-use crate::executor::deadline::Deadline;
+use crate::executor::deadline::{Deadline, Expiry};
 use crate::exit::crash::Crash;
+use crate::exit::poll_errors::CrashReceiver;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::count::count_dropped;
@@ -21,8 +21,8 @@ use crate::messaging::reply_slot::Inspector;
 use crate::messaging::reply_slot::{PassedOn, Receiver};
 use crate::messaging::send::AnyDelivery;
 use crate::messaging::timeout::Timeout;
+use crate::protocol::terms::Terms;
 use crate::system::registry::AnyActor;
-use crate::util::catch_panic;
 use crate::util::cold_option::ColdOption;
 
 /// The waiting side of an ask. It does not depend on the protocol: the message is in a
@@ -56,6 +56,8 @@ enum Rare {
 struct Crashed {
     reason: oneshot::AsyncReceiver<Crash>,
     deadline: Deadline,
+    /// False if the handler has only dropped its reply, and may well succeed.
+    is_certain: bool,
 }
 
 /// Time limit of that wait. The reason is known when the panic has been caught. That may never
@@ -63,9 +65,12 @@ struct Crashed {
 pub(crate) const CRASH_REASON_LIMIT: Duration = Duration::from_millis(100);
 
 impl Crashed {
-    fn new(reason: oneshot::AsyncReceiver<Crash>, actor: &dyn AnyActor) -> Crashed {
-        let deadline = Deadline::after(actor.executor(), CRASH_REASON_LIMIT);
-        Crashed { reason, deadline }
+    fn awaited(reason: CrashReceiver, is_certain: bool, actor: &dyn AnyActor) -> Box<Rare> {
+        Box::new(Rare::Crashed(Crashed {
+            reason: reason.into_inner().unwrap_or_else(PoisonError::into_inner),
+            deadline: Deadline::after(actor.executor(), CRASH_REASON_LIMIT),
+            is_certain,
+        }))
     }
 
     /// Returns None if the reason stays unknown.
@@ -100,6 +105,10 @@ impl<T, E> Answer<T, E> {
         self.reply.inspect_with(inspector);
     }
 
+    pub(crate) fn terms(&self) -> Option<&Terms> {
+        self.reply.terms()
+    }
+
     /// Starts the clock, if it does not run yet.
     ///
     /// # Errors
@@ -127,7 +136,7 @@ impl<T, E> Answer<T, E> {
             Some(limit) if limit.is_zero() => return false,
             Some(limit) if self.deadline.is_none() => {
                 let now = delivery.actor().executor().now();
-                start_timeout(&mut self.deadline, now, limit, delivery);
+                start_timeout(&mut self.deadline, self.reply.terms(), now, limit, delivery);
             }
             _ => {}
         }
@@ -144,7 +153,7 @@ impl<T, E> Answer<T, E> {
         match self.limit {
             Some(limit) if limit.is_zero() => return Err(self.expire_unsent(delivery)),
             Some(limit) if self.deadline.is_none() => {
-                start_timeout(&mut self.deadline, now, limit, delivery);
+                start_timeout(&mut self.deadline, self.reply.terms(), now, limit, delivery);
             }
             _ => {}
         }
@@ -251,7 +260,7 @@ impl<T, E> Answer<T, E> {
     #[cold]
     #[inline(never)]
     pub(crate) fn abandon(&mut self, actor: &dyn AnyActor, has_begun: bool) {
-        let has_crashed = matches!(self.rare.as_deref(), Some(Rare::Crashed(_)));
+        let has_crashed = matches!(self.rare.as_deref(), Some(Rare::Crashed(it)) if it.is_certain);
         if self.is_open() && (has_begun || self.rare.is_some()) && !self.reply.is_sent() {
             count_dropped(actor, self.message, has_crashed);
             self.finish();
@@ -291,13 +300,12 @@ impl<T, E> Answer<T, E> {
 
     /// Like [`take_value`](Answer::take_value), for an ask that may have a timeout.
     #[inline]
-    pub(crate) fn take_value_in_time(&mut self, actor: &Core) -> Option<T> {
+    pub(crate) fn take_timed_value(&mut self) -> Option<T> {
         if !self.reply.is_sent() {
             return None;
         }
-        // Once the reply has come in time, the timeout has no further use.
-        self.deadline
-            .take_if(|timeout| self.rare.is_none() && actor.executor().now() < timeout.at);
+        // Once the reply has come, the timeout has no further use.
+        self.deadline.take_if(|_| self.rare.is_none());
         self.take_value()
     }
 
@@ -365,8 +373,8 @@ impl<T, E> Answer<T, E> {
         let cycle = self.note.verdict();
         let is_late = match &mut *self.deadline {
             None => false,
-            // A reply that comes too late does not count, however late this is polled.
-            Some(timeout) if reply.is_ready() => actor.executor().now() >= timeout.at,
+            // The sender drops a reply that is too late.
+            Some(_) if reply.is_ready() => false,
             // A shutdown may have ended since the look at the channel. A reply before it has woken this task.
             Some(timeout) => {
                 let expiry = timeout.poll(actor.executor(), self.reply.listing(), cx);
@@ -374,9 +382,7 @@ impl<T, E> Answer<T, E> {
             }
         };
         if is_late {
-            let late = self.expire(actor);
-            catch_panic::dispose(reply);
-            return Poll::Ready(Err(late));
+            return Poll::Ready(Err(self.expire(actor)));
         }
         let Poll::Ready(reply) = reply else {
             let refused = match cycle {
@@ -389,14 +395,13 @@ impl<T, E> Answer<T, E> {
             let error = AskError::refused(refused, actor, self.message);
             return Poll::Ready(Err(self.fail(error, actor)));
         };
-        if let Some(Err(NoReply::Crashed(reason))) = reply {
+        let is_certain = matches!(reply, Some(Err(NoReply::Crashed(_))));
+        if let Some(Err(NoReply::Crashed(reason) | NoReply::Dropped(reason))) = reply {
             self.note.clear();
-            let reason = reason.into_inner().unwrap_or_else(PoisonError::into_inner);
-            *self.rare = Some(Box::new(Rare::Crashed(Crashed::new(reason, actor))));
+            *self.rare = Some(Crashed::awaited(*reason, is_certain, actor));
             return self.poll_crashed(actor, cx);
         }
         self.finish();
-        let stopped = || AskError::refused(Refused::Closed, actor, self.message);
         let error = match reply {
             Some(Ok(value)) => return Poll::Ready(Ok(value)),
             Some(Err(NoReply::Failed(error))) => {
@@ -410,22 +415,29 @@ impl<T, E> Answer<T, E> {
                 AskError::of_remote(why.0, actor, self.message).coded(why.1)
             }
             Some(Err(NoReply::Forwarded(failed))) => {
-                AskError::of_forward(*failed, actor, self.message)
+                AskError::of_forward(*failed, actor, self.message).widen()
             }
             #[cfg(feature = "extend")]
-            Some(Err(NoReply::NotStarted(reason))) => AskError::Stopped {
-                actor: actor.label(),
-                message: self.message,
-                reason: Some(*reason),
+            Some(Err(NoReply::NotStarted(reason))) => {
+                actor.note_refusal(Some(&reason));
+                let (actor, message, reason) = (actor.label(), self.message, Some(*reason));
+                AskError::Stopped {
+                    actor,
+                    message,
+                    reason,
+                }
+                .handled(false)
             }
-            .handled(false),
-            Some(Err(NoReply::EndedWith(id))) if id == actor.id => stopped(),
-            None if actor.is_ending() => stopped(),
+            Some(Err(NoReply::EndedWith(ended))) if ended.actor == actor.id => {
+                match ended.has_crashed {
+                    true => AskError::of_crashed_state(actor, self.message),
+                    false => AskError::refused(Refused::Closed, actor, self.message),
+                }
+            }
             Some(Err(NoReply::GivenUp)) => AskError::given_up(actor, self.message),
-            Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_))) | None => AskError::NoReply {
-                actor: actor.label(),
-                message: self.message,
-            },
+            Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_) | NoReply::Dropped(_))) | None => {
+                AskError::dropped(actor, self.message)
+            }
         };
         Poll::Ready(Err(error.counted(actor)))
     }
@@ -442,10 +454,13 @@ impl<T, E> Answer<T, E> {
             return Poll::Pending;
         };
         let crash = ready!(crashed.poll(cx));
-        let error = AskError::Crashed {
-            actor: actor.label(),
-            message: self.message,
-            crash,
+        let error = match crashed.is_certain || crash.is_some() {
+            true => AskError::Crashed {
+                actor: actor.label(),
+                message: self.message,
+                crash,
+            },
+            false => AskError::dropped(actor, self.message),
         };
         Poll::Ready(Err(self.fail(error, actor)))
     }
@@ -489,12 +504,19 @@ impl<T, E> Answer<T, E> {
 #[inline]
 fn start_timeout(
     timeout: &mut Option<Timeout>,
+    terms: Option<&Terms>,
     now: Instant,
     limit: Duration,
     delivery: &mut dyn AnyDelivery,
 ) {
-    let at = now.checked_add(limit);
-    *timeout = at.map(|at| Timeout::new(at, &**delivery.actor().executor()));
+    let (at, executor) = (now.checked_add(limit), delivery.actor().executor());
+    *timeout = at.map(|at| Timeout::new(at, &**executor));
+    if let Some((timeout, terms)) = timeout.as_ref().zip(terms) {
+        terms.set_expiry(match timeout.uses_alarm {
+            true => Expiry::in_real_time(timeout.at),
+            false => Expiry::by(executor, timeout.at),
+        });
+    }
     delivery.set_deadline(at);
 }
 

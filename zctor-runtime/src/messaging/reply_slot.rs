@@ -5,15 +5,14 @@
 
 use std::any::{Any, TypeId};
 use std::cell::RefCell;
-use std::sync::atomic::AtomicU8;
-use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll, Waker};
 
-use crate::deadlock::Waiter;
+use crate::deadlock::{Waiter, tracker};
 use crate::messaging::callers::{Callers, Listing};
+use crate::protocol::terms::{CLOSED, HOOKED, OPEN, PASSED_ON, SENT, Terms};
 use crate::util::catch_panic;
-use crate::util::lock::{SpinMutex, spin_lock};
+use crate::util::lock::{SpinMutex, SpinMutexGuard, spin_lock};
 
 /// The limits of a thread's cache: types of values, bytes of the slots of each type, and bytes of a value.
 const CACHED_TYPES: usize = 32;
@@ -29,17 +28,8 @@ thread_local! {
 type Cache = Vec<(TypeId, Box<dyn Any>)>;
 type EmptySlots<V> = Vec<Arc<Slot<V>>>;
 
-const OPEN: u8 = 0;
-/// The sender has finished, with a value or without one.
-const SENT: u8 = 1;
-/// The receiver has gone.
-const CLOSED: u8 = 2;
-/// Like `OPEN`, but the sender has [named the actor](Sender::pass_to) that is to answer.
-const PASSED_ON: u8 = 3;
-
 struct Slot<V> {
-    /// Changed under the lock while there is a sender.
-    state: AtomicU8,
+    terms: Terms,
     content: SpinMutex<Content<V>>,
     /// Holds the waker of a receiver that has a timeout, or is not an actor of the sender's system.
     listing: OnceLock<Listing>,
@@ -84,7 +74,17 @@ pub(crate) struct Receiver<V>(Option<Arc<Slot<V>>>);
 #[inline(never)]
 pub(crate) fn channel<V: 'static>() -> (Sender<V>, Receiver<V>) {
     let slot = with_cached(Vec::pop).flatten().unwrap_or_else(allocate);
+    if tracker::has_request() {
+        inherit_request(&slot.terms);
+    }
     (Sender(Arc::clone(&slot)), Receiver(Some(slot)))
+}
+
+#[cold]
+fn inherit_request(terms: &Terms) {
+    if let Some(request) = tracker::request() {
+        terms.work_for(request);
+    }
 }
 
 #[cold]
@@ -93,7 +93,7 @@ fn allocate<V: 'static>() -> Arc<Slot<V>> {
         add_type(TypeId::of::<V>(), || Box::new(EmptySlots::<V>::new()));
     }
     Arc::new(Slot {
-        state: AtomicU8::new(OPEN),
+        terms: Terms::default(),
         content: SpinMutex::new(Content {
             waker: None,
             value: None,
@@ -149,63 +149,31 @@ fn add_type(value: TypeId, list: fn() -> Box<dyn Any>) {
 }
 
 impl<V> Sender<V> {
-    /// Returns true if the receiver has gone.
     #[inline]
-    pub(crate) fn is_closed(&self) -> bool {
-        self.0.state.load(Acquire) == CLOSED
+    pub(crate) fn terms(&self) -> &Terms {
+        &self.0.terms
     }
 
-    /// Sends a value or none, and wakes the receiver. Without a receiver, gives the value back.
+    /// Sends a value or none, and wakes the receiver. Gives the value back if the receiver has gone, or if its timeout
+    /// has expired. So a value that was sent is in time, however late it is read.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn send(self, value: Option<V>) -> Option<V> {
-        let mut content = spin_lock(&self.0.content);
-        if content.inspector.is_some() || content.on_close.is_some() {
-            let (inspector, on_close) = (content.inspector.take(), content.on_close.take());
-            drop(content);
-            return self.send_after_hooks(value, inspector, on_close);
+        let content = spin_lock(&self.0.content);
+        if self.terms().state() != OPEN {
+            return self.0.send_by_terms(content, value);
         }
-        if self.is_closed() {
-            return value;
-        }
-        // An open slot has no value, so this saves the code to drop one.
-        std::mem::forget(std::mem::replace(&mut content.value, value));
-        self.0.state.store(SENT, Release);
-        // A receiver that has moved between an actor and another task has left a waker in both locations. Either
-        // may be the current one, so both are woken.
-        let (waker, listed) = (content.waker.take(), self.0.take_listed());
-        drop(content);
-        if let Some(waker) = waker {
-            catch_panic::wake(waker);
-        }
-        if let Some(waker) = listed {
-            catch_panic::wake(waker);
-        }
+        self.0.store(content, value);
         None
-    }
-
-    #[cold]
-    #[inline(never)]
-    fn send_after_hooks(
-        self,
-        mut value: Option<V>,
-        inspector: Option<Arc<dyn Inspector<V>>>,
-        on_close: Option<Box<Waker>>,
-    ) -> Option<V> {
-        drop(on_close);
-        // The inspector is dropped before the receiver wakes, so the thread that frees it has usually allocated it.
-        if let Some(inspector) = inspector {
-            value = inspector.inspect(value, self.is_closed());
-        }
-        self.send(value)
     }
 
     /// Wakes `waker` when the receiver goes before it has a value, or now if it has gone.
     pub(crate) fn wake_on_close(&self, waker: Waker) {
         let mut content = spin_lock(&self.0.content);
-        if self.is_closed() {
+        if self.terms().is_closed() {
             drop(content);
             return waker.wake();
         }
+        self.terms().add_state(HOOKED);
         content.on_close = Some(Box::new(waker));
     }
 
@@ -215,17 +183,18 @@ impl<V> Sender<V> {
     pub(crate) fn pass_to(&self, to: Option<Weak<dyn Waiter>>) {
         let address = |to: &Option<Weak<dyn Waiter>>| to.as_ref().map(|to| to.as_ptr().addr());
         let mut content = spin_lock(&self.0.content);
-        match self.0.state.load(Acquire) {
-            OPEN => {}
-            PASSED_ON if address(&content.passed_on.to) != address(&to) => {}
-            _ => return,
+        let state = self.terms().state();
+        if state & CLOSED != 0
+            || state & PASSED_ON != 0 && address(&content.passed_on.to) == address(&to)
+        {
+            return;
         }
         // A wait that has become wrong needs no wake, because a cycle is confirmed by another poll.
         let wakers = to
             .is_some()
             .then(|| [content.waker.take(), self.0.take_listed()]);
         content.passed_on = PassedOn { to, is_new: true };
-        self.0.state.store(PASSED_ON, Release);
+        self.terms().add_state(PASSED_ON);
         drop(content);
         let wakers = wakers.into_iter().flatten().flatten();
         wakers.for_each(catch_panic::wake);
@@ -239,7 +208,14 @@ impl<V> Receiver<V> {
     pub(crate) fn inspect_with(&self, inspector: Arc<dyn Inspector<V>>) {
         if let Some(slot) = &self.0 {
             spin_lock(&slot.content).inspector = Some(inspector);
+            slot.terms.add_state(HOOKED);
         }
+    }
+
+    /// Returns the terms, which may be changed until the sender is passed on.
+    #[inline]
+    pub(crate) fn terms(&self) -> Option<&Terms> {
+        Some(&self.0.as_ref()?.terms)
     }
 
     /// Returns true once the receiver was ready or closed. It then stays pending.
@@ -257,7 +233,7 @@ impl<V> Receiver<V> {
     /// Returns true if the sender has [named](Sender::pass_to) the actor that is to answer.
     #[inline]
     pub(crate) fn is_passed_on(&self) -> bool {
-        (self.0.as_ref()).is_some_and(|slot| slot.state.load(Acquire) == PASSED_ON)
+        (self.0.as_ref()).is_some_and(|slot| slot.terms.state() & PASSED_ON != 0)
     }
 
     /// Returns the actor that the sender has [named](Sender::pass_to), if it has done so.
@@ -328,7 +304,49 @@ impl<V> Drop for Receiver<V> {
 impl<V> Slot<V> {
     #[inline]
     fn is_sent(&self) -> bool {
-        self.state.load(Acquire) == SENT
+        self.terms.state() == SENT
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn store(&self, mut content: SpinMutexGuard<'_, Content<V>>, value: Option<V>) {
+        // An open slot has no value, so this saves the code to drop one.
+        std::mem::forget(std::mem::replace(&mut content.value, value));
+        self.terms.set_state(SENT);
+        // A receiver that has moved between an actor and another task has left a waker in both locations. Either
+        // may be the current one, so both are woken.
+        let (waker, listed) = (content.waker.take(), self.take_listed());
+        drop(content);
+        if let Some(waker) = waker {
+            catch_panic::wake(waker);
+        }
+        if let Some(waker) = listed {
+            catch_panic::wake(waker);
+        }
+    }
+
+    #[inline(never)]
+    fn send_by_terms<'a>(
+        &'a self,
+        mut content: SpinMutexGuard<'a, Content<V>>,
+        mut value: Option<V>,
+    ) -> Option<V> {
+        // The clock of an executor can be read under this lock.
+        let is_late = self.terms.end();
+        if self.terms.state() & HOOKED != 0 {
+            let (inspector, on_close) = (content.inspector.take(), content.on_close.take());
+            drop(content);
+            drop(on_close);
+            // The inspector is dropped before the receiver wakes, so the thread that frees it has usually allocated it.
+            if let Some(inspector) = inspector {
+                value = inspector.inspect(value, self.terms.is_closed());
+            }
+            content = spin_lock(&self.content);
+        }
+        if is_late || self.terms.is_closed() {
+            return value;
+        }
+        self.store(content, value);
+        None
     }
 
     /// Stores the receiver's waker. Returns false if the sender has finished meanwhile.
@@ -375,14 +393,14 @@ impl<V> Slot<V> {
     /// Leaves an empty slot in the cache. Its sender has finished, so the state needs no lock.
     #[inline]
     fn recycle(self: Arc<Self>) {
-        self.state.store(OPEN, Release);
+        self.terms.set_state(OPEN);
         (self.cache)(self);
     }
 
     #[cold]
     fn close(self: Arc<Self>) {
         let mut content = spin_lock(&self.content);
-        self.state.store(CLOSED, Release);
+        self.terms.add_state(CLOSED);
         let (waker, value) = (content.waker.take(), content.value.take());
         let on_close = content.on_close.take().map(|waker| *waker);
         drop(content);

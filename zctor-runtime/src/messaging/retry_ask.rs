@@ -16,7 +16,7 @@ use crate::messaging::ask_error::AskError;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::Reply;
 use crate::protocol::Protocol;
-use crate::resilience::retried::Request;
+use crate::request::Request;
 use crate::resilience::retry::Retry;
 
 /// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to
@@ -184,9 +184,17 @@ pub struct Retrying<P: Protocol, T, E = Infallible> {
     failed: u32,
     /// True if one of the failed tries may have been handled.
     maybe_handled: bool,
-    /// Lets the actor tell that its attempts belong together.
-    request: Arc<Request>,
+    request: Retried,
     state: State<P, T, E>,
+}
+
+/// Lets supervisors tell that the attempts belong together.
+struct Retried(Request);
+
+impl Drop for Retried {
+    fn drop(&mut self) {
+        self.0.end(false);
+    }
 }
 
 type When<E> = Box<dyn FnMut(&AskError<E>) -> bool + Send>;
@@ -217,7 +225,8 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
     /// `.wait()` in a handler.
     ///
     /// If the attempts crash a supervised actor, the first attempt and up to three retries are one restart in
-    /// the supervisor's budget.
+    /// the supervisor's budget. This includes crashes in the asks, forwards, background work, timers and messages of
+    /// `ctx.send` that the handler starts, but not behind a tell or a link.
     ///
     /// An attempt that timed out may still be handled, and so the message may be handled several
     /// times: `#[idempotent]` promises that this is harmless.
@@ -231,7 +240,7 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
             also: Vec::new(),
             began: None,
             failed: 0,
-            request: Arc::default(),
+            request: Retried(Request::new()),
             state: State::Before,
         }
     }
@@ -352,7 +361,7 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     fn try_once(&mut self) -> Box<Ask<P, T, E>> {
         let now = self.executor().now();
         let began = *self.began.get_or_insert(now);
-        let ask = self.ask.make().attempt_of(&self.request);
+        let ask = self.ask.make().attempt_of(&self.request.0);
         match self.policy.left(now.saturating_duration_since(began)) {
             Some(left) => Box::new(ask.at_most(left)),
             None => Box::new(ask),
@@ -368,6 +377,8 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
         let again = again || self.also.iter_mut().any(|also| also(error));
         again
             && match error {
+                // The kind is about another actor, and the next attempt may be forwarded elsewhere.
+                _ if error.is_forwarded() => true,
                 AskError::Stopped { .. }
                 | AskError::Unreachable { .. }
                 | AskError::NodeLeft { .. } => self.ask.handle.cell().may_be_back(),
@@ -415,7 +426,7 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                 }
                 State::Trying(ask) => match ready!(Pin::new(&mut **ask).poll(cx)) {
                     Ok(answer) => {
-                        this.request.close();
+                        this.request.0.end(true);
                         return Poll::Ready(Ok(answer));
                     }
                     Err(error) => error,
@@ -425,9 +436,6 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                     _ => continue,
                 },
             };
-            if let AskError::Failed(_) = error {
-                this.request.close();
-            }
             this.maybe_handled |= error.may_have_been_handled();
             match this.after(&error) {
                 Some(deadline) => this.state = State::Waiting(deadline),

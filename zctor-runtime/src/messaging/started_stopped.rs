@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use crate::cell::Cell;
+use crate::cell::{Cell, Core};
 use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::{WaitInHandler, wait};
@@ -134,10 +134,7 @@ impl<P: Protocol> Future for Started<P> {
         let started = match started {
             Ok(()) => Ok(()),
             Err(ExitReason::Crashed(crash)) => Err(StartError::Crashed(crash)),
-            Err(reason) => Err(StartError::Ended {
-                actor: cell.label(),
-                reason,
-            }),
+            Err(reason) => Err(StartError::ended(cell, reason)),
         };
         self.1.pass(Poll::Ready(started), cx)
     }
@@ -195,6 +192,20 @@ pub enum StartError {
     WaitInHandler(WaitInHandler),
 }
 
+impl StartError {
+    fn ended(actor: &Core, reason: ExitReason) -> StartError {
+        let is_refusal = reason.is_stop();
+        let error = StartError::Ended {
+            actor: actor.label(),
+            reason,
+        };
+        if is_refusal {
+            actor.system.note_refusal(&error);
+        }
+        error
+    }
+}
+
 impl fmt::Display for StartError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -220,7 +231,7 @@ impl std::error::Error for StartError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
             Self::Crashed(crash) => Some(crash.as_source()),
-            Self::Ended { reason, .. } => reason.as_source(),
+            Self::Ended { reason, .. } => Some(ExitReason::as_cause_of_refusal(Some(reason))),
             Self::WaitInHandler(error) => Some(error),
             Self::Deadlock { .. } => None,
         }

@@ -13,7 +13,8 @@ use std::time::Duration;
 use crate::cell::Cell;
 use crate::cell::ends::End;
 use crate::deadlock::cycle::WaitCycle;
-use crate::exit::{ExitReason, Fate};
+use crate::deadlock::tracker;
+use crate::exit::{ExitReason, HasExited};
 use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
 #[cfg(feature = "extend")]
@@ -229,10 +230,11 @@ impl Refusal {
         message: Option<&'static str>,
     ) -> Refusal {
         cell.core().count_end(message, End::Returned);
+        tracker::tell_refused();
         Refusal {
             actor: cell.core().label(),
             ended: match refused {
-                Refused::Closed => cell.core().end_reason(),
+                Refused::Closed => cell.core().reason_of_refusal(),
                 _ => None,
             },
             refused,
@@ -251,7 +253,7 @@ impl Refusal {
     /// Returns the `source()` of the error that holds this refusal.
     pub(crate) fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match &self.refused {
-            Refused::Closed => self.ended.as_ref()?.as_source(),
+            Refused::Closed => Some(ExitReason::as_cause_of_refusal(self.ended.as_ref())),
             Refused::Limited(limited) => Some(limited),
             Refused::CircuitOpen(open) => Some(open),
             Refused::WaitInHandler(refused) => Some(refused),
@@ -333,7 +335,7 @@ impl fmt::Display for Refusal {
         let actor = &self.actor;
         match &self.refused {
             Refused::Full => write!(f, "the mailbox of {actor} is full"),
-            Refused::Closed => write!(f, "the actor {actor} {}", Fate(self.ended.as_ref())),
+            Refused::Closed => HasExited(actor, self.ended.as_ref()).fmt(f),
             Refused::Deadlock(cycle) => write!(f, "deadlock: {cycle}"),
             Refused::Limited(limited) => limited.fmt(f),
             Refused::CircuitOpen(open) => open.fmt(f),

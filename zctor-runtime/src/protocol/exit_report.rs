@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use crate::exit::crash::truncate;
-use crate::exit::{Cause, Crash, Departure, Exit, ExitReason, Place, ShutdownReason};
+use crate::exit::crash::{RefusedFor, truncate};
+use crate::exit::{Cause, Crash, Departure, Exit, ExitReason, Place, ShutdownReason, is_refusal};
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
 use crate::mailbox::route_error::RouteError;
@@ -68,6 +68,10 @@ pub enum Unanswered {
     /// Like `NoReply`: the actor has forwarded the ask, which failed with this message.
     ForwardFailed(String),
 }
+
+/// Stands for [`Place::Message`] if the handler has failed by the refusal of a stop. A release that does not know the
+/// number reads it as that place too.
+const REFUSED_IN_MESSAGE: u8 = u8::MAX;
 
 /// Returns all places. Their positions are sent to other nodes, so new ones go to the end.
 fn places(message: &'static str) -> [Place; 12] {
@@ -139,11 +143,12 @@ impl ExitReport {
             } => {
                 let mut names = variants.iter().map(Variant::name);
                 let places = places(names.find(|name| *name == message).unwrap_or("?"));
-                let place = *places.get(usize::from(place)).unwrap_or(&places[0]);
                 let cause = match is_panic {
                     true => Cause::Panic(cause, None),
+                    false if place == REFUSED_IN_MESSAGE => Cause::Error(RefusedFor(cause).into()),
                     false => Cause::Error(Failure::msg(cause)),
                 };
+                let place = *places.get(usize::from(place)).unwrap_or(&places[0]);
                 ExitReason::Crashed(Crash::new(actor, place, cause))
             }
         }
@@ -158,7 +163,14 @@ fn crashed(crash: &Crash) -> ExitOrigin {
     let mut numbered = (0..).zip(places(message));
     let place = numbered.find(|(_, place)| *place == crash.place());
     ExitOrigin::Crashed {
-        place: place.map_or(0, |(number, _)| number),
+        place: match place {
+            Some((_, Place::Message(_)))
+                if crash.failure().is_some_and(|it| is_refusal(it.as_error())) =>
+            {
+                REFUSED_IN_MESSAGE
+            }
+            place => place.map_or(0, |(number, _)| number),
+        },
         message: message.to_owned(),
         is_panic: crash.is_panic(),
         cause: crash.cause(),

@@ -13,6 +13,7 @@ pub(crate) mod content;
 pub(crate) mod exit_report;
 pub(crate) mod habits;
 pub(crate) mod parameter_names;
+pub(crate) mod terms;
 pub(crate) mod type_checks;
 pub(crate) mod variant;
 
@@ -28,6 +29,7 @@ use crate::mailbox::queue::{FlumeQueue, MailQueue};
 pub use crate::protocol::actor_options::{Mailbox, Overflow, Thread};
 pub use crate::protocol::any_reply::Fault;
 use crate::protocol::any_reply::{Discarded, PortMaker, PortTaker};
+use crate::protocol::terms::Terms;
 pub use crate::protocol::variant::{Style, Variant};
 use crate::resilience::pass::Pass;
 use crate::trace::Trace;
@@ -154,9 +156,9 @@ pub trait Protocol: Sized + Send + 'static {
         None
     }
 
-    /// Returns whether the caller of an ask still waits. None if the message never had a caller.
+    /// Returns the terms of an ask. None if the message never had a caller.
     #[doc(hidden)]
-    fn caller_waits(_envelope: &Self::Envelope) -> Option<bool> {
+    fn terms(_envelope: &Self::Envelope) -> Option<&Terms> {
         None
     }
 
@@ -268,6 +270,12 @@ pub(crate) fn is_high<P: Protocol>(envelope: &P::Envelope) -> bool {
     P::VARIANTS
         .get(P::kind(envelope).index())
         .is_some_and(Variant::is_high)
+}
+
+/// Returns whether the caller of an ask still waits. None if the message never had a caller.
+#[inline]
+pub(crate) fn caller_waits<P: Protocol>(envelope: &P::Envelope) -> Option<bool> {
+    Some(!P::terms(envelope)?.is_closed())
 }
 
 /// Returns the message with its kind, which only its envelope tells.

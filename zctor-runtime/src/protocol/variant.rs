@@ -336,7 +336,7 @@ pub(crate) const fn used_options(variants: &[Variant]) -> UsedOptions {
         used.breaker |= variants[row].breaker.is_some();
         used.limit |= variants[row].limit.is_some();
         used.start |= used.breaker || used.limit;
-        used.start |= variants[row].deferred || variants[row].idempotent;
+        used.start |= variants[row].deferred;
         row += 1;
     }
     used

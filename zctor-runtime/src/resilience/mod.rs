@@ -11,6 +11,5 @@ mod line;
 pub(crate) mod pass;
 pub(crate) mod rate;
 pub(crate) mod rate_limiter;
-pub(crate) mod retried;
 pub(crate) mod retry;
 mod token_bucket;

@@ -19,10 +19,9 @@ use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::breaker::{CircuitBreaker, OpenWatch};
 use crate::resilience::group::Member;
 use crate::resilience::rate_limiter::Slot;
-use crate::resilience::retried::Request;
 use crate::util::lock::{SpinMutex, spin_lock};
 
-/// The hidden field of a message with `#[breaker]`, `#[idempotent]` or a `#[limit]` that waits. It is empty
+/// The hidden field of a message with `#[breaker]`, or with a `#[limit]` that waits. It is empty
 /// if the message has bypassed its guards.
 #[doc(hidden)]
 pub struct Pass(pub(crate) Option<Arc<dyn HasAdmission>>);
@@ -83,9 +82,9 @@ impl ActorBreaker {
 
     /// Returns true if the breaker would let a call into this actor's mailbox now.
     pub(crate) fn would_admit(&self) -> bool {
-        self.member
-            .guard
-            .step(|machine, now| machine.would_admit(Some(self.queue()), now))
+        let breaker = &self.member.guard;
+        breaker.is_closed()
+            || breaker.step(|machine, now| machine.would_admit(Some(self.queue()), now))
     }
 }
 
@@ -110,7 +109,6 @@ struct State {
     /// The timer that judges a running call whose caller no longer waits.
     alarm: Option<(TimerId, Arc<dyn Executor>)>,
     slot: Option<Slot>,
-    request: Option<Arc<Request>>,
 }
 
 /// The facts about an ask before it was queued.
@@ -191,15 +189,9 @@ impl Admission {
         drop(slot);
     }
 
-    /// Marks the message as an attempt of a retried ask.
-    pub(crate) fn set_request(&self, request: Arc<Request>) {
-        spin_lock(&self.state).request = Some(request);
-    }
-
     /// Asks the breaker again, because the handler is about to start. From now on the call is judged by its own time.
-    /// `batch` is the run of a batch. Returns the retried ask of which the message is an attempt. The message frees
-    /// its slot at its limit, even if the breaker refuses it.
-    pub(crate) fn start(&self, batch: Option<u64>) -> Result<Option<Arc<Request>>, CircuitOpen> {
+    /// `batch` is the run of a batch. The message frees its slot at its limit, even if the breaker refuses it.
+    pub(crate) fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
         // Declared before the lock's guard, so that its drop wakes senders without the lock.
         let _slot;
         let mut state = spin_lock(&self.state);
@@ -225,7 +217,7 @@ impl Admission {
             }
         }
         (state.has_started, state.run) = (true, batch);
-        Ok(state.request.take())
+        Ok(())
     }
 
     pub(crate) fn has_started(&self) -> bool {

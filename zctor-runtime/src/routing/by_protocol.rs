@@ -5,6 +5,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::cell::Cell;
+use crate::deadlock::tracker;
+use crate::failure::RefusedByStop;
 use crate::id::ActorId;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
@@ -197,6 +199,10 @@ impl<P: Protocol> SendError<P> {
             message: Mutex::new(P::open(envelope)),
         }));
         count(system, TypeId::of::<P>(), error.0.kind, &error);
+        tracker::tell_refused();
+        if reason == NotSent::NoActor {
+            system.note_refusal(&error);
+        }
         error
     }
 }
@@ -272,7 +278,12 @@ impl<P> fmt::Debug for SendError<P> {
     }
 }
 
-impl<P> std::error::Error for SendError<P> {}
+impl<P> std::error::Error for SendError<P> {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        // An actor that has exited has left no trace, so the two cases of `NoActor` cannot be told apart.
+        (self.0.reason == NotSent::NoActor).then_some(&RefusedByStop)
+    }
+}
 
 #[cfg(test)]
 mod tests {

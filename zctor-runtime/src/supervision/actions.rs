@@ -35,6 +35,7 @@ impl Engine {
     pub(crate) fn act(&mut self, action: Action, supervisor: &Core, factories: &mut dyn Factories) {
         match action {
             Action::Start { child, start } => {
+                self.orderly.remove(&child);
                 if let Err(reason) = self.start(child, start, factories) {
                     let crashed = matches!(reason, ExitReason::Crashed(_));
                     self.last = self.table.record(child, |child| Last::new(child, reason));

@@ -23,7 +23,7 @@ use crate::cell::parent_link::Phase;
 use crate::child_name::ChildName;
 use crate::children::factory::Factories;
 use crate::children::options::Strategy;
-use crate::children::queue::{Command, ExitReport, Queued, Request};
+use crate::children::queue::{Command, Cost, ExitReport, Queued, Request};
 use crate::children::record::{ALL_KEYS, ChildRecord, Key};
 use crate::children::stop::StopChildren;
 use crate::children::table::{AnyEngine, ChildTable};
@@ -69,6 +69,8 @@ pub(crate) struct Engine {
     /// The children that start alone, each with the number of its start and the command that has added it.
     pub(super) lone_starts: OrderedMap<Key, (u64, Option<Command>)>,
     node_losses: NodeLosses,
+    /// The children in an orderly restart or move, until they are started or the engine is idle.
+    pub(super) orderly: OrderedMap<Key, ()>,
     /// The child that ended last, or did not start.
     pub(crate) last: Option<Last>,
     /// The end of the supervisor, if the engine ends it.
@@ -88,7 +90,7 @@ pub(crate) enum Input {
         child: Key,
         start: u64,
         last: Last,
-        is_free: bool,
+        cost: Cost,
     },
     LoneStartFailed {
         child: Key,
@@ -188,6 +190,18 @@ impl Engine {
         if ends { Poll::Ready(()) } else { Poll::Pending }
     }
 
+    /// Returns true while a child that is restarted or moved in order has not begun its next state. A stop of the
+    /// supervisor waits for that, so that the child handles its queue. It does not wait for an `on_start`, which has
+    /// no timeout.
+    pub(crate) fn restarts_in_order(supervisor: &Core) -> bool {
+        let Some(engine) = Engine::take(supervisor) else {
+            return false;
+        };
+        let waits = !engine.orderly.is_empty() && !matches!(engine.step, Step::Start { .. });
+        engine.put();
+        waits
+    }
+
     fn put(self: Box<Self>) {
         let table = Arc::clone(&self.table);
         let before = lock(&table.engine).replace(self);
@@ -222,6 +236,7 @@ impl Engine {
             command: None,
             lone_starts: OrderedMap::new(),
             node_losses: NodeLosses::default(),
+            orderly: OrderedMap::new(),
             last: None,
             end: None,
             table: Arc::clone(table),
@@ -307,6 +322,7 @@ impl Engine {
             } else if let Some(input) = self.next_input() {
                 self.begin_plan(input, supervisor);
             } else {
+                self.orderly = OrderedMap::new();
                 break;
             }
         }
@@ -385,13 +401,19 @@ impl Engine {
             self.inputs
                 .push_back(Input::LoneStartFailed { child, start, last });
         } else if self.planner.runs(child, start) {
-            let is_free = report.is_free || self.repeats_node_loss(child, &last.reason);
+            let cost = match report.cost {
+                Cost::Charged if self.repeats_node_loss(child, &last.reason) => Cost::Repeated,
+                cost => cost,
+            };
+            if cost == Cost::Orderly {
+                self.orderly.insert(child, ());
+            }
             // No plan has stopped the child, so its end needs a plan of its own.
             self.inputs.push_back(Input::Exited {
                 child,
                 start,
                 last,
-                is_free,
+                cost,
             });
         }
     }
@@ -438,7 +460,7 @@ impl Engine {
                 child,
                 start,
                 last,
-                is_free,
+                cost,
             } => {
                 let kind = last.reason.kind();
                 self.last = Some(last);
@@ -446,7 +468,7 @@ impl Engine {
                     child,
                     start,
                     kind,
-                    is_free,
+                    cost,
                 });
                 self.report_kill(supervisor);
             }
@@ -491,7 +513,10 @@ impl Engine {
         let event = match &command.request {
             &Request::Start(child) => rules(child).map(|rules| Event::Add { child, rules }),
             Request::Restart => child().map(Event::Restart),
-            &Request::Renew { child, start } => Some(Event::Renew { child, start }),
+            &Request::Renew { child, start } => {
+                self.orderly.insert(child, ());
+                Some(Event::Renew { child, start })
+            }
             Request::Terminate => child().map(Event::Terminate),
             Request::Delete => child().map(Event::Delete),
             &Request::Resize(size) => {

@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+pub(crate) use crate::children::queue::Cost;
 use crate::children::record::Key;
 pub(crate) use crate::children::spec::{ChildRules, Rules};
 use crate::exit::ExitKind;
@@ -24,8 +25,7 @@ pub(crate) enum Event {
         /// The number of the start that is over.
         start: u64,
         kind: ExitKind,
-        /// The restart is not charged to the budget.
-        is_free: bool,
+        cost: Cost,
     },
     /// The time of an [`Action::Retry`] has come.
     Due {

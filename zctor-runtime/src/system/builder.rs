@@ -200,7 +200,8 @@ impl SystemBuilder {
     /// returns. If the handler returns later, the state is dropped then.
     ///
     /// A parent or a supervisor waits two grace periods for a child that it has killed, and then
-    /// continues without the child.
+    /// continues without the child. An actor that exits or is restarted waits one grace period for a background
+    /// future that blocks its thread.
     ///
     /// ```
     /// use std::time::Duration;

@@ -25,9 +25,11 @@ use crate::system::forward_order::ForwardQueues;
 use crate::system::log::Log;
 #[cfg(feature = "extend")]
 use crate::system::phases::Phases;
+use crate::system::refusals::Refusals;
 use crate::system::registry::Registry;
 use crate::system::roots::Roots;
 use crate::system::shutdown_result::ShutdownState;
+use crate::system::spawners::Spawners;
 use crate::system::stacks::Stacks;
 use crate::system::tasks::Tasks;
 use crate::system::topic_names::Names;
@@ -50,6 +52,8 @@ pub(crate) struct SystemInner {
     pub(super) is_shutting_down: AtomicBool,
     pub(crate) shutdown: ShutdownState,
     pub(crate) roots: Roots,
+    pub(super) refusals: Refusals,
+    pub(crate) spawners: Spawners,
     pub(crate) limits: Groups<RateLimiter>,
     pub(crate) breakers: Groups<CircuitBreaker>,
     #[cfg(feature = "extend")]
@@ -96,6 +100,8 @@ impl SystemInner {
             is_shutting_down: AtomicBool::new(false),
             shutdown: ShutdownState::default(),
             roots: Roots::default(),
+            refusals: Refusals::default(),
+            spawners: Spawners::default(),
             limits: Groups::new(),
             breakers: Groups::new(),
             #[cfg(feature = "extend")]

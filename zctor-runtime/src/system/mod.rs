@@ -19,6 +19,7 @@ pub(crate) mod log_entry;
 mod on_tokio;
 #[cfg(feature = "extend")]
 pub(crate) mod phases;
+mod refusals;
 pub(crate) mod registry;
 mod reports;
 pub(crate) mod roots;
@@ -26,6 +27,7 @@ pub(crate) mod roots;
 pub(crate) mod services;
 pub(crate) mod shutdown;
 pub(crate) mod shutdown_result;
+mod spawners;
 pub(crate) mod stacks;
 mod stalls;
 pub(crate) mod tasks;

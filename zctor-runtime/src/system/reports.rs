@@ -93,6 +93,19 @@ impl SystemInner {
         );
     }
 
+    /// Reports an aborted future or stream that was not dropped within the grace period.
+    pub(crate) fn report_blocked_work(&self, actor: &ActorLabel) {
+        if self.must_report() {
+            self.report(
+                LogEntry::warn("blocked").actor(actor),
+                format_args!(
+                    "actor {actor} waits no longer for the drop of a future or stream of its last state, which \
+                     blocks its thread; move blocking calls into `ctx.spawn_blocking`"
+                ),
+            );
+        }
+    }
+
     /// Reports a forwarded ask whose receiver has stopped before its sender.
     pub(crate) fn report_stopped_forward(&self, receiver: &ActorLabel, message: &str) {
         self.report_cut_short(

@@ -86,7 +86,7 @@ impl<P: Protocol> HandlerHarness<P> {
         let stopping = self.handle.cell().mailbox.is_closed();
         let mut sent = Vec::new();
         if let Some((_, own)) = ctx.parts_if_any() {
-            while let Some(envelope) = own.sent.next(&mut None) {
+            while let Some((envelope, _)) = own.sent.next(&mut None) {
                 sent.push(P::open(envelope));
             }
         }

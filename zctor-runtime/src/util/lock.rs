@@ -3,8 +3,7 @@
 use std::sync::{Mutex, MutexGuard};
 
 use crossbeam_utils::Backoff;
-pub(crate) use spin::mutex::SpinMutex;
-use spin::mutex::SpinMutexGuard;
+pub(crate) use spin::mutex::{SpinMutex, SpinMutexGuard};
 
 /// Locks a mutex, also if a thread has panicked while it held the lock: the data behind the locks of
 /// this crate is consistent between any two statements.

@@ -9,7 +9,7 @@ use crate::mailbox::Lane;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Source, offer};
 use crate::mailbox::stash::Place as At;
-use crate::protocol::{Kind, Protocol, QueueOf};
+use crate::protocol::{Kind, Protocol, QueueOf, caller_waits};
 
 impl<P: Protocol> Turn<'_, P> {
     /// Takes the oldest message of a lane that the state is ready for.
@@ -54,7 +54,7 @@ impl<P: Protocol> Turn<'_, P> {
 }
 
 fn has_left<P: Protocol>(envelope: &P::Envelope) -> bool {
-    P::caller_waits(envelope) == Some(false)
+    caller_waits::<P>(envelope) == Some(false)
 }
 
 /// A lane of the mailbox, as `offer` sees it.

@@ -22,6 +22,7 @@ use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::cell::start::Start;
 use crate::cell::{Cell, Core};
+use crate::deadlock::tracker;
 use crate::executor::ticker::Ticker;
 use crate::executor::{budget, message_hooks};
 use crate::mailbox::receiver::Inbox;
@@ -232,19 +233,34 @@ impl<'a, P: Protocol> Turn<'a, P> {
         std::mem::take(&mut self.mails)
     }
 
-    /// Schedules the task behind all others.
+    /// Schedules the task behind all others, unless the actor is to end.
     #[cold]
-    fn yield_now<T>(&mut self, ctx: &Context<P>) -> Poll<T> {
+    fn yield_now<T: Default>(&mut self, ctx: &Context<P>) -> Poll<T> {
         self.left = TURN;
-        ctx.cell().wake();
-        Poll::Pending
+        match yields(ctx.cell()) {
+            true => Poll::Pending,
+            false => Poll::Ready(T::default()),
+        }
     }
 }
 
-/// Returns true if a tick has ended the turn of an actor that has `left` messages to go.
+/// Wakes the task and returns true, unless the last handler has called `ctx.fail`. The actor then crashes in this poll,
+/// which has the callers of the replies that the handler has dropped.
+fn yields(core: &Core) -> bool {
+    let yields = !core.has_failed() || core.is_killed();
+    if yields {
+        core.wake();
+    }
+    yields
+}
+
+/// Returns true if a tick or a dropped reply has ended the turn of an actor that has `left` messages to go.
 #[cold]
 fn is_overdue(core: &Core, left: u8) -> bool {
     let (ticker, handled) = (&core.system.ticker, TURN.saturating_sub(left));
+    if tracker::has_callers() {
+        return true;
+    }
     if core.is_dedicated() {
         // No other actor waits for its thread.
         return false;
@@ -266,6 +282,9 @@ fn has_only_mail<P: Protocol>(ctx: &Context<P>) -> bool {
 /// false if it takes the next message.
 #[cold]
 fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool> {
+    if !cell.has_failed() {
+        cell.end_request();
+    }
     if cell.is_over() {
         // A kill has woken the task, which ends the incarnation in its next poll.
         return if cell.is_killed() {

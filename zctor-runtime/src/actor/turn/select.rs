@@ -13,8 +13,8 @@ use crate::cell::Cell;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::fill;
 use crate::mailbox::receiver::Next;
-use crate::protocol::Protocol;
 use crate::protocol::variant::used_options;
+use crate::protocol::{Protocol, caller_waits};
 use crate::supervision::engine::Engine;
 use crate::util::backports::cold_path;
 
@@ -134,6 +134,8 @@ impl<P: Protocol> Turn<'_, P> {
         if ctx.cell().is_killed() {
             // The kill has closed the mailbox since the actor looked at its flags.
             Poll::Pending
+        } else if const { P::SUPERVISES.is_some() } && Engine::restarts_in_order(ctx.cell()) {
+            Poll::Pending
         } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
             state.poll_stalled(ctx.cell())
         } else {
@@ -154,7 +156,7 @@ impl<P: Protocol> Turn<'_, P> {
     /// Returns true if a caller waits for a deferred reply, or for an ask that `ready` holds back. Background
     /// work may answer the one, and release the other.
     fn is_awaited<S: Behavior<P>>(cell: &Cell<P>) -> bool {
-        let waits = |ask: &P::Envelope| P::caller_waits(ask) == Some(true);
+        let waits = |ask: &P::Envelope| caller_waits::<P>(ask) == Some(true);
         cell.open_replies() > 0 || const { S::HOLDS && !S::RELAYS } && cell.mailbox.holds_any(waits)
     }
 

@@ -124,15 +124,12 @@ impl Executor for TokioExecutor {
     }
 
     fn run_blocking(&self, job: Job) {
-        if !self.clock_jumps() {
+        let Some(held) = self.hold_clock() else {
             return self.own().run_blocking(job);
-        }
-        // A paused clock stands still while the runtime has a blocking task of its own.
-        let (running, done) = mpsc::channel::<()>();
-        self.host.seats.runtime.spawn_blocking(move || done.recv());
+        };
         self.own().run_blocking(Box::new(move || {
             job();
-            drop(running);
+            drop(held);
         }));
     }
 
@@ -229,6 +226,18 @@ impl Executor for TokioExecutor {
 
     fn clock_jumps(&self) -> bool {
         self.clock.as_ref().is_some_and(|clock| clock.is_paused())
+    }
+
+    fn hold_clock(&self) -> Option<Box<dyn Send>> {
+        self.clock_jumps().then(|| {
+            // A paused clock stands still while the runtime has a blocking task of its own.
+            let (held, released) = mpsc::channel::<()>();
+            self.host
+                .seats
+                .runtime
+                .spawn_blocking(move || released.recv());
+            Box::new(held) as _
+        })
     }
 
     fn context(&self) -> &TokioContext {

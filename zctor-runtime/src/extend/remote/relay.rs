@@ -24,6 +24,7 @@ use crate::cell::route::{Caller, Command};
 #[cfg(feature = "tracing")]
 use crate::cell::traces::take_trace;
 use crate::cell::{Cell, Core};
+use crate::children::queue::Cost;
 use crate::exit::{Departure, ExitReason, Place};
 use crate::extend::remote::actor::Actor;
 use crate::extend::remote::batches::BatchOrders;
@@ -37,8 +38,10 @@ use crate::messaging::handle::Handle;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::metrics::failures::FailureKind;
 use crate::protocol::exit_report::Unanswered;
+use crate::protocol::terms::Terms;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Kind, Protocol};
+use crate::protocol::{Kind, Protocol, caller_waits};
+use crate::request::Request;
 use crate::routing::pool::builder::ActorPoolBuilder;
 use crate::trace::scoped;
 use crate::util::lock::lock;
@@ -145,11 +148,13 @@ where
                         .into_iter()
                         .for_each(ParentLink::set_started);
                     let departure = Departure::new(node, "it is absent".to_owned());
-                    return end_with(&cell, true, ExitReason::NodeLeft(departure));
+                    return end_with(&cell, Cost::Repeated, ExitReason::NodeLeft(departure));
                 }
             };
             let has_run = target.is_alive();
-            let reason = match forward(&cell, &target, killed.clone()).await {
+            let requests = Requests::default();
+            let reason = match forward(&cell, &target, killed.clone(), Arc::clone(&requests)).await
+            {
                 Ok(reason) => reason,
                 Err(end) => return end,
             };
@@ -160,7 +165,14 @@ where
                 // A move to another node does not count against the restart budget. So a target that was dead from
                 // the start is no move, or a factory that keeps returning it would cause endless restarts.
                 let is_move = has_left || has_run && matches!(reason, ExitReason::Shutdown);
-                return end_with(&cell, is_move, reason);
+                let is_repeated =
+                    || Request::of_all(&lock(&requests)).is_some_and(|it| it.count_crash());
+                let cost = match reason {
+                    _ if is_move => Cost::Orderly,
+                    ExitReason::Crashed(_) if is_repeated() => Cost::Repeated,
+                    _ => Cost::Charged,
+                };
+                return end_with(&cell, cost, reason);
             }
         }
     })
@@ -171,6 +183,7 @@ async fn forward<P: Protocol>(
     cell: &Arc<Cell<P>>,
     target: &Handle<P>,
     killed: Predecessors,
+    requests: Requests,
 ) -> Result<ExitReason, End> {
     let mut relay = Relay {
         pacing: Pacing::new(cell, target),
@@ -178,6 +191,7 @@ async fn forward<P: Protocol>(
         inlet: Inlet::of(target),
         cell: Arc::clone(cell),
         killed,
+        requests,
     };
     relay.pacing.begin().await;
     cell.at_start();
@@ -198,11 +212,10 @@ async fn forward<P: Protocol>(
     .await
 }
 
-/// Returns the end of a relay whose target has exited, and decides whether the restart is charged.
-fn end_with(relay: &Core, is_move: bool, reason: ExitReason) -> End {
-    let is_repeated = || matches!(reason, ExitReason::Crashed(_)) && relay.crash_is_repeated();
+/// Returns the end of a relay whose target has exited.
+fn end_with(relay: &Core, cost: Cost, reason: ExitReason) -> End {
     if let Some(link) = relay.parent_link() {
-        link.set_free_exit(is_move || is_repeated());
+        link.set_cost(cost);
     }
     match reason {
         ExitReason::Normal => End::Orderly,
@@ -210,7 +223,23 @@ fn end_with(relay: &Core, is_move: bool, reason: ExitReason) -> End {
     }
 }
 
+/// The retried asks that were passed to a target. Its node does not say which message has crashed it, so they count
+/// like the items of one batch.
+type Requests = Arc<Mutex<Vec<Request>>>;
+
+fn add_request(requests: &Requests, request: Request) {
+    let mut requests = lock(requests);
+    if requests.len() == requests.capacity() {
+        requests.retain(Request::is_open);
+        let kept = requests.len();
+        requests.shrink_to(2 * kept + 4);
+        requests.reserve(kept);
+    }
+    requests.push(request);
+}
+
 struct Relay<P: Protocol> {
+    requests: Requests,
     cell: Arc<Cell<P>>,
     inlet: Inlet<P>,
     killed: Predecessors,
@@ -260,11 +289,14 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
         #[cfg(feature = "tracing")]
         let scope = self.cell.scope_with(take_trace::<P>(&mut envelope));
         self.batches.taken += 1;
-        let parcel = if P::caller_waits(&envelope) == Some(false) {
+        let parcel = if caller_waits::<P>(&envelope) == Some(false) {
             self.cell.skip(envelope);
             None
         } else {
             self.cell.measure(|meter| meter.collected(kind.index()));
+            if let Some(request) = P::terms(&envelope).and_then(Terms::take_request) {
+                add_request(&self.requests, request);
+            }
             Some(Parcel {
                 delivery: Delivery::new(self.pacing.target(), envelope),
                 relay: &self.cell,

@@ -11,7 +11,7 @@ impl<E> AskError<E> {
     #[cold]
     pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
         let reason = match refused {
-            Refused::Closed => actor.end_reason(),
+            Refused::Closed => actor.reason_of_refusal(),
             _ => None,
         };
         let actor = actor.label();
@@ -67,24 +67,58 @@ impl<E> AskError<E> {
         }
     }
 
+    /// Returns the error of an ask whose reply was dropped for no known reason.
+    pub(crate) fn dropped(actor: &dyn AnyActor, message: &'static str) -> Self {
+        match actor.is_ending() {
+            true => AskError::refused(Refused::Closed, actor, message),
+            false => AskError::NoReply {
+                actor: actor.label(),
+                message,
+            },
+        }
+    }
+
     /// Returns the error of an ask whose reply a stopping actor has waited for in vain.
     pub(crate) fn given_up(actor: &dyn AnyActor, message: &'static str) -> Self {
+        // The message of this error begins with the same words.
+        actor.note_refusal(None);
         let mut actor = actor.label();
         actor.edit_note(&mut |note| note.was_given_up = true);
         AskError::NoReply { actor, message }
     }
 
-    /// Converts the failure of an ask that `actor` has passed on.
+    /// Returns the error of an ask whose reply was dropped with the state of `actor`, because that has crashed.
+    pub(crate) fn of_crashed_state(actor: &dyn AnyActor, message: &'static str) -> Self {
+        let (reason, mut actor) = (actor.end_reason(), actor.label());
+        if reason.is_none() {
+            actor.edit_note(&mut |note| note.has_crashed = true);
+        }
+        AskError::Stopped {
+            actor,
+            message,
+            reason,
+        }
+    }
+}
+
+impl AskError {
+    /// Returns the same error for an ask with a declared error.
+    pub(in crate::messaging) fn widen<E>(self) -> AskError<E> {
+        self.without_failed().unwrap_or_else(|never| match never {})
+    }
+
+    /// Converts the failure of an ask that `actor` has passed on. The error keeps its kind.
     #[cold]
     pub(crate) fn of_forward(
         failed: FailedForward,
         actor: &dyn AnyActor,
         message: &'static str,
-    ) -> Self {
-        let error = match failed.fault {
-            Some(fault) => AskError::of_fault(fault, actor, message),
-            None if actor.is_ending() => AskError::refused(Refused::Closed, actor, message),
-            None => AskError::NoReply {
+    ) -> AskError {
+        let error = match (failed.fault, failed.error.downcast_ref::<AskError>()) {
+            (Some(fault), _) => AskError::of_fault(fault, actor, message),
+            // The handler of `actor` has run, whatever the kind says of the forwarded ask.
+            (None, Some(cause)) => cause.same_kind(actor.label(), message).handled(true),
+            (None, None) => AskError::NoReply {
                 actor: actor.label(),
                 message,
             },

@@ -16,9 +16,7 @@ impl<E> AskError<E> {
         match self.without_failed() {
             Ok(error) => {
                 count(&error, actor);
-                error
-                    .without_failed()
-                    .unwrap_or_else(|never| match never {})
+                error.widen()
             }
             Err(declared) => AskError::Failed(declared),
         }

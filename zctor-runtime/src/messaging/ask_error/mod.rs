@@ -18,6 +18,9 @@ use crate::id::ActorLabel;
 /// The error of an ask. Either no reply arrived, or the handler returned the error `E` that the
 /// variant declares with `#[reply(T, error = E)]`.
 ///
+/// If the actor has [forwarded](crate::Ask::forward) the ask, the variant is that of the forwarded ask's error. So
+/// [`may_have_been_handled`](AskError::may_have_been_handled) can be true for a variant that otherwise sends nothing.
+///
 /// It implements `std::error::Error` whenever `E` is `Debug`.
 ///
 /// ```
@@ -55,7 +58,7 @@ use crate::id::ActorLabel;
 pub enum AskError<E = Infallible> {
     /// The handler returned its declared error, which is displayed with its `Debug` format.
     Failed(E),
-    /// The timeout expired before the reply arrived. The message may still be handled.
+    /// The timeout expired before the reply was sent. The message may still be handled.
     Timeout {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -91,9 +94,8 @@ pub enum AskError<E = Infallible> {
         /// The name of the message's variant.
         message: &'static str,
     },
-    /// The actor is alive, but dropped the message without replying, or
-    /// [forwarded](crate::Ask::forward) it and got no reply. In the second case `source()` is the
-    /// error of the forwarded ask.
+    /// The actor is alive, but dropped the message without replying. Or it is on another node, and has
+    /// [forwarded](crate::Ask::forward) an ask that failed, whose message is the `source()`.
     NoReply {
         /// The actor that was asked.
         actor: ActorLabel,

@@ -35,6 +35,16 @@ macro_rules! for_variants {
             }
         }
 
+        /// Returns an error of the same variant and with the same further fields, for another ask.
+        fn relabel(&self, actor: ActorLabel, message: &'static str) -> Self {
+            match self {
+                AskError::Failed(_) => AskError::NoReply { actor, message },
+                $(AskError::$variant { $($field,)? .. } => {
+                    AskError::$variant { actor, message $(, $field: Clone::clone($field))? }
+                })*
+            }
+        }
+
         /// Returns the same error without the type `E`, or the `E` of `Failed`.
         pub(in crate::messaging) fn without_failed<F>(self) -> Result<AskError<F>, E> {
             match self {
@@ -73,6 +83,22 @@ impl<E> AskError<E> {
         }
     }
 
+    pub(super) fn has_note(&self, fact: fn(&AskNote) -> bool) -> bool {
+        self.actor().and_then(ActorLabel::note).is_some_and(fact)
+    }
+
+    /// Returns an error of the same kind for another ask.
+    pub(super) fn same_kind(&self, actor: ActorLabel, message: &'static str) -> Self {
+        let error = self.relabel(actor, message);
+        #[cfg(feature = "extend")]
+        let error = error.coded(
+            self.actor()
+                .and_then(ActorLabel::note)
+                .map_or(0, |note| note.code),
+        );
+        error
+    }
+
     /// Returns what the sender has recorded by [`handled`](AskError::handled).
     pub(in crate::messaging) fn noted_as_handled(&self) -> Option<bool> {
         self.actor()?.note()?.may_have_been_handled
@@ -92,6 +118,10 @@ impl<E> AskError<E> {
     pub(in crate::messaging) fn forward_error(&self) -> Option<(&ActorLabel, &Failure)> {
         let actor = self.actor()?;
         Some((actor, actor.note()?.forward_error.as_deref()?))
+    }
+
+    pub(in crate::messaging) fn is_forwarded(&self) -> bool {
+        self.forward_error().is_some()
     }
 
     /// Records that the ask was forwarded, and has failed with `error`.
@@ -115,7 +145,7 @@ impl<E> AskError<E> {
 /// neither the message nor the recursion of a drop grows with the chain.
 fn root_cause(mut error: AskError) -> Failure {
     let mut root = None;
-    if error.forward_error().is_some() {
+    if error.is_forwarded() {
         error.edit_note(&mut |note| root = note.forward_error.take());
     }
     root.map_or_else(|| error.into(), |root| root.0)

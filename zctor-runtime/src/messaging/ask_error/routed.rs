@@ -72,13 +72,17 @@ impl<E> AskError<E> {
                 AskError::refused(problem.into(), asked, message).handled(is_query)
             }
             Unanswered::Route(problem) => AskError::refused(problem.into(), asked, message),
-            Unanswered::Stopped(report) => AskError::Stopped {
-                actor,
-                message,
-                reason: report
+            Unanswered::Stopped(report) => {
+                let reason = report
                     .map(|report| report.reason_of(asked))
-                    .or_else(|| asked.end_reason()),
-            },
+                    .or_else(|| asked.end_reason());
+                asked.note_refusal(reason.as_ref());
+                AskError::Stopped {
+                    actor,
+                    message,
+                    reason,
+                }
+            }
             Unanswered::Crashed(report) => AskError::Crashed {
                 actor,
                 message,

@@ -6,8 +6,8 @@
 use std::fmt;
 
 use crate::executor::block_on::WaitInHandler;
-use crate::exit::Fate;
-use crate::failure::NO_HANDLER;
+use crate::exit::{ExitReason, HasExited};
+use crate::failure::{NO_HANDLER, RefusedByStop};
 use crate::messaging::ask_error::AskError;
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
@@ -25,18 +25,17 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             AskError::Timeout { actor, limit, .. } => {
                 write!(f, "{actor} took longer than {limit:?}")
             }
-            AskError::Stopped { actor, reason, .. } => {
-                write!(f, "the actor {actor} {}", Fate(reason.as_ref()))
+            AskError::Stopped { actor, .. } if self.has_note(|note| note.has_crashed) => {
+                write!(f, "the actor {actor} crashed while it kept the reply")
             }
+            AskError::Stopped { actor, reason, .. } => HasExited(actor, reason.as_ref()).fmt(f),
             // This may be another actor, which had the reply.
             AskError::Crashed {
                 crash: Some(crash), ..
             } => write!(f, "the actor {} crashed {crash}", crash.actor()),
             AskError::Crashed { actor, .. } => write!(f, "the actor {actor} crashed"),
             AskError::Full { actor, .. } => write!(f, "the mailbox of {actor} is full"),
-            AskError::NoReply { actor, .. }
-                if actor.note().is_some_and(|note| note.was_given_up) =>
-            {
+            AskError::NoReply { actor, .. } if self.has_note(|note| note.was_given_up) => {
                 write!(
                     f,
                     "the actor {actor} has stopped before its background work had a reply"
@@ -87,7 +86,13 @@ impl<E: fmt::Debug> std::error::Error for AskError<E> {
             return Some(error.as_error());
         }
         match self {
-            AskError::Stopped { reason, .. } => reason.as_ref()?.as_source(),
+            AskError::Stopped { .. } if self.has_note(|note| note.has_crashed) => None,
+            AskError::Stopped { reason, .. } => {
+                Some(ExitReason::as_cause_of_refusal(reason.as_ref()))
+            }
+            AskError::NoReply { .. } if self.has_note(|note| note.was_given_up) => {
+                Some(&RefusedByStop)
+            }
             AskError::Crashed { crash, .. } => Some(crash.as_ref()?.as_source()),
             _ => None,
         }

@@ -321,6 +321,10 @@ impl CircuitBreaker {
         self.0.closed_term.load(Acquire) == call.term
     }
 
+    pub(crate) fn is_closed(&self) -> bool {
+        self.0.closed_term.load(Acquire) != NOT_CLOSED
+    }
+
     /// Runs one step of the machine at the current time, and reports a change of its state.
     pub(crate) fn step<T>(&self, step: impl FnOnce(&mut BreakerMachine, Instant) -> T) -> T {
         let now = self.now();

@@ -317,7 +317,8 @@ where
     /// ```
     pub fn spawn(self, system: &System) -> Result<ActorPool<P>, SpawnError<F>> {
         let name = self.name.clone();
-        let error = |refusal, factory| SpawnError::new::<PoolOf<P>>(name, refusal, factory);
+        let error =
+            |refusal, factory| SpawnError::new::<PoolOf<P>>(system.inner(), name, refusal, factory);
         if self.pool.size == 0 {
             return Err(error(Refusal::NoWorkers, self.pool.factory));
         }

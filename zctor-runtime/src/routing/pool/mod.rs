@@ -67,11 +67,11 @@ use crate::routing::pool::selection::PoolWorkers;
 ///
 /// # Unavailable workers
 ///
-/// The pool skips a worker that has exited permanently, waits for its restart, or has an open circuit
-/// breaker, and spreads that worker's share over the others. A worker that is starting is not skipped, nor
-/// is one whose breaker admits a trial call. [`by_key`](ActorPool::by_key) skips only a worker that has
-/// exited, because the key belongs to its worker. If no worker can serve, you get one that will queue the
-/// message or fail fast. If no worker accepts
+/// The pool skips a worker that has exited permanently, is restarting, or has an open circuit
+/// breaker, and spreads that worker's share over the others. A worker in its first start is not skipped, and one
+/// with a half-open breaker gets its trial calls. [`by_key`](ActorPool::by_key) skips only a worker that has
+/// exited, because the key belongs to its worker. If no worker can serve, you get one with an open breaker, whose
+/// other messages still work, or else one that queues the message for its restart. If no worker accepts
 /// messages, because the pool has exited, you get the handle of a dead worker, whose methods return
 /// the usual error. A worker can also exit between the choice and the send, so any worker can
 /// return that error. [`tell`](ActorPool::tell) then tries the other workers.

@@ -11,6 +11,7 @@ use crate::children::queue::Request;
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::exit::ExitReason;
+use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::routing::pool::ActorPool;
 use crate::supervision::handle_calls::Call;
@@ -191,6 +192,7 @@ impl std::error::Error for ResizeError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
             Self::NotStarted { reason, .. } => reason.as_source(),
+            Self::Stopped { .. } => Some(&RefusedByStop),
             Self::WaitInHandler(error) => Some(error),
             _ => None,
         }

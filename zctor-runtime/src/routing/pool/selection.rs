@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use crate::cell::Cell;
+use crate::cell::parent_link::ParentLink;
 use crate::children::table::{ChildTable, Listing};
 use crate::children::turns::drop_in_turns;
 use crate::messaging::handle::Handle;
@@ -95,13 +96,36 @@ fn is_open<P: Protocol>(worker: &Handle<P>) -> bool {
     !worker.cell().mailbox.is_closed()
 }
 
-/// Returns true if a worker can serve a message now: it takes messages, does not wait for its restart or its move,
-/// and has no breaker that would refuse a call. A worker that is starting can serve in a moment.
-fn can_serve<P: Protocol>(worker: &Handle<P>) -> bool {
-    let admits = || !const { used_options(P::VARIANTS).breaker } || worker.cell().breakers_admit();
-    let link = worker.cell().parent_link();
-    let is_moving = link.is_some_and(|link| link.is_draining.load(Relaxed));
-    is_open(worker) && !worker.cell().is_paused() && !is_moving && admits()
+/// How well a worker can serve a message now, the best first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// This includes a worker in its first start, which can serve in a moment.
+    Serves,
+    /// A breaker would refuse a call, but the worker's other messages work.
+    Refuses,
+    /// The message would wait for a restart or a move.
+    Restarts,
+    Closed,
+}
+
+fn rank<P: Protocol>(worker: &Handle<P>) -> Rank {
+    let cell = worker.cell();
+    let is_away = |link: &ParentLink| link.is_restarting() || link.is_draining.load(Relaxed);
+    if !is_open(worker) {
+        Rank::Closed
+    } else if cell.is_over() || cell.parent_link().is_some_and(is_away) {
+        Rank::Restarts
+    } else if has_tripped(worker) && (!cell.breakers_admit() || choices::unsent(&**cell) > 0) {
+        // An ask is lazy, so the choice that is to become the trial may not have reached the breaker yet.
+        Rank::Refuses
+    } else {
+        Rank::Serves
+    }
+}
+
+/// Returns true if a breaker of the worker is open or half-open.
+fn has_tripped<P: Protocol>(worker: &Handle<P>) -> bool {
+    (const { used_options(P::VARIANTS).breaker }) && !worker.cell().breakers_are_closed()
 }
 
 /// Returns the worker whose turn it is. The turns of workers that cannot serve are shared by the others.
@@ -117,17 +141,21 @@ pub(crate) fn at_random<P: Protocol>(workers: &[Handle<P>], random: u64) -> Opti
     serving_at(workers, place, |open| draw(rest, open).0)
 }
 
-/// Returns the worker at `place`, or another one if it cannot serve. If none can, a worker that takes messages
-/// is next best. Otherwise the methods of the worker at `place` return the error.
+/// Returns the worker at `place`, or another one if that has a better rank.
 fn serving_at<P: Protocol>(
     workers: &[Handle<P>],
     place: usize,
-    other: impl Fn(usize) -> usize,
+    other: impl FnOnce(usize) -> usize,
 ) -> Option<&Handle<P>> {
-    let serving = fit_at(workers, place, can_serve, &other);
-    serving
-        .or_else(|| fit_at(workers, place, is_open, &other))
-        .or(workers.get(place))
+    let mut chosen = workers.get(place)?;
+    if rank(chosen) != Rank::Serves {
+        let best = workers.iter().map(rank).min()?;
+        chosen = fit_at(workers, place, |it| rank(it) <= best, other).unwrap_or(chosen);
+    }
+    if has_tripped(chosen) {
+        choices::note(&**chosen.cell());
+    }
+    Some(chosen)
 }
 
 /// Returns the worker at `place` if it `fits`, and else another that does: `other` gets their number, and
@@ -155,8 +183,7 @@ pub(crate) fn least_loaded<P: Protocol>(workers: &[Handle<P>], place: usize) -> 
     let least = in_turn.min_by_key(|worker| {
         let cell = worker.cell();
         (
-            !is_open(worker),
-            !can_serve(worker),
+            rank(worker),
             cell.load() + choices::unsent(&**cell) as usize,
         )
     })?;

@@ -39,7 +39,7 @@ fn crash(planner: &mut Planner, child: Key, second: u32) -> Vec<Action> {
             child,
             start,
             kind,
-            is_free: false,
+            cost: Default::default(),
         },
         second * SECOND,
     )

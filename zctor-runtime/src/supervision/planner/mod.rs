@@ -25,7 +25,7 @@ use crate::children::record::{ALL_KEYS, Key};
 use crate::children::turns::TURN;
 use crate::exit::ExitKind;
 use crate::resilience::backoff::Backoff;
-use crate::supervision::plan::{Action, ChildRules, Down, Event, Part, Refused, Rules};
+use crate::supervision::plan::{Action, ChildRules, Cost, Down, Event, Part, Refused, Rules};
 use crate::util::ordered_map::OrderedMap;
 
 pub(crate) struct Planner {
@@ -173,8 +173,8 @@ impl Planner {
                 child,
                 start,
                 kind,
-                is_free,
-            } => self.exited(child, start, kind, is_free),
+                cost,
+            } => self.exited(child, start, kind, cost),
             Event::Due { child, token } => self.due(child, token),
             Event::Add { child, rules } => self.command_add(child..child + 1, rules),
             Event::AddAll { from, to, rules } => self.command_add(from..to, rules),
@@ -194,7 +194,7 @@ impl Planner {
 
     // ---- ends
 
-    fn exited(&mut self, key: Key, start: u64, kind: ExitKind, is_free: bool) {
+    fn exited(&mut self, key: Key, start: u64, kind: ExitKind, cost: Cost) {
         let Some(child) = self.children.get_mut(&key) else {
             return;
         };
@@ -204,7 +204,7 @@ impl Planner {
         }
         let rules = child.rules;
         if rules.restart.is_after(kind) {
-            return self.restart(key, is_free);
+            return self.restart(key, cost);
         }
         // A transient child can be started by a command. A dynamic one is forgotten, as that of a
         // `simple_one_for_one` supervisor is.
@@ -236,12 +236,12 @@ impl Planner {
     // ---- restarts
 
     /// Restarts a child that has ended, with its group: at once, or after a delay.
-    fn restart(&mut self, key: Key, is_free: bool) {
-        if !is_free && !self.charge(key) {
+    fn restart(&mut self, key: Key, cost: Cost) {
+        if cost == Cost::Charged && !self.charge(key) {
             return self.give_up(key);
         }
         self.stop_group(key);
-        match self.rules.backoff {
+        match self.rules.backoff.filter(|_| cost != Cost::Orderly) {
             None => self.start_group(key),
             backoff => self.retry(key, backoff),
         }
@@ -359,7 +359,7 @@ impl Planner {
                 self.push(Action::Answer(Err(Refused::StartFailed)));
             }
             Purpose::Restarts => match self.rules.backoff {
-                Some(_) => self.restart(key, false),
+                Some(_) => self.restart(key, Cost::Charged),
                 None => self.retry(key, None),
             },
         }

@@ -193,7 +193,7 @@ impl World<'_> {
                         child,
                         start,
                         kind,
-                        is_free: false,
+                        cost: Default::default(),
                     });
                 }
             }

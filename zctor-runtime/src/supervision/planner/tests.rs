@@ -64,7 +64,7 @@ fn exited(child: Key, start: u64, kind: ExitKind) -> Event {
         child,
         start,
         kind,
-        is_free: false,
+        cost: Default::default(),
     }
 }
 

@@ -1,0 +1,401 @@
+//! The rules for actors that call one another, in the programs of `trees.rs`. Most of them say that something happens.
+//!
+//! A seed chooses the enum, the routes and the times. `ZCTOR_SIM_SEED=7` repeats one seed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use fastrand::Rng;
+use futures_util::future::{self, Either, FutureExt, LocalBoxFuture};
+use zctor::sim::Sim;
+use zctor::{AskError, System};
+
+use crate::programs::MS;
+use crate::support::{rounds, within};
+use crate::trees::{self, At, BAD_JOB, Job, Root, Task, Way, World};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// One run: its world, its tree, and the source of its choices.
+struct Run {
+    world: Arc<World>,
+    root: Root,
+    rng: Rng,
+    /// The choices so far, for the message of a failure.
+    story: String,
+}
+
+/// The broken rule, and what was seen.
+type Verdict = Result<(), String>;
+type Scenario = for<'a> fn(&'a mut Run) -> LocalBoxFuture<'a, Verdict>;
+
+macro_rules! rule {
+    ($holds:expr, $($broken:tt)*) => {
+        if !$holds {
+            return Err(format!($($broken)*));
+        }
+    };
+}
+
+impl Run {
+    fn pick<T: Copy>(&mut self, all: &[T]) -> T {
+        all[self.rng.usize(..all.len())]
+    }
+
+    fn up_to(&mut self, millis: u32) -> Duration {
+        self.rng.u32(0..=millis) * MS
+    }
+
+    /// Returns a job that visits some of `places`, at least one.
+    fn job(&mut self, places: &[At], ways: &[Way], task: Task) -> Job {
+        let surely = self.pick(places);
+        let mut route = Vec::new();
+        for &at in places {
+            if at == surely || self.rng.u8(..3) == 0 {
+                route.push((at, self.pick(ways)));
+            }
+        }
+        let job = Job {
+            route,
+            takes: self.up_to(3),
+            task,
+        };
+        self.tell(&job);
+        job
+    }
+
+    fn tell(&mut self, choice: &dyn std::fmt::Debug) {
+        self.story += &format!("\n    {choice:?}");
+    }
+
+    /// Returns the restarts that the supervisors have made, and those that they have charged.
+    fn restarts(&self) -> (u64, u64) {
+        let actors = self.world.system.snapshot().actors;
+        let budgets = actors.iter().filter_map(|it| it.restart_budget);
+        (
+            actors.iter().map(|it| it.restarts).sum(),
+            budgets.map(|it| u64::from(it.max - it.left)).sum(),
+        )
+    }
+
+    /// Waits until the actors have restarted, and have handled what was sent.
+    async fn settle(&self, places: &[At]) {
+        for &at in places {
+            let job = Job {
+                route: Vec::new(),
+                takes: Duration::ZERO,
+                task: Task::Succeed,
+            };
+            self.world
+                .peer(at)
+                .retry(Way::Await, job, 20)
+                .await
+                .unwrap();
+        }
+    }
+}
+
+const SUPERVISED: [At; 3] = [At::Inner, At::Pool, At::Outer];
+const RESTARTED: [At; 4] = [At::Key, At::Inner, At::Pool, At::Outer];
+
+/// One bad job fails its whole route, perhaps with retries, beside innocent long polls with retries.
+async fn bad_job(run: &mut Run) -> Verdict {
+    let task = run.pick(&[Task::Fail, Task::Panic]);
+    let (mut job, retries) = (
+        run.job(&RESTARTED, &Way::ALL, task),
+        run.pick(&[0, 0, 3, 6]),
+    );
+    run.tell(&retries);
+    let polls = future::join_all(RESTARTED.map(|at| run.world.peer(at).watch()));
+    let (first, way) = run.world.next(&mut job).unwrap();
+    let answer = match retries {
+        0 => first.ask(way, job, None),
+        _ => first.retry(way, job, retries),
+    };
+    let Either::Left((answer, polls)) = future::select(answer, polls).await else {
+        return Err("a long poll with retries outlasts restarts".into());
+    };
+    // On real threads the reason of a crash can be too late for its caller.
+    let is_virtual = run.world.hooks_take > Duration::ZERO;
+    let has_cause = matches!(&answer, Err(error @ AskError::Crashed { .. }) if error.to_string().contains(BAD_JOB));
+    rule!(
+        has_cause || !is_virtual && answer.is_err(),
+        "a failure keeps its cause: {answer:?}"
+    );
+    run.settle(&RESTARTED).await;
+    let (made, charged) = run.restarts();
+    let due = if retries == 0 { made } else { made.div_ceil(4) };
+    rule!(
+        charged == due,
+        "a request is charged one of four crashes: {charged} of {made}"
+    );
+
+    let at = run.pick(&SUPERVISED);
+    let loops = async {
+        for _ in 0..4 {
+            run.world.peer(at).crash();
+            run.settle(&[at]).await;
+        }
+    };
+    future::select(loops.boxed_local(), polls).await;
+    let more = run.restarts().1 - charged;
+    rule!(
+        more == 4,
+        "each crash of a crash loop is charged: {more} of 4 at {at:?}"
+    );
+    Ok(())
+}
+
+/// The tree or the system stops while jobs are on their way. No job fails by itself.
+async fn stop_under_load(run: &mut Run) -> Verdict {
+    use Task::*;
+    let is_shutdown = run.rng.bool();
+    run.tell(&is_shutdown);
+    // An actor outside the tree does not stop with it, so a refusal would crash it.
+    let places = if is_shutdown {
+        &At::ALL[..]
+    } else {
+        &At::ALL[At::Spawned as usize..]
+    };
+    run.settle(&At::ALL).await;
+    let (mut answers, mut counts) = (Vec::new(), [0; 6]);
+    for _ in 0..run.rng.usize(1..8) {
+        let task = run.pick(&[Succeed, SpawnChild, StartDynamic, SendByProtocol, TellOuter]);
+        // A stopping actor fires no timer, so a reply in one would make it wait like a long poll. A panic is a crash.
+        let ways = Vec::from_iter(
+            Way::ALL
+                .into_iter()
+                .filter(|way| !matches!(way, Way::Timer | Way::Spawn)),
+        );
+        let mut job = run.job(places, &ways, task);
+        let (first, way) = run.world.next(&mut job).unwrap();
+        answers.push(first.ask(way, job, None));
+        let at = run.pick(places);
+        counts[at as usize] += usize::from(run.world.peer(at).count().is_ok());
+    }
+    let pause = run.up_to(8);
+    run.world.system.sleep(pause).await;
+    if is_shutdown {
+        let result = run.world.system.shutdown().await;
+        rule!(result.is_ok(), "a shutdown ends in time: {result:?}");
+    } else {
+        (run.root.stop)();
+        (&mut run.root.stopped).await;
+    }
+    future::join_all(answers).await;
+    for &at in places {
+        let exit = match at {
+            At::Key => None,
+            _ => Some(run.world.peer(at).stopped().await),
+        };
+        let seen = run.world.seen()[at as usize].clone();
+        let is_orderly =
+            exit.as_ref().is_none_or(|it| it.is_orderly()) && (seen.starts, seen.stops) == (1, 1);
+        rule!(
+            is_orderly,
+            "a refusal crashes no stop: {at:?} {exit:?} {seen:?}"
+        );
+        rule!(
+            seen.counted == counts[at as usize],
+            "a stop handles its queue: {at:?} {seen:?}"
+        );
+        rule!(
+            !run.world.is_leased(at),
+            "the work of an actor that has exited is dropped: {at:?}"
+        );
+    }
+    Ok(())
+}
+
+/// A job fails while the actors on its route stop.
+async fn failure_in_a_stop(run: &mut Run) -> Verdict {
+    let mut job = run.job(
+        &[At::Key],
+        &[Way::Await, Way::Batch, Way::Defer],
+        Task::Fail,
+    );
+    let (at, way) = (
+        run.pick(&SUPERVISED),
+        run.pick(&[Way::Await, Way::Stringify, Way::Batch, Way::Defer]),
+    );
+    run.tell(&(at, way));
+    job.takes += MS;
+    // A real refusal, which must not excuse another error.
+    let alone = run.world.peer(At::Alone);
+    alone.kill();
+    alone.stopped().await;
+    alone.count().unwrap_err();
+    let answer = run.world.peer(at).ask(way, job, None);
+    (run.root.stop)();
+    answer.await.unwrap_err();
+    (&mut run.root.stopped).await;
+    let seen = run.world.seen()[at as usize].clone();
+    rule!(
+        seen.stops + 1 == seen.starts,
+        "any other error is a crash, which skips `on_stop`: {seen:?}"
+    );
+    Ok(())
+}
+
+/// Children are killed or restarted in order, and the tree may stop in the middle of that.
+async fn restart_and_stop(run: &mut Run) -> Verdict {
+    let at = run.pick(&SUPERVISED);
+    let (peer, pause) = (run.world.peer(at), run.up_to(6));
+    run.tell(&(at, pause));
+    if run.rng.bool() {
+        peer.kill();
+        run.settle(&[at]).await;
+    }
+    let mut job = run.job(&[at], &[Way::Await], Task::Succeed);
+    job.route.clear();
+    let answer = peer.ask(Way::Await, job, None);
+    (0..5).for_each(|_| peer.count().unwrap());
+    run.world.system.restart_actor(peer.id()).unwrap();
+    run.world.system.sleep(pause).await;
+    (run.root.stop)();
+    (&mut run.root.stopped).await;
+    let (answer, counted) = (answer.await, run.world.seen()[at as usize].counted);
+    rule!(
+        answer.is_ok() && counted == 5,
+        "an orderly restart loses nothing: {answer:?}, {counted} of 5"
+    );
+    Ok(())
+}
+
+/// Asks with timeouts go to all actors, and are read much later, in any order.
+async fn late_reading(run: &mut Run) -> Verdict {
+    let mut asks = Vec::new();
+    for at in At::ALL {
+        let mut job = run.job(&[at], &Way::ALL, Task::Succeed);
+        let ((peer, way), timeout) = (run.world.next(&mut job).unwrap(), run.up_to(6) + MS);
+        asks.push((
+            at,
+            run.world.now() + timeout,
+            peer.ask(way, job, Some(timeout)),
+        ));
+    }
+    run.world.system.sleep(SECOND).await;
+    run.rng.shuffle(&mut asks);
+    for (at, deadline, answer) in asks {
+        let (answer, replied) = (answer.await, run.world.seen()[at as usize].successes[0]);
+        let is_right = match replied < deadline {
+            true => answer.is_ok(),
+            false => answer.as_ref().is_err_and(AskError::is_timeout),
+        };
+        rule!(
+            is_right,
+            "the time of a reply decides: {at:?} at {replied:?} of {deadline:?}: {answer:?}"
+        );
+    }
+    Ok(())
+}
+
+/// Without `is_virtual` the hooks take no time.
+async fn run(system: &System, seed: u64, is_virtual: bool, scenario: Scenario) -> Verdict {
+    let mut rng = Rng::with_seed(seed);
+    let world = World::new(system, rng.u32(1..4) * MS * u32::from(is_virtual));
+    let root = match seed % 2 {
+        0 => trees::shared::start(Arc::clone(&world)).await,
+        _ => trees::local::start(Arc::clone(&world)).await,
+    };
+    let mut run = Run {
+        world,
+        root,
+        rng,
+        story: format!("seed {seed}:"),
+    };
+    let verdict = scenario(&mut run).await.and_then(|()| {
+        let overlaps = run
+            .world
+            .seen()
+            .iter()
+            .position(|seen| seen.has_met_old_work);
+        rule!(
+            overlaps.is_none(),
+            "a restart waits for the drop of the old work: {:?}",
+            overlaps.map(|it| At::ALL[it])
+        );
+        Ok(())
+    });
+    let _ = system.shutdown().await;
+    run.world.end();
+    verdict.map_err(|broken| format!("broken 1 times: {broken}\n{}", run.story))
+}
+
+fn explore(scenario: Scenario) {
+    within(100, move || {
+        let seeds = match std::env::var("ZCTOR_SIM_SEED") {
+            Ok(seed) => seed.parse().map(|seed: u64| seed..seed + 1).unwrap(),
+            Err(_) => 0..rounds(4_000),
+        };
+        for seed in seeds {
+            let sim = Sim::builder(seed).quiet().step_limit(200_000).build();
+            match sim.block_on(run(sim.system(), seed, true, scenario)) {
+                Ok(verdict) => verdict.unwrap_or_else(|broken| panic!("{broken}")),
+                Err(stalled) => panic!("broken 1 times: seed {seed} ends: {stalled}"),
+            }
+        }
+    });
+}
+
+/// Runs the scenarios whose rules hold at any speed.
+fn on_threads(system: impl Fn() -> System + Send + 'static) {
+    let scenarios: [Scenario; 4] = [
+        |run| bad_job(run).boxed_local(),
+        |run| stop_under_load(run).boxed_local(),
+        |run| failure_in_a_stop(run).boxed_local(),
+        |run| restart_and_stop(run).boxed_local(),
+    ];
+    within(100, move || {
+        for seed in 0..rounds(100) {
+            std::thread::scope(|scope| {
+                for scenario in scenarios {
+                    let system = system();
+                    let verdict =
+                        move || futures_executor::block_on(run(&system, seed, false, scenario));
+                    scope.spawn(move || verdict().unwrap_or_else(|broken| panic!("{broken}")));
+                }
+            });
+        }
+    });
+}
+
+#[test]
+fn bad_job_keeps_its_cause_and_costs_one_of_four_restarts() {
+    explore(|run| bad_job(run).boxed_local());
+}
+
+#[test]
+fn stop_under_load_crashes_no_actor() {
+    explore(|run| stop_under_load(run).boxed_local());
+}
+
+#[test]
+fn failure_in_a_stop_is_a_crash() {
+    explore(|run| failure_in_a_stop(run).boxed_local());
+}
+
+#[test]
+fn stop_completes_an_orderly_restart() {
+    explore(|run| restart_and_stop(run).boxed_local());
+}
+
+#[test]
+fn reply_that_is_read_late_counts_by_its_time() {
+    explore(|run| late_reading(run).boxed_local());
+}
+
+#[test]
+fn hold_on_zctors_workers() {
+    on_threads(|| System::builder().workers(2).quiet().build().unwrap());
+}
+
+#[test]
+fn hold_on_tokios_workers() {
+    let mut runtime = tokio::runtime::Builder::new_multi_thread();
+    let runtime = runtime.worker_threads(2).enable_all().build().unwrap();
+    on_threads(move || {
+        let _entered = runtime.enter();
+        System::builder().on_tokio().quiet().build().unwrap()
+    });
+}

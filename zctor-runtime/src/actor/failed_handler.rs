@@ -1,0 +1,75 @@
+//! Decides whether the error of a handler or of `on_stop` crashes its actor.
+//!
+//! An error that is only the refusal by a stop is no crash while this actor stops too. In a shutdown many actors stop
+//! together, so the first `?` would otherwise drop the rest of the queue, and skip `on_stop`.
+
+use std::sync::Arc;
+
+use crate::cell::Core;
+use crate::deadlock::tracker;
+use crate::exit::crash::summary;
+use crate::exit::{Crash, Place, is_refusal};
+use crate::failure::{Failure, WithCauses};
+use crate::system::registry::AnyActor;
+use crate::util::catch_panic;
+
+/// Returns the failure that crashes the actor. A refusal is counted and reported instead, and the actor continues.
+#[cold]
+pub(super) fn unless_refused(actor: &Core, mut failure: Failure) -> Option<Failure> {
+    if tracker::has_refused_tell() && actor.open_replies() > 0 {
+        // The error may give a message back that has a `Reply` in it. A crash is kept for long, and the caller would
+        // wait as long.
+        let original = std::mem::replace(&mut failure, Failure::msg(""));
+        failure = summary(&original, &WithCauses(&original));
+        catch_panic::dispose(original);
+    }
+    if actor.has_failed() || !stops_at_any_level(actor) || !is_or_quotes_refusal(actor, &failure) {
+        // The drop of the background work, which comes next, tells its callers so.
+        actor.set_failed();
+        return Some(failure);
+    }
+    let errors = tracker::take_errors();
+    let crash = Crash::new(actor.label(), actor.place(), errors.cause_of(failure));
+    let crash = crash.with_batch(actor.batch_in_hand());
+    if let Place::Message(_) = crash.place() {
+        actor.count_crash(&crash);
+    }
+    actor.system.report_cut_short(
+        crash.actor(),
+        format_args!("continues its stop, although it has failed {crash}"),
+    );
+    errors.report(&crash);
+    None
+}
+
+fn is_or_quotes_refusal(actor: &Core, failure: &Failure) -> bool {
+    // This formats the failure, which is the user's code.
+    let text = || catch_panic::catch(|| WithCauses(failure).to_string());
+    is_refusal(failure.as_error()) || text().is_some_and(|text| actor.system.quotes_refusal(text))
+}
+
+fn stops_at_any_level(actor: &Core) -> bool {
+    let mut this_and_above = std::iter::successors(actor.system.registry.find(actor.id), parent);
+    actor.system.is_shutting_down() || this_and_above.any(|it| is_stopping(&*it))
+}
+
+fn parent(child: &Arc<dyn AnyActor>) -> Option<Arc<dyn AnyActor>> {
+    match child.parent_link() {
+        Some(link) => link.supervisor.upgrade(),
+        None => child
+            .system
+            .registry
+            .find(child.system.spawners.of(child.id)?),
+    }
+}
+
+/// Returns true if the current state of the actor is to end, or has ended and waits for its children.
+fn is_stopping(actor: &dyn AnyActor) -> bool {
+    actor.mailbox_state().is_closed()
+        || actor.is_told_to_end()
+        || actor.is_ending()
+        || actor.place() == Place::Stop
+        || actor
+            .parent_link()
+            .is_some_and(|link| link.is_restarting() && link.is_started())
+}

@@ -1,0 +1,102 @@
+//! [`Terms`]: the part of a reply channel that does not depend on the type of the reply.
+
+use std::fmt;
+use std::sync::atomic::AtomicU8;
+use std::sync::atomic::Ordering::{Acquire, Release};
+
+use crate::executor::deadline::Expiry;
+use crate::request::Request;
+use crate::util::lock::{SpinMutex, spin_lock};
+
+/// The state of most channels until their reply. Any other state takes the sender off its fast path.
+pub(crate) const OPEN: u8 = 0;
+/// The sender has finished, with a value or without one. It replaces the other states.
+pub(crate) const SENT: u8 = 1;
+/// The receiver has gone.
+pub(crate) const CLOSED: u8 = 1 << 1;
+/// The sender has named the actor that is to answer.
+pub(crate) const PASSED_ON: u8 = 1 << 2;
+/// The sender has to run a hook.
+pub(crate) const HOOKED: u8 = 1 << 3;
+const TIMED: u8 = 1 << 4;
+const FOR_REQUEST: u8 = 1 << 5;
+
+/// The state of an ask, its deadline, and the request for which it was made.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Terms {
+    /// Changed under the lock of the channel's content, or by the caller before the ask is queued.
+    state: AtomicU8,
+    given: SpinMutex<Given>,
+}
+
+#[derive(Default)]
+struct Given {
+    expiry: Option<Expiry>,
+    request: Option<Request>,
+}
+
+impl Terms {
+    #[inline]
+    pub(crate) fn state(&self) -> u8 {
+        self.state.load(Acquire)
+    }
+
+    #[inline]
+    pub(crate) fn set_state(&self, state: u8) {
+        self.state.store(state, Release);
+    }
+
+    #[inline]
+    pub(crate) fn add_state(&self, state: u8) {
+        self.set_state(self.state() | state);
+    }
+
+    /// Returns true if the caller has stopped waiting.
+    #[inline]
+    pub(crate) fn is_closed(&self) -> bool {
+        self.state() & CLOSED != 0
+    }
+
+    /// Returns true if the handler can start without a further look at the terms.
+    #[inline]
+    pub(crate) fn is_plain(&self) -> bool {
+        self.state() & (CLOSED | FOR_REQUEST) == 0
+    }
+
+    #[inline]
+    pub(crate) fn set_expiry(&self, expiry: Expiry) {
+        spin_lock(&self.given).expiry = Some(expiry);
+        self.add_state(TIMED);
+    }
+
+    /// Sets the request, unless the ask works for one that is still open.
+    pub(crate) fn work_for(&self, request: Request) {
+        let mut given = spin_lock(&self.given);
+        if !given.request.as_ref().is_some_and(Request::is_open) {
+            given.request = Some(request);
+        }
+        self.add_state(FOR_REQUEST);
+    }
+
+    /// Takes the request for the handler.
+    pub(crate) fn take_request(&self) -> Option<Request> {
+        let has_request = self.state() & FOR_REQUEST != 0;
+        has_request.then(|| spin_lock(&self.given).request.take())?
+    }
+
+    /// Empties the terms, because the sender finishes. Returns true if it is too late for that.
+    pub(crate) fn end(&self) -> bool {
+        if self.state() & (TIMED | FOR_REQUEST) == 0 {
+            return false;
+        }
+        let given = std::mem::take(&mut *spin_lock(&self.given));
+        given.expiry.is_some_and(|expiry| expiry.has_passed())
+    }
+}
+
+impl fmt::Debug for Terms {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Terms")
+    }
+}
