@@ -1,4 +1,4 @@
-//! The ends of replies, background work, restarts and shutdowns, where they have exact times or texts.
+//! Dropped replies, background work, restarts and shutdowns, where they have exact times or texts.
 
 use std::sync::mpsc;
 use std::time::Duration;
@@ -14,8 +14,12 @@ use crate::support::{Gate, within};
 enum Clerk {
     /// Gives its reply to another clerk.
     #[reply((), deferred)]
-    Pass(ClerkHandle),
-    Take(Reply<()>, bool),
+    Pass(ClerkHandle, Option<ClerkHandle>),
+    /// Passes a reply on to the next clerk, or else fails.
+    Take(Reply<()>, Option<ClerkHandle>),
+    /// Keeps its reply in the state or in the background, and fails.
+    #[reply((), deferred)]
+    KeepAndFail(bool),
     #[reply((), deferred)]
     Forget,
     #[reply((), deferred)]
@@ -28,6 +32,15 @@ enum Clerk {
     #[reply((), deferred)]
     #[idempotent]
     Route(ClerkHandle),
+    /// Forwards to `Paced`, or else to `Poison`.
+    #[reply((), deferred)]
+    #[idempotent]
+    Transfer(ClerkHandle, bool),
+    #[reply(())]
+    #[limit(10, per = "1s", burst = 1, overflow = wait)]
+    Paced,
+    #[reply(())]
+    Poison,
     #[reply(())]
     #[limit(1, per = "10s", overflow = reject)]
     Rationed,
@@ -59,15 +72,35 @@ impl ClerkActor for ClerkState {
         ctx.system().sleep(self.stops_for).await;
         self.stops.iter().for_each(|it| it.send(()).unwrap());
     }
-    fn pass(&mut self, other: ClerkHandle, reply: Reply<()>) -> zctor::Result<()> {
-        Ok(other.take(reply, true)?)
+    fn pass(
+        &mut self,
+        other: ClerkHandle,
+        next: Option<ClerkHandle>,
+        reply: Reply<()>,
+    ) -> zctor::Result<()> {
+        Ok(other.take(reply, next)?)
     }
-    fn take(&mut self, reply: Reply<()>, fails: bool) -> zctor::Result<()> {
-        if fails {
-            return Err("no paper".into());
+    async fn take(
+        &mut self,
+        reply: Reply<()>,
+        next: Option<ClerkHandle>,
+        ctx: &mut Context<Clerk>,
+    ) -> zctor::Result<()> {
+        let told = next.ok_or("no paper")?.take(reply, None);
+        ctx.system().sleep(SECOND).await;
+        Ok(told?)
+    }
+    fn keep_and_fail(
+        &mut self,
+        in_state: bool,
+        reply: Reply<()>,
+        ctx: &mut Context<Clerk>,
+    ) -> zctor::Result<()> {
+        match in_state {
+            true => self.kept.push(reply),
+            false => _ = ctx.spawn(async move { reply.send(std::future::pending().await) }),
         }
-        reply.send(());
-        Ok(())
+        Err("no shelf".into())
     }
     fn forget(&mut self, _reply: Reply<()>) {}
     fn give_up(&mut self, _reply: Reply<()>, ctx: &mut Context<Clerk>) {
@@ -82,6 +115,16 @@ impl ClerkActor for ClerkState {
     }
     fn route(&self, other: ClerkHandle, reply: Reply<()>) {
         other.rationed().forward(reply);
+    }
+    fn transfer(&mut self, other: ClerkHandle, is_paced: bool, reply: Reply<()>) {
+        match is_paced {
+            true => other.paced().forward(reply),
+            false => other.poison().forward(reply),
+        }
+    }
+    fn paced(&self) {}
+    fn poison(&self) -> zctor::Result<()> {
+        Err("poison".into())
     }
     fn rationed(&self) {}
     fn call(&self, succeeds: bool) -> Result<(), ()> {
@@ -120,7 +163,7 @@ fn assert_crashed(answer: Result<(), AskError>, cause: &str) {
 fn reply_that_another_actor_drops_by_its_failure_has_the_cause() {
     simulate(|system, _| async move {
         let [first, second] = [(); 2].map(|()| Clerk::spawn(&system, ClerkState::default()));
-        assert_crashed(first.pass(second).await, "no paper");
+        assert_crashed(first.pass(second, None).await, "no paper");
     });
 }
 
@@ -133,7 +176,19 @@ fn reply_in_the_error_of_a_tell_is_answered() {
         );
         gone.stop();
         gone.stopped().await;
-        assert_crashed(clerk.pass(gone).await, "has stopped");
+        assert_crashed(clerk.pass(gone.clone(), None).await, "has stopped");
+        let (_other_pool, middle) = supervised(&system);
+        assert_crashed(clerk.pass(middle, Some(gone)).await, "has stopped");
+    });
+}
+
+#[test]
+fn reply_that_its_handler_keeps_before_it_fails_has_the_cause() {
+    simulate(|system, _| async move {
+        let (_pool, clerk) = supervised(&system);
+        for in_state in [true, false] {
+            assert_crashed(clerk.keep_and_fail(in_state).await, "no shelf");
+        }
     });
 }
 
@@ -183,14 +238,11 @@ fn crash_of_an_actor_that_keeps_the_reply_is_no_refusal() {
         system.sleep(SECOND).await;
         keeper.crash().unwrap();
         let exit = caller.stopped().await;
-        assert!(
-            exit.to_string()
-                .ends_with("crashed while it kept the reply"),
-            "{exit}"
-        );
+        assert!(exit.to_string().ends_with("no desk"), "{exit}");
         let error = poll.await.unwrap_err();
         assert!(
-            error.is_stopped() && error.to_string().ends_with("kept the reply"),
+            matches!(error, AskError::Stopped { reason: None, .. })
+                && error.to_string().ends_with("no desk"),
             "{error:?}"
         );
     });
@@ -208,6 +260,55 @@ fn forwarded_limit_keeps_its_time_for_a_retry() {
         );
         assert_eq!(error.retry_after(), Some(10 * SECOND));
         front.route(back).retry(Retry::times(1)).await.unwrap();
+    });
+}
+
+#[test]
+fn attempts_that_crash_after_the_caller_has_given_up_cost_one_restart() {
+    simulate(|system, _| async move {
+        let pool = Clerk::pool(&system, 1, |_| ClerkState {
+            starts_for: 2 * SECOND,
+            ..ClerkState::default()
+        });
+        let front = Clerk::spawn(&system, ClerkState::default());
+        let ask = front.transfer(pool.next(), false).timeout(SECOND / 10);
+        assert!(ask.retry(Retry::times(3)).await.unwrap_err().is_timeout());
+        pool.next().call(true).await.unwrap();
+        assert_eq!(pool.next().stats().failed(), 4);
+    });
+}
+
+#[test]
+fn forwards_that_wait_for_a_permit_are_completed_in_a_shutdown() {
+    #[supervisor]
+    enum Bureau {
+        #[child(count = 2)]
+        Clerk(Clerk),
+    }
+    struct BureauState;
+    impl BureauChildren for BureauState {
+        fn clerk(&mut self, _: &BureauHandle, _: usize) -> Child<Clerk> {
+            Clerk::child(ClerkState::default())
+        }
+    }
+    simulate(|system, _| async move {
+        let bureau = Bureau::start(&system, BureauState).await.unwrap();
+        let transfer = |_| bureau.clerk(1).transfer(bureau.clerk(0), true).send();
+        let transfers = [(); 6].map(transfer);
+        system.shutdown().await.unwrap();
+        let answers = join_all(transfers).await;
+        assert!(answers.iter().all(Result::is_ok), "{answers:?}");
+    });
+}
+
+#[test]
+fn late_reply_is_a_timeout_after_a_shutdown_too() {
+    simulate(|system, _| async move {
+        let clerk = Clerk::spawn(&system, ClerkState::default());
+        let poll = clerk.poll().timeout(SECOND).send();
+        system.sleep(61 * SECOND).await;
+        system.shutdown().await.unwrap();
+        assert!(poll.await.unwrap_err().is_timeout());
     });
 }
 
@@ -239,6 +340,40 @@ fn waits_for_long_polls_leave_the_last_third_of_a_shutdown() {
         let _polls = [0, 1, 2, 3].map(|index| bureau.clerk(index).poll().send());
         system.shutdown().await.unwrap();
         assert_eq!(stopped.try_iter().count(), 4);
+    });
+}
+
+#[test]
+fn stop_completes_an_orderly_restart_beside_a_slow_start() {
+    #[supervisor]
+    enum Bureau {
+        #[child(count = 2)]
+        Clerk(Clerk),
+    }
+    struct BureauState;
+    impl BureauChildren for BureauState {
+        fn clerk(&mut self, _: &BureauHandle, index: usize) -> Child<Clerk> {
+            let (starts_for, stops_for) =
+                [(Duration::ZERO, 2 * SECOND), (600 * SECOND, Duration::ZERO)][index];
+            Clerk::child(ClerkState {
+                starts_for,
+                stops_for,
+                ..ClerkState::default()
+            })
+        }
+    }
+    simulate(|system, _| async move {
+        let bureau = Bureau::start(&system, BureauState).await.unwrap();
+        system.restart_actor(bureau.clerk(0).id()).unwrap();
+        system.sleep(SECOND / 2).await;
+        let queued = bureau.clerk(0).call(true).send();
+        bureau.clerk(1).crash().unwrap();
+        system.sleep(SECOND / 2).await;
+        let began = system.now();
+        bureau.stop();
+        queued.await.unwrap();
+        bureau.stopped().await;
+        assert!(system.now() - began < 10 * SECOND);
     });
 }
 
@@ -323,8 +458,10 @@ fn future_that_blocks_its_thread_delays_a_restart_only_by_the_grace() {
         let ((_pool, clerk), gate) = (supervised(&system), Gate::default());
         clerk.block(gate.clone()).unwrap();
         gate.await_arrival();
+        let began = system.now();
         clerk.crash().unwrap();
         clerk.call(true).wait().unwrap();
+        assert!(system.now() - began >= SECOND / 20);
         gate.open();
     });
 }

@@ -148,8 +148,12 @@ fn dropped_reply_returns_an_error_at_once() {
             error.to_string(),
             "`Forget` was not answered: Desk#1 dropped it without a reply"
         );
-        // `tree_rules.rs` of the combinations checks the error of a handler that fails.
-        desk.fail().wait().unwrap_err();
+        // On a busy machine the caller may not wait for the crash.
+        let error = desk.fail().wait().unwrap_err();
+        assert!(
+            error.may_have_been_handled() && !error.is_timeout(),
+            "{error:?}"
+        );
         desk.stopped().wait().unwrap();
     });
 }

@@ -254,8 +254,6 @@ fn concurrent_tells_to_recipients_lose_no_message() {
     });
 }
 
-/// An actor may crash with the error of a recipient of itself. The error names the state in which
-/// the value was refused, and not the crash. In a handler the same refusal is no crash.
 #[test]
 fn refusal_by_its_own_recipient_does_not_crash_a_stopping_actor() {
     #[actor]

@@ -191,8 +191,8 @@ use proc_macro::TokenStream;
 ///
 /// An ask with `#[breaker]` fails immediately with `AskError::CircuitOpen` while its breaker is
 /// open. The breaker opens after repeated failures, which are the errors `Failed`, `Crashed`,
-/// `NoReply` and `Timeout`. A stopped actor, a full mailbox, a wait for a permit and a dropped ask do not count as
-/// failures. The asks that one run of a handler fails, as in a batch, are one failure.
+/// `NoReply` and `Timeout`, and any error of an ask that the handler forwards. Otherwise a stopped actor, a full
+/// mailbox, a wait for a permit and a dropped ask do not count as failures. The asks that one run of a handler fails, as in a batch, are one failure.
 ///
 /// A call that has started counts once, by its own result and its own duration, and fails as soon as it has itself
 /// run for the ask's timeout. That holds even if its caller has left, though the breaker's metrics then have the call

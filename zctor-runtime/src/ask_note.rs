@@ -14,8 +14,8 @@ pub(crate) struct AskNote {
     pub(crate) may_have_been_handled: Option<bool>,
     /// The actor has stopped after it had waited in vain for the work that was to reply.
     pub(crate) was_given_up: bool,
-    /// The actor has crashed with the reply in its state or its background work, and the reason is not known.
-    pub(crate) has_crashed: bool,
+    /// The `ExitReason` of the state that has had the reply, if that has failed. Its actor may run again.
+    pub(crate) failure: Option<AssertUnwindSafe<Failure>>,
     /// The code of `extend::refuse`, or 0.
     #[cfg(feature = "extend")]
     pub(crate) code: u8,

@@ -5,6 +5,7 @@
 //! [`Failure::into`] has that conversion, and two features convert it into the errors of anyhow and
 //! eyre.
 
+use std::cell::Cell;
 use std::error::Error;
 use std::fmt;
 
@@ -206,7 +207,24 @@ impl From<Failure> for eyre::Report {
     }
 }
 
+thread_local! {
+    static HAS_SHOWN_UNDELIVERED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Called by the `Display` of each error that contains an undelivered message.
+pub(crate) fn note_undelivered() {
+    HAS_SHOWN_UNDELIVERED.set(true);
+}
+
 impl Failure {
+    /// Returns true if this error or one of its causes contains an undelivered message. Those errors are generic, so
+    /// no downcast finds them. They make themselves known when they are displayed.
+    pub(crate) fn has_undelivered(&self) -> bool {
+        HAS_SHOWN_UNDELIVERED.set(false);
+        self.visit_causes(&mut |_, _| {});
+        HAS_SHOWN_UNDELIVERED.get()
+    }
+
     /// Calls `visit` with the error and then with each cause, and with their messages. Skips a
     /// cause whose message is part of the one before.
     fn visit_causes(&self, visit: &mut dyn FnMut(&(dyn Error + 'static), &str)) {

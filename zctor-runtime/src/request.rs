@@ -26,6 +26,8 @@ enum Asks {
 struct Attempts {
     /// The caller makes no further attempt.
     has_ended: bool,
+    /// It has succeeded, or has ended and been charged. So no further charge leaves free crashes.
+    is_settled: bool,
     /// The free crashes that its last charge has left. The requests of a batch share them.
     free: Option<Arc<AtomicU32>>,
 }
@@ -40,9 +42,12 @@ impl Request {
         if requests.len() < 2 {
             return requests.first().cloned();
         }
-        let mut all = Vec::from_iter(requests.iter().flat_map(Request::parts).cloned());
-        // A chain of batches must not collect all the requests that it has ever seen.
-        all.retain(Request::matters);
+        let mut all = Vec::new();
+        for request in requests {
+            // A chain of batches must not collect all the requests that it has ever seen.
+            let is_kept = |part: &&Request| Arc::ptr_eq(&part.0, &request.0) || part.matters();
+            all.extend(request.parts().iter().filter(is_kept).cloned());
+        }
         all.sort_unstable_by_key(|it| Arc::as_ptr(&it.0));
         all.dedup_by_key(|it| Arc::as_ptr(&it.0));
         Some(Request(Arc::new(Asks::Several(all))))
@@ -72,12 +77,13 @@ impl Request {
         self.is_open() || self.asks().any(|ask| lock(ask).free.is_some())
     }
 
-    /// Notes that the caller makes no further attempt. A crash of the last one may not have been counted yet, so the
-    /// free crashes stay, unless the ask `has_succeeded`.
+    /// Notes that the caller makes no further attempt. Those that it has made may still be queued behind a forward, so
+    /// the free crashes stay, unless the ask `has_succeeded`.
     pub(crate) fn end(&self, has_succeeded: bool) {
         for ask in self.asks() {
             let mut attempts = lock(ask);
             attempts.has_ended = true;
+            attempts.is_settled |= has_succeeded || attempts.free.is_some();
             attempts.free.take_if(|_| has_succeeded);
         }
     }
@@ -98,7 +104,8 @@ impl Request {
         for ask in self.asks() {
             let mut attempts = lock(ask);
             // A timer or a loop may outlive its request by far, and its crashes are no retries.
-            attempts.free = (!attempts.has_ended).then(|| Arc::clone(&free));
+            attempts.free = (!attempts.is_settled).then(|| Arc::clone(&free));
+            attempts.is_settled = attempts.has_ended;
         }
         false
     }
@@ -135,6 +142,13 @@ mod tests {
             request.end(has_succeeded);
             assert_eq!(charges(&request, 10), charged);
         }
+    }
+
+    #[test]
+    fn attempts_that_crash_after_the_end_are_charged_once() {
+        let request = Request::new();
+        request.end(false);
+        assert_eq!([4, 4].map(|it| charges(&request, it)), [1, 4]);
     }
 
     #[test]

@@ -89,12 +89,24 @@ fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, 
     Some((crash.actor().protocol(), clause))
 }
 
-/// Returns the error's own text. It comes from a user's `Display`, which `bounded` guards.
+/// Returns the error's text, and that of its root cause if it lacks it. It comes from a user's `Display`, which `bounded` guards.
 pub(super) fn cause(crash: &zctor::Crash) -> String {
     struct Cause<'a>(&'a zctor::Crash);
     impl std::fmt::Display for Cause<'_> {
         fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-            f.write_str(&self.0.cause())
+            let text = self.0.cause();
+            let source = self.0.failure().and_then(|it| it.as_error().source());
+            // A chain of sources may be a cycle.
+            let root = std::iter::successors(source, |it| it.source())
+                .take(32)
+                .last();
+            match root
+                .map(|it| it.to_string())
+                .filter(|it| !text.contains(it))
+            {
+                Some(root) => write!(f, "{text}: {root}"),
+                None => f.write_str(&text),
+            }
         }
     }
     bounded(Cause(crash), QUOTE_BYTES)

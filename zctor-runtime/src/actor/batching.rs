@@ -50,6 +50,9 @@ pub(crate) enum Origin {
     Local,
 }
 
+/// A message that waits behind a batch, with its source, and its request if the actor has sent it to itself.
+type Behind<P> = (<P as Protocol>::Envelope, Origin, Option<Request>);
+
 /// A message or a batch, to be handled next.
 pub(crate) enum Work<P: Protocol> {
     One(P::Envelope),
@@ -84,7 +87,7 @@ pub(crate) struct Collecting<P: Protocol> {
     requests: Vec<Request>,
     /// The messages that have closed the batch, and are handled after it; also those that the hook
     /// `ready` has refused.
-    waiting: VecDeque<(P::Envelope, Origin)>,
+    waiting: VecDeque<Behind<P>>,
     closing: bool,
     /// The batch is closed, but the hook `ready` has refused it since the last message.
     refused: bool,
@@ -121,7 +124,10 @@ impl<P: Protocol> Collecting<P> {
         let (open, items, waiting) = kept
             .map(|kept| (kept.open, kept.items, kept.waiting))
             .unwrap_or_default();
-        let waiting: VecDeque<_> = waiting.into_iter().map(|one| (one, Origin::Mail)).collect();
+        let waiting: VecDeque<_> = waiting
+            .into_iter()
+            .map(|one| (one, Origin::Mail, None))
+            .collect();
         Collecting {
             cell: Arc::clone(cell),
             closing: open.is_some() && !waiting.is_empty(),
@@ -185,13 +191,14 @@ impl<P: Protocol> Collecting<P> {
             }
             // Waiting messages come before those in the mailbox. `is_ready` gives one answer for
             // all messages of a kind, so they keep their order.
-            let kinds = self.waiting.iter().map(|(envelope, _)| P::kind(envelope));
+            let kinds = self.waiting.iter().map(|(envelope, ..)| P::kind(envelope));
             let (at, kind) = kinds.enumerate().find(|(_, kind)| is_ready(*kind))?;
             if self.is_open() && self.open.is_some_and(|open| open.kind != kind) {
                 self.closing = true;
                 continue;
             }
-            let (envelope, from) = self.waiting.remove(at)?;
+            let (envelope, from, request) = self.waiting.remove(at)?;
+            self.cell.begin_request(request);
             shrink::trim(&mut self.waiting);
             self.from = from;
             let work = self.put(envelope, from);
@@ -229,7 +236,8 @@ impl<P: Protocol> Collecting<P> {
             }
             Some(_) => {
                 self.closing = true;
-                self.waiting.push_back((envelope, from));
+                self.waiting
+                    .push_back((envelope, from, self.cell.end_request()));
                 self.count();
                 return None;
             }
@@ -406,7 +414,7 @@ impl<P: Protocol> Drop for Collecting<P> {
         let items = items.map(|(at, envelope)| (envelope, self.own.contains(&at)));
         let items: VecDeque<_> = items.filter_map(keep).collect();
         let waiting = mem::take(&mut self.waiting).into_iter();
-        let waiting = waiting.map(|(envelope, from)| (envelope, from == Origin::Local));
+        let waiting = waiting.map(|(envelope, from, _)| (envelope, from == Origin::Local));
         let waiting: VecDeque<_> = waiting.filter_map(keep).collect();
         let batches = self.cell.batches();
         self.cell.set_collected(items.len() + waiting.len());
@@ -423,6 +431,6 @@ fn is_batched<P: Protocol>(kind: P::Kind) -> bool {
     variant.is_some_and(|variant| variant.batch().is_some())
 }
 
-fn has_kind<P: Protocol>(waiting: &VecDeque<(P::Envelope, Origin)>, kind: usize) -> bool {
-    waiting.iter().any(|(one, _)| P::kind(one).index() == kind)
+fn has_kind<P: Protocol>(waiting: &VecDeque<Behind<P>>, kind: usize) -> bool {
+    waiting.iter().any(|(one, ..)| P::kind(one).index() == kind)
 }

@@ -257,6 +257,7 @@ impl<P: Protocol> Context<P> {
         not_replicated!("fail", end);
         not_durable!("fail", fail);
         let error = error.into();
+        self.cell.note_failure(&error);
         self.parts().1.failure.get_or_insert(error);
         self.cell.set_failed();
         #[cfg(feature = "tracing")]

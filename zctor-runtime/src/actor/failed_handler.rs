@@ -4,6 +4,7 @@
 //! together, so the first `?` would otherwise drop the rest of the queue, and skip `on_stop`.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Core;
 use crate::deadlock::tracker;
@@ -16,16 +17,15 @@ use crate::util::catch_panic;
 /// Returns the failure that crashes the actor. A refusal is counted and reported instead, and the actor continues.
 #[cold]
 pub(super) fn unless_refused(actor: &Core, mut failure: Failure) -> Option<Failure> {
-    if tracker::has_refused_tell() && actor.open_replies() > 0 {
-        // The error may give a message back that has a `Reply` in it. A crash is kept for long, and the caller would
-        // wait as long.
+    let may_have_reply = || catch_panic::catch(|| failure.has_undelivered()) == Some(true);
+    if actor.system.has_deferred.load(Relaxed) && may_have_reply() {
+        // A crash is kept for long, and the caller of a `Reply` in its error would wait as long.
         let original = std::mem::replace(&mut failure, Failure::msg(""));
         failure = summary(&original, &WithCauses(&original));
         catch_panic::dispose(original);
     }
     if actor.has_failed() || !stops_at_any_level(actor) || !is_or_quotes_refusal(actor, &failure) {
-        // The drop of the background work, which comes next, tells its callers so.
-        actor.set_failed();
+        actor.note_failure(&failure);
         return Some(failure);
     }
     let errors = tracker::take_errors();

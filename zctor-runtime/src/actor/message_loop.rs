@@ -12,13 +12,15 @@ use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::failed_handler::unless_refused;
 use crate::actor::handler::Counters;
+use crate::actor::stopping::report_held;
 use crate::actor::turn::Turn;
+use crate::cell::ending::Ended;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
 use crate::children::queue::Stage;
 use crate::exit::{ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::lifecycle::state::{End, MessageLoop};
-use crate::messaging::reply_channel::{self, Ended};
+use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::Protocol;
 #[cfg(feature = "extend")]
@@ -38,14 +40,15 @@ fn kind(end: &End, core: &Core) -> ExitKind {
 /// Called before the state is dropped, and with it the replies that it keeps. Their callers are told of the end, even
 /// if another incarnation follows.
 fn begin_end(core: &Core, end: &End) -> Ended {
-    let kind = kind(end, core);
-    if !core.may_go_on(kind) {
+    if !core.may_go_on(kind(end, core)) {
         core.set_ending();
     }
-    Ended {
-        actor: core.id,
-        has_crashed: kind == ExitKind::Error,
-    }
+    core.ended()
+}
+
+#[inline(never)]
+fn drop_state<S>(core: &Core, end: &End, state: S) {
+    reply_channel::ended_with(begin_end(core, end), || drop(state));
 }
 
 pub(crate) fn boxed<P, S>(cell: &Arc<Cell<P>>, state: S) -> MessageLoop
@@ -145,6 +148,9 @@ where
                     state.after_wait(&mut ctx);
                 }
             }
+            if const { S::HOLDS && !S::RELAYS && !S::ON_DEMAND } {
+                report_held(&cell, turn.held());
+            }
             drop(turn);
             if const { P::SUPERVISES.is_some() } {
                 match Engine::end(&cell) {
@@ -160,7 +166,7 @@ where
             let stopped = at_end(&cell, state.on_stop(&mut ctx)).await;
             after_stop(&cell, stopped, ctx.take_failure(), ctx.take_leaving())
         };
-        reply_channel::ended_with(begin_end(&cell, &end), || drop(state));
+        drop_state(&cell, &end, state);
         end
     }
 }

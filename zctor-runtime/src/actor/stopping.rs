@@ -55,13 +55,22 @@ impl StopWait {
         }
         actor.give_up_replies();
         let waited = until.saturating_sub(since);
-        actor.system.report_cut_short(
-            &actor.label(),
-            format_args!(
-                "stops although callers still wait: its background work has not answered them within {waited:.1?}"
-            ),
-        );
+        let why = match waited.is_zero() {
+            true => "the shutdown has no time left for its background work".to_owned(),
+            false => format!("its background work has not answered them within {waited:.1?}"),
+        };
+        let text = format_args!("stops although callers still wait: {why}");
+        actor.system.report_cut_short(&actor.label(), text);
         false
+    }
+}
+
+/// Reports the messages that `ready` still holds after the last one that the actor handles.
+#[cold]
+pub(super) fn report_held(actor: &Core, held: usize) {
+    if held > 0 && !actor.is_over() {
+        let text = format_args!("stops, so the messages that `ready` holds are dropped: {held}");
+        actor.system.report_cut_short(&actor.label(), text);
     }
 }
 
@@ -115,6 +124,14 @@ impl<P: Protocol> Context<P> {
         self.parts_if_any().is_some_and(|(cell, own)| {
             (own.pipes.has_futures() || !own.sent.is_empty()) && own.stop_wait.lasts(cell)
         })
+    }
+
+    /// Called after the last message. Returns true while the actor has to outlast an ask that it has forwarded.
+    pub(super) fn waits_for_forwards(&mut self) -> bool {
+        self.cell().is_told_to_end() && self.cell().has_waiting_forward() && {
+            let (cell, own) = self.parts();
+            own.stop_wait.lasts(cell)
+        }
     }
 
     pub(super) fn has_futures(&mut self) -> bool {

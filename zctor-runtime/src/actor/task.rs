@@ -48,7 +48,7 @@ use crate::exit::{Cause, Crash, ExitKind, ExitReason, Place};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::{End, MessageLoop};
-use crate::messaging::reply_channel::{self, Ended};
+use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -204,11 +204,8 @@ impl ActorTask {
             core.parent_link()
                 .into_iter()
                 .for_each(ParentLink::set_restarting);
-            let ended = Ended {
-                actor: core.id,
-                has_crashed: !reason.is_stop(),
-            };
-            reply_channel::ended_with(ended, || catch_panic::dispose(state));
+            reply_channel::ended_with(core.ended(), || catch_panic::dispose(state));
+            core.forget_failure();
         } else {
             drop_state_and_mail(&*self.actor, state, &reason);
         }

@@ -4,21 +4,19 @@
 //! lock that the next state needs. So the actor neither exits nor is restarted before the last one is dropped.
 
 use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering::{Acquire, Release};
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, ready};
 
 use crate::cell::Core;
+use crate::cell::ending::Ended;
 use crate::deadlock::tracker;
 use crate::executor::background::{BackgroundTask, spawn_background};
 use crate::executor::deadline::Deadline;
 use crate::executor::in_real_time;
 use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, Place};
-use crate::id::ActorId;
 use crate::lifecycle::signals::Signal;
-use crate::messaging::reply_channel::{Ended, ended_with};
+use crate::messaging::reply_channel::ended_with;
 use crate::request::Request;
 
 type BoxedWork = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -29,9 +27,7 @@ pub(super) struct Tasks(Option<(Arc<Owner>, oneshot::AsyncReceiver<()>)>);
 
 /// The incarnation, as its tasks share it.
 struct Owner {
-    actor: ActorId,
-    has_ended: AtomicBool,
-    has_crashed: AtomicBool,
+    ended: OnceLock<Ended>,
     /// Its drop tells the actor that no task is left.
     _is_shared: oneshot::Sender<()>,
 }
@@ -42,9 +38,7 @@ impl Tasks {
         let (owner, _) = self.0.get_or_insert_with(|| {
             let (sender, receiver) = oneshot::async_channel();
             let owner = Owner {
-                actor: actor.id,
-                has_ended: AtomicBool::new(false),
-                has_crashed: AtomicBool::new(false),
+                ended: OnceLock::new(),
                 _is_shared: sender,
             };
             (Arc::new(owner), receiver)
@@ -66,10 +60,7 @@ impl Tasks {
         let Some((owner, all_dropped)) = self.0.take() else {
             return;
         };
-        owner
-            .has_crashed
-            .store(actor.has_failed() || std::thread::panicking(), Release);
-        owner.has_ended.store(true, Release);
+        owner.ended.get_or_init(|| actor.ended());
         if Arc::into_inner(owner).is_none() {
             actor.set_aborted_work(all_dropped);
         }
@@ -94,7 +85,7 @@ pub(super) fn finish(actor: &Core, signal: Signal) {
 }
 
 struct Work {
-    /// None only in the drop.
+    /// None only in the drop. It is the first field, so it is dropped before `owner`.
     future: Option<BoxedWork>,
     request: Option<Request>,
     owner: Arc<Owner>,
@@ -118,20 +109,9 @@ impl Future for Work {
 
 impl Drop for Work {
     fn drop(&mut self) {
-        let Owner {
-            actor,
-            has_ended,
-            has_crashed,
-            ..
-        } = &*self.owner;
-        let future = self.future.take();
-        if has_ended.load(Acquire) {
-            // The callers of the replies in it get the same error as those of the replies in the state.
-            let ended = Ended {
-                actor: *actor,
-                has_crashed: has_crashed.load(Acquire),
-            };
-            ended_with(ended, || drop(future));
+        if let Some(ended) = self.owner.ended.get() {
+            // The callers of the replies in it get the same error as for a reply in the state.
+            ended_with(ended.clone(), || self.future = None);
         }
     }
 }

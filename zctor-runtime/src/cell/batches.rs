@@ -61,6 +61,13 @@ impl Core {
         self.any_batches().filter(is_running)
     }
 
+    /// Returns the number of the first message of the current handler.
+    pub(super) fn run_in_hand(&self) -> u64 {
+        self.running_batch()
+            .map_or(&self.handled, |it| &it.first)
+            .load(Relaxed)
+    }
+
     /// Returns the number of messages that the current handler got, if it is the handler of a batch.
     pub(crate) fn batch_in_hand(&self) -> Option<usize> {
         self.variant_in_hand()?.batch()?;

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use crate::cell::core::Core;
 use crate::cell::guards::Guards;
+use crate::exit::Crash;
 use crate::request::Request;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
@@ -19,10 +20,14 @@ pub(crate) struct Flow {
     outside: Mutex<Outside>,
     /// See `open_reply.rs`.
     pub(super) open_replies: AtomicU32,
+    /// The forwarded asks that wait for a slot or a permit of their receiver: see `open_reply.rs`.
+    pub(super) waiting_forwards: AtomicU32,
     /// The last incarnation that has stopped with open replies, after it had waited for them in vain.
     pub(super) gave_up: AtomicU64,
     /// See `requests.rs`.
     pub(super) request: Mutex<Option<Request>>,
+    /// The crash that ends the current incarnation, from the failure of its handler on.
+    pub(super) crash: Mutex<Option<Crash>>,
     /// Closed when the aborted futures and streams of the last incarnation are dropped: see `actor/work.rs`.
     aborted_work: Mutex<Option<oneshot::AsyncReceiver<()>>>,
 }

@@ -18,6 +18,7 @@ pub(crate) mod deliver_latest;
 mod deliver_parked;
 #[cfg(feature = "extend")]
 pub(crate) mod demand;
+pub(crate) mod ending;
 pub(crate) mod ends;
 pub(crate) mod events;
 #[cfg(feature = "extend")]

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 
 use crate::cell::core::Core;
+use crate::exit::{Crash, Place};
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -50,6 +51,9 @@ impl OpenReply {
     /// Counts the reply as open.
     pub(crate) fn open(&self) {
         if let Some(actor) = self.actor.upgrade() {
+            if !actor.system.has_deferred.load(Relaxed) {
+                actor.system.has_deferred.store(true, Relaxed);
+            }
             actor.reply_count().fetch_add(1, AcqRel);
             self.is_counted.store(true, Release);
         }
@@ -89,6 +93,21 @@ impl OpenReply {
         actor.is_some_and(|actor| actor.is_current() && actor.handled.load(Relaxed) == self.run)
     }
 
+    /// Returns true if `crash` is a failure of the handler that has got the reply.
+    pub(crate) fn has_failed_by(&self, crash: &Crash) -> bool {
+        let is_own = |actor: Arc<dyn AnyActor>| {
+            actor.id == crash.actor().id() && actor.run_in_hand() == self.run
+        };
+        matches!(crash.place(), Place::Message(_)) && self.actor.upgrade().is_some_and(is_own)
+    }
+
+    /// Notes that the ask which is to answer this reply is not queued yet.
+    pub(crate) fn forward_waits(&self) -> Option<WaitingForward> {
+        let actor = self.actor.upgrade()?;
+        actor.flow().waiting_forwards.fetch_add(1, AcqRel);
+        Some(WaitingForward(Weak::clone(&self.actor)))
+    }
+
     /// Ready when the caller has left.
     pub(crate) fn poll_left(&self, cx: &Context<'_>) -> Poll<()> {
         let waker = cx.waker().clone();
@@ -97,6 +116,19 @@ impl OpenReply {
         match self.is_counted.load(Acquire) {
             true => Poll::Pending,
             false => Poll::Ready(()),
+        }
+    }
+}
+
+/// Delays the stop of an actor by its supervisor, which would stop the receiver of the forwarded ask next.
+pub(crate) struct WaitingForward(Weak<dyn AnyActor>);
+
+impl Drop for WaitingForward {
+    fn drop(&mut self) {
+        if let Some(actor) = self.0.upgrade()
+            && actor.flow().waiting_forwards.fetch_sub(1, AcqRel) == 1
+        {
+            actor.core().wake();
         }
     }
 }
@@ -125,6 +157,12 @@ impl Core {
             true => self.reply_count().load(Acquire),
             false => 0,
         }
+    }
+
+    /// Returns true if the actor has a [`WaitingForward`].
+    pub(crate) fn has_waiting_forward(&self) -> bool {
+        self.flow_if_any()
+            .is_some_and(|flow| flow.waiting_forwards.load(Acquire) > 0)
     }
 
     /// Lets the callers of this incarnation's open replies get `NoReply` when the replies are dropped.

@@ -64,7 +64,7 @@ impl Core {
         reason
     }
 
-    /// Records the refusal of a message, if this exit reason is that of a stop.
+    /// Records the refusal of a message, unless the actor has failed.
     pub(crate) fn note_refusal(&self, reason: Option<&ExitReason>) {
         if reason.is_none_or(ExitReason::is_stop) {
             self.system.note_refusal(&HasExited(&self.label(), reason));

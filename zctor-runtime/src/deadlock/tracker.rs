@@ -249,17 +249,6 @@ pub(crate) fn has_callers() -> bool {
         && with_records(|records| records.errors.has_callers()) == Some(true)
 }
 
-/// Records that a tell of the current actor was refused, so its error has the message.
-pub(crate) fn tell_refused() {
-    if current_actor() != 0 {
-        update(|records| records.errors.has_refused_tell = true);
-    }
-}
-
-pub(crate) fn has_refused_tell() -> bool {
-    with_records(|records| records.errors.has_refused_tell) == Some(true)
-}
-
 #[inline]
 pub(crate) fn has_request() -> bool {
     RECORDED.get() & REQUEST != 0

@@ -29,6 +29,7 @@ impl Expiry {
         Expiry { at, clock }
     }
 
+    #[inline]
     pub(crate) fn has_passed(&self) -> bool {
         match &self.clock {
             None => Instant::now() >= self.at,

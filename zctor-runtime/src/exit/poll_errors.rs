@@ -52,7 +52,6 @@ pub(crate) struct PollErrors {
     /// The latest last.
     failed_asks: Vec<FailedAsk>,
     callers: Vec<oneshot::Sender<Crash>>,
-    pub(crate) has_refused_tell: bool,
 }
 
 impl PollErrors {
@@ -60,12 +59,11 @@ impl PollErrors {
         PollErrors {
             failed_asks: Vec::new(),
             callers: Vec::new(),
-            has_refused_tell: false,
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.failed_asks.is_empty() && self.callers.is_empty() && !self.has_refused_tell
+        self.failed_asks.is_empty() && self.callers.is_empty()
     }
 
     pub(crate) fn has_callers(&self) -> bool {

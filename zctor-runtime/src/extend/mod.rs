@@ -140,7 +140,8 @@ pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused
 pub use crate::extend::pending::{CallError, Pending};
 pub use crate::extend::proxy::{Route, Routed, proxy};
 pub use crate::extend::replies::{
-    Outcome, PendingReply, ask_error, error_code, is_awaited, no_caller, refuse, settle, waits_for,
+    Outcome, PendingReply, ask_error, error_code, is_awaited, is_forwarded, no_caller, refuse,
+    settle, waits_for,
 };
 pub use crate::extend::service::spawn_service;
 #[doc(hidden)]

@@ -58,6 +58,12 @@ pub fn error_code<E>(error: &AskError<E>) -> u8 {
     note.map_or(0, |note| note.code)
 }
 
+/// Returns true if the actor has forwarded the ask, so that the source of `error` is the error of the forwarded ask.
+#[doc(hidden)]
+pub fn is_forwarded<E>(error: &AskError<E>) -> bool {
+    error.is_forwarded()
+}
+
 /// Tells the deadlock detector that the caller now waits for `actor`, instead of the actor or proxy
 /// that it has asked. `None` means that no actor of this process holds the ask up.
 ///
@@ -177,7 +183,12 @@ impl<T, E> PendingReply<T, E> {
             Some(Err(NoReply::NotStarted(reason))) => {
                 Err(Unanswered::Stopped(Some(ExitReport::of(&reason))))
             }
-            Some(Err(NoReply::EndedWith(ended))) if ended.actor == actor.id => Err(stopped()),
+            Some(Err(NoReply::EndedWith(ended))) if ended.actor == actor.id => {
+                Err(match ended.failure {
+                    Some(failure) => Unanswered::Stopped(Some(ExitReport::of(&failure))),
+                    None => stopped(),
+                })
+            }
             Some(Err(NoReply::GivenUp)) => Err(Unanswered::NoReply),
             Some(Err(NoReply::EndedWith(_))) | None => Err(dropped()),
         })

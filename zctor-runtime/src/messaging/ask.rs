@@ -197,7 +197,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// `overflow = wait`. The ask then waits in the background, while the handler continues. Asks
     /// that one actor forwards to the same target still arrive in order (rate-limited asks only
     /// among the asks of the same variant), but messages that the handler sends to the target in
-    /// another way may overtake them.
+    /// another way may overtake them. An actor that its supervisor or a shutdown stops waits for such asks to be
+    /// queued, as long as it would for background work.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -240,7 +241,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         let mut turn = match queued {
             Poll::Ready(Ok(())) => None,
             Poll::Ready(Err(error)) => return self.end_forward(error, reply, caller.is_none()),
-            Poll::Pending => Some(system.forwarded.enter(route)),
+            Poll::Pending => Some((system.forwarded.enter(route), reply.forward_waits())),
         };
         let forwarded = async move {
             let answer = poll_fn(|cx| {
@@ -250,7 +251,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 {
                     return Poll::Ready(None);
                 }
-                if let Some(turn) = &turn
+                if let Some((turn, _)) = &turn
                     && turn.poll(cx).is_pending()
                 {
                     let late = ready!(self.answer.poll_late(&mut self.delivery, cx));
@@ -279,7 +280,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     fn end_forward(&self, error: AskError<E>, reply: Reply<T, E>, may_complete_change: bool) {
         let receiver = self.delivery.actor();
         // The caller may have left, and the counts end with the process. So only a report shows this loss.
-        if may_complete_change && error.is_stopped() && receiver.system.is_shutting_down() {
+        let has_stopped = error.is_stopped() && !error.is_forwarded();
+        if may_complete_change && has_stopped && receiver.system.is_shutting_down() {
             receiver
                 .system
                 .report_stopped_forward(&receiver.label(), self.answer.message);
@@ -366,8 +368,6 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         if is_simple && delivery.is_pending() {
             // Most actors have no bounded mailbox.
             is_simple = answer.try_begin(delivery) && delivery.queue_unbounded();
-        } else if is_simple && let Some(value) = answer.take_timed_value() {
-            return Poll::Ready(Ok(value));
         }
         if !is_simple {
             return poll_with_options(&mut self.guard, &mut self.held, delivery, answer, cx);
@@ -405,7 +405,7 @@ fn poll_with_options<T, E>(
             return end(Err(error), guard, held, cx);
         }
     }
-    if let Some(value) = answer.take_timed_value() {
+    if let Some(value) = answer.take_value() {
         return end(Ok(value), guard, held, cx);
     }
     let result = ready!(answer.poll(delivery.actor(), &|| delivery.waiter(), cx));

@@ -104,6 +104,13 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
             Some(Err(NoReply::Crashed(_) | NoReply::Fault(Fault::Crashed))) => {
                 Some(Failed::Crashed)
             }
+            Some(Err(NoReply::Forwarded(failed))) if is_running && has_left => {
+                if let Some(actor) = self.actor.upgrade() {
+                    let error = AskError::of_forward(*failed, &*actor, self.message).widen();
+                    self.admission.settle(|| outcome_of(&error, self.ignores));
+                }
+                return None;
+            }
             Some(Err(NoReply::Forwarded(_))) if is_running => Some(Failed::NoReply),
             // A handler may drop the reply of a caller who has left, and a forwarded ask is withdrawn.
             None | Some(Err(NoReply::Dropped(_))) if is_running && has_left => None,

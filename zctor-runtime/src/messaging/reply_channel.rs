@@ -2,19 +2,20 @@
 //! the handler keeps.
 
 use std::any::{Any, TypeId, type_name};
-use std::cell::Cell;
+use std::cell::RefCell;
 use std::convert::Infallible;
 use std::fmt;
 use std::sync::Arc;
 use std::task::{self, Poll, Waker};
 
-use crate::cell::open_reply::OpenReply;
+use crate::cell::ending::Ended;
+use crate::cell::open_reply::{OpenReply, WaitingForward};
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::executor::ticker;
+use crate::exit::ExitReason;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::failure::Failure;
-use crate::id::ActorId;
 use crate::messaging::reply_slot::{self, Receiver, Sender};
 use crate::protocol::ReplyLink;
 use crate::protocol::any_reply::{
@@ -39,7 +40,7 @@ pub(crate) enum NoReply<E> {
     /// A handler has dropped the reply. The channel gets a reason if that was because the handler has failed.
     Dropped(Box<CrashReceiver>),
     /// The reply was in the state or in the background work of an actor when that was dropped.
-    EndedWith(Ended),
+    EndedWith(Box<Ended>),
     /// The actor has stopped after it had waited in vain for the background work that was to reply.
     GivenUp,
     /// The route of a proxy has no reply. The number is the code of `extend::refuse`.
@@ -49,14 +50,7 @@ pub(crate) enum NoReply<E> {
     Forwarded(Box<FailedForward>),
     /// An on-demand actor could not start for this reason.
     #[cfg(feature = "extend")]
-    NotStarted(Box<crate::exit::ExitReason>),
-}
-
-/// An actor whose incarnation has ended.
-#[derive(Clone, Copy)]
-pub(crate) struct Ended {
-    pub(crate) actor: ActorId,
-    pub(crate) has_crashed: bool,
+    NotStarted(Box<ExitReason>),
 }
 
 impl<E> NoReply<E> {
@@ -141,38 +135,56 @@ fn leave_unanswered<T, E>(sender: Sender<Outcome<T, E>>) {
     let why = if std::thread::panicking() {
         Some(NoReply::crashed())
     } else {
-        let ended = ENDED.try_with(Cell::get).ok().flatten();
-        ended.map(NoReply::EndedWith)
+        ended().map(NoReply::EndedWith)
     };
     sender.send(why.map(Err));
 }
 
 thread_local! {
     /// The actor whose state is being dropped on this thread.
-    static ENDED: Cell<Option<Ended>> = const { Cell::new(None) };
+    static ENDED: RefCell<Option<Ended>> = const { RefCell::new(None) };
+}
+
+fn ended() -> Option<Box<Ended>> {
+    ENDED
+        .try_with(|it| it.borrow().clone().map(Box::new))
+        .ok()
+        .flatten()
+}
+
+fn replace_ended(ended: Option<Ended>) -> Option<Ended> {
+    ENDED.try_with(|it| it.replace(ended)).ok().flatten()
 }
 
 /// Returns true unless this thread drops replies because of a panic, or with the state of an actor.
 fn drops_by_choice() -> bool {
-    !std::thread::panicking() && ENDED.try_with(Cell::get).ok().flatten().is_none()
+    !std::thread::panicking() && ended().is_none()
 }
 
-/// Returns the channel on which the caller of a reply that is dropped now learns whether the handler then fails, as
-/// after a `?`. None outside of handlers.
+/// Returns the channel on which the caller of a reply that is dropped now learns whether its handler has failed, as
+/// by `?`. None if another handler has ended the actor, or if no actor drops the reply.
 #[cold]
-fn await_verdict() -> Option<Box<CrashReceiver>> {
-    let verdict = drops_by_choice().then(tracker::crash_receiver)??;
-    // The end of the poll closes the channel, and must come before another handler can fail.
-    ticker::expire_poll();
-    Some(Box::new(verdict))
+fn verdict_on(reply: &OpenReply) -> Option<Box<CrashReceiver>> {
+    if drops_by_choice() {
+        let verdict = tracker::crash_receiver()?;
+        // The end of the poll closes the channel, and must come before another handler can fail.
+        ticker::expire_poll();
+        return Some(Box::new(verdict));
+    }
+    let Some(ExitReason::Crashed(crash)) = ended()?.failure else {
+        return None;
+    };
+    // The handler has stored its reply before it failed.
+    let (sender, verdict) = oneshot::async_channel();
+    (reply.has_failed_by(&crash) && sender.send(crash).is_ok()).then(|| Box::new(verdict.into()))
 }
 
 /// Drops the state of an actor. Replies in it carry the actor's id, so that their callers get
 /// `Stopped`: when they look, the actor may run again.
 pub(crate) fn ended_with(actor: Ended, dropping: impl FnOnce()) {
     // Restored even if the drop panics. A function pointer gives all callers one type of guard.
-    let restore: fn(_) = |before| ENDED.set(before);
-    let _before = scopeguard::guard(ENDED.replace(Some(actor)), restore);
+    let restore: fn(_) = |before| _ = replace_ended(before);
+    let _before = scopeguard::guard(replace_ended(Some(actor)), restore);
     dropping();
 }
 
@@ -333,7 +345,7 @@ impl<P: TypedPort> AnyPort for P {
     }
 
     #[cfg(feature = "extend")]
-    fn fail_start(self, reason: &crate::exit::ExitReason) {
+    fn fail_start(self, reason: &ExitReason) {
         let why = NoReply::NotStarted(Box::new(reason.clone()));
         self.unclaimed().settle(Err(why));
     }
@@ -515,7 +527,7 @@ impl<T, E> Drop for Linked<T, E> {
         if port.0.is_some() && self.open.was_given_up() {
             port.settle(Err(NoReply::GivenUp));
         } else if port.is_awaited()
-            && let Some(verdict) = await_verdict()
+            && let Some(verdict) = verdict_on(&self.open)
         {
             port.settle(Err(NoReply::Dropped(verdict)));
         } else {
@@ -558,6 +570,11 @@ impl<T, E> Reply<T, E> {
             .open_reply()
             .filter(|open| has_caller && open.is_only_read())
             .cloned()
+    }
+
+    /// See [`OpenReply::forward_waits`].
+    pub(crate) fn forward_waits(&self) -> Option<WaitingForward> {
+        self.0.open_reply()?.forward_waits()
     }
 
     /// Drops the reply, and tells the caller the `error` of the ask that was to answer it.

@@ -290,23 +290,13 @@ impl<T, E> Answer<T, E> {
     /// [`poll`](Answer::poll), which handles all cases.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn take_value(&mut self) -> Option<T> {
-        if !self.reply.is_sent() || self.deadline.is_some() || self.rare.is_some() {
+        if !self.reply.is_sent() || self.rare.is_some() {
             return None;
         }
         let value = self.reply.take_if(Result::is_ok)?.ok();
+        self.deadline.clear();
         self.note.clear();
         value
-    }
-
-    /// Like [`take_value`](Answer::take_value), for an ask that may have a timeout.
-    #[inline]
-    pub(crate) fn take_timed_value(&mut self) -> Option<T> {
-        if !self.reply.is_sent() {
-            return None;
-        }
-        // Once the reply has come, the timeout has no further use.
-        self.deadline.take_if(|_| self.rare.is_none());
-        self.take_value()
     }
 
     /// Polls for the reply. While it stays pending, the deadlock detector knows the wait.
@@ -429,10 +419,7 @@ impl<T, E> Answer<T, E> {
                 .handled(false)
             }
             Some(Err(NoReply::EndedWith(ended))) if ended.actor == actor.id => {
-                match ended.has_crashed {
-                    true => AskError::of_crashed_state(actor, self.message),
-                    false => AskError::refused(Refused::Closed, actor, self.message),
-                }
+                AskError::of_ended_state(ended.failure, actor, self.message).widen()
             }
             Some(Err(NoReply::GivenUp)) => AskError::given_up(actor, self.message),
             Some(Err(NoReply::EndedWith(_) | NoReply::Crashed(_) | NoReply::Dropped(_))) | None => {
@@ -474,7 +461,8 @@ impl<T, E> Answer<T, E> {
         self.rare.clear();
         self.note.clear();
         self.handed_over.clear();
-        let error = if actor.executor().is_terminated() {
+        let is_early = self.deadline().is_none_or(|at| actor.executor().now() < at);
+        let error = if is_early && actor.executor().is_terminated() {
             // The clock has stopped, and all actors with it.
             AskError::refused(Refused::Closed, actor, self.message)
         } else {

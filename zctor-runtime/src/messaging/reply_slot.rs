@@ -154,7 +154,7 @@ impl<V> Sender<V> {
         &self.0.terms
     }
 
-    /// Sends a value or none, and wakes the receiver. Gives the value back if the receiver has gone, or if its timeout
+    /// Sends a value or none, and wakes the receiver. Returns the value if the receiver has gone, or if its timeout
     /// has expired. So a value that was sent is in time, however late it is read.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn send(self, value: Option<V>) -> Option<V> {

@@ -13,8 +13,8 @@ use std::time::Duration;
 use crate::cell::Cell;
 use crate::cell::ends::End;
 use crate::deadlock::cycle::WaitCycle;
-use crate::deadlock::tracker;
 use crate::exit::{ExitReason, HasExited};
+use crate::failure::note_undelivered;
 use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
 #[cfg(feature = "extend")]
@@ -230,7 +230,6 @@ impl Refusal {
         message: Option<&'static str>,
     ) -> Refusal {
         cell.core().count_end(message, End::Returned);
-        tracker::tell_refused();
         Refusal {
             actor: cell.core().label(),
             ended: match refused {
@@ -332,6 +331,7 @@ impl From<&Refused> for Undelivered {
 
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        note_undelivered();
         let actor = &self.actor;
         match &self.refused {
             Refused::Full => write!(f, "the mailbox of {actor} is full"),

@@ -86,12 +86,19 @@ impl Terms {
     }
 
     /// Empties the terms, because the sender finishes. Returns true if it is too late for that.
+    #[inline]
     pub(crate) fn end(&self) -> bool {
-        if self.state() & (TIMED | FOR_REQUEST) == 0 {
-            return false;
+        let state = self.state();
+        if state & FOR_REQUEST != 0 {
+            drop(self.take_request());
         }
-        let given = std::mem::take(&mut *spin_lock(&self.given));
-        given.expiry.is_some_and(|expiry| expiry.has_passed())
+        state & TIMED != 0 && self.has_expired()
+    }
+
+    #[inline]
+    fn has_expired(&self) -> bool {
+        let expiry = spin_lock(&self.given).expiry.take();
+        expiry.is_some_and(|expiry| expiry.has_passed())
     }
 }
 

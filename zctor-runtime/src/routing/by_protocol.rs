@@ -5,8 +5,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::cell::Cell;
-use crate::deadlock::tracker;
-use crate::failure::RefusedByStop;
+use crate::failure::{RefusedByStop, note_undelivered};
 use crate::id::ActorId;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
@@ -199,7 +198,6 @@ impl<P: Protocol> SendError<P> {
             message: Mutex::new(P::open(envelope)),
         }));
         count(system, TypeId::of::<P>(), error.0.kind, &error);
-        tracker::tell_refused();
         if reason == NotSent::NoActor {
             system.note_refusal(&error);
         }
@@ -253,6 +251,7 @@ impl<P> SendError<P> {
 
 impl<P> fmt::Display for SendError<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        note_undelivered();
         let (system, protocol, kind) = (&self.0.system.name, self.0.protocol, self.0.kind);
         write!(f, "`{kind}` was not sent: ")?;
         match self.0.reason {

@@ -191,13 +191,17 @@ impl Engine {
     }
 
     /// Returns true while a child that is restarted or moved in order has not begun its next state. A stop of the
-    /// supervisor waits for that, so that the child handles its queue. It does not wait for an `on_start`, which has
-    /// no timeout.
+    /// supervisor waits for that, so that the child handles its queue.
     pub(crate) fn restarts_in_order(supervisor: &Core) -> bool {
-        let Some(engine) = Engine::take(supervisor) else {
+        let Some(mut engine) = Engine::take(supervisor) else {
             return false;
         };
-        let waits = !engine.orderly.is_empty() && !matches!(engine.step, Step::Start { .. });
+        let waits = !engine.orderly.is_empty();
+        // An `on_start` has no timeout, so the stop does not wait for another child's.
+        if waits && let Step::Start { .. } = engine.step {
+            engine.step = Step::Next;
+            supervisor.wake();
+        }
         engine.put();
         waits
     }

@@ -52,6 +52,8 @@ pub(crate) struct SystemInner {
     pub(super) is_shutting_down: AtomicBool,
     pub(crate) shutdown: ShutdownState,
     pub(crate) roots: Roots,
+    /// A handler has got a `Reply`.
+    pub(crate) has_deferred: AtomicBool,
     pub(super) refusals: Refusals,
     pub(crate) spawners: Spawners,
     pub(crate) limits: Groups<RateLimiter>,
@@ -100,6 +102,7 @@ impl SystemInner {
             is_shutting_down: AtomicBool::new(false),
             shutdown: ShutdownState::default(),
             roots: Roots::default(),
+            has_deferred: AtomicBool::new(false),
             refusals: Refusals::default(),
             spawners: Spawners::default(),
             limits: Groups::new(),

@@ -79,10 +79,9 @@ impl ErrorKind {
     #[must_use]
     pub fn of<E: Debug>(error: &AskError<E>) -> ErrorKind {
         // An ordinary actor has forwarded the ask.
-        if let (AskError::NoReply { .. }, Some(cause)) = (error, error.source()) {
-            return cause
-                .downcast_ref::<AskError>()
-                .map_or(ErrorKind::Other, ErrorKind::of);
+        if extend::is_forwarded(error) {
+            let cause = error.source().and_then(|it| it.downcast_ref::<AskError>());
+            return cause.map_or(ErrorKind::Other, ErrorKind::of);
         }
         ErrorKind::from_code(extend::error_code(error)).unwrap_or_else(|| match error {
             AskError::Failed(_) => ErrorKind::Declared,

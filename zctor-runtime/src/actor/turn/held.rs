@@ -42,6 +42,11 @@ impl<P: Protocol> Turn<'_, P> {
         }
     }
 
+    /// Returns the number of messages that are held.
+    pub(in crate::actor) fn held(&self) -> usize {
+        self.inbox.ahead()
+    }
+
     /// A message is about to be handled, which may change what is ready.
     pub(super) fn handling<S>(&mut self)
     where

@@ -152,10 +152,11 @@ impl<'a, P: Protocol> Turn<'a, P> {
             self.rested = false;
         }
         let cell = ctx.cell();
-        if self.left == 0
+        let is_over = self.left == 0
             || !self.ticker.poll_is_in_time() && is_overdue(cell, self.left)
-            || budget::is_used_up()
-        {
+            || budget::is_used_up();
+        // After `ctx.fail` the actor crashes in this poll, which has the callers of the replies that were dropped.
+        if is_over && !cell.has_failed() {
             return self.yield_now(ctx);
         }
         if const { collects::<P, S>() }
@@ -233,25 +234,13 @@ impl<'a, P: Protocol> Turn<'a, P> {
         std::mem::take(&mut self.mails)
     }
 
-    /// Schedules the task behind all others, unless the actor is to end.
+    /// Schedules the task behind all others.
     #[cold]
-    fn yield_now<T: Default>(&mut self, ctx: &Context<P>) -> Poll<T> {
+    fn yield_now<T>(&mut self, ctx: &Context<P>) -> Poll<T> {
         self.left = TURN;
-        match yields(ctx.cell()) {
-            true => Poll::Pending,
-            false => Poll::Ready(T::default()),
-        }
+        ctx.cell().wake();
+        Poll::Pending
     }
-}
-
-/// Wakes the task and returns true, unless the last handler has called `ctx.fail`. The actor then crashes in this poll,
-/// which has the callers of the replies that the handler has dropped.
-fn yields(core: &Core) -> bool {
-    let yields = !core.has_failed() || core.is_killed();
-    if yields {
-        core.wake();
-    }
-    yields
 }
 
 /// Returns true if a tick or a dropped reply has ended the turn of an actor that has `left` messages to go.

@@ -143,9 +143,9 @@ impl<P: Protocol> Turn<'_, P> {
                 ctx.has_own() && Self::is_awaited::<S>(ctx.cell()) && ctx.may_wait_for_work();
             // An open batch is handed over first.
             match !fill(message, self.own(state, ctx, true))
-                && may_wait
                 && !self.collecting
-                && ctx.has_futures()
+                && (may_wait && ctx.has_futures()
+                    || const { used_options(P::VARIANTS).start } && ctx.waits_for_forwards())
             {
                 true => Poll::Pending,
                 false => Poll::Ready(()),

@@ -1,5 +1,8 @@
 //! Makes an [`AskError`] from the reasons that mailboxes and reply channels give.
 
+use std::panic::AssertUnwindSafe;
+
+use crate::exit::ExitReason;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::protocol::Fault;
@@ -86,25 +89,34 @@ impl<E> AskError<E> {
         actor.edit_note(&mut |note| note.was_given_up = true);
         AskError::NoReply { actor, message }
     }
-
-    /// Returns the error of an ask whose reply was dropped with the state of `actor`, because that has crashed.
-    pub(crate) fn of_crashed_state(actor: &dyn AnyActor, message: &'static str) -> Self {
-        let (reason, mut actor) = (actor.end_reason(), actor.label());
-        if reason.is_none() {
-            actor.edit_note(&mut |note| note.has_crashed = true);
-        }
-        AskError::Stopped {
-            actor,
-            message,
-            reason,
-        }
-    }
 }
 
 impl AskError {
     /// Returns the same error for an ask with a declared error.
     pub(in crate::messaging) fn widen<E>(self) -> AskError<E> {
         self.without_failed().unwrap_or_else(|never| match never {})
+    }
+
+    /// Returns the error of an ask whose reply was dropped with the state or the background work of `actor`.
+    pub(crate) fn of_ended_state(
+        failure: Option<ExitReason>,
+        actor: &dyn AnyActor,
+        message: &'static str,
+    ) -> AskError {
+        let Some(failure) = failure else {
+            return AskError::refused(Refused::Closed, actor, message);
+        };
+        let mut label = actor.label();
+        // The field `reason` stays None for an actor that is restarted.
+        let reason = actor
+            .end_reason()
+            .or_else(|| (!actor.may_be_back()).then(|| failure.clone()));
+        label.edit_note(&mut |note| note.failure = Some(AssertUnwindSafe(failure.clone().into())));
+        AskError::Stopped {
+            actor: label,
+            message,
+            reason,
+        }
     }
 
     /// Converts the failure of an ask that `actor` has passed on. The error keeps its kind.

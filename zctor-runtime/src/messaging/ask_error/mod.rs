@@ -18,7 +18,7 @@ use crate::id::ActorLabel;
 /// The error of an ask. Either no reply arrived, or the handler returned the error `E` that the
 /// variant declares with `#[reply(T, error = E)]`.
 ///
-/// If the actor has [forwarded](crate::Ask::forward) the ask, the variant is that of the forwarded ask's error. So
+/// If the actor has [forwarded](crate::Ask::forward) the ask, the error has the variant with which the forwarded ask has failed. So
 /// [`may_have_been_handled`](AskError::may_have_been_handled) can be true for a variant that otherwise sends nothing.
 ///
 /// It implements `std::error::Error` whenever `E` is `Debug`.

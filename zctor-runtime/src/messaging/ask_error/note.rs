@@ -120,7 +120,7 @@ impl<E> AskError<E> {
         Some((actor, actor.note()?.forward_error.as_deref()?))
     }
 
-    pub(in crate::messaging) fn is_forwarded(&self) -> bool {
+    pub(crate) fn is_forwarded(&self) -> bool {
         self.forward_error().is_some()
     }
 

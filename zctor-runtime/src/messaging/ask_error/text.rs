@@ -8,6 +8,7 @@ use std::fmt;
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::{ExitReason, HasExited};
 use crate::failure::{NO_HANDLER, RefusedByStop};
+use crate::id::ActorLabel;
 use crate::messaging::ask_error::AskError;
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
@@ -25,10 +26,9 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             AskError::Timeout { actor, limit, .. } => {
                 write!(f, "{actor} took longer than {limit:?}")
             }
-            AskError::Stopped { actor, .. } if self.has_note(|note| note.has_crashed) => {
-                write!(f, "the actor {actor} crashed while it kept the reply")
+            AskError::Stopped { actor, reason, .. } => {
+                HasExited(actor, exit_of(actor, reason)).fmt(f)
             }
-            AskError::Stopped { actor, reason, .. } => HasExited(actor, reason.as_ref()).fmt(f),
             // This may be another actor, which had the reply.
             AskError::Crashed {
                 crash: Some(crash), ..
@@ -74,6 +74,12 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
     }
 }
 
+/// Returns the reason why the actor of a `Stopped` has given no reply.
+fn exit_of<'a>(actor: &'a ActorLabel, reason: &'a Option<ExitReason>) -> Option<&'a ExitReason> {
+    let failure = || actor.note()?.failure.as_ref()?.downcast_ref();
+    failure().or(reason.as_ref())
+}
+
 impl<E: fmt::Debug> fmt::Debug for AskError<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}({self})", self.names().0)
@@ -86,9 +92,8 @@ impl<E: fmt::Debug> std::error::Error for AskError<E> {
             return Some(error.as_error());
         }
         match self {
-            AskError::Stopped { .. } if self.has_note(|note| note.has_crashed) => None,
-            AskError::Stopped { reason, .. } => {
-                Some(ExitReason::as_cause_of_refusal(reason.as_ref()))
+            AskError::Stopped { actor, reason, .. } => {
+                Some(ExitReason::as_cause_of_refusal(exit_of(actor, reason)))
             }
             AskError::NoReply { .. } if self.has_note(|note| note.was_given_up) => {
                 Some(&RefusedByStop)

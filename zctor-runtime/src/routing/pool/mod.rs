@@ -69,7 +69,7 @@ use crate::routing::pool::selection::PoolWorkers;
 ///
 /// The pool skips a worker that has exited permanently, is restarting, or has an open circuit
 /// breaker, and spreads that worker's share over the others. A worker in its first start is not skipped, and one
-/// with a half-open breaker gets its trial calls. [`by_key`](ActorPool::by_key) skips only a worker that has
+/// with a half-open breaker is chosen for one trial at a time: until you send a message to the chosen handle, or drop it. [`by_key`](ActorPool::by_key) skips only a worker that has
 /// exited, because the key belongs to its worker. If no worker can serve, you get one with an open breaker, whose
 /// other messages still work, or else one that queues the message for its restart. If no worker accepts
 /// messages, because the pool has exited, you get the handle of a dead worker, whose methods return
