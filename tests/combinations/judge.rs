@@ -50,12 +50,11 @@ pub fn in_virtual_time(history: &History, record: &Record) -> Vec<Fault> {
     judge.waiting();
     judge.callers_who_left();
     judge.progress();
-    // The guards of a remote child are on its supervisor's node, so a window of messages has passed them.
-    if history.place.is_remote() {
-        judge.losses();
-    } else {
-        judge.breakers();
-        judge.backlogs();
+    judge.breakers();
+    match history.place.is_remote() {
+        true => judge.losses(),
+        // A remote child's limit admits a window ahead, or each permit would cost a round trip.
+        false => judge.backlogs(),
     }
     judge.limits();
     judge.places();
@@ -102,10 +101,17 @@ impl<'a> Judge<'a> {
         self.count(|call| call.message == message) > 0
     }
 
-    /// Returns true if an actor on another node may have handled messages that are counted as lost.
+    /// Returns the time that a fact takes to reach the actor from its supervisor's node.
+    fn notice(&self) -> Duration {
+        match self.history.place.is_remote() {
+            true => NOTICE,
+            false => Duration::ZERO,
+        }
+    }
+
+    /// Returns true if an actor on a lost node may have handled messages that are counted as lost.
     fn abandons_an_actor(&self) -> bool {
-        let kills = self.history.count(|step| matches!(step, Step::Kill(_)));
-        self.history.place.is_remote() && kills + self.history.losses() > 0
+        self.history.losses() > 0
     }
 
     /// Returns true if no actor was killed or has crashed, and the shutdown has reported no loss.
@@ -278,12 +284,7 @@ impl<'a> Judge<'a> {
             let Some(left) = call.left() else {
                 continue;
             };
-            let left = left
-                + if self.history.place.is_remote() {
-                    NOTICE
-                } else {
-                    Duration::ZERO
-                };
+            let left = left + self.notice();
             let is_late = call.runs.iter().any(|run| run.began > left);
             self.expect(
                 !is_late,
@@ -367,13 +368,7 @@ impl<'a> Judge<'a> {
             (entries.starts, entries.stops),
         );
         for call in self.calls {
-            // A remote child accepts messages while its other mailbox is full of held ones, which they cannot pass.
-            let is_shut_out = self.history.place.is_remote()
-                && self.history.program().is_bounded()
-                && self.count(|it| it.message.is_ask() && it.runs.is_empty()) >= CAPACITY as u64
-                && self.has(Message::Close);
-            let may_drop =
-                self.history.program().drops() || call.message.has("latest") || is_shut_out;
+            let may_drop = self.history.program().drops() || call.message.has("latest");
             if matches!(call.seen(), Seen::Queued) && !may_drop {
                 self.expect(
                     call.runs.len() == 1,
@@ -398,20 +393,12 @@ impl<'a> Judge<'a> {
                 && call.runs.is_empty()
                 && !call.message.has("latest")
         };
-        // A report has only counts. So if an ask has overtaken a tell, the relay may count the ask as lost instead.
-        let overtaking = self.count(|call| call.message.is_ask() && call.message.has("priority"));
-        let home = &self.record.metrics[0];
-        let (lost, counted) = (
-            self.count(is_lost),
-            home.dropped + home.returned.min(overtaking),
-        );
+        let (lost, counted) = (self.count(is_lost), self.record.metrics[0].dropped);
         self.expect(
             lost <= counted || self.history.program().drops(),
             "7: the supervisor's node counts what a crash costs",
             (lost, counted),
         );
-        // The relay cannot always tell a replaced message from a handled one.
-        let replaces = self.has(Message::Feed) || self.count(|it| it.message.has("latest")) > 0;
         if let Some(stats) = self.record.stats.filter(|_| self.is_peaceful()) {
             let runs = self
                 .calls
@@ -419,7 +406,7 @@ impl<'a> Judge<'a> {
                 .map(|call| call.runs.len() as u64)
                 .sum::<u64>();
             self.expect(
-                (replaces || stats.handled() - stats.skipped() == runs) && stats.queued() == 0,
+                stats.handled() - stats.skipped() == runs && stats.queued() == 0,
                 "7: a remote child counts its handlers like a local one",
                 (stats, runs),
             );
@@ -438,6 +425,10 @@ impl<'a> Judge<'a> {
                         .iter()
                         .all(|(_, call)| call.job.result == Verdict::Fails)
                         && next.began < failures[0].0.began + RECOVERY
+                        && failures.last().is_some_and(|(run, call)| {
+                            self.notice().is_zero()
+                                || next.began > run.began + call.job.takes + NOTICE
+                        })
                         && self.is_peaceful();
                     self.expect(
                         !is_open,

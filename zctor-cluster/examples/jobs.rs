@@ -1,13 +1,14 @@
 //! A pool whose workers run on other nodes. Run `cargo run -p zctor-cluster --example jobs` for the coordinator,
 //! and add `-- --worker NAME` in more terminals.
 //!
-//! Stop a worker's node with Ctrl-C, and no job is lost. Kill it, and the coordinator counts the jobs that it had.
-//! `scripts/jobs-with-faults` checks both over TLS.
+//! Stop a worker's node with Ctrl-C, and no job is lost, even with `--trouble slow` or `--trouble held`. Kill it, and
+//! the coordinator counts the jobs that it had. `scripts/jobs-with-faults` checks all of this over TLS.
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 use zctor::ActorPool;
 use zctor::prelude::*;
 use zctor_cluster::link::{Direct, Tls};
@@ -18,12 +19,38 @@ enum Worker {
     Job(u64),
 }
 
-struct WorkerState;
+/// What happens to the jobs of a node after its first 200, which take no time.
+#[derive(Clone, Copy, PartialEq, ValueEnum)]
+enum Trouble {
+    /// Each takes half a second, as if a database had turned slow
+    Slow,
+    /// They wait, as if a database were away
+    Held,
+}
+
+/// The jobs that this node has done.
+static DONE: AtomicU64 = AtomicU64::new(0);
+
+fn trouble_has_begun() -> bool {
+    DONE.load(Relaxed) >= 200
+}
+
+struct WorkerState(Option<Trouble>);
 
 #[handlers]
 impl WorkerActor for WorkerState {
+    fn ready(&self, _: WorkerKind) -> bool {
+        !(self.0 == Some(Trouble::Held) && trouble_has_begun())
+    }
+
     async fn job(&mut self, number: u64, ctx: &mut Context<Worker>) {
-        ctx.system().sleep(Duration::from_millis(20)).await;
+        let millis = match self.0 {
+            None => 20,
+            Some(Trouble::Slow) if trouble_has_begun() => 500,
+            Some(_) => 0,
+        };
+        ctx.system().sleep(Duration::from_millis(millis)).await;
+        DONE.fetch_add(1, Relaxed);
         println!("done {number}");
     }
 }
@@ -34,6 +61,9 @@ struct Options {
     /// Run workers on a node with this name, instead of the coordinator
     #[arg(long)]
     worker: Option<String>,
+    /// Let the jobs of this node get into trouble
+    #[arg(long, requires = "worker")]
+    trouble: Option<Trouble>,
     /// The loopback address of the coordinator
     #[arg(long, default_value = "127.0.0.1:7500")]
     coordinator: String,
@@ -47,8 +77,9 @@ async fn main() -> zctor::Result<()> {
     let (options, system) = (Options::parse(), System::new()?);
     let cluster = Cluster::join(&system, config(&options)?).await?;
     if options.worker.is_some() {
-        cluster.register_kind::<Worker, ()>("worker", |system, ()| {
-            Worker::spawn(system, WorkerState)
+        let trouble = options.trouble;
+        cluster.register_kind::<Worker, ()>("worker", move |system, ()| {
+            Worker::spawn(system, WorkerState(trouble))
         })?;
         tokio::signal::ctrl_c().await?;
     } else {

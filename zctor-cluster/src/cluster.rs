@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -180,6 +181,7 @@ impl Cluster {
     /// ```
     pub fn leave(&self) -> Pending<()> {
         self.call("leaving".to_owned(), |cluster| async move {
+            cluster.directory.host.is_leaving.store(true, SeqCst);
             cluster.driver.leave().await;
             cluster.directory.close();
             Ok(())
@@ -626,9 +628,12 @@ impl Cluster {
     /// Spreads the workers of a [`pool`](Cluster::pool) evenly over the nodes that have its kind, and returns the
     /// number of workers that have moved. Call it after a rolling update, or when a node has joined.
     ///
-    /// The workers move one at a time. Each finishes the messages that were forwarded to it, within the pool's
-    /// `shutdown` timeout, and starts with a new state on another node. It keeps its index, its handle and its
+    /// The workers move one at a time. Each finishes its current message, within the pool's `shutdown`
+    /// timeout, and starts with a new state on another node. It keeps its index, its handle and its
     /// queue, and costs no restart of the budget. Any other pool is left as it is.
+    ///
+    /// No worker moves to a node on which the pool has been charged a restart within its `within`. The call returns
+    /// early if the pool stops or restarts, or if a move takes longer than a minute.
     ///
     /// # Errors
     /// Returns [`ClusterError::SpawnFailed`] if a node cannot start a worker. That worker runs elsewhere, and the

@@ -168,7 +168,7 @@ impl Observer for Watch {
             }
             peer.with(|tables| {
                 tables.leases.get(&actor)?;
-                tables.push_progress(actor);
+                tables.push_progress(actor, false);
                 tables.outbox.push(&record, &[]);
                 tables.unlink_all(actor);
                 for_good.then(|| tables.leases.remove(&actor))

@@ -32,6 +32,7 @@ impl Host {
             at_end: Box::new(at_end),
             starts: Arc::new(Semaphore::new(MAX_STARTS)),
             has_indirect: AtomicBool::new(false),
+            is_leaving: AtomicBool::new(false),
             began: system.now(),
             traces: Default::default(),
         })

@@ -2,12 +2,16 @@
 //!
 //! An actor only marks that it has news. The driver reads the counts when it makes its next payload, so a busy
 //! actor costs one record for many messages.
+//!
+//! The body of a record has the marks, in postcard: the last number that has arrived, the seal, and a list of runs. A
+//! run is the position of its mark in `Mark::ALL`, its first number and its length. A node of level 1 neither sends nor
+//! gets a body.
 
-use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::{Arc, Weak};
 use std::task::{Wake, Waker};
 
-use zctor::extend::remote::{Actor, Progress};
+use zctor::extend::remote::{Actor, Mark, Marks, Progress, Run};
 
 use crate::actors::record::{Record, Report};
 use crate::actors::route::RemoteActor;
@@ -28,9 +32,39 @@ impl Wake for News {
     }
 }
 
-fn record(actor: u64, progress: Progress) -> Record<'static> {
+type MarksForm = (u64, bool, Vec<(u8, u64, u64)>);
+
+/// Returns a record with its body.
+fn record(actor: u64, (progress, marks): (Progress, Option<Marks>)) -> (Record<'static>, Vec<u8>) {
     let report = Box::new(Report(progress));
-    Record::Progress { actor, report }
+    let body = marks.map(|marks| {
+        let runs = marks
+            .runs
+            .iter()
+            .map(|it| (it.mark as u8, it.first, it.count));
+        let form: MarksForm = (marks.arrived, marks.is_sealed, runs.collect());
+        postcard::to_extend(&form, Vec::new()).expect("postcard can write numbers")
+    });
+    (Record::Progress { actor, report }, body.unwrap_or_default())
+}
+
+fn read_marks(body: &[u8]) -> Result<Option<Marks>, String> {
+    if body.is_empty() {
+        return Ok(None);
+    }
+    let (arrived, is_sealed, runs) = postcard::from_bytes::<MarksForm>(body)
+        .map_err(|error| format!("a report of progress cannot be read: {error}"))?;
+    let run = |(mark, first, count): (u8, u64, u64)| {
+        let mark = *Mark::ALL.get(usize::from(mark))?;
+        Some(Run { mark, first, count })
+    };
+    // A relay that missed a mark might send a message again that has begun.
+    let runs: Option<_> = runs.into_iter().map(run).collect();
+    Ok(Some(Marks {
+        arrived,
+        is_sealed,
+        runs: runs.ok_or("a report of progress has an unknown mark")?,
+    }))
 }
 
 impl Peer {
@@ -38,13 +72,14 @@ impl Peer {
     pub(crate) fn reply_with_child(self: &Arc<Peer>, request: u64, child: &Lent) {
         let (target, actor) = (&child.export.target, child.export.key.actor);
         let news = Arc::new(News(Arc::downgrade(self), actor));
-        let is_hosted = self.is_current() && target.host(news.into());
+        let is_hosted = self.has_level(1) && target.host(news.into(), self.has_level(2));
         // The first progress is read under the same lock that creates the lease. News is sent only for an actor
         // with a lease, so news between the two steps would be lost.
         self.with(|tables| {
             let mut body = Vec::new();
-            if let Some(progress) = is_hosted.then(|| target.progress()).flatten() {
-                record(actor, progress).write(&[], &mut body);
+            if let Some(progress) = is_hosted.then(|| target.progress(false)).flatten() {
+                let (record, marks) = record(actor, progress);
+                record.write(&marks, &mut body);
             }
             let reply = Record::Reply { request };
             tables.lend(std::slice::from_ref(child), |outbox| {
@@ -59,16 +94,23 @@ impl Peer {
     /// Sends the progress of all children, because the session is closing. A shutdown sees the end of a child before
     /// the child reports it, so the relay would otherwise count a finished message as lost.
     pub(crate) fn report_last_progress(&self) {
+        let is_leaving = self.host.is_leaving.load(SeqCst);
         self.with(|tables| {
             let leased: Vec<u64> = tables.leases.keys().copied().collect();
             for actor in leased {
-                tables.push_progress(actor);
+                tables.push_progress(actor, is_leaving);
             }
         });
     }
 
     /// Passes the progress of an actor of the other node to its relay.
-    pub(super) fn progressed(&self, actor: u64, progress: Progress) {
+    pub(super) fn progressed(
+        &self,
+        actor: u64,
+        progress: Progress,
+        body: &[u8],
+    ) -> Result<(), String> {
+        let marks = read_marks(body)?;
         let proxy = self.with(|tables| {
             let mut proxies = tables.imports.get(&actor)?.iter().map(|it| &it.actor);
             let is_hosted =
@@ -76,27 +118,30 @@ impl Peer {
             proxies.find(is_hosted).cloned()
         });
         if let Some(proxy) = proxy.flatten() {
-            proxy.report_progress(progress);
+            proxy.report_progress(progress, marks);
         }
+        Ok(())
     }
 }
 
 /// Lets the relay of a new child rely on progress, if the `reply` of its spawn has the first report.
 pub(crate) fn expect_progress(child: &Actor, mut reply: &[u8]) {
-    if let Ok((Record::Progress { report, .. }, _)) = Record::read(&mut reply)
+    if let Ok((Record::Progress { report, .. }, body)) = Record::read(&mut reply)
+        && let Ok(marks) = read_marks(body)
         && let Some(route) = RemoteActor::of(child)
     {
         route.is_hosted.store(true, Relaxed);
-        child.report_progress(report.0);
+        child.report_progress(report.0, marks);
     }
 }
 
 impl Tables {
-    /// Queues the progress of an actor, if its relay is on the other node.
-    pub(super) fn push_progress(&mut self, actor: u64) {
+    /// Queues the progress of an actor, if its relay is on the other node. `is_last` means that this node leaves.
+    pub(super) fn push_progress(&mut self, actor: u64, is_last: bool) {
         let lease = self.leases.get(&actor).filter(|lease| lease.is_hosted);
-        if let Some(progress) = lease.and_then(|lease| lease.export.target.progress()) {
-            self.outbox.push(&record(actor, progress), &[]);
+        if let Some(progress) = lease.and_then(|lease| lease.export.target.progress(is_last)) {
+            let (record, marks) = record(actor, progress);
+            self.outbox.push(&record, &marks);
         }
     }
 }

@@ -80,9 +80,9 @@ impl Peer {
         wake_all(senders);
     }
 
-    /// Returns true if the other node reads all records of this release.
-    pub(crate) fn is_current(&self) -> bool {
-        self.level.load(Relaxed) >= LEVEL
+    /// Returns true if the other node reads the records of this [`LEVEL`].
+    pub(crate) fn has_level(&self, level: u8) -> bool {
+        self.level.load(Relaxed) >= level
     }
 
     /// Calls `change` under the lock, and then wakes the driver and the senders that can go on.

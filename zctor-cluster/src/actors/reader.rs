@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use zctor::Sleep;
 use zctor::extend::Unanswered;
 use zctor::extend::guard::plain;
-use zctor::extend::remote::{Serial, trace_arrival};
+use zctor::extend::remote::{Recall, Serial, trace_arrival};
 use zctor::observe::FailureKind;
 use zctor_codec::Schema;
 
@@ -154,7 +154,7 @@ impl Reader {
                 is_relayed: true,
                 ..Incoming::plain(actor, body)
             }),
-            Record::Progress { actor, report } => peer.progressed(actor, report.0),
+            Record::Progress { actor, report } => peer.progressed(actor, report.0, body)?,
             Record::Reply { request } => {
                 answer(peer, request, Ok((body, std::mem::take(&mut self.offers))))
             }
@@ -312,9 +312,16 @@ impl Reader {
                 let _sender = trace_arrival(&peer.host.system, peer.name(), actor, serial);
                 let actor = &export.actor;
                 let deliver = || {
-                    export
-                        .target
-                        .deliver(Arrival { peer, actor, ask }, body, offers)
+                    export.target.deliver(
+                        Arrival {
+                            peer,
+                            actor,
+                            ask,
+                            is_relayed,
+                        },
+                        body,
+                        offers,
+                    )
                 };
                 peer.host.traces.receive(trace, actor, body, deliver)
             }
@@ -324,7 +331,13 @@ impl Reader {
                 .target
                 .count_arrival(matches!(delivered, Ok(true)), ask.is_some());
         }
-        delivered.map(drop)
+        match delivered {
+            // The relay takes it back, so it is not lost.
+            Err(Unanswered::Stopped(_)) if is_relayed && ask.is_none() && peer.has_level(2) => {
+                Ok(())
+            }
+            delivered => delivered.map(drop),
+        }
     }
 
     fn report_lost(&mut self) {
@@ -351,7 +364,7 @@ impl Reader {
             }
             let Some((payload, has_relayed)) = self.peer.with(|tables| {
                 while let Some(actor) = tables.progressed.pop() {
-                    tables.push_progress(actor);
+                    tables.push_progress(actor, false);
                 }
                 if self.confirmed < self.tells
                     && (is_due || tables.outbox.bytes() > 0 || self.is_closing)
@@ -423,6 +436,10 @@ fn apply_order(peer: &Peer, actor: u64, order: Order<'_>) -> Result<(), String> 
         (Order::Stop, Some(export)) => export.target.stop(),
         (Order::Kill, Some(export)) => export.target.kill(),
         (Order::ShutDown(limit), Some(export)) => export.target.shut_down(limit),
+        (Order::Recall(tag), Some(export)) => export
+            .target
+            .recall(tag.map_or(Recall::All, Recall::Variant)),
+        (Order::RecallAtLeave, Some(export)) => export.target.recall(Recall::AtLeave),
         (Order::Batch { tag, plan }, Some(export)) => export.target.batch(tag, plan),
         (Order::Link { with, label }, Some(_)) => {
             let links = peer.with(|tables| {

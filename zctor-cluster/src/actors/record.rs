@@ -13,8 +13,8 @@ use zctor::extend::remote::{Intake, Progress};
 use zctor::extend::{RouteError, Unanswered};
 
 /// The records that this release reads. It is the body of the first record of a session, a [`Record::Taken`].
-/// Version 0.1.4 sends no body and ignores it, so its level is 0.
-pub(crate) const LEVEL: u8 = 1;
+/// Version 0.1.4 sends no body and ignores it, so its level is 0. Version 0.1.5 has level 1.
+pub(crate) const LEVEL: u8 = 2;
 
 /// The most bytes of the name of an actor, a group or a kind.
 pub(crate) const MAX_NAME: usize = 255;
@@ -140,6 +140,7 @@ pub(crate) enum Record<'a> {
         #[serde(borrow)]
         trace: Option<(&'a str, u8)>,
     },
+    /// For a receiver of level 2 the body has the marks: see `hosting.rs`.
     Progress {
         actor: u64,
         report: Box<Report>,
@@ -173,6 +174,11 @@ pub(crate) enum Order<'a> {
     },
     /// The next `Stop` is from a supervisor, which kills the actor after this time. It needs [`LEVEL`] 1.
     ShutDown(Option<Duration>),
+    /// The actor is to begin no further message of its relay, or none with this tag that has arrived. Like the next
+    /// order, it is only for an actor that reports marks.
+    Recall(#[serde(borrow)] Option<&'a str>),
+    /// Like `Recall(None)`, once the actor's node leaves.
+    RecallAtLeave,
 }
 
 /// The number of an actor, and the proof that its node has lent a handle of it.

@@ -9,8 +9,8 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::time::{Duration, Instant};
 
 use zctor::extend::guard::{catch, dispose, lock};
-use zctor::extend::remote::Progress;
 use zctor::extend::remote::{ExitReport, Inlet};
+use zctor::extend::remote::{Marks, Progress, Recall};
 use zctor::extend::{Outcome, PendingReply, RouteError, TypedPort, Unanswered, no_caller};
 use zctor_codec::{PortSource, Remote, ReplyCodec, tags};
 
@@ -30,11 +30,14 @@ impl<P: Remote> Target for Inlet<P> {
         offers: Vec<Offer>,
     ) -> Result<bool, Unanswered> {
         let mut ports = Ports(arrival, None);
-        let envelope = decode(offers, || P::decode(body, &mut ports))
+        let mut envelope = decode(offers, || P::decode(body, &mut ports))
             .map_err(|error| arrival.unreadable(&error))?;
         if let Err(why) = ports.begin() {
             dispose(envelope);
             return Err(why);
+        }
+        if arrival.is_relayed {
+            self.number(&mut envelope);
         }
         let deadline = arrival.ask.and_then(|(_, deadline)| deadline);
         let _source = arrival.actor.is_proxy().then(|| set_source(arrival.peer));
@@ -56,16 +59,25 @@ impl<P: Remote> Target for Inlet<P> {
         Box::pin(Inlet::credit(self))
     }
 
-    fn host(&self, reader: Waker) -> bool {
-        Inlet::host(self, reader)
+    fn host(&self, reader: Waker, reads_marks: bool) -> bool {
+        Inlet::host(self, reader, reads_marks)
     }
 
     fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
         Inlet::count_arrival(self, is_accepted, is_ask);
     }
 
-    fn progress(&self) -> Option<Progress> {
-        Inlet::progress(self)
+    fn progress(&self, is_last: bool) -> Option<(Progress, Option<Marks>)> {
+        Inlet::progress(self, is_last)
+    }
+
+    fn recall(&self, recall: Recall<'_>) {
+        let Recall::Variant(tag) = recall else {
+            return Inlet::recall(self, recall);
+        };
+        if let Some((message, _)) = tags::<P>().iter().find(|(_, it)| *it == tag) {
+            Inlet::recall(self, Recall::Variant(message));
+        }
     }
 
     fn shut_down(&self, limit: Option<Duration>) {

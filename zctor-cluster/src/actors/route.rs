@@ -7,12 +7,15 @@ use std::task::Waker;
 use std::time::Duration;
 
 use zctor::extend::guard::plain;
-use zctor::extend::remote::{Actor, Serial, WeakActor, trace_departure};
-use zctor::extend::{Caller, Command, Envelope, Route, RouteError, Routed, Unanswered, variant};
+use zctor::extend::remote::{
+    Actor, Kept, Recall, RoutedAndKept, Serial, WeakActor, caller_waits, trace_departure,
+};
+use zctor::extend::{Caller, Command, Envelope, Route, RouteError, Routed, variant};
 use zctor::observe::FailureKind;
 use zctor_codec::{Remote, WaitingCaller, tags};
 
-use crate::actors::handles::{Encoded, decode, encode};
+use crate::actors::handles::{Encoded, encode};
+use crate::actors::kept::{SharedAsk, settle};
 use crate::actors::losses::take_source;
 use crate::actors::record::{Key, Order, Origin, Record};
 use crate::actors::tables::{Address, Answer, Peer, Tags, Waiting};
@@ -105,10 +108,18 @@ impl RemoteActor {
             is_relayed: is_from_relay && self.is_hosted.load(Relaxed),
             trace: self
                 .peer
-                .is_current()
+                .has_level(1)
                 .then(|| self.peer.host.traces.current())
                 .flatten(),
         }
+    }
+
+    fn encode<P: Remote>(&self, envelope: &Envelope<P>) -> Result<Encoded, RouteError> {
+        let limit = self.peer.message_limit();
+        encode(&self.peer.host, limit, |out| P::encode(envelope, out)).map_err(|error| {
+            let text = format!("the message for the node `{}` {error}", self.peer.name());
+            RouteError::MessageEncoding(text)
+        })
     }
 
     fn tell(
@@ -204,8 +215,15 @@ impl RemoteActor {
             Command::Release => self.peer.with(|it| it.release(self.actor)).unwrap_or(()),
             Command::Stop => self.order(Order::Stop),
             Command::Kill => self.order(Order::Kill),
-            Command::ShutDown(limit) if self.peer.is_current() => {
+            Command::ShutDown(limit) if self.peer.has_level(1) => {
                 self.order(Order::ShutDown(limit))
+            }
+            Command::Recall(Recall::All) => self.order(Order::Recall(None)),
+            Command::Recall(Recall::AtLeave) => self.order(Order::RecallAtLeave),
+            Command::Recall(Recall::Variant(message)) => {
+                if let Some(tag) = self.tag(message) {
+                    self.order(Order::Recall(Some(tag)));
+                }
             }
             Command::Link(with) => self.order(Order::Link {
                 with: with.id().get(),
@@ -240,13 +258,9 @@ impl<P: Remote> Route<P> for RemoteActor {
         let source = matches!(caller, Caller::Relays(_))
             .then(take_source)
             .flatten();
-        let limit = self.peer.message_limit();
-        let encoded = match encode(&self.peer.host, limit, |out| P::encode(&envelope, out)) {
+        let encoded = match self.encode::<P>(&envelope) {
             Ok(encoded) => encoded,
-            Err(error) => {
-                let text = format!("the message for the node `{}` {error}", self.peer.name());
-                return Err((RouteError::MessageEncoding(text), envelope));
-            }
+            Err(error) => return Err((error, envelope)),
         };
         let extras = self.extras(matches!(caller, Caller::Relays(_)) && source.is_none());
         match WaitingCaller::of::<P>(envelope) {
@@ -254,6 +268,23 @@ impl<P: Remote> Route<P> for RemoteActor {
             None => self.tell(&encoded, &extras, message, source.as_ref()),
         }
         Ok(None)
+    }
+
+    fn send_kept(&self, envelope: Envelope<P>, caller: Caller) -> RoutedAndKept<P> {
+        let encoded = match self.encode::<P>(&envelope) {
+            Ok(encoded) => encoded,
+            Err(error) => return Err((error, envelope)),
+        };
+        let extras = self.extras(true);
+        let kept = if caller_waits::<P>(&envelope).is_some() {
+            let ask = SharedAsk::<P>::new(envelope);
+            self.ask(&encoded, &extras, caller, Box::new(ask.waiting()));
+            Kept::Ask(ask)
+        } else {
+            self.tell(&encoded, &extras, variant::<P>(&envelope).name(), None);
+            Kept::Tell(envelope)
+        };
+        Ok(Some((kept, encoded.bytes.len())))
     }
 
     fn command(&self, command: Command<'_>) {
@@ -288,15 +319,8 @@ impl Peer {
 }
 
 impl Waiting for WaitingCaller {
-    fn answer(mut self: Box<Self>, peer: &Peer, answer: Answer<'_>) {
-        let decoded = answer.and_then(|(body, offers)| {
-            decode(offers, || self.decode(body)).map_err(|error| {
-                let node = peer.name();
-                let text = format!("the reply of the node `{node}` cannot be decoded: {error}");
-                Unanswered::Route(RouteError::Encoding(text))
-            })
-        });
-        self.settle(decoded);
+    fn answer(self: Box<Self>, peer: &Peer, answer: Answer<'_>) {
+        settle(*self, peer, answer);
     }
 
     fn is_withdrawn(&self) -> bool {

@@ -14,8 +14,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use zctor::System;
 use zctor::extend::Unanswered;
-use zctor::extend::remote::Progress;
 use zctor::extend::remote::{Actor, StrongActor};
+use zctor::extend::remote::{Marks, Progress, Recall};
 use zctor_codec::Schema;
 
 use crate::Node;
@@ -53,6 +53,8 @@ pub(crate) struct Host {
     pub(crate) starts: Arc<Semaphore>,
     /// A handle has led through a middle node at some time.
     pub(super) has_indirect: AtomicBool,
+    /// This node has begun to leave the cluster.
+    pub(crate) is_leaving: AtomicBool,
     pub(super) began: Instant,
     pub(crate) traces: Traces,
 }
@@ -188,10 +190,13 @@ pub(crate) trait Target: Send + Sync {
     fn status(&self) -> usize;
 
     /// Makes the actor report its progress to `reader`. Returns false if it cannot.
-    fn host(&self, reader: Waker) -> bool;
+    fn host(&self, reader: Waker, reads_marks: bool) -> bool;
     /// Counts a message from the relay of a hosted actor.
     fn count_arrival(&self, is_accepted: bool, is_ask: bool);
-    fn progress(&self) -> Option<Progress>;
+    /// `is_last` means that this node leaves.
+    fn progress(&self, is_last: bool) -> Option<(Progress, Option<Marks>)>;
+    /// The variant of a `recall` is named by its tag.
+    fn recall(&self, recall: Recall<'_>);
     /// Announces a stop by a supervisor, which kills the actor after `limit`.
     fn shut_down(&self, limit: Option<Duration>);
     fn stop(&self);
@@ -206,6 +211,8 @@ pub(crate) struct Arrival<'a> {
     pub(super) actor: &'a Actor,
     /// The request and the deadline of an ask.
     pub(super) ask: Option<(u64, Option<Instant>)>,
+    /// It is from the relay of a hosted actor.
+    pub(super) is_relayed: bool,
 }
 
 /// An ask of another node that is not answered yet.

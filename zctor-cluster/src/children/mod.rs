@@ -5,4 +5,5 @@
 
 pub(crate) mod placement;
 pub(crate) mod rebalance;
-pub(crate) mod start;
+pub(crate) mod site;
+mod start;

@@ -26,6 +26,10 @@ struct Table {
     failure: Option<(String, String)>,
     /// The nodes to which a move has failed, by name.
     refusals: BTreeMap<String, Refusal>,
+    /// The nodes on which the pool was charged a restart, each with that time and the period of the budget.
+    charges: BTreeMap<String, (Instant, Duration)>,
+    /// The worker that `rebalance` has moved last, until its next start has succeeded.
+    moving: Option<u64>,
 }
 
 #[derive(Clone)]
@@ -57,6 +61,11 @@ impl Table {
     fn count(&self, node: &str) -> usize {
         self.counts.get(node).copied().unwrap_or(0)
     }
+
+    fn is_charged(&self, node: &str, now: Instant) -> bool {
+        let charge = self.charges.get(node);
+        charge.is_some_and(|(at, within)| now.saturating_duration_since(*at) <= *within)
+    }
 }
 
 impl Placement {
@@ -65,16 +74,21 @@ impl Placement {
         Arc::new(Placement { kind, table })
     }
 
-    /// Takes the node with the fewest workers out of `nodes`. Of several, the workers take turns by their `index`.
+    /// Takes the node with the fewest workers out of `nodes`. Of several, the workers take turns by their `index`. A
+    /// worker that `rebalance` moves takes a node with a recent charge last.
     pub(super) fn choose(
         self: &Arc<Self>,
         worker: u64,
         index: usize,
         nodes: &mut Vec<String>,
+        now: Instant,
     ) -> Option<Seat> {
         let mut table = lock(&self.table);
         let in_turn = (0..nodes.len()).map(|offset| (index + offset) % nodes.len());
-        let node = nodes.remove(in_turn.min_by_key(|at| table.count(&nodes[*at]))?);
+        let is_moving = table.moving == Some(worker);
+        let rank = |node| (is_moving && table.is_charged(node, now), table.count(node));
+        let best = in_turn.min_by_key(|at| rank(&nodes[*at]))?;
+        let node = nodes.remove(best);
         *table.counts.entry(node.clone()).or_default() += 1;
         table.starts += 1;
         let start = table.starts;
@@ -98,18 +112,21 @@ impl Placement {
         lock(&self.table).workers.get(&worker).cloned()
     }
 
-    /// Returns a running worker whose move would make the numbers on `nodes` more even.
-    pub(super) fn surplus(&self, nodes: &[String]) -> Option<(u64, Location)> {
-        let table = lock(&self.table);
+    /// Returns a running worker whose move would make the numbers on `nodes` more even, and notes that it moves.
+    pub(super) fn surplus(&self, nodes: &[String], now: Instant) -> Option<(u64, Location)> {
+        let table = &mut *lock(&self.table);
         let fullest = nodes.iter().max_by_key(|node| table.count(node))?;
-        let least = nodes.iter().map(|node| table.count(node)).min()?;
+        let healthy = nodes.iter().filter(|node| !table.is_charged(node, now));
+        let least = healthy.map(|node| table.count(node)).min()?;
         let mut workers = table
             .workers
             .iter()
             .rev()
             .filter(|_| table.count(fullest) > least + 1);
         let (worker, location) = workers.find(|(_, it)| it.has_started && it.node == *fullest)?;
-        Some((*worker, location.clone()))
+        let (worker, location) = (*worker, location.clone());
+        table.moving = Some(worker);
+        Some((worker, location))
     }
 
     pub(super) fn add_refusal(&self, node: &str, refusal: Refusal) {
@@ -161,6 +178,13 @@ impl Seat {
             },
         );
         table.longest_start = table.longest_start.max(Some(took));
+        table.moving.take_if(|it| *it == self.worker);
+    }
+
+    pub(super) fn note_charge(&self, now: Instant, within: Duration) {
+        let charges = &mut lock(&self.placement.table).charges;
+        charges.retain(|_, (at, within)| now.saturating_duration_since(*at) <= *within);
+        charges.insert(self.node.clone(), (now, within));
     }
 }
 

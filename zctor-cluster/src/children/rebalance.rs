@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use zctor::extend::guard::lock;
 use zctor::extend::remote::Actor;
+use zctor::observe::RestartError;
 
 use crate::children::placement::{Location, Placement, Refusal};
 use crate::error::ClusterError;
@@ -12,6 +13,9 @@ use crate::names::directory::Directory;
 
 /// The time between two looks at a worker that is moving.
 const INTERVAL: Duration = Duration::from_millis(10);
+
+/// The time after which `rebalance` returns although a worker is still moving.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The time for which a node is skipped after a failed move, unless it restarts. Each attempt costs a worker its state.
 const AFTER_FAILURE: Duration = Duration::from_secs(600);
@@ -57,7 +61,7 @@ impl Directory {
         for _ in 0..workers.len() + nodes.len() {
             let refusing = refusals();
             nodes.retain(|node| !refusing.contains_key(node));
-            let Some((id, before)) = placement.surplus(&nodes) else {
+            let Some((id, before)) = placement.surplus(&nodes, host.system.now()) else {
                 break;
             };
             let Some(worker) = workers.iter().find(|it| it.id().get() == id) else {
@@ -94,7 +98,8 @@ impl Directory {
         }
     }
 
-    /// Lets a worker finish the messages that it has, and start again. Returns None if it has exited instead.
+    /// Lets a worker finish its current message, and start again. Returns None if it has not started in time, or if its
+    /// pool has been stopped or restarted.
     async fn restart(
         &self,
         placement: &Placement,
@@ -102,15 +107,21 @@ impl Directory {
         before: &Location,
     ) -> Option<Location> {
         let system = &self.host.system;
-        // After an error it is restarting or stopping anyway.
-        let _ = system.restart_actor(worker.id());
-        while !worker.has_ended() && !system.has_ended() {
+        let (incarnation, end) = (worker.incarnation(), system.now() + PATIENCE);
+        if let Err(error) = system.restart_actor(worker.id())
+            && error != RestartError::Restarting
+        {
+            return None;
+        }
+        loop {
+            // Read first, because the location is set before the move ends.
+            let is_moving = worker.is_moving_since(incarnation);
             let location = placement.location(worker.id().get());
-            if let Some(after) = location.filter(|it| it.has_started && it.start != before.start) {
-                return Some(after);
+            let after = location.filter(|it| it.has_started && it.start != before.start);
+            if after.is_some() || !is_moving || system.has_ended() || system.now() >= end {
+                return after;
             }
             system.sleep(INTERVAL).await;
         }
-        None
     }
 }

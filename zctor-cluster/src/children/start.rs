@@ -11,6 +11,7 @@ use zctor::{Failure, Handle};
 use zctor_codec::Remote;
 
 use crate::children::placement::{Placement, Seat};
+use crate::children::site::NodeSite;
 use crate::error::ClusterError;
 use crate::events::ClusterEvent;
 use crate::names::directory::Directory;
@@ -40,11 +41,11 @@ fn is_absence(error: &ClusterError) -> bool {
 impl Directory {
     /// Starts the actor of a child on `node`. It waits for a node or a kind that is absent.
     pub(crate) async fn start_child<P: Remote>(
-        &self,
+        self: &Arc<Self>,
         relay: &Actor,
         (node, kind): (&str, &str),
         argument: &(impl Serialize + Sync),
-    ) -> Result<(Handle<P>, ()), NoTarget> {
+    ) -> Result<(Handle<P>, NodeSite), NoTarget> {
         let nodes = || Vec::from_iter(self.host.peers().iter().map(|it| it.node.clone()));
         let (before, end) = (nodes(), self.host.system.now() + PATIENCE);
         // The factory has chosen among the earlier nodes, and may now choose another one.
@@ -54,7 +55,7 @@ impl Directory {
             .repeat(relay, || self.spawn_on(node, kind, argument, true), waits)
             .await
         {
-            Ok(handle) => Ok((handle, ())),
+            Ok(handle) => Ok((handle, self.site(kind, node.to_owned(), None))),
             Err(error) if is_absence(&error) && chooses_again() => {
                 Err(NoTarget::ChooseAgain(node.to_owned()))
             }
@@ -64,11 +65,11 @@ impl Directory {
 
     /// Starts the worker `index` of a pool. It waits while no node can start it.
     pub(crate) async fn start_worker<P: Remote>(
-        &self,
+        self: &Arc<Self>,
         relay: &Actor,
         (placement, index): (&Arc<Placement>, usize),
         argument: &(impl Serialize + Sync),
-    ) -> Result<(Handle<P>, Seat), NoTarget> {
+    ) -> Result<(Handle<P>, NodeSite), NoTarget> {
         let end = self.host.system.now() + PATIENCE;
         let waits = |error: &_, now| {
             // If workers have run before, a node with a good release may be restarting.
@@ -76,12 +77,27 @@ impl Directory {
             may_pass && (now < end || !placement.may_give_up(now, PATIENCE))
         };
         let attempt = || self.try_nodes(relay, (placement, index), argument);
-        self.repeat(relay, attempt, waits).await.map_err(|error| match error {
+        let started = self.repeat(relay, attempt, waits).await;
+        let (handle, seat) = started.map_err(|error| match error {
             ClusterError::UnknownKind { kind, .. } => Failure::msg(format!(
                 "no node has the kind {kind:?}; call `register_kind` on the nodes of the workers"
             )),
             other => other.into(),
-        }).map_err(NoTarget::Failed)
+        }).map_err(NoTarget::Failed)?;
+        Ok((
+            handle,
+            self.site(&placement.kind, seat.node.clone(), Some(seat)),
+        ))
+    }
+
+    fn site(self: &Arc<Self>, kind: &str, node: String, seat: Option<Seat>) -> NodeSite {
+        let (directory, kind) = (Arc::clone(self), kind.to_owned());
+        NodeSite {
+            directory,
+            kind,
+            node,
+            seat,
+        }
     }
 
     /// Repeats `attempt` while `relay` needs an actor, and `waits` returns true for the error and the time.
@@ -128,7 +144,10 @@ impl Directory {
         let (mut starts, mut errors, mut trouble) = (Vec::new(), Vec::new(), None);
         let (mut is_due, mut began) = (true, system.now());
         loop {
-            if is_due && let Some(seat) = placement.choose(relay.id().get(), index, &mut nodes) {
+            if is_due
+                && let Some(seat) =
+                    placement.choose(relay.id().get(), index, &mut nodes, system.now())
+            {
                 began = system.now();
                 let node = seat.node.clone();
                 let start = async move { self.spawn_on::<P>(&node, kind, argument, true).await };

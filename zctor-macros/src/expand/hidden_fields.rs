@@ -1,5 +1,6 @@
 //! The fields of an envelope that the runtime fills: the sender's span with the feature `tracing`,
-//! the pass of a guarded message, the deadline of an ask to a remote actor, and the attachment of a durable actor's message.
+//! the pass of a guarded message, the number and the deadline of a message to a remote actor, and the attachment of a
+//! durable actor's message.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
@@ -26,6 +27,10 @@ fn is_remote(actor: &Actor) -> bool {
     actor.remote.is_some() && !actor.is_durable()
 }
 
+fn number(actor: &Actor) -> Option<Ident> {
+    is_remote(actor).then(|| local("number"))
+}
+
 fn attachment(actor: &Actor) -> Option<Ident> {
     actor.is_durable().then(|| local("attachment"))
 }
@@ -39,7 +44,8 @@ pub(super) fn declarations(actor: &Actor, variant: &Variant) -> TokenStream {
     let pass = has_pass(actor, variant)
         .then(|| local("pass"))
         .map(|name| quote!(#name: #zp::Pass,));
-    quote!(#trace #deadline #attachment #pass)
+    let number = number(actor).map(|name| quote!(#name: #zp::u64,));
+    quote!(#trace #number #deadline #attachment #pass)
 }
 
 /// Returns the fields of a new envelope, each with a comma.
@@ -51,13 +57,14 @@ pub(super) fn values(actor: &Actor, variant: &Variant) -> TokenStream {
     let pass = has_pass(actor, variant)
         .then(|| local("pass"))
         .map(|name| quote!(#name: #zp::Pass::NONE,));
-    quote!(#trace #deadline #attachment #pass)
+    let number = number(actor).map(|name| quote!(#name: 0,));
+    quote!(#trace #number #deadline #attachment #pass)
 }
 
 /// Returns the end of a pattern that binds all other fields. The port has no comma behind it.
 pub(super) fn rest(actor: &Actor, variant: &Variant) -> Option<TokenStream> {
     let comma = variant.ask.as_ref().map(|_| quote!(,));
-    (TRACING || has_deadline(actor, variant) || has_pass(actor, variant) || actor.is_durable())
+    (TRACING || is_remote(actor) || has_pass(actor, variant) || actor.is_durable())
         .then(|| quote!(#comma ..))
 }
 
@@ -71,7 +78,14 @@ pub(super) fn accessors(actor: &Actor) -> TokenStream {
     let has_passes = actor.variants.iter().any(|it| has_pass(actor, it));
     let pass = has_passes.then(|| accessor(actor, "pass", &quote!(Pass), has_pass));
     let ports = port_accessors(actor);
-    quote!(#trace #deadline #attachment #pass #ports)
+    let number = is_remote(actor).then(|| {
+        let (zp, accessor) = (
+            &actor.names.private,
+            accessor(actor, "number", &quote!(u64), |_, _| true),
+        );
+        quote!(const ZCTOR_NUMBERED: #zp::bool = true; #[inline] #accessor)
+    });
+    quote!(#trace #number #deadline #attachment #pass #ports)
 }
 
 /// Returns the methods that look at the port of an ask without opening its envelope.

@@ -26,6 +26,7 @@ use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, ready};
 
 use crate::cell::Cell;
+use crate::cell::route_calls::Mark;
 use crate::cell::start::Start;
 #[cfg(feature = "tracing")]
 use crate::cell::traces::BatchCauses;
@@ -215,7 +216,10 @@ impl<P: Protocol> Collecting<P> {
     }
 
     /// Collects a message, or returns it if it has to be handled now.
-    pub(crate) fn take_in(&mut self, envelope: P::Envelope, from: Origin) -> Option<Work<P>> {
+    pub(crate) fn take_in(&mut self, mut envelope: P::Envelope, from: Origin) -> Option<Work<P>> {
+        if const { P::ZCTOR_NUMBERED } {
+            self.cell.mark_numbered(&mut envelope, Mark::Collected);
+        }
         if from == Origin::Mail {
             self.taken += 1;
         }
@@ -338,7 +342,7 @@ impl<P: Protocol> Collecting<P> {
         let open = self.open.take()?;
         let own = mem::take(&mut self.own);
         let mail = self.items.len() - own.len();
-        if const { used_options(P::VARIANTS).start } {
+        if const { used_options(P::VARIANTS).start || P::ZCTOR_NUMBERED } {
             for _ in 0..self.items.len() {
                 let next = self.items.pop_front();
                 self.items

@@ -23,8 +23,6 @@ use crate::lifecycle::state::{End, MessageLoop};
 use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::Protocol;
-#[cfg(feature = "extend")]
-use crate::protocol::variant::used_options;
 use crate::supervision::engine::Engine;
 use crate::util::catch_panic;
 
@@ -102,7 +100,6 @@ where
                 }
                 cell.set_started();
             }
-            note_waiting::<P, S>(&cell, false);
             'messages: loop {
                 'idle: {
                     // The handler is awaited after this block. If `message` were still in scope at the `await`, it
@@ -133,6 +130,9 @@ where
                     {
                         break 'life End::failed(cell.place(), failure);
                     }
+                    if const { P::ZCTOR_NUMBERED } {
+                        cell.finish_numbered();
+                    }
                     if !turn.rest_after_single::<S>(&ctx) {
                         continue 'messages;
                     }
@@ -141,9 +141,7 @@ where
                     // The mailbox is closed, which the next turn finds.
                     continue 'messages;
                 }
-                note_waiting::<P, S>(&cell, true);
                 woken().await;
-                note_waiting::<P, S>(&cell, false);
                 if const { S::ON_DEMAND } {
                     state.after_wait(&mut ctx);
                 }
@@ -168,15 +166,6 @@ where
         };
         drop_state(&cell, &end, state);
         end
-    }
-}
-
-/// Shows a relay whether a handler may be running, where the mailbox does not show it.
-#[inline(always)]
-fn note_waiting<P: Protocol, S: Behavior<P>>(_core: &Core, _is_waiting: bool) {
-    #[cfg(feature = "extend")]
-    if const { !S::ON_DEMAND && (S::HOLDS || used_options(P::VARIANTS).batch) } {
-        _core.set_waiting(_is_waiting);
     }
 }
 

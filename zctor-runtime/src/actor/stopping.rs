@@ -68,6 +68,7 @@ impl StopWait {
 /// Reports the messages that `ready` still holds after the last one that the actor handles.
 #[cold]
 pub(super) fn report_held(actor: &Core, held: usize) {
+    let held = held.saturating_sub(actor.held_for_relay());
     if held > 0 && !actor.is_over() {
         let text = format_args!("stops, so the messages that `ready` holds are dropped: {held}");
         actor.system.report_cut_short(&actor.label(), text);

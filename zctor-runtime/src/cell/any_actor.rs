@@ -99,6 +99,9 @@ impl<P: Protocol> AnyActor for Cell<P> {
     }
 
     fn drop_all_mail(&self) {
+        if const { P::ZCTOR_NUMBERED } {
+            self.drop_remainder();
+        }
         self.discard_batches();
         self.mailbox
             .empty(&mut |envelope| self.discard_mail(envelope, Fault::Stopped));

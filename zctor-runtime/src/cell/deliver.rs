@@ -13,6 +13,7 @@ use crate::cell::Cell;
 #[cfg(feature = "extend")]
 use crate::cell::demand::Entry;
 use crate::cell::ends::End;
+use crate::cell::route_calls::Mark;
 use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
@@ -57,7 +58,7 @@ pub(super) enum Counting<'a> {
 
 /// Returns the lane of the mailbox that a message takes.
 #[inline]
-pub(super) fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
+pub(crate) fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
     match const { used_options(P::VARIANTS).high } && is_high::<P>(envelope) {
         true => Lane::High,
         false => Lane::Ordinary,
@@ -94,6 +95,15 @@ impl<P: Protocol> Cell<P> {
             Err((_, envelope)) => take_trace::<P>(envelope).withdraw(),
         }
         delivered
+    }
+
+    /// Returns the capacity of the mailbox, less the messages that the target of a relay holds.
+    #[inline(always)]
+    fn slots(&self) -> Option<usize> {
+        match const { P::ZCTOR_NUMBERED } {
+            true => self.mailbox.room.as_ref().map(|room| room.slots()),
+            false => self.mailbox.capacity(),
+        }
     }
 
     /// Puts the sender's trace into an envelope. Returns the index of its variant.
@@ -142,7 +152,7 @@ impl<P: Protocol> Cell<P> {
         counting: Counting<'_>,
     ) -> Result<bool, (Refused, P::Envelope)> {
         let (mailbox, lane) = (&self.mailbox, lane_of::<P>(&envelope));
-        let was_idle = match mailbox.state.enter(lane, mailbox.capacity()) {
+        let was_idle = match mailbox.state.enter(lane, self.slots()) {
             Ok(was_idle) => was_idle,
             Err(refused) => return Err((refused, envelope)),
         };
@@ -186,6 +196,12 @@ impl<P: Protocol> Cell<P> {
         &self,
         mut refusal: (Refused, P::Envelope),
     ) -> Result<(), (Refused, P::Envelope)> {
+        if const { P::ZCTOR_NUMBERED } && matches!(refusal.0, Refused::Full) {
+            match self.queue_beyond_capacity(refusal.1) {
+                Some(envelope) => refusal.1 = envelope,
+                None => return Ok(()),
+            }
+        }
         let mut retries = Retries::default();
         while let (Refused::Full, Overflow::DropNewest | Overflow::DropOldest) =
             (&refusal.0, self.overflow)
@@ -238,7 +254,7 @@ impl<P: Protocol> Cell<P> {
             self.count_flow(Sender::current, self.add_trace(&mut envelope));
             envelope
         };
-        let (mut retries, capacity) = (Retries::default(), self.mailbox.capacity());
+        let (mut retries, capacity) = (Retries::default(), self.slots());
         let was_idle = loop {
             let entered = self.mailbox.state.enter(Lane::Ordinary, capacity);
             match (entered, self.overflow) {
@@ -334,7 +350,10 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops a message that is not handled, and answers it with `fault` if it is an ask. A panic in
     /// its drop has no consequence.
-    pub(crate) fn discard(&self, envelope: P::Envelope, fault: Fault) {
+    pub(crate) fn discard(&self, mut envelope: P::Envelope, fault: Fault) {
+        if const { P::ZCTOR_NUMBERED } && self.outlives(&mut envelope) {
+            return self.hand_back(envelope);
+        }
         self.observe_dropped(&envelope, fault);
         self.discard_unobserved(envelope, fault);
     }
@@ -347,7 +366,11 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Like [`discard`](Cell::discard), but without the hooks of simulations.
-    pub(crate) fn discard_unobserved(&self, envelope: P::Envelope, fault: Fault) {
+    pub(crate) fn discard_unobserved(&self, mut envelope: P::Envelope, fault: Fault) {
+        // What an exit drops stays unfinished, so that the relay counts it as lost.
+        if const { P::ZCTOR_NUMBERED } && !self.is_ending() {
+            self.mark_numbered(&mut envelope, Mark::Dropped);
+        }
         self.count_end(Some(P::kind(&envelope).name()), End::of(fault));
         catch_panic::catch(|| P::refuse(envelope, fault));
     }

@@ -10,6 +10,7 @@ use std::hash::Hash;
 use crate::cell::Cell;
 use crate::cell::deliver::Counting;
 use crate::cell::ends::End;
+use crate::cell::route_calls::Mark;
 use crate::cell::sim_hooks::hash;
 use crate::executor::message_hooks;
 use crate::mailbox::conflate::{Latest, Put};
@@ -19,7 +20,7 @@ use crate::protocol::{Fault, Kind, Overflow, Protocol};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
-    pub(super) fn latest(&self) -> &Latest<P::Latest, P::Envelope> {
+    pub(crate) fn latest(&self) -> &Latest<P::Latest, P::Envelope> {
         let made =
             || Box::new(Latest::<P::Latest, P::Envelope>::new()) as Box<dyn Any + Send + Sync>;
         let latest = self.rare().latest.get_or_init(made);
@@ -86,9 +87,14 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn replaced(
         &self,
         kind: P::Kind,
-        older: Option<P::Envelope>,
+        mut older: Option<P::Envelope>,
         observed: Option<u64>,
     ) {
+        if const { P::ZCTOR_NUMBERED }
+            && let Some(older) = &mut older
+        {
+            self.mark_numbered(older, Mark::Dropped);
+        }
         if let Some(key) = observed {
             self.observe_replaced(kind, key);
         }
@@ -104,11 +110,17 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns the message that has replaced `envelope` while that was queued, or `envelope`.
     #[inline]
-    pub(crate) fn newest(&self, envelope: P::Envelope) -> P::Envelope {
+    pub(crate) fn newest(&self, mut envelope: P::Envelope) -> P::Envelope {
         if const { !used_options(P::VARIANTS).latest } {
             return envelope;
         }
-        self.latest().newest(envelope, P::latest)
+        let field = P::number(&mut envelope).copied();
+        let mut newest = self.latest().newest(envelope, P::latest);
+        if let Some(field) = field.filter(|it| P::number(&mut newest).is_some_and(|new| new != it))
+        {
+            self.replace_numbered(field);
+        }
+        newest
     }
 
     /// Drops a message that has left the mailbox unhandled.

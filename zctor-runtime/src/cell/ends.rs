@@ -36,6 +36,9 @@ pub(crate) enum End {
     Unwanted,
     /// It has not reached the mailbox, and its sender does not learn that.
     Lost,
+    /// It goes back to the relay that has sent it, which counts its real end.
+    #[cfg_attr(not(feature = "extend"), expect(dead_code))]
+    HandedBack,
 }
 
 impl End {
@@ -56,18 +59,14 @@ impl Core {
         let count = match end {
             End::Failed => &tally.failed,
             End::Skipped => &tally.skipped,
-            End::Returned => &tally.returned,
+            End::Returned | End::HandedBack => &tally.returned,
             _ => &tally.dropped,
         };
         count.fetch_add(1, Relaxed);
         self.measure(|meter| self.measure_end(meter, message, end));
-        #[cfg(feature = "extend")]
-        if let Some(hosted) = self.hosted() {
-            hosted.note_end(end);
-        }
 
         let reason = match end {
-            End::Failed | End::Returned | End::Lost => return,
+            End::Failed | End::Returned | End::Lost | End::HandedBack => return,
             End::Skipped => None,
             End::Overflowed => Some(DropReason::Overflow),
             End::Outlived | End::Abandoned | End::Unwanted => Some(DropReason::Ended),
@@ -106,7 +105,7 @@ impl Core {
             End::Replaced | End::ReplacedOwn => {
                 variant().into_iter().for_each(|it| meter.replaced(it));
             }
-            End::Unwanted => {}
+            End::Unwanted | End::HandedBack => {}
         }
     }
 

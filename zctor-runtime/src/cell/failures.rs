@@ -47,6 +47,7 @@ impl Core {
     pub(crate) fn count_error(&self, error: &dyn Any) {
         self.measure(ActorMeter::mark_failed);
         self.note_failed(self.handled.load(Relaxed));
+        self.fail_numbered_in_hand(1);
         self.count_error_of(self.variant_in_hand(), error);
     }
 
@@ -80,6 +81,7 @@ impl Core {
     /// Counts the crash of the current handler. The caller of an ask counts that failure itself.
     pub(crate) fn count_crash(&self, crash: &Crash) {
         self.measure(ActorMeter::mark_failed);
+        self.fail_numbered_in_hand(self.unfailed_in_hand());
         for _ in 0..self.unfailed_in_hand() {
             self.count_end(self.place_name(), End::Failed);
         }

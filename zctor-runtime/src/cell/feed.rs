@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Mutex, OnceLock};
 
 use crate::cell::route::Proxy;
-use crate::cell::route_calls::Progress;
+use crate::cell::route_calls::{Marks, Progress};
 use crate::metrics::failures::FailureKind;
 use crate::util::lock::lock;
 
@@ -21,7 +21,23 @@ pub(crate) struct Feed {
 #[derive(Default)]
 pub(crate) struct News {
     pub(crate) progress: Progress,
+    /// None if the other node reports only counts.
+    pub(crate) marks: Option<Marks>,
     pub(crate) losses: Vec<Loss>,
+}
+
+impl News {
+    pub(crate) fn add(&mut self, progress: Progress, marks: Option<Marks>) {
+        self.progress = progress;
+        match (&mut self.marks, marks) {
+            (Some(all), Some(new)) => {
+                (all.arrived, all.is_sealed) = (new.arrived, new.is_sealed);
+                all.runs.extend(new.runs);
+            }
+            (Some(_), None) => {}
+            (all, new) => *all = new,
+        }
+    }
 }
 
 /// Tells of the relay that have not reached the mailbox.
@@ -33,8 +49,9 @@ pub(crate) struct Loss {
 }
 
 impl Feed {
-    pub(crate) fn has_progress(&self) -> bool {
-        self.news.get().is_some()
+    /// Returns None if the other node reports no progress. Called before the first news are taken.
+    pub(crate) fn has_marks(&self) -> Option<bool> {
+        Some(lock(self.news.get()?).marks.is_some())
     }
 
     /// Returns true if the actor's node has said that it leaves in order.
@@ -49,8 +66,11 @@ impl Feed {
     pub(crate) fn take_news(&self) -> Option<News> {
         let mut news = lock(self.news.get().filter(|_| self.has_news.load(Acquire))?);
         self.has_news.store(false, Release);
-        let (progress, losses) = (news.progress, std::mem::take(&mut news.losses));
-        Some(News { progress, losses })
+        Some(News {
+            progress: news.progress,
+            marks: news.marks.take(),
+            losses: std::mem::take(&mut news.losses),
+        })
     }
 }
 

@@ -28,6 +28,8 @@ pub(crate) struct Flow {
     pub(super) request: Mutex<Option<Request>>,
     /// The crash that ends the current incarnation, from the failure of its handler on.
     pub(super) crash: Mutex<Option<Crash>>,
+    /// A relay's record of a target that it has killed, until the target has reported what it has not begun.
+    remainder: Mutex<Option<Box<dyn Send>>>,
     /// Closed when the aborted futures and streams of the last incarnation are dropped: see `actor/work.rs`.
     aborted_work: Mutex<Option<oneshot::AsyncReceiver<()>>>,
 }
@@ -90,6 +92,19 @@ impl Core {
         let outside = lock(&self.flow_if_any()?.outside);
         let since = *outside.since.get(&outside.since.first_key()?)?;
         Some(self.system.events.since_start().saturating_sub(since))
+    }
+
+    /// Keeps the remainder of a relay's incarnation. It refers to this cell, so each path must drop it again.
+    #[cfg(feature = "extend")]
+    pub(crate) fn keep_remainder(&self, remainder: Box<dyn Send>) {
+        let earlier = lock(&self.flow().remainder).replace(remainder);
+        drop(earlier);
+    }
+
+    /// Drops the remainder, which puts its messages back into the mailbox.
+    pub(crate) fn drop_remainder(&self) {
+        let flow = self.flow_if_any();
+        drop(flow.and_then(|flow| lock(&flow.remainder).take()));
     }
 
     pub(crate) fn set_aborted_work(&self, all_dropped: oneshot::AsyncReceiver<()>) {

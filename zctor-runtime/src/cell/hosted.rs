@@ -1,43 +1,56 @@
 //! [`Hosted`]: an actor that runs as the child of a relay, which is usually on another node.
 //!
 //! The relay keeps the queue, and needs to know how far the actor has come. So the task signals news at the end of
-//! each poll, and the reader then takes a [`Progress`]. Many polls thus make one report, and a message costs nothing.
+//! each poll, and the reader then takes a [`Progress`] with its [`Marks`]. Many polls thus make one report.
 
+use std::any::Any;
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::Waker;
 
-use crate::cell::demand::AWAKE;
-use crate::cell::ends::End;
 use crate::cell::flags::{HOSTED, SHUTDOWN};
+use crate::cell::journal::Journal;
 use crate::cell::role::Role;
-use crate::cell::route_calls::{Intake, Progress};
+use crate::cell::route_calls::{Intake, Marks, Progress, Recall};
 use crate::cell::{Cell, Core};
 use crate::executor::deadline::Deadline;
-use crate::lifecycle::stats::Stats;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
+use crate::util::lock::lock;
+
+/// The place of a relay, as its target needs to know it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Relay {
+    /// In the same system, whose shutdown stops it in its turn.
+    SameSystem,
+    /// In another system of this process.
+    SameProcess,
+    Remote,
+    /// On a node of version 0.1.5. It reads only counts, and takes no message back.
+    Counting,
+}
 
 pub(crate) struct Hosted {
     actor: Weak<dyn AnyActor>,
+    relay: Relay,
     /// Wakes the relay, or the task that sends it the progress.
     reader: Waker,
     has_news: AtomicBool,
-    /// The relay is in the same system, whose shutdown stops it in its turn.
-    is_local: bool,
     is_leaving: AtomicBool,
+    /// The relay has asked for its messages in the case that this node leaves the cluster.
+    seals_at_leave: AtomicBool,
+    /// The relay's messages: all, those that the mailbox has accepted, and the other asks. Only the reader writes them.
     arrived: AtomicU64,
+    accepted: AtomicU64,
     refused_asks: AtomicU64,
-    /// The dropped messages that were sent through a handle. The relay assumes that it forwarded each message
-    /// counted here, so the count excludes messages from `ctx.send`, timers, pipes and streams.
-    dropped: AtomicU64,
-    dropped_at_last_arrival: AtomicU64,
-    /// The messages that the exit has dropped. They stay unfinished, so that the relay counts them.
-    outlived: AtomicU64,
-    /// The counts from the time before the relay.
-    before: Stats,
+    /// How many of them may be in the mailbox, whatever other senders have there. None if they get no such exception.
+    pub(super) allowance: Option<usize>,
+    journal: Mutex<Journal>,
+    /// The envelopes for a relay in this process, by their numbers.
+    pub(super) handed_back: Mutex<BTreeMap<u64, Box<dyn Any + Send>>>,
 }
 
 impl Hosted {
@@ -47,26 +60,45 @@ impl Hosted {
         }
     }
 
-    /// Notes the end of a message, which is counted already.
-    pub(super) fn note_end(&self, end: End) {
-        match end {
-            End::Outlived => _ = self.outlived.fetch_add(1, Relaxed),
-            End::Overflowed | End::Replaced | End::Lost => _ = self.dropped.fetch_add(1, Relaxed),
-            // A deferred reply can fail in another task.
-            End::Failed => self.signal_news(),
-            End::Skipped | End::Returned | End::Abandoned | End::ReplacedOwn | End::Unwanted => {}
-        }
-    }
-
     pub(crate) fn has_news(&self) -> bool {
         self.has_news.load(Acquire)
+    }
+
+    pub(super) fn journal(&self) -> MutexGuard<'_, Journal> {
+        lock(&self.journal)
+    }
+
+    pub(super) fn takes_back(&self) -> bool {
+        self.relay != Relay::Counting
+    }
+
+    pub(super) fn is_in_process(&self) -> bool {
+        matches!(self.relay, Relay::SameSystem | Relay::SameProcess)
+    }
+
+    /// Returns the number for the relay's next message.
+    pub(crate) fn next_number(&self) -> u64 {
+        self.arrived.load(Relaxed) + 1
+    }
+
+    /// Takes the envelope of a message that the actor has handed back.
+    pub(crate) fn take_back<E: 'static>(&self, number: u64) -> Option<E> {
+        let envelope = lock(&self.handed_back).remove(&number)?;
+        Some(*envelope.downcast().ok()?)
+    }
+
+    /// Notes that this node leaves the cluster, so that the next report is the last.
+    pub(crate) fn leave(&self) {
+        if self.seals_at_leave.load(Acquire) {
+            self.journal().seal();
+        }
     }
 
     /// Begins the shutdown of the actor. Its mailbox stays open until the relay stops it, because the relay's last
     /// messages may be on their way. A relay that does not answer gets a quarter of the shutdown's timeout.
     pub(crate) fn shut_down(&self, core: &Core) {
         core.signal(SHUTDOWN);
-        if self.is_local || self.is_leaving.swap(true, AcqRel) {
+        if self.relay == Relay::SameSystem || self.is_leaving.swap(true, AcqRel) {
             return;
         }
         self.signal_news();
@@ -82,27 +114,48 @@ impl Hosted {
     }
 }
 
-impl Core {
+impl<P: Protocol> Cell<P> {
     /// Counts a message of the relay. The task that reads the progress calls this, so it sees both together.
     pub(crate) fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
         let Some(hosted) = self.hosted() else {
             return;
         };
-        if is_ask && !is_accepted {
-            hosted.refused_asks.fetch_add(1, Relaxed);
+        let number = hosted.next_number();
+        hosted.arrived.store(number, Relaxed);
+        if is_accepted {
+            let accepted = hosted.accepted.load(Relaxed);
+            hosted.accepted.store(accepted + 1, Relaxed);
+        } else {
+            hosted.refused_asks.fetch_add(is_ask.into(), Relaxed);
+            // The relay takes back what a closed mailbox has refused.
+            if !self.mailbox.is_closed() {
+                hosted.journal().refuse(number);
+            }
         }
-        // A message that replaces another, or is dropped, may not wake the actor.
-        let dropped = hosted.dropped.load(Relaxed);
-        let arrived = hosted.arrived.load(Relaxed);
-        // Only this task writes the counts.
-        hosted
-            .arrived
-            .store(arrived + u64::from(is_accepted), Relaxed);
         // The first report lets the relay measure the round trip.
-        if !is_accepted || arrived == 0 || hosted.dropped_at_last_arrival.load(Relaxed) != dropped {
-            hosted.dropped_at_last_arrival.store(dropped, Relaxed);
+        if !is_accepted || number == 1 {
             hosted.signal_news();
         }
+    }
+}
+
+impl Core {
+    /// Carries out a recall of the relay, for the messages that have arrived so far.
+    pub(crate) fn recall(&self, recall: Recall<'_>) {
+        let Some(hosted) = self.hosted() else {
+            return;
+        };
+        match recall {
+            Recall::AtLeave => return hosted.seals_at_leave.store(true, Release),
+            Recall::All => hosted.journal().seal(),
+            Recall::Variant(name) => {
+                if let Some(variant) = self.variants().iter().position(|it| it.name() == name) {
+                    let up_to = hosted.arrived.load(Relaxed);
+                    hosted.journal().recall(variant, up_to);
+                }
+            }
+        }
+        hosted.signal_news();
     }
 
     pub(crate) fn hosted(&self) -> Option<&Hosted> {
@@ -114,23 +167,29 @@ impl Core {
 }
 
 impl<P: Protocol> Cell<P> {
-    /// Makes the actor the child of a relay. Returns false if it has a relay already, or can outlive its state.
-    pub(crate) fn host(self: &Arc<Self>, reader: Waker, is_local: bool) -> bool {
-        if self.parent_link().is_some() || self.is_on_demand() {
+    /// Makes the actor the child of a relay. Returns false if it has a relay already, can outlive its state, or has
+    /// no field for the numbers.
+    pub(crate) fn host(self: &Arc<Self>, reader: Waker, relay: Relay) -> bool {
+        if !P::ZCTOR_NUMBERED || self.parent_link().is_some() || self.is_on_demand() {
             return false;
         }
+        // The relay's own mailbox applies the capacity to the senders. It may have accepted a window of messages
+        // before it learns that `ready` holds a mailbox full of them, and one of those may release the others.
+        let may_grow = relay != Relay::Counting && !self.drops() && !P::MAILBOX.is_lock_free();
+        let capacity = self.mailbox.capacity().filter(|_| may_grow);
         let hosted = Hosted {
             actor: Arc::<Self>::downgrade(self),
+            relay,
             reader,
             has_news: AtomicBool::new(true),
-            is_local,
             is_leaving: AtomicBool::new(false),
+            seals_at_leave: AtomicBool::new(false),
             arrived: AtomicU64::new(0),
+            accepted: AtomicU64::new(0),
             refused_asks: AtomicU64::new(0),
-            dropped: AtomicU64::new(0),
-            dropped_at_last_arrival: AtomicU64::new(0),
-            outlived: AtomicU64::new(0),
-            before: self.stats(0),
+            allowance: capacity.map(|it| it.saturating_mul(2)),
+            journal: Mutex::new(Journal::new(relay != Relay::Counting)),
+            handed_back: Mutex::default(),
         };
         let is_first = self.rare().role.set(Box::new(Role::Hosted(hosted))).is_ok();
         if is_first {
@@ -139,65 +198,43 @@ impl<P: Protocol> Cell<P> {
         is_first
     }
 
-    /// Returns the progress of a hosted actor.
-    pub(crate) fn take_progress(&self) -> Option<Progress> {
+    /// Returns the progress of a hosted actor, and its marks since the last call.
+    pub(crate) fn take_progress(&self) -> Option<(Progress, Option<Marks>)> {
         let hosted = self.hosted()?;
         // Unlike a store, the swap also acquires, so the counts below include all that preceded the last signal of
         // news.
         hosted.has_news.swap(false, AcqRel);
-        let has_ended = self.has_ended();
-        // The counts are read in the order in which a message passes them: mailbox, batch, handler, finished. In
-        // another order, a message that moves on meanwhile could be missed.
-        let (queued, held) = (self.queued(), self.mailbox.held());
-        let mail = queued.saturating_sub(self.collected());
-        let in_hand = match self.mailbox.load() > mail || self.works_off_mailbox() {
-            true => self.batch_in_hand().unwrap_or(1),
-            false => 0,
-        };
-        let (stats, before) = (self.stats(0), &hosted.before);
-        let outlived = hosted.outlived.load(Relaxed);
+        let (has_ended, is_ending) = (self.has_ended(), self.is_ending());
+        let mut journal = hosted.journal();
+        if is_ending {
+            journal.seal();
+        }
+        if has_ended {
+            journal.finish();
+        }
+        let totals = journal.totals(hosted.accepted.load(Relaxed));
+        let marks = journal.take_marks(hosted.arrived.load(Relaxed));
+        let own = (totals.unseen + journal.held()) as usize;
+        drop(journal);
         let capacity = self.mailbox.capacity().filter(|_| !self.drops());
-        let room = capacity.map(|capacity| capacity.saturating_sub(self.mailbox.state.ordinary()));
+        let room = match hosted.allowance {
+            Some(allowance) => Some(allowance.saturating_sub(own)),
+            None => capacity.map(|it| it.saturating_sub(self.mailbox.state.ordinary())),
+        };
         let intake = match capacity {
             _ if has_ended => Intake::Ended,
-            _ if self.is_ending() => Intake::Ending,
+            _ if is_ending => Intake::Ending,
             _ if self.mailbox.is_closed() => Intake::Closed,
-            Some(capacity) if self.mailbox.state.is_stalled(capacity) => Intake::Stalled,
+            Some(it) if room == Some(0) && self.mailbox.state.is_stalled(it) => Intake::Stalled,
             _ => Intake::Open,
         };
-        Some(Progress {
+        let progress = Progress {
             intake,
             is_leaving: hosted.is_leaving.load(Acquire),
-            arrived: hosted.arrived.load(Relaxed),
             refused_asks: hosted.refused_asks.load(Relaxed),
-            unseen: mail.saturating_sub(held) as u64,
-            unfinished: outlived
-                + if has_ended {
-                    0
-                } else {
-                    (queued + in_hand) as u64
-                },
             room: room.map_or(u64::MAX, |room| room as u64),
-            handled: stats.handled - before.handled,
-            failed: stats.failed - before.failed,
-            skipped: stats.skipped - before.skipped,
-            dropped: hosted.dropped.load(Relaxed),
-        })
-    }
-
-    /// Returns true if the actor may be handling a held message or a batch, which its mailbox no longer counts.
-    fn works_off_mailbox(&self) -> bool {
-        self.rest.load(Acquire) == AT_WORK
-    }
-}
-
-/// The value of `Core::rest` while such an actor is not waiting for messages. On-demand actors have other values.
-const AT_WORK: u8 = 3;
-
-impl Core {
-    /// Notes whether an actor with `ready` or batches waits for messages.
-    pub(crate) fn set_waiting(&self, is_waiting: bool) {
-        self.rest
-            .store(if is_waiting { AWAKE } else { AT_WORK }, Release);
+            ..totals
+        };
+        Some((progress, marks))
     }
 }

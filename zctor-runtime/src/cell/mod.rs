@@ -33,8 +33,12 @@ pub(crate) mod holder;
 #[cfg(feature = "extend")]
 pub(crate) mod hosted;
 pub(crate) mod inspection;
+#[cfg(feature = "extend")]
+mod journal;
 pub(crate) mod links;
 pub(crate) mod metrics;
+#[cfg_attr(not(feature = "extend"), path = "numbered_off.rs")]
+mod numbered;
 pub(crate) mod open_reply;
 pub(crate) mod parent_link;
 mod requests;

@@ -24,6 +24,8 @@ pub(crate) struct OpenReply {
     run: u64,
     /// The handler takes `&self`.
     only_reads: bool,
+    /// The ask is from the relay of a hosted actor.
+    is_numbered: bool,
     is_counted: AtomicBool,
     /// The task that waits for the reply to a forwarded ask.
     forwarder: Mutex<Option<Waker>>,
@@ -36,6 +38,7 @@ impl OpenReply {
         incarnation: u64,
         run: u64,
         only_reads: bool,
+        is_numbered: bool,
     ) -> Arc<OpenReply> {
         Arc::new(OpenReply {
             actor,
@@ -43,6 +46,7 @@ impl OpenReply {
             incarnation,
             run,
             only_reads,
+            is_numbered,
             is_counted: AtomicBool::new(false),
             forwarder: Mutex::new(None),
         })
@@ -75,6 +79,9 @@ impl OpenReply {
     pub(crate) fn count_error(&self, error: &dyn Any) {
         if let Some(actor) = self.actor.upgrade() {
             actor.note_failed(self.run);
+            if self.is_numbered {
+                actor.fail_numbered();
+            }
             actor.count_error_of(actor.variants().get(self.variant), error);
         }
     }

@@ -5,7 +5,7 @@ use std::any::Any;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
-use std::task::{Poll, Waker};
+use std::task::{Poll, Waker, ready};
 
 use crate::cell::Core;
 use crate::cell::ends::End;
@@ -28,6 +28,14 @@ pub(crate) trait AnyRoute: Send + Sync {
     /// Takes the message out of `slot`, an `Option` of the envelope, and sends it. After an error
     /// the message is still in `slot`.
     fn send(&self, slot: &mut dyn Any, caller: Caller) -> Result<Option<u64>, RouteError>;
+
+    /// Like `send`, for a relay. `kept` is an `Option` for the result of `Route::send_kept`.
+    fn send_kept(
+        &self,
+        slot: &mut dyn Any,
+        caller: Caller,
+        kept: &mut dyn Any,
+    ) -> Result<(), RouteError>;
 
     fn command(&self, command: Command<'_>);
 
@@ -116,19 +124,29 @@ impl Core {
         caller: Caller,
         waker: Option<&Waker>,
     ) -> Poll<Result<Option<Outstanding>, Refused>> {
+        let route = ready!(self.open_route(refused, caller, waker))?;
+        let ask = route.send(slot, caller)?;
+        let ask = ask.filter(|_| matches!(caller, Caller::Asks(_)));
+        let outstanding = |ask| Outstanding(Arc::clone(route), ask);
+        Poll::Ready(Ok(ask.map(outstanding)))
+    }
+
+    /// Like [`send_remote`](Core::send_remote), but leaves the sending to the caller.
+    pub(crate) fn open_route(
+        &self,
+        refused: Refused,
+        caller: Caller,
+        waker: Option<&Waker>,
+    ) -> Poll<Result<&Arc<dyn AnyRoute>, Refused>> {
         let (Refused::Closed, Some(proxy)) = (&refused, self.proxy()) else {
             return Poll::Ready(Err(refused));
         };
         let may_wait = self.overflow == Overflow::Wait || matches!(caller, Caller::Relays(_));
         let waker = waker.filter(|_| may_wait);
         match proxy.admit(self, caller, waker) {
-            Err(Refused::Full) if waker.is_some() => return Poll::Pending,
-            admitted => admitted?,
+            Err(Refused::Full) if waker.is_some() => Poll::Pending,
+            admitted => Poll::Ready(admitted.map(|()| &proxy.route)),
         }
-        let ask = proxy.route.send(slot, caller)?;
-        let ask = ask.filter(|_| matches!(caller, Caller::Asks(_)));
-        let outstanding = |ask| Outstanding(Arc::clone(&proxy.route), ask);
-        Poll::Ready(Ok(ask.map(outstanding)))
     }
 
     /// Like [`send_remote`](Core::send_remote), but never waits.

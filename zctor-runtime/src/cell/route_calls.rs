@@ -52,6 +52,20 @@ pub enum Command<'a> {
     /// The `Stop` that follows is from a supervisor, which kills the actor after this time.
     #[doc(hidden)]
     ShutDown(Option<Duration>),
+    /// A relay wants messages back that its target has not begun.
+    #[doc(hidden)]
+    Recall(Recall<'a>),
+}
+
+/// The messages that a hosted actor must not begin.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy)]
+pub enum Recall<'a> {
+    All,
+    /// All, from the time at which its node leaves the cluster. It is too late for a recall then.
+    AtLeave,
+    /// Those of the variant with this name that have arrived.
+    Variant(&'a str),
 }
 
 /// The reply channel of [`Command::Credit`] and [`Command::Status`].
@@ -65,7 +79,59 @@ impl RelayReply {
     }
 }
 
-/// How far an actor has come with the messages of its relay. The counts are totals since the relay has begun.
+/// What a hosted actor has done with a message. A message gets its marks in this order, and at most one of the last
+/// four, which end it. Nodes exchange a mark as its position, so new ones go to the end.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Mark {
+    /// The hook `ready` holds it.
+    Held,
+    /// It is in a batch, or waits behind one.
+    Collected,
+    Begun,
+    Handled,
+    /// An overflow policy has dropped it, or a newer message has replaced it.
+    Dropped,
+    /// The mailbox was full, or the message could not be decoded.
+    Refused,
+    /// It had its turn after a [`Recall::Variant`], and goes back to the relay.
+    Recalled,
+}
+
+impl Mark {
+    pub const ALL: [Mark; 7] = [
+        Mark::Held,
+        Mark::Collected,
+        Mark::Begun,
+        Mark::Handled,
+        Mark::Dropped,
+        Mark::Refused,
+        Mark::Recalled,
+    ];
+}
+
+/// The messages with `count` numbers in a row that have got the same mark.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy)]
+pub struct Run {
+    pub mark: Mark,
+    pub first: u64,
+    pub count: u64,
+}
+
+/// The marks that a hosted actor has given since its last report.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default)]
+pub struct Marks {
+    /// The number of the last message that has reached the actor's node.
+    pub arrived: u64,
+    /// The actor will begin no further message of its relay.
+    pub is_sealed: bool,
+    pub runs: Vec<Run>,
+}
+
+/// How far an actor has come with the messages of its relay. The counts are totals since the relay has begun. A relay
+/// that gets [`Marks`] reads only `room`, `failed` and `skipped` of them.
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Progress {
@@ -75,7 +141,7 @@ pub struct Progress {
     /// The relay's messages that the mailbox has accepted.
     pub arrived: u64,
     pub refused_asks: u64,
-    /// The messages in the mailbox now, of any sender, but for those that `ready` holds.
+    /// The messages that the actor has not looked at. Version 0.1.5 adds those of other senders.
     pub unseen: u64,
     /// The messages that wait now, are in a handler, or were dropped by the exit.
     pub unfinished: u64,
@@ -96,7 +162,7 @@ pub enum Intake {
     /// The actor is idle, and its mailbox is full of held messages.
     Stalled,
     Closed,
-    /// The actor is dropping its messages, so the counts are not consistent.
+    /// The actor is dropping its messages.
     Ending,
     Ended,
 }

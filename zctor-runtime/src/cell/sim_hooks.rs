@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use super::{Cell, Core};
 use crate::cell::ends::End;
+use crate::cell::route_calls::Mark;
 use crate::executor::background::spawn_background;
 use crate::executor::deadline::Deadline;
 use crate::executor::message_hooks::{self, Addressed, Fate, Handling, MessageHooks, Origin};
@@ -68,13 +69,14 @@ impl<P: Protocol> Cell<P> {
         self.observe_sent(&self.addressed(&envelope), envelope)
     }
 
-    fn observe_sent(&self, message: &Addressed, envelope: P::Envelope) -> Option<P::Envelope> {
+    fn observe_sent(&self, message: &Addressed, mut envelope: P::Envelope) -> Option<P::Envelope> {
         match self.hooks().on_send(message) {
             Fate::Queue => {
                 self.hooks().on_queued(message);
                 return Some(envelope);
             }
             Fate::Lose => {
+                self.mark_numbered(&mut envelope, Mark::Dropped);
                 self.count_end(Some(message.message), End::Lost);
                 catch_panic::dispose(envelope);
             }

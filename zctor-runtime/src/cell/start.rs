@@ -1,4 +1,4 @@
-//! The last step before a handler starts. Each message of an actor with guards or deferred replies comes
+//! The last step before a handler starts. Each message of an actor with guards, deferred replies or `remote` comes
 //! through [`Cell::start`], whether it is handled alone or in a batch, and wherever it has waited.
 
 use std::sync::Arc;
@@ -19,6 +19,8 @@ pub(crate) enum Start {
         only_reads: bool,
         /// The metrics still have the message as one in the mailbox.
         is_queued: bool,
+        /// The actor is a relay, which may get the message back, and then starts it again.
+        keeps_pass: bool,
     },
     InBatch,
 }
@@ -31,6 +33,11 @@ impl<P: Protocol> Cell<P> {
         mut envelope: P::Envelope,
         start: Start,
     ) -> Option<P::Envelope> {
+        if const { P::ZCTOR_NUMBERED } && !self.begin_numbered(&mut envelope) {
+            self.leave_queue(P::kind(&envelope), start);
+            self.hand_back(envelope);
+            return None;
+        }
         let admission = P::pass(&mut envelope).and_then(|pass| pass.0.take());
         if caller_waits::<P>(&envelope) == Some(false) {
             drop(Pass(admission));
@@ -42,16 +49,22 @@ impl<P: Protocol> Cell<P> {
         // Each run of a handler has the number of its first message.
         let run = self.handled.load(Relaxed) + 1;
         let batch = matches!(start, Start::InBatch).then_some(run);
-        if admission.is_some_and(|admission| admission.start(batch).is_err()) {
-            if let Start::Alone {
-                is_queued: true, ..
-            } = start
-            {
-                self.count_evicted(kind.index());
-            }
+        if admission
+            .as_ref()
+            .is_some_and(|it| it.start(batch).is_err())
+        {
+            self.leave_queue(kind, start);
             self.discard(envelope, Fault::CircuitOpen);
             return None;
         }
+        if let Start::Alone {
+            keeps_pass: true, ..
+        } = start
+            && let Some(pass) = P::pass(&mut envelope)
+        {
+            pass.0 = admission;
+        }
+        let is_numbered = P::number(&mut envelope).is_some_and(|it| *it != 0);
         if let Some(link) = P::reply_link(&mut envelope) {
             let only_reads = matches!(
                 start,
@@ -67,13 +80,27 @@ impl<P: Protocol> Cell<P> {
                 self.incarnation(),
                 run,
                 only_reads,
+                is_numbered,
             ));
         }
         Some(envelope)
     }
 
+    /// Takes a message out of the metrics of the mailbox, because no handler will.
+    fn leave_queue(&self, kind: P::Kind, start: Start) {
+        if let Start::Alone {
+            is_queued: true, ..
+        } = start
+        {
+            self.count_evicted(kind.index());
+        }
+    }
+
     /// Skips an ask whose caller has left, and which has left the mailbox before its turn.
-    pub(crate) fn skip(&self, envelope: P::Envelope) {
+    pub(crate) fn skip(&self, mut envelope: P::Envelope) {
+        if const { P::ZCTOR_NUMBERED } {
+            self.skip_numbered(&mut envelope);
+        }
         let kind = P::kind(&envelope);
         self.at_message(kind);
         self.measure(|meter| {

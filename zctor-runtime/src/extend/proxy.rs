@@ -10,6 +10,7 @@ use crate::cell::role::Role;
 use crate::cell::route::{AnyRoute, Caller, Command, Proxy};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::WeakActor;
+use crate::extend::remote::kept::Kept;
 use crate::mailbox::route_error::RouteError;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
@@ -18,6 +19,9 @@ use crate::system::System;
 /// The result of [`Route::send`]: the number by which an ask can be cancelled, or an error with
 /// the message that was not sent.
 pub type Routed<P> = Result<Option<u64>, (RouteError, Envelope<P>)>;
+
+#[doc(hidden)]
+pub type RoutedAndKept<P> = Result<Option<(Kept<P>, usize)>, (RouteError, Envelope<P>)>;
 
 /// The destination of the messages that are sent to a [`proxy`].
 ///
@@ -53,6 +57,13 @@ pub trait Route<P: Protocol>: Send + Sync + 'static {
     /// Takes a call that is not a message, such as `stop`. The default ignores it.
     fn command(&self, command: Command<'_>) {
         let _ = command;
+    }
+
+    /// Like [`send`](Route::send), for the relay of an actor that reports marks. Returns the message and the size of its
+    /// encoding, if the route can give the message back.
+    #[doc(hidden)]
+    fn send_kept(&self, envelope: Envelope<P>, caller: Caller) -> RoutedAndKept<P> {
+        self.send(envelope, caller).map(|_| None)
     }
 
     /// Returns the key of the actor behind the proxy, for its label.
@@ -95,15 +106,20 @@ impl<P: Protocol, R: Route<P>> AnyRoute for Adapter<P, R> {
     }
 
     fn send(&self, slot: &mut dyn Any, caller: Caller) -> Result<Option<u64>, RouteError> {
-        let slot = slot.downcast_mut::<Option<Envelope<P>>>();
-        let slot = slot.expect("a proxy and its route have one protocol");
-        let Some(envelope) = slot.take() else {
-            return Ok(None);
-        };
-        self.0.send(envelope, caller).map_err(|(error, envelope)| {
-            *slot = Some(envelope);
-            error
-        })
+        send_from::<P, _>(slot, |envelope| self.0.send(envelope, caller))
+    }
+
+    fn send_kept(
+        &self,
+        slot: &mut dyn Any,
+        caller: Caller,
+        kept: &mut dyn Any,
+    ) -> Result<(), RouteError> {
+        let kept = kept
+            .downcast_mut()
+            .expect("a relay and its target have one protocol");
+        *kept = send_from::<P, _>(slot, |envelope| self.0.send_kept(envelope, caller))?;
+        Ok(())
     }
 
     fn command(&self, command: Command<'_>) {
@@ -117,6 +133,22 @@ impl<P: Protocol, R: Route<P>> AnyRoute for Adapter<P, R> {
     fn as_any(&self) -> &dyn Any {
         &self.0
     }
+}
+
+/// Takes the message out of `slot`, and puts it back if `send` fails.
+fn send_from<P: Protocol, T>(
+    slot: &mut dyn Any,
+    send: impl FnOnce(Envelope<P>) -> Result<Option<T>, (RouteError, Envelope<P>)>,
+) -> Result<Option<T>, RouteError> {
+    let slot = slot.downcast_mut::<Option<Envelope<P>>>();
+    let slot = slot.expect("a proxy and its route have one protocol");
+    let Some(envelope) = slot.take() else {
+        return Ok(None);
+    };
+    send(envelope).map_err(|(error, envelope)| {
+        *slot = Some(envelope);
+        error
+    })
 }
 
 /// The waker of a proxy, which the drop of its last handle calls.

@@ -57,6 +57,15 @@ impl<K: Eq + Hash, M> Latest<K, M> {
         }
     }
 
+    /// Adds the entry of a message that is queued again. Returns false if a newer one with its key is queued.
+    #[cfg(feature = "extend")]
+    pub(crate) fn put_back(&self, key: K) -> bool {
+        match lock(&self.0).entry(key) {
+            Entry::Occupied(_) => false,
+            Entry::Vacant(entry) => entry.insert(None).is_none(),
+        }
+    }
+
     /// Returns the message that has replaced `queued`, which leaves its queue, or else `queued`.
     pub(crate) fn newest(&self, queued: M, key: impl FnOnce(&M) -> Option<K>) -> M {
         // The key is the user's code. If it panics, the queued message stays.

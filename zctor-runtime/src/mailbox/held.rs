@@ -85,7 +85,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         self.any_held()?.take_oldest(lane)
     }
 
-    pub(super) fn hold(&self, lane: Lane, kind: usize, item: T, has_left: fn(&T) -> bool)
+    fn lock_or_make_held(&self) -> MutexGuard<'_, Held<T>>
     where
         T: Send + 'static,
     {
@@ -96,7 +96,46 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
                 withdrawals: 0,
             }))
         });
-        let mut held = lock(held.all());
+        lock(held.all())
+    }
+
+    /// Holds `items` before all other messages, whatever the capacity. They are not counted in yet. Called by the
+    /// actor's task, which looks at its mailbox afterwards.
+    #[cfg(feature = "extend")]
+    pub(crate) fn hold_first(&self, items: Vec<(Lane, T)>, kind: fn(&T) -> usize)
+    where
+        T: Send + 'static,
+    {
+        if items.is_empty() {
+            return;
+        }
+        let mut held = self.lock_or_make_held();
+        // Any of them may be an ask whose caller has left.
+        held.withdrawals += 1;
+        for (lane, item) in items.into_iter().rev() {
+            if self.room.is_some() {
+                self.state.enter_closed(lane, true);
+            }
+            held.lane(lane).put_first(kind(&item), item);
+        }
+    }
+
+    /// Takes `count` slots of a bounded mailbox for messages that another actor holds, and frees those of the last call.
+    #[cfg(feature = "extend")]
+    pub(crate) fn set_held_elsewhere(&self, count: usize) {
+        let count = u32::try_from(count).unwrap_or(u32::MAX);
+        if let Some(room) = &self.room
+            && room.held_elsewhere.swap(count, SeqCst) > count
+        {
+            room.offer();
+        }
+    }
+
+    pub(super) fn hold(&self, lane: Lane, kind: usize, item: T, has_left: fn(&T) -> bool)
+    where
+        T: Send + 'static,
+    {
+        let mut held = self.lock_or_make_held();
         if held.len() == 0 {
             // Pairs with the fence of `note_withdrawal`.
             fence(SeqCst);

@@ -19,6 +19,8 @@ pub(crate) struct SendWaiters {
     /// attempt, and the actor frees a place before it reads this. So either the attempt succeeds,
     /// or the actor wakes the sender.
     count: AtomicU32,
+    /// The slots that are taken by messages which the target of a relay holds.
+    pub(super) held_elsewhere: AtomicU32,
     /// The number of messages that the mailbox takes.
     pub(crate) capacity: usize,
 }
@@ -29,8 +31,16 @@ impl SendWaiters {
         (capacity > 0).then(|| SendWaiters {
             waiters: Mutex::default(),
             count: AtomicU32::new(0),
+            held_elsewhere: AtomicU32::new(0),
             capacity: capacity.min(MOST),
         })
+    }
+
+    /// Returns the number of messages that the mailbox of a relay takes now.
+    #[inline]
+    pub(crate) fn slots(&self) -> usize {
+        let taken = self.held_elsewhere.load(SeqCst);
+        self.capacity.saturating_sub(taken as usize)
     }
 
     pub(crate) fn count(&self) -> u32 {
@@ -78,7 +88,7 @@ impl SendWaiters {
         drop(waiters);
         drop(waker);
         // If the mailbox is full now, the actor offers the next slot that it frees.
-        if mailbox.ordinary() < self.capacity {
+        if mailbox.ordinary() < self.slots() {
             self.offer();
         }
     }

@@ -7,8 +7,8 @@ use std::collections::VecDeque;
 
 use crate::util::shrink;
 
-/// A place in the order of arrival.
-pub(crate) type Place = u64;
+/// A place in the order of arrival. It can be negative for a message that was put before all others.
+pub(crate) type Place = i64;
 
 #[derive(Debug)]
 pub(crate) struct Stash<T> {
@@ -46,6 +46,18 @@ impl<T> Stash<T> {
             self.fronts.push((place, kind));
         }
         self.kinds[kind].push_back((place, item));
+    }
+
+    /// Adds a message before all others.
+    #[cfg(any(test, feature = "extend"))]
+    pub(crate) fn put_first(&mut self, kind: usize, item: T) {
+        self.kinds
+            .resize_with(self.kinds.len().max(kind + 1), VecDeque::new);
+        let place = self.fronts.first().map_or(self.next, |(first, _)| *first) - 1;
+        self.len += 1;
+        self.fronts.retain(|(_, other)| *other != kind);
+        self.fronts.insert(0, (place, kind));
+        self.kinds[kind].push_front((place, item));
     }
 
     /// Returns the first message after `place` that is the first of its kind.
@@ -158,6 +170,11 @@ mod tests {
             for step in 0..400 {
                 let kind = dice.roll(kinds) as usize;
                 match dice.roll(8) {
+                    0 if step % 3 == 0 => {
+                        let place = row.0.first().map_or(next, |it| it.0) - 1;
+                        stash.put_first(kind, place);
+                        row.0.insert(0, (place, kind));
+                    }
                     0..=3 => {
                         stash.put(kind, next);
                         row.0.push((next, kind));
@@ -166,8 +183,8 @@ mod tests {
                     4..=5 => assert_eq!(stash.take(kind), row.take(kind), "{seed}/{step}"),
                     6 => assert_eq!(stash.take_oldest(), row.take_oldest(), "{seed}/{step}"),
                     _ => {
-                        let place = dice.roll(next + 2);
-                        let place = place.checked_sub(1);
+                        let place = dice.roll(next as u64 + 2);
+                        let place = place.checked_sub(1).map(|it| it as Place);
                         let seen = stash.front_after(place).map(|(at, item)| {
                             assert_eq!(at, *item);
                             at

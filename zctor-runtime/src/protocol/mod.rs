@@ -80,6 +80,9 @@ pub trait Protocol: Sized + Send + 'static {
     /// True for `#[actor(durable)]`.
     #[doc(hidden)]
     const ZCTOR_DURABLE: bool = false;
+    /// True if each envelope has the field of [`number`](Protocol::number).
+    #[doc(hidden)]
+    const ZCTOR_NUMBERED: bool = false;
     /// Messages that the actor sends to itself by the clock.
     #[doc(hidden)]
     const EVERY: &'static [Every<Self>] = &[];
@@ -143,6 +146,11 @@ pub trait Protocol: Sized + Send + 'static {
     /// Returns the field for the deadline of an ask. None unless the actor is `remote`.
     #[doc(hidden)]
     fn deadline(_envelope: &mut Self::Envelope) -> Option<&mut AskDeadline> {
+        None
+    }
+    /// Returns the field for the number of a message from a relay. None unless the actor is `remote`.
+    #[doc(hidden)]
+    fn number(_envelope: &mut Self::Envelope) -> Option<&mut u64> {
         None
     }
     /// Returns the field for an attachment. None unless the actor is `durable`.

@@ -79,6 +79,13 @@ impl Terms {
         self.add_state(FOR_REQUEST);
     }
 
+    /// Returns the request, and leaves it for a handler.
+    #[cfg(feature = "extend")]
+    pub(crate) fn request(&self) -> Option<Request> {
+        let has_request = self.state() & FOR_REQUEST != 0;
+        has_request.then(|| spin_lock(&self.given).request.clone())?
+    }
+
     /// Takes the request for the handler.
     pub(crate) fn take_request(&self) -> Option<Request> {
         let has_request = self.state() & FOR_REQUEST != 0;

@@ -27,7 +27,7 @@ pub enum Program {
         caller: Node,
         server: Node,
     },
-    /// zctor in the build of this benchmark that `OTHER_BUILD` names.
+    /// The first zctor of the arguments, in the build of this benchmark that `OTHER_BUILD` names.
     OtherBuild,
     #[cfg(feature = "erlang")]
     Erlang,
@@ -47,6 +47,7 @@ pub const ALL: &[Library] = &[
         zctor::caller::<false>,
         zctor::server::<false>,
     ),
+    rust("zctor-child", zctor::supervisor, zctor::server::<true>),
     rust("bare", bare::caller, bare::server),
     #[cfg(feature = "kameo")]
     rust("kameo", kameo::caller, kameo::server),
@@ -81,7 +82,7 @@ impl Library {
     /// Returns the commands that start the caller and the server.
     pub fn commands(&self, port: u16) -> Result<[Command; 2]> {
         let this = std::env::current_exe()?;
-        let nodes = |program: &Path, name| {
+        let nodes = |program: &Path, name: &str| {
             ["caller", "server"].map(|role| {
                 let mut command = Command::new(program);
                 command.args(["--node", name, role, &port.to_string()]);
@@ -90,7 +91,11 @@ impl Library {
         };
         match self.program {
             Program::Rust { .. } => Ok(nodes(&this, self.name)),
-            Program::OtherBuild => Ok(nodes(std::env::var("OTHER_BUILD")?.as_ref(), "zctor")),
+            Program::OtherBuild => {
+                let name = std::env::args().find(|it| it.starts_with("zctor"));
+                let program = std::env::var("OTHER_BUILD")?;
+                Ok(nodes(program.as_ref(), name.as_deref().unwrap_or("zctor")))
+            }
             #[cfg(feature = "erlang")]
             Program::Erlang => erlang::commands(this.parent().ok_or("no folder")?, port),
         }

@@ -1,4 +1,4 @@
-//! zctor over the direct link: with its defaults, and with `busy_poll` turned off.
+//! zctor over the direct link: with its defaults, with `busy_poll` turned off, and as the worker of a pool.
 
 use std::time::Duration;
 
@@ -78,10 +78,31 @@ pub fn caller<const POLLS: bool>(port: u16) -> Result<()> {
     result.recv()?
 }
 
+/// Like [`caller`], but the actor is a remote child, so each message passes its proxy and its window.
+pub fn supervisor(port: u16) -> Result<()> {
+    let system = System::builder().quiet().build();
+    let system = system.map_err(|failure| failure.to_string())?;
+    let cluster = Cluster::join(&system, config("caller", port, true)).wait()?;
+    let (sender, result) = std::sync::mpsc::channel();
+    system.spawn(async move {
+        let connect = || async {
+            cluster.wait_for::<Sink>("sink").await?;
+            // The pool ends with the server, so that the caller notices the kill.
+            let builder = cluster.pool::<Sink>("sink", ()).size(1).max_restarts(0);
+            let pool = builder.spawn(cluster.system())?;
+            pool.detach();
+            Ok(pool.next())
+        };
+        let _ = sender.send(caller::run(connect).await);
+    });
+    result.recv()?
+}
+
 pub fn server<const POLLS: bool>(port: u16) -> Result<()> {
     let system = System::new().map_err(|failure| failure.to_string())?;
     let config = config("server", 0, POLLS).seed(format!("127.0.0.1:{port}"));
     let cluster = Cluster::join(&system, config).wait()?;
+    cluster.register_kind::<Sink, ()>("sink", |system, ()| Sink::spawn(system, Notes(0)))?;
     cluster.register("sink", &Sink::spawn(&system, Notes(0)))?;
     super::wait_for_parent()
 }

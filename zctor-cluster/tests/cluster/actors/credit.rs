@@ -73,18 +73,17 @@ fn offer(node: &Cluster) {
 }
 
 #[test]
-fn high_priority_passes_mail_that_waits_for_credit() {
+fn high_priority_passes_held_mail_that_fills_the_mailbox() {
     simulate(|net, a, b| {
         offer(b);
         for yard in [a, b].map(yard) {
-            for _ in 0..6 {
+            for _ in 0..4 {
                 yard.gate().job().wait()?;
                 net.pass(SECOND / 4);
             }
-            let done = yard.gate().done().timeout(SECOND * 3).send();
-            net.pass(SECOND);
+            assert!(yard.gate().job().try_now().unwrap_err().is_full());
             yard.gate().open()?;
-            assert_eq!(done.wait()?, 6);
+            assert_eq!(yard.gate().done().timeout(SECOND).wait()?, 4);
         }
         Ok(())
     });
@@ -94,12 +93,12 @@ fn high_priority_passes_mail_that_waits_for_credit() {
 fn child_that_is_full_of_held_mail_stops() {
     simulate(|net, a, b| {
         offer(b);
-        for (node, jobs) in [(a, 4), (a, 6), (b, 4), (b, 6)] {
+        for (node, is_paced) in [(a, true), (a, false), (b, true), (b, false)] {
             let yard = yard(node);
             let gate = yard.gate();
-            for _ in 0..jobs {
+            for _ in 0..4 {
                 gate.job().wait()?;
-                net.pass(SECOND / 4);
+                net.pass(SECOND / 4 * u32::from(is_paced));
             }
             yard.stop();
             net.pass(SECOND * 2);

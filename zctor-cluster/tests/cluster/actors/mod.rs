@@ -6,6 +6,7 @@ mod children;
 mod credit;
 mod ends;
 mod errors;
+mod hand_back;
 mod handles;
 mod health;
 mod messages;

@@ -45,6 +45,14 @@ impl Net {
             .unwrap()
     }
 
+    /// Starts the process of a node again.
+    pub fn node_again(&self, name: &str) -> Cluster {
+        let machine = self.0.system().node(name);
+        machine.kill();
+        machine.restart();
+        self.node(name)
+    }
+
     pub fn pass(&self, time: Duration) {
         self.0.advance(time);
     }

@@ -114,9 +114,9 @@ fn lost_in(net: &Net, a: &Cluster, b: &Cluster, fault: impl Fn(&WorkerHandle)) -
 }
 
 #[test]
-fn crash_loses_at_most_a_window_and_the_pool_counts_it() {
+fn crash_loses_no_queued_job() {
     simulate(|net, a, b| {
-        assert!((1..=4).contains(&lost_in(net, a, b, |worker| worker.crash().unwrap())));
+        assert_eq!(lost_in(net, a, b, |worker| worker.crash().unwrap()), 0);
         Ok(())
     });
 }
@@ -209,14 +209,19 @@ fn least_loaded_sees_the_jobs_on_the_other_node() {
 }
 
 #[test]
-fn open_breaker_lets_at_most_a_window_of_the_queued_asks_through() {
+fn open_breaker_refuses_the_asks_in_the_window() {
     simulate(|_, a, b| {
         let done = Done::default();
         offer(b, &done);
         let pool = pool(a, 1);
         let asks = Vec::from_iter((0..100).map(|_| pool.next().charge().send()));
-        assert!(asks.into_iter().all(|ask| ask.wait().is_err()));
-        assert!((3..=8).contains(&done.get()), "{}", done.get());
+        let errors = Vec::from_iter(asks.into_iter().map(|ask| ask.wait().unwrap_err()));
+        // The fourth call begins while the third failure is on its way.
+        assert_eq!(done.get(), 4);
+        assert!(
+            errors[4..].iter().all(|it| it.retry_after().is_some()),
+            "{errors:?}"
+        );
         Ok(())
     });
 }

@@ -5,6 +5,8 @@
 use super::{TURN, Turn, ask};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::cell::Cell;
+use crate::cell::route_calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Source, offer};
@@ -24,7 +26,13 @@ impl<P: Protocol> Turn<'_, P> {
     {
         let inbox = &mut self.inbox;
         let left = TURN;
-        let mut mail = Mail::<P> { inbox, lane, left };
+        let cell = &**ctx.cell();
+        let mut mail = Mail {
+            cell,
+            inbox,
+            lane,
+            left,
+        };
         let refusals = &mut self.refusals;
         let next = offer(&mut mail, |kind| ask(refusals, kind, state, ctx.cell()));
         if let Next::Item(_) = next {
@@ -64,6 +72,7 @@ fn has_left<P: Protocol>(envelope: &P::Envelope) -> bool {
 
 /// A lane of the mailbox, as `offer` sees it.
 struct Mail<'a, 'b, P: Protocol> {
+    cell: &'a Cell<P>,
     inbox: &'a mut Inbox<'b, P::Envelope, QueueOf<P>>,
     lane: Lane,
     /// Messages to look at until other actors have a turn.
@@ -85,7 +94,10 @@ impl<P: Protocol> Source<P::Kind, P::Envelope> for Mail<'_, '_, P> {
             return Next::Behind;
         }
         self.left -= 1;
-        self.inbox.fetch(self.lane).and_then(|envelope| {
+        self.inbox.fetch(self.lane).and_then(|mut envelope| {
+            if const { P::ZCTOR_NUMBERED } {
+                self.cell.mark_numbered(&mut envelope, Mark::Held);
+            }
             let kind = P::kind(&envelope);
             self.inbox
                 .hold(self.lane, kind.index(), envelope, has_left::<P>);

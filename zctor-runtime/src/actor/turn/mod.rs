@@ -111,7 +111,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
     where
         S: Behavior<P>,
     {
-        if const { !used_options(P::VARIANTS).start } {
+        if const { !used_options(P::VARIANTS).start && !P::ZCTOR_NUMBERED } {
             return self.take(state, ctx, message);
         }
         loop {
@@ -122,6 +122,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
             let start = Start::Alone {
                 only_reads: S::only_reads(P::kind(&envelope)),
                 is_queued: self.from != Origin::Local && !const { collects::<P, S>() },
+                keeps_pass: S::RELAYS,
             };
             *message = ctx.cell().start(envelope, start);
             if message.is_some() {

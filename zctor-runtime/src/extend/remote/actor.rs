@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 
 use crate::cell::feed::Loss;
 use crate::cell::route::Proxy;
-use crate::cell::route_calls::Progress;
+use crate::cell::route_calls::{Marks, Progress};
 use crate::cell::watchers::{Monitor, Observer, Scope, Watcher};
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
@@ -163,9 +163,9 @@ impl Actor {
 
     /// Passes the result of `Inlet::progress` to the relay of a proxy. The first call must precede the relay's start.
     #[doc(hidden)]
-    pub fn report_progress(&self, progress: Progress) {
+    pub fn report_progress(&self, progress: Progress, marks: Option<Marks>) {
         if let Some(proxy) = self.0.proxy() {
-            proxy.add_news(|news| news.progress = progress);
+            proxy.add_news(|news| news.add(progress, marks));
         }
     }
 

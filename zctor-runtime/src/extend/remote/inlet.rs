@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 use crate::cell::Cell;
 use crate::cell::ends::End;
 use crate::cell::flags::SHUTDOWN;
+use crate::cell::hosted::Relay;
 use crate::cell::route::{Caller, Command};
-use crate::cell::route_calls::Progress;
+use crate::cell::route_calls::{Marks, Progress, Recall};
 use crate::extend::envelope::Envelope;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
@@ -103,23 +104,46 @@ impl<P: Protocol> Inlet<P> {
         }
     }
 
-    /// Makes the actor the child of a relay on another node. `reader` is woken when there is new
-    /// [progress](Inlet::progress). Returns false for an actor that cannot report any, such as a proxy.
+    /// Makes the actor the child of a relay on another node, which `reads_marks` or only counts. `reader` is woken when
+    /// there is new [progress](Inlet::progress). Returns false for an actor that cannot report any, such as a proxy.
     #[doc(hidden)]
-    pub fn host(&self, reader: Waker) -> bool {
-        self.0.host(reader, false)
+    pub fn host(&self, reader: Waker, reads_marks: bool) -> bool {
+        let relay = match reads_marks {
+            true => Relay::Remote,
+            false => Relay::Counting,
+        };
+        self.0.host(reader, relay)
     }
 
-    /// Counts a message of that relay. Call it in the task that reads the progress.
+    /// Gives a message of that relay its number, before it is delivered.
+    #[doc(hidden)]
+    pub fn number(&self, envelope: &mut Envelope<P>) {
+        if let Some((field, hosted)) = P::number(envelope).zip(self.0.hosted()) {
+            *field = hosted.next_number();
+        }
+    }
+
+    /// Counts a message of that relay, even one that could not be decoded. Call it in the task that reads the progress.
     #[doc(hidden)]
     pub fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
         self.0.count_arrival(is_accepted, is_ask);
     }
 
-    /// Returns the progress for that relay.
+    /// Returns the progress for that relay, which must get each result. `is_last` means that this node leaves.
     #[doc(hidden)]
-    pub fn progress(&self) -> Option<Progress> {
+    pub fn progress(&self, is_last: bool) -> Option<(Progress, Option<Marks>)> {
+        if is_last {
+            self.0.hosted()?.leave();
+        }
         self.0.take_progress()
+    }
+
+    /// Keeps the actor from beginning messages of that relay.
+    #[doc(hidden)]
+    pub fn recall(&self, recall: Recall<'_>) {
+        if !self.0.command_remote(Command::Recall(recall)) {
+            self.0.recall(recall);
+        }
     }
 
     /// Prepares the actor for a stop by its supervisor, which kills it after `limit`.

@@ -11,10 +11,16 @@
 
 pub(super) mod actor;
 mod batches;
+mod counts;
 mod credit;
 mod inlet;
+pub(super) mod kept;
+mod numbers;
+mod pace;
 mod pacing;
+mod parcel;
 mod predecessors;
+mod put_back;
 mod relay;
 pub(super) mod sim_trace;
 mod window;
@@ -31,9 +37,13 @@ pub use crate::extend::remote::sim_trace::{
 pub use crate::protocol::exit_report::{ExitOrigin, ExitReport};
 
 #[doc(hidden)]
-pub use crate::cell::route_calls::{Intake, Progress};
+pub use crate::cell::route_calls::{Intake, Mark, Marks, Progress, Recall, Run};
 #[doc(hidden)]
-pub use crate::extend::remote::relay::{NoTarget, placed_child};
+pub use crate::extend::proxy::RoutedAndKept;
+#[doc(hidden)]
+pub use crate::extend::remote::kept::{Kept, KeptAsk, caller_waits};
+#[doc(hidden)]
+pub use crate::extend::remote::relay::{NoTarget, Site, placed_child};
 #[cfg(feature = "tracing")]
 #[doc(hidden)]
 pub use crate::trace::scope::{at_trace_depth, trace_depth};

@@ -1,67 +1,92 @@
-//! [`Pacing`]: decides when a relay may pass a message on, and counts the ends of those that it has passed on.
+//! [`Pacing`]: decides when a relay may pass a message on, and when it stops its target or recalls the messages.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::task::Poll;
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
 use crate::cell::feed::News;
-use crate::cell::route_calls::{Intake, Progress};
-use crate::exit::{ExitReason, Fate};
+use crate::cell::hosted::Relay;
+use crate::cell::route_calls::{Intake, Progress, Recall};
+use crate::exit::{ExitKind, ExitReason, Fate};
+use crate::extend::remote::counts::Counts;
 use crate::extend::remote::credit::Credit;
-use crate::extend::remote::window::Window;
+use crate::extend::remote::inlet::Inlet;
+use crate::extend::remote::numbers::{Numbers, Sent};
+use crate::extend::remote::pace::Pace;
 use crate::messaging::handle::Handle;
 use crate::metrics::failures::FailureKind;
-use crate::protocol::Protocol;
+use crate::protocol::variant::used_options;
+use crate::protocol::{Kind, Protocol};
+
+/// Returns true if a node other than the target's could start the child.
+pub(super) type OtherNode = Pin<Box<dyn Future<Output = bool> + Send>>;
 
 pub(super) struct Pacing<P: Protocol> {
     relay: Arc<Cell<P>>,
     target: Handle<P>,
-    by: Source,
+    by: Source<P>,
     /// The target takes no more messages, so they stay for the relay's next incarnation.
     is_draining: bool,
+    /// The relay has stopped the target, because the target's node shuts down.
+    is_moving: bool,
+    /// None once it has answered, or if the child will not be restarted.
+    other_node: Option<OtherNode>,
 }
 
-enum Source {
-    Progress(Window),
+enum Source<P: Protocol> {
+    Numbers(Numbers<P>),
+    /// For a target on a node of version 0.1.5.
+    Counts(Counts),
     /// For a target that reports no progress: one on a node of version 0.1.4, or one with its own supervisor.
     Credit(Credit),
 }
 
 impl<P: Protocol> Pacing<P> {
-    pub(super) fn new(relay: &Arc<Cell<P>>, target: &Handle<P>) -> Pacing<P> {
-        let has_progress = match target.cell().proxy() {
+    pub(super) fn new(
+        relay: &Arc<Cell<P>>,
+        target: &Handle<P>,
+        other_node: OtherNode,
+    ) -> Pacing<P> {
+        let has_marks = match target.cell().proxy() {
             // If two relays have the same target, only the first one gets its progress and counts its lost
             // messages.
             Some(proxy) => {
-                proxy.relay.set(Arc::<Cell<P>>::downgrade(relay)).is_ok()
-                    && proxy.feed.has_progress()
+                let is_first = proxy.relay.set(Arc::<Cell<P>>::downgrade(relay)).is_ok();
+                proxy.feed.has_marks().filter(|_| is_first)
             }
             None => {
-                let is_local = Arc::ptr_eq(&relay.system, &target.cell().system);
-                target
-                    .cell()
-                    .host(relay.task_context().waker().clone(), is_local)
+                let place = match Arc::ptr_eq(&relay.system, &target.cell().system) {
+                    true => Relay::SameSystem,
+                    false => Relay::SameProcess,
+                };
+                let reader = relay.task_context().waker().clone();
+                target.cell().host(reader, place).then_some(true)
             }
         };
-        let by = match has_progress {
-            true => Source::Progress(Window::new(
-                relay.mailbox.capacity(),
-                relay.executor().now(),
-            )),
-            false => Source::Credit(Credit::refused(target)),
+        let pace = || Pace::new(relay.mailbox.capacity(), relay.executor().now());
+        let by = match has_marks {
+            Some(true) => Source::Numbers(Numbers::new(relay, target)),
+            Some(false) => Source::Counts(Counts::new(pace())),
+            None => Source::Credit(Credit::refused(target)),
         };
         if let Some(link) = relay.parent_link() {
             link.is_draining.store(false, Release);
         }
-        let (relay, target) = (Arc::clone(relay), target.clone());
-        Pacing {
-            relay,
-            target,
+        let may_move = relay.may_go_on(ExitKind::Shutdown);
+        let pacing = Pacing {
+            relay: Arc::clone(relay),
+            target: target.clone(),
             by,
             is_draining: false,
+            is_moving: false,
+            other_node: may_move.then_some(other_node),
+        };
+        if may_move {
+            pacing.recall(Recall::AtLeave);
         }
+        pacing
     }
 
     pub(super) async fn begin(&mut self) {
@@ -70,15 +95,28 @@ impl<P: Protocol> Pacing<P> {
         }
     }
 
+    pub(super) fn relay(&self) -> &Arc<Cell<P>> {
+        &self.relay
+    }
+
     pub(super) fn target(&self) -> &Handle<P> {
         &self.target
+    }
+
+    /// Returns the record of a target that hands messages back.
+    pub(super) fn numbers(&mut self) -> Option<&mut Numbers<P>> {
+        match &mut self.by {
+            Source::Numbers(numbers) => Some(numbers),
+            _ => None,
+        }
     }
 
     /// Returns true if a message may be passed on.
     pub(super) fn allows(&self, is_high: bool) -> bool {
         !self.is_draining
             && match &self.by {
-                Source::Progress(window) => window.allows(is_high),
+                Source::Numbers(numbers) => numbers.allows(is_high),
+                Source::Counts(counts) => counts.allows(is_high),
                 Source::Credit(credit) => credit.allows(is_high),
             }
     }
@@ -88,18 +126,24 @@ impl<P: Protocol> Pacing<P> {
         let target = self.target.cell();
         let is_closed = match target.proxy() {
             Some(proxy) => proxy.feed.is_closing.load(Acquire),
-            None => matches!(self.by, Source::Progress(_)) && target.mailbox.is_closed(),
+            None => matches!(self.by, Source::Numbers(_)) && target.mailbox.is_closed(),
         };
         if is_closed {
             self.drain();
         }
-        match &mut self.by {
-            Source::Credit(credit) => credit.update(&self.target, &mut self.relay.task_context()),
-            Source::Progress(_) => {
-                if let Some(progress) = self.read_news(false) {
-                    self.follow(progress);
-                }
-            }
+        if let Source::Credit(credit) = &mut self.by {
+            return credit.update(&self.target, &mut self.relay.task_context());
+        }
+        if const { used_options(P::VARIANTS).breaker } {
+            self.numbers()
+                .into_iter()
+                .for_each(Numbers::recall_for_breakers);
+        }
+        if let Some(progress) = self.read_news(false) {
+            self.follow(progress);
+        }
+        if self.is_moving {
+            self.recall_if_it_moves();
         }
     }
 
@@ -112,6 +156,27 @@ impl<P: Protocol> Pacing<P> {
             self.drain();
             // The stop follows all messages, so the target refuses none.
             self.target.stop();
+            self.is_moving = matches!(self.by, Source::Numbers(_));
+        }
+    }
+
+    /// Recalls the window if another node can take it. Otherwise the target finishes it, as far as its time allows.
+    #[cold]
+    fn recall_if_it_moves(&mut self) {
+        if let Some(other_node) = &mut self.other_node
+            && let Poll::Ready(exists) = other_node.as_mut().poll(&mut self.relay.task_context())
+        {
+            self.other_node = None;
+            if exists {
+                self.recall(Recall::All);
+            }
+        }
+    }
+
+    /// Does nothing unless the target hands messages back.
+    pub(super) fn recall(&self, recall: Recall<'static>) {
+        if let Source::Numbers(_) = self.by {
+            Inlet::of(&self.target).recall(recall);
         }
     }
 
@@ -125,51 +190,46 @@ impl<P: Protocol> Pacing<P> {
 
     /// Counts the ends that the target has reported since the last call, and returns its report.
     fn read_news(&mut self, is_last: bool) -> Option<Progress> {
-        let (Source::Progress(window), target) = (&mut self.by, self.target.cell()) else {
-            return None;
-        };
-        let News { progress, losses } = match target.proxy() {
-            Some(proxy) => proxy.feed.take_news()?,
-            None if is_last || target.hosted()?.has_news() => News {
-                progress: target.take_progress()?,
-                losses: Vec::new(),
-            },
-            None => return None,
-        };
-        let relay = &self.relay;
-        for loss in losses {
-            let count = window.withdraw(loss.count, |it| P::VARIANTS[it].name() == loss.message);
-            if count > 0 {
-                relay.record_lost(loss.message, count, loss.kind, Some(&loss.reason));
+        let target = self.target.cell();
+        let news = match (&self.by, target.proxy()) {
+            (Source::Credit(_), _) => return None,
+            (_, Some(proxy)) => proxy.feed.take_news()?,
+            (_, None) if is_last || target.hosted()?.has_news() => {
+                let ((progress, marks), losses) = (target.take_progress()?, Vec::new());
+                News {
+                    progress,
+                    marks,
+                    losses,
+                }
             }
+            (_, None) => return None,
+        };
+        let progress = news.progress;
+        match &mut self.by {
+            Source::Numbers(numbers) => numbers.read(news),
+            Source::Counts(counts) => counts.read(&self.relay, news),
+            Source::Credit(_) => {}
         }
-        let ends = window.update(
-            progress,
-            |it| P::VARIANTS[it].is_ask(),
-            relay.executor().now(),
-        );
-        relay.count_remote_ends(ends.handled, ends.failed, ends.skipped, ends.dropped);
-        (0..ends.refused_asks).for_each(|_| relay.count_end(None, End::Returned));
-        relay.set_own_waiting(window.len() as usize);
         Some(progress)
     }
 
-    /// Counts a message that was passed on.
-    pub(super) fn passed_on(&mut self, variant: usize) {
-        let relay = &self.relay;
-        relay.count_forwarded(P::VARIANTS[variant].name());
+    /// Counts a message that was passed on, with the size of its encoding.
+    pub(super) fn passed_on(&mut self, kind: P::Kind, sent: Sent<P>, bytes: usize) {
+        let (relay, variant) = (&self.relay, &P::VARIANTS[kind.index()]);
+        relay.count_forwarded(variant.name());
         match &mut self.by {
-            Source::Progress(window) => {
-                window.add(variant, P::VARIANTS[variant].is_high(), || {
-                    relay.executor().now()
-                });
-                relay.set_own_waiting(window.len() as usize);
+            Source::Numbers(numbers) => {
+                numbers.add(kind, sent, bytes);
                 self.target.cell().count_arrival(true, false);
+            }
+            Source::Counts(counts) => {
+                counts.add(kind.index(), variant.is_high(), || relay.executor().now());
+                relay.set_own_waiting(counts.len() as usize);
             }
             Source::Credit(credit) => {
                 // The target will not report its end.
                 relay.count_remote_ends(1, 0, 0, 0);
-                if !P::VARIANTS[variant].is_high() {
+                if !variant.is_high() {
                     credit.spend(&self.target);
                 }
             }
@@ -179,16 +239,17 @@ impl<P: Protocol> Pacing<P> {
     /// Notes that the target has refused a message as stopped or unreachable.
     pub(super) fn refused(&mut self) {
         match &mut self.by {
-            Source::Progress(_) => self.drain(),
             Source::Credit(credit) => *credit = Credit::refused(&self.target),
+            _ => self.drain(),
         }
     }
 
     /// Ready when the target is idle, and its mailbox is full of messages that are not ready.
     pub(super) fn poll_stalled(&mut self) -> Poll<()> {
         match &mut self.by {
-            Source::Progress(window) if window.is_stalled() => Poll::Ready(()),
-            Source::Progress(_) => Poll::Pending,
+            Source::Numbers(numbers) if numbers.is_stalled() => Poll::Ready(()),
+            Source::Counts(counts) if counts.is_stalled() => Poll::Ready(()),
+            Source::Numbers(_) | Source::Counts(_) => Poll::Pending,
             Source::Credit(credit) => {
                 credit.poll_stalled(&self.target, &mut self.relay.task_context())
             }
@@ -197,33 +258,17 @@ impl<P: Protocol> Pacing<P> {
 }
 
 impl<P: Protocol> Drop for Pacing<P> {
-    /// Counts the messages that the target has not finished as lost.
+    /// Takes back or counts the messages that the target has not finished.
     fn drop(&mut self) {
-        self.drain();
+        let exit = self.target.cell().end_reason();
+        let exit = exit.unwrap_or(ExitReason::Killed);
         self.read_news(true);
-        let Source::Progress(window) = &mut self.by else {
-            return;
-        };
-        let exit = self
-            .target
-            .cell()
-            .end_reason()
-            .unwrap_or(ExitReason::Killed);
         let reason = format!("its actor {} {}", self.target.label(), Fate(Some(&exit)));
-        for (variant, count) in window.take_rest() {
-            let variant = &P::VARIANTS[variant];
-            match variant.is_ask() {
-                // Their callers get an error, and count the failure.
-                true => (0..count)
-                    .for_each(|_| self.relay.count_end(Some(variant.name()), End::Returned)),
-                false => self.relay.record_lost(
-                    variant.name(),
-                    count,
-                    FailureKind::of_exit(Some(&exit)),
-                    Some(&reason),
-                ),
-            }
+        let kind = FailureKind::of_exit(Some(&exit));
+        match &mut self.by {
+            Source::Numbers(numbers) => numbers.settle(kind, &reason),
+            Source::Counts(counts) => counts.lose_rest(&self.relay, kind, &reason),
+            Source::Credit(_) => {}
         }
-        self.relay.set_own_waiting(0);
     }
 }

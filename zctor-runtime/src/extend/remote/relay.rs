@@ -7,10 +7,14 @@
 //! The queue stays in the relay's mailbox, which applies the overflow policy to the senders. `pacing.rs` decides
 //! when a message leaves it.
 
-use std::future::{pending, poll_fn};
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::atomic::Ordering::Release;
 use std::sync::{Arc, Mutex};
-use std::task::{Poll, ready};
+use std::task::Poll;
+use std::time::Duration;
+
+use scopeguard::ScopeGuard;
 
 use crate::actor::behavior::{Behavior, HookFuture};
 use crate::actor::child::Child;
@@ -18,9 +22,8 @@ use crate::actor::context::Context;
 use crate::actor::handler::Counters;
 use crate::actor::message_loop::boxed;
 use crate::actor::spawn::Spawn;
-use crate::cell::ends;
 use crate::cell::parent_link::ParentLink;
-use crate::cell::route::{Caller, Command};
+use crate::cell::route_calls::Recall;
 #[cfg(feature = "tracing")]
 use crate::cell::traces::take_trace;
 use crate::cell::{Cell, Core};
@@ -28,21 +31,19 @@ use crate::children::queue::Cost;
 use crate::exit::{Departure, ExitReason, Place};
 use crate::extend::remote::actor::Actor;
 use crate::extend::remote::batches::BatchOrders;
-use crate::extend::remote::inlet::{Inlet, refuse};
-use crate::extend::remote::pacing::Pacing;
+use crate::extend::remote::inlet::Inlet;
+use crate::extend::remote::pacing::{OtherNode, Pacing};
+use crate::extend::remote::parcel::Parcel;
 use crate::extend::remote::predecessors::Predecessors;
 use crate::failure::Failure;
 use crate::lifecycle::state::{End, MessageLoop};
-use crate::mailbox::route_error::RouteError;
 use crate::messaging::handle::Handle;
-use crate::messaging::send::{AnyDelivery, Delivery};
-use crate::metrics::failures::FailureKind;
-use crate::protocol::exit_report::Unanswered;
 use crate::protocol::terms::Terms;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, caller_waits};
 use crate::request::Request;
 use crate::routing::pool::builder::ActorPoolBuilder;
+use crate::system::registry::AnyActor;
 use crate::trace::scoped;
 use crate::util::lock::lock;
 
@@ -72,7 +73,23 @@ pub enum NoTarget {
     ChooseAgain(String),
 }
 
-/// Like [`child`]. `start` gets the relay, and returns a second value, which is dropped when the actor has exited.
+/// The place at which the actor of a [`placed_child`] runs. It is dropped when the actor has exited.
+#[doc(hidden)]
+pub trait Site: Send + 'static {
+    /// Returns true if another node could start the child. The future is polled only if this node shuts down.
+    fn has_other_node(&self) -> Pin<Box<dyn Future<Output = bool> + Send>> {
+        Box::pin(async { true })
+    }
+
+    /// Notes an exit that counts against a restart budget, which remembers it for the time `within`.
+    fn note_charge(&self, within: Duration) {
+        let _ = within;
+    }
+}
+
+impl Site for () {}
+
+/// Like [`child`]. `start` gets the relay.
 #[doc(hidden)]
 pub fn placed_child<P, F, T>(
     killed: Predecessors,
@@ -81,7 +98,7 @@ pub fn placed_child<P, F, T>(
 where
     P: Protocol,
     F: Future<Output = Result<(Handle<P>, T), NoTarget>> + Send + 'static,
-    T: Send + 'static,
+    T: Site,
 {
     let start = move |relay| start.clone()(relay);
     Child::again(move || (killed.clone(), start.clone()), incarnation)
@@ -117,6 +134,28 @@ impl Actor {
         let stops = relay.mailbox_state().is_closed() || is_awaited_for_a_stop;
         relay.is_suspended() || stops && relay.queued() == 0
     }
+
+    /// Returns true while a relay is still to start its next target after the incarnation `before`, by the same
+    /// supervisor and at the first attempt.
+    #[doc(hidden)]
+    pub fn is_moving_since(&self, before: u64) -> bool {
+        let Some(link) = self.0.parent_link().filter(|_| !self.has_ended()) else {
+            return false;
+        };
+        let supervises = |it: Arc<dyn AnyActor>| !it.is_over() && !it.is_paused();
+        let is_due = match link.incarnation().saturating_sub(before) {
+            0 => true,
+            1 => !link.is_started(),
+            _ => false,
+        };
+        is_due && link.supervisor.upgrade().is_some_and(supervises)
+    }
+
+    /// Returns the number of the current incarnation.
+    #[doc(hidden)]
+    pub fn incarnation(&self) -> u64 {
+        self.0.incarnation()
+    }
 }
 
 fn incarnation<P, F, T>(
@@ -126,7 +165,7 @@ fn incarnation<P, F, T>(
 where
     P: Protocol,
     F: Future<Output = Result<(Handle<P>, T), NoTarget>> + Send + 'static,
-    T: Send + 'static,
+    T: Site,
 {
     cell.at_opening();
     if let Some(link) = cell.parent_link() {
@@ -135,9 +174,10 @@ where
     let cell = Arc::clone(cell);
     Box::pin(async move {
         killed.wait(&cell).await;
+        cell.drop_remainder();
         let this = Actor(Arc::clone(&cell) as _);
         loop {
-            let (target, _place) = match start(this.clone()).await {
+            let (target, site) = match start(this.clone()).await {
                 Ok(started) => started,
                 Err(_) if this.needs_no_target() && cell.is_told_to_end() => return End::Orderly,
                 Err(NoTarget::Failed(failure)) => return End::failed(Place::State, failure),
@@ -153,8 +193,15 @@ where
             };
             let has_run = target.is_alive();
             let requests = Requests::default();
-            let reason = match forward(&cell, &target, killed.clone(), Arc::clone(&requests)).await
-            {
+            let other_node = site.has_other_node();
+            let forwarding = forward(
+                &cell,
+                &target,
+                other_node,
+                killed.clone(),
+                Arc::clone(&requests),
+            );
+            let reason = match forwarding.await {
                 Ok(reason) => reason,
                 Err(end) => return end,
             };
@@ -172,6 +219,12 @@ where
                     ExitReason::Crashed(_) if is_repeated() => Cost::Repeated,
                     _ => Cost::Charged,
                 };
+                if cost != Cost::Orderly {
+                    budget_period(&cell)
+                        .into_iter()
+                        .for_each(|it| site.note_charge(it));
+                }
+                report_lost_queue(&cell, &reason);
                 return end_with(&cell, cost, reason);
             }
         }
@@ -182,11 +235,12 @@ where
 async fn forward<P: Protocol>(
     cell: &Arc<Cell<P>>,
     target: &Handle<P>,
+    other_node: OtherNode,
     killed: Predecessors,
     requests: Requests,
 ) -> Result<ExitReason, End> {
     let mut relay = Relay {
-        pacing: Pacing::new(cell, target),
+        pacing: scopeguard::guard(Pacing::new(cell, target, other_node), end_pacing),
         batches: BatchOrders::default(),
         inlet: Inlet::of(target),
         cell: Arc::clone(cell),
@@ -212,6 +266,32 @@ async fn forward<P: Protocol>(
     .await
 }
 
+/// A target that is still alive has been killed, and reports later what it has not begun. So its record stays until the
+/// relay's next incarnation has waited for it, or until the relay ends.
+fn end_pacing<P: Protocol>(mut pacing: Pacing<P>) {
+    pacing.drain();
+    if pacing.numbers().is_some() && !pacing.target().cell().has_ended() {
+        Arc::clone(pacing.relay()).keep_remainder(Box::new(pacing));
+    }
+}
+
+/// Returns the time for which the relay's supervisor remembers a restart.
+fn budget_period(relay: &Core) -> Option<Duration> {
+    let supervisor = relay.parent_link()?.supervisor.upgrade()?;
+    Some(supervisor.child_table()?.supervision().rules.within)
+}
+
+/// Reports the messages that an orderly exit drops. After a crash, the report of that crash explains the loss.
+fn report_lost_queue<P: Protocol>(relay: &Cell<P>, reason: &ExitReason) {
+    let queued = relay.queued();
+    if queued > 0 && reason.is_orderly() && !relay.may_go_on(reason.kind()) {
+        let text = format_args!(
+            "has exited before it has begun these messages, which are dropped: {queued}"
+        );
+        relay.system.report_cut_short(&relay.label(), text);
+    }
+}
+
 /// Returns the end of a relay whose target has exited.
 fn end_with(relay: &Core, cost: Cost, reason: ExitReason) -> End {
     if let Some(link) = relay.parent_link() {
@@ -223,8 +303,8 @@ fn end_with(relay: &Core, cost: Cost, reason: ExitReason) -> End {
     }
 }
 
-/// The retried asks that were passed to a target. Its node does not say which message has crashed it, so they count
-/// like the items of one batch.
+/// The retried asks that were passed to a target. Its crash may come from the background work of any of them, so they
+/// count like the items of one batch.
 type Requests = Arc<Mutex<Vec<Request>>>;
 
 fn add_request(requests: &Requests, request: Request) {
@@ -243,7 +323,7 @@ struct Relay<P: Protocol> {
     cell: Arc<Cell<P>>,
     inlet: Inlet<P>,
     killed: Predecessors,
-    pacing: Pacing<P>,
+    pacing: ScopeGuard<Pacing<P>, fn(Pacing<P>)>,
     batches: BatchOrders,
 }
 
@@ -270,22 +350,28 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
 
     fn on_stop<'a>(&'a mut self, _: &'a mut Context<P>) -> impl HookFuture + 'a {
         self.pacing.drain();
+        if self.cell.is_suspended() {
+            // As for a local child, the next state gets the queue.
+            self.pacing.recall(Recall::All);
+        }
         if self.cell.is_told_to_end() {
             self.inlet.shut_down(self.cell.stop_limit());
         }
         self.inlet.stop();
         // The end of the target ends the incarnation.
-        pending()
+        poll_fn(|_| {
+            self.pacing.update();
+            Poll::Pending
+        })
     }
 
     fn dispatch<'a>(
         &'a mut self,
-        mut envelope: P::Envelope,
+        #[cfg_attr(not(feature = "tracing"), expect(unused_mut))] mut envelope: P::Envelope,
         _: &'a mut Context<P>,
         _: Counters<'a>,
     ) -> impl HookFuture + 'a {
         let kind = P::kind(&envelope);
-        let caller = Caller::Relays(P::deadline(&mut envelope).and_then(|at| *at));
         #[cfg(feature = "tracing")]
         let scope = self.cell.scope_with(take_trace::<P>(&mut envelope));
         self.batches.taken += 1;
@@ -294,27 +380,14 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
             None
         } else {
             self.cell.measure(|meter| meter.collected(kind.index()));
-            if let Some(request) = P::terms(&envelope).and_then(Terms::take_request) {
+            if let Some(request) = P::terms(&envelope).and_then(Terms::request) {
                 add_request(&self.requests, request);
             }
-            Some(Parcel {
-                delivery: Delivery::new(self.pacing.target(), envelope),
-                relay: &self.cell,
-                why: Unanswered::Stopped(None),
-            })
+            Some(Parcel::new(envelope, &mut self.pacing))
         };
-        let pacing = &mut self.pacing;
         scoped!(scope, async move {
-            if let Some(mut parcel) = parcel {
-                if parcel.send(caller).await {
-                    pacing.passed_on(kind.index());
-                } else if matches!(
-                    parcel.why,
-                    Unanswered::Stopped(_) | Unanswered::Route(RouteError::Unreachable(_))
-                ) {
-                    // The relay keeps the other messages, which the target would refuse.
-                    pacing.refused();
-                }
+            if let Some(parcel) = parcel {
+                parcel.send().await;
             }
             Ok(())
         })
@@ -330,51 +403,6 @@ impl<P: Protocol> Drop for Relay<P> {
         if target.is_alive() {
             self.killed.add(self.cell.id, &Actor::of(target));
             target.kill();
-        }
-    }
-}
-
-/// A message on its way to the target. If it is dropped before it has left, it is refused with `why`.
-struct Parcel<'a, P: Protocol> {
-    delivery: Delivery<P>,
-    relay: &'a Core,
-    why: Unanswered,
-}
-
-impl<P: Protocol> Parcel<'_, P> {
-    /// Returns true if the message has left.
-    async fn send(&mut self, caller: Caller) -> bool {
-        let sent = poll_fn(|cx| match ready!(self.delivery.queue(cx)) {
-            Ok(()) => Poll::Ready(Ok(None)),
-            Err(refused) => {
-                let (target, slot) = self.delivery.parts();
-                target.send_remote(refused, slot, caller, Some(cx.waker()))
-            }
-        });
-        let Err(refused) = sent.await else {
-            return true;
-        };
-        self.why = Unanswered::refused(refused, self.delivery.handle().cell());
-        false
-    }
-}
-
-impl<P: Protocol> Drop for Parcel<'_, P> {
-    fn drop(&mut self) {
-        let Some(message) = self.delivery.message() else {
-            return;
-        };
-        if refuse::<P>(self.delivery.take(), &self.why) {
-            return self.relay.count_end(Some(message), ends::End::Returned);
-        }
-        let target = self.delivery.handle().cell();
-        let kind = match &self.why {
-            Unanswered::Route(problem) => problem.failure_kind(),
-            _ => FailureKind::of_exit(target.end_reason().as_ref()),
-        };
-        let reason = self.why.to_string();
-        if !target.command_remote(Command::Lost(message, kind, &reason)) {
-            self.relay.record_lost(message, 1, kind, Some(&reason));
         }
     }
 }

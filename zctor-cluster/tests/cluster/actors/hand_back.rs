@@ -1,0 +1,354 @@
+//! A remote worker that moves, crashes or leaves hands back the messages that it has not begun.
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use zctor::prelude::*;
+use zctor::{ActorPool, Batch, PoolOf};
+use zctor_cluster::Cluster;
+
+use super::net::{MOMENT, Net, SECOND, simulate, simulate_once};
+
+#[actor(remote)]
+#[derive(Clone)]
+enum Worker {
+    Job(u32, Duration),
+    #[reply(u32)]
+    Ask(u32, Duration),
+    /// It is held until the database is there.
+    Store(u32),
+    #[batch(max = 100, within = "1h")]
+    Row(u32),
+    #[latest]
+    Price(u32),
+    Upload(String),
+    Crash,
+    Wake,
+}
+
+/// What the workers of all nodes share.
+#[derive(Clone, Default)]
+struct World {
+    begun: Arc<Mutex<Vec<u32>>>,
+    has_database: Arc<AtomicBool>,
+    uploads: Arc<AtomicUsize>,
+}
+
+impl World {
+    fn begun(&self) -> Vec<u32> {
+        self.begun.lock().unwrap().clone()
+    }
+
+    fn begin(&self, number: u32) {
+        self.begun.lock().unwrap().push(number);
+    }
+
+    fn offer(&self, node: &Cluster) {
+        let world = self.clone();
+        let spawn = move |system: &System, ()| Worker::spawn(system, world.clone());
+        node.register_kind::<Worker, ()>("worker", spawn).unwrap();
+    }
+}
+
+#[handlers]
+impl WorkerActor for World {
+    fn ready(&self, next: WorkerKind) -> bool {
+        next != WorkerKind::Store || self.has_database.load(SeqCst)
+    }
+
+    async fn job(&mut self, number: u32, takes: Duration, ctx: &mut Context<Worker>) {
+        self.begin(number);
+        ctx.system().sleep(takes).await;
+    }
+
+    async fn ask(&mut self, number: u32, takes: Duration, ctx: &mut Context<Worker>) -> u32 {
+        self.begin(number);
+        ctx.system().sleep(takes).await;
+        number
+    }
+
+    fn store(&mut self, number: u32) {
+        self.begin(number);
+    }
+
+    fn row(&mut self, rows: Batch<u32>) {
+        self.begun.lock().unwrap().extend(rows.iter());
+    }
+
+    fn price(&mut self, price: u32) {
+        self.begin(price);
+    }
+
+    async fn upload(&mut self, _: String, ctx: &mut Context<Worker>) {
+        // The first ones are fast, so that the window grows.
+        if self.uploads.fetch_add(1, SeqCst) >= 20 {
+            ctx.system().sleep(SECOND).await;
+        }
+    }
+
+    fn crash(&mut self) -> Result<(), Failure> {
+        Err(Failure::msg("bad input"))
+    }
+
+    fn wake(&mut self) {}
+}
+
+/// Starts a pool on `home` whose workers are on `host`, and then offers the kind on "c" too.
+fn pool(net: &Net, home: &Cluster, host: &Cluster, size: usize) -> (World, ActorPool<Worker>) {
+    let world = World::default();
+    world.offer(host);
+    let builder = home.pool::<Worker>("worker", ()).size(size);
+    let pool = builder.spawn(home.system()).unwrap();
+    pool.started().wait().unwrap();
+    world.offer(&net.node("c"));
+    net.pass(SECOND);
+    (world, pool)
+}
+
+/// Lets `fault` meet a window of tells and asks that has grown for fast jobs, and a handler that takes a second.
+fn each_runs_once_and_in_order(
+    net: &Net,
+    home: &Cluster,
+    host: &Cluster,
+    fault: impl Fn(&WorkerHandle),
+) {
+    let (world, pool) = pool(net, home, host, 1);
+    let worker = pool.next();
+    let mut asks = Vec::new();
+    for number in 0..1060 {
+        let takes = if number < 1000 {
+            Duration::ZERO
+        } else {
+            SECOND
+        };
+        match number % 3 {
+            0 => asks.push((number, worker.ask(number, takes).send())),
+            _ => worker.job(number, takes).unwrap(),
+        }
+    }
+    net.pass(SECOND / 2);
+    fault(&worker);
+    for (number, ask) in asks {
+        assert_eq!(ask.wait().unwrap(), number);
+    }
+    net.pass(SECOND * 5);
+    assert_eq!(world.begun(), Vec::from_iter(0..1060));
+    let stats = pool.stats();
+    let ends = stats.handled() + stats.dropped();
+    assert_eq!(
+        (ends, stats.returned(), stats.queued()),
+        (1060, 0, 0),
+        "{stats}"
+    );
+    assert!(
+        stats.dropped() <= 1,
+        "only the running job can be lost: {stats}"
+    );
+}
+
+#[test]
+fn shutdown_of_the_node_waits_for_one_handler() {
+    simulate(|net, a, b| {
+        each_runs_once_and_in_order(net, a, b, |_| {
+            let began = a.system().now();
+            b.system().shutdown().wait().unwrap();
+            assert!(a.system().now() - began < SECOND);
+        });
+        Ok(())
+    });
+}
+
+#[test]
+fn node_that_leaves_hands_back() {
+    simulate(|net, a, b| {
+        each_runs_once_and_in_order(net, a, b, |_| b.leave().wait().unwrap());
+        Ok(())
+    });
+}
+
+#[test]
+fn restart_and_kill_keep_the_queue_on_any_node() {
+    simulate(|net, a, b| {
+        each_runs_once_and_in_order(net, a, b, |it| a.system().restart_actor(it.id()).unwrap());
+        Ok(())
+    });
+    simulate(|net, a, b| {
+        each_runs_once_and_in_order(net, a, b, |it| it.kill());
+        Ok(())
+    });
+    simulate(|net, a, _| {
+        each_runs_once_and_in_order(net, a, a, |it| a.system().restart_actor(it.id()).unwrap());
+        Ok(())
+    });
+    simulate(|net, a, _| {
+        each_runs_once_and_in_order(net, a, a, |it| it.kill());
+        Ok(())
+    });
+}
+
+#[test]
+fn held_and_collected_messages_survive_a_crash() {
+    simulate(|net, a, b| {
+        let (world, pool) = pool(net, a, b, 1);
+        let worker = pool.next();
+        (0..50).try_for_each(|number| worker.store(number))?;
+        worker.crash()?;
+        (50..60).try_for_each(|number| worker.row(number))?;
+        net.pass(SECOND);
+        worker.kill();
+        net.pass(SECOND);
+        assert_eq!(pool.stats().queued(), 60);
+        world.has_database.store(true, SeqCst);
+        worker.wake()?;
+        net.pass(SECOND);
+        let mut begun = world.begun();
+        begun.sort_by_key(|number| *number >= 50);
+        assert_eq!(begun, Vec::from_iter(0..60));
+        let stats = pool.stats();
+        assert_eq!(
+            (stats.handled(), stats.failed(), stats.dropped()),
+            (62, 1, 0)
+        );
+        Ok(())
+    });
+}
+
+#[test]
+fn latest_message_that_comes_back_does_not_follow_a_newer_one() {
+    simulate(|net, a, b| {
+        let (world, pool) = pool(net, a, b, 1);
+        let worker = pool.next();
+        worker.job(0, SECOND)?;
+        worker.price(1)?;
+        net.pass(MOMENT);
+        a.system().restart_actor(worker.id())?;
+        net.pass(MOMENT);
+        worker.price(2)?;
+        worker.price(3)?;
+        net.pass(SECOND * 2);
+        assert_eq!((world.begun(), pool.stats().dropped()), (vec![0, 3], 2));
+        Ok(())
+    });
+}
+
+#[test]
+fn worker_on_the_last_node_finishes_what_its_time_allows() {
+    simulate(|net, a, b| {
+        let world = World::default();
+        world.offer(b);
+        let pool = a.pool::<Worker>("worker", ()).size(1).spawn(a.system())?;
+        (0..4).try_for_each(|number| pool.next().job(number, SECOND * 4))?;
+        net.pass(SECOND);
+        assert!(b.system().shutdown().wait().is_err());
+        assert_eq!(world.begun(), [0, 1, 2]);
+        world.offer(&net.node("c"));
+        net.pass(SECOND * 10);
+        assert_eq!(world.begun(), [0, 1, 2, 3]);
+        Ok(())
+    });
+}
+
+#[test]
+fn messages_of_other_senders_do_not_widen_the_window() {
+    simulate(|net, a, b| {
+        let (world, pool) = pool(net, a, b, 1);
+        (0..100).try_for_each(|number| pool.next().job(number, SECOND / 5))?;
+        for _ in 0..200 {
+            let _ = b.system().broadcast(Worker::Wake);
+            net.pass(MOMENT);
+        }
+        net.freeze(b);
+        net.pass(SECOND * 30);
+        let (lost, counted) = (100 - world.begun().len() as u64, pool.stats().dropped());
+        assert!(lost <= 4 && counted == lost + 1, "{lost}, {counted}");
+        Ok(())
+    });
+}
+
+#[test]
+fn window_of_large_messages_has_a_few_megabytes() {
+    simulate_once(|net, a, b| {
+        let (_, pool) = pool(net, a, b, 1);
+        (0..60).try_for_each(|_| pool.next().upload("x".repeat(900_000)))?;
+        net.pass(SECOND * 2);
+        net.freeze(b);
+        net.pass(SECOND * 10);
+        assert!(
+            (2..=6).contains(&pool.stats().dropped()),
+            "{}",
+            pool.stats()
+        );
+        Ok(())
+    });
+}
+
+#[test]
+fn rebalance_loses_no_slow_job_and_a_stop_completes_it() {
+    simulate(|net, a, b| {
+        let (world, pool) = pool(net, a, b, 2);
+        (0..40).try_for_each(|number| pool.next().job(number, SECOND * 2))?;
+        net.pass(MOMENT);
+        assert_eq!(a.rebalance(&pool).wait()?, 1);
+        net.pass(SECOND * 34);
+        let last = pool.workers().last().unwrap();
+        a.system().restart_actor(last.id())?;
+        net.pass(MOMENT);
+        pool.stop();
+        pool.stopped().wait()?;
+        assert_eq!(world.begun().len(), 40);
+        Ok(())
+    });
+}
+
+#[test]
+fn rebalance_avoids_a_node_on_which_a_worker_has_just_crashed() {
+    simulate(|net, a, b| {
+        let (_, pool) = pool(net, a, b, 2);
+        assert_eq!(a.rebalance(&pool).wait()?, 1);
+        pool.workers().try_for_each(|it| it.crash())?;
+        net.pass(SECOND);
+        b.system().shutdown().wait()?;
+        World::default().offer(&net.node_again("b"));
+        net.pass(SECOND);
+        assert_eq!(a.rebalance(&pool).wait()?, 0);
+        net.pass(SECOND * 60);
+        assert_eq!(a.rebalance(&pool).wait()?, 1);
+        Ok(())
+    });
+}
+
+#[test]
+fn rebalance_returns_if_its_pool_is_restarted() {
+    #[supervisor]
+    enum App {
+        #[child]
+        Workers(PoolOf<Worker>),
+    }
+    struct AppState(Cluster);
+    impl AppChildren for AppState {
+        fn workers(&mut self, _: &AppHandle) -> Child<PoolOf<Worker>> {
+            self.0.pool::<Worker>("worker", ()).size(2).child()
+        }
+    }
+    simulate(|net, a, b| {
+        let world = World::default();
+        world.offer(b);
+        let app = App::start(a.system(), AppState(a.clone())).wait()?;
+        let pool = app.workers();
+        world.offer(&net.node("c"));
+        net.pass(SECOND);
+        (0..6).try_for_each(|number| pool.next().job(number, SECOND))?;
+        let (system, id) = (a.system().clone(), pool.actor().id());
+        a.system().spawn(async move {
+            system.sleep(SECOND / 2).await;
+            system.restart_actor(id).unwrap();
+        });
+        let began = a.system().now();
+        a.rebalance(&pool).wait()?;
+        assert!(a.system().now() - began < SECOND * 5);
+        net.pass(SECOND * 10);
+        assert_eq!(world.begun().len(), 6);
+        Ok(())
+    });
+}

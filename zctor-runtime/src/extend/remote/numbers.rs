@@ -1,0 +1,224 @@
+//! [`Numbers`]: a relay's record of a target that reports the end of each message by its number.
+//!
+//! It counts those ends, and puts the messages that the target has not begun back into the relay's mailbox.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::cell::Cell;
+use crate::cell::ends::End;
+use crate::cell::feed::News;
+use crate::cell::route_calls::{Intake, Mark, Progress, Recall};
+use crate::extend::remote::inlet::Inlet;
+use crate::extend::remote::kept::Kept;
+use crate::extend::remote::pace::Pace;
+use crate::extend::remote::window::{Entry, Window};
+use crate::messaging::handle::Handle;
+use crate::metrics::failures::FailureKind;
+use crate::protocol::variant::used_options;
+use crate::protocol::{Kind, Protocol};
+use crate::resilience::breaker::OpenWatch;
+use crate::resilience::breaker::state::CircuitState;
+use crate::resilience::pass::{ActorBreaker, HasAdmission};
+use crate::util::catch_panic;
+
+/// A message in the window.
+pub(super) struct Sent<P: Protocol> {
+    /// None if the target is in this process, and has the envelope itself.
+    pub(super) kept: Option<Kept<P>>,
+    /// Its pass, so that its breaker is asked again if it comes back.
+    pub(super) admission: Option<Arc<dyn HasAdmission>>,
+}
+
+/// The breaker of a variant that was passed on.
+struct Watched {
+    breaker: Arc<ActorBreaker>,
+    watch: OpenWatch,
+    /// A message was passed on since the last recall.
+    has_sent: bool,
+}
+
+pub(super) struct Numbers<P: Protocol> {
+    relay: Arc<Cell<P>>,
+    target: Handle<P>,
+    window: Window<Sent<P>>,
+    last: Progress,
+    /// The last reason for which the target's node has refused a tell of each variant.
+    refusals: BTreeMap<&'static str, String>,
+    breakers: BTreeMap<usize, Watched>,
+    /// A message that was to be passed on when the target stopped. It is newer than those of the window.
+    pub(super) unsent: Option<P::Envelope>,
+}
+
+impl<P: Protocol> Numbers<P> {
+    pub(super) fn new(relay: &Arc<Cell<P>>, target: &Handle<P>) -> Numbers<P> {
+        let pace = Pace::new(relay.mailbox.capacity(), relay.executor().now());
+        Numbers {
+            relay: Arc::clone(relay),
+            target: target.clone(),
+            window: Window::new(pace),
+            last: Progress::default(),
+            refusals: BTreeMap::new(),
+            breakers: BTreeMap::new(),
+            unsent: None,
+        }
+    }
+
+    pub(super) fn next_number(&self) -> u64 {
+        self.window.sent() + 1
+    }
+
+    pub(super) fn allows(&self, is_high: bool) -> bool {
+        // Held messages keep their slots in the relay's mailbox, unless that drops messages. Then only this bounds them.
+        let mailbox = &self.relay.mailbox;
+        let holds_too_many = |capacity| self.window.held() / 2 >= capacity && !mailbox.is_closed();
+        self.window.allows(is_high, self.last.room)
+            && (is_high || !mailbox.capacity().is_some_and(holds_too_many))
+    }
+
+    /// Returns true if the target's mailbox is full of held messages, and no other message is on its way.
+    pub(super) fn is_stalled(&self) -> bool {
+        self.last.intake == Intake::Stalled && self.window.on_the_way() == 0
+    }
+
+    /// Adds a message that was passed on, with the size of its encoding.
+    pub(super) fn add(&mut self, kind: P::Kind, sent: Sent<P>, bytes: usize) {
+        let (relay, variant) = (&self.relay, &P::VARIANTS[kind.index()]);
+        let now = || relay.executor().now();
+        self.window
+            .add((kind.index(), variant.is_high()), (sent, bytes), now);
+        relay.set_own_waiting(self.window.len());
+        if const { used_options(P::VARIANTS).breaker }
+            && let Some(breaker) = variant.breaker().and_then(|_| relay.breaker(kind))
+        {
+            let watched = self
+                .breakers
+                .entry(kind.index())
+                .or_insert_with(|| Watched {
+                    breaker: Arc::clone(breaker),
+                    watch: OpenWatch::new(&breaker.member.guard),
+                    has_sent: false,
+                });
+            if !std::mem::replace(&mut watched.has_sent, true) {
+                watched.watch.register(relay.task_context().waker());
+            }
+        }
+    }
+
+    /// Recalls the messages of each variant whose breaker has opened. The relay refuses them when they are back.
+    pub(super) fn recall_for_breakers(&mut self) {
+        for (variant, watched) in &mut self.breakers {
+            let breaker = &watched.breaker.member.guard;
+            if watched.has_sent && !breaker.is_closed() && breaker.state() == CircuitState::Open {
+                watched.has_sent = false;
+                Inlet::of(&self.target).recall(Recall::Variant(P::VARIANTS[*variant].name()));
+            }
+        }
+    }
+
+    /// Counts the ends that the target has reported.
+    pub(super) fn read(&mut self, news: News) {
+        let (relay, target) = (&self.relay, &self.target);
+        let losses = news.losses.into_iter();
+        let refusals = losses.filter(|it| it.kind == FailureKind::Refused);
+        self.refusals
+            .extend(refusals.map(|it| (it.message, it.reason)));
+        let (mut handled, mut dropped, mut recalled) = (0, 0, Vec::new());
+        let marks = news.marks.unwrap_or_default();
+        let now = relay.executor().now();
+        self.window.update(&marks, now, |entry, mark| {
+            let name = P::VARIANTS[entry.variant].name();
+            match mark {
+                Mark::Held | Mark::Collected => return,
+                Mark::Begun => {}
+                Mark::Handled => handled += 1,
+                Mark::Dropped => dropped += 1,
+                Mark::Refused => {
+                    let reason = self.refusals.get(name).map_or("it was refused", |it| it);
+                    return lose(relay, entry, 1, FailureKind::Refused, reason);
+                }
+                Mark::Recalled => match take_back(target, entry) {
+                    Some(envelope) => return recalled.push(envelope),
+                    None => relay.count_end(Some(name), End::Returned),
+                },
+            }
+            release(entry);
+        });
+        // A deferred reply can fail long after its handler has finished, so these two are totals.
+        let (last, mut new) = (self.last, news.progress);
+        new.failed = new.failed.clamp(last.failed, self.window.sent());
+        new.skipped = new.skipped.clamp(last.skipped, self.window.sent());
+        self.last = new;
+        let (failed, skipped) = (new.failed - last.failed, new.skipped - last.skipped);
+        relay.count_remote_ends(handled, failed, skipped, dropped);
+        relay.put_back(recalled);
+        self.publish();
+    }
+
+    fn publish(&self) {
+        self.relay.set_own_waiting(self.window.len());
+        if !self.relay.drops() {
+            self.relay.mailbox.set_held_elsewhere(self.window.held());
+        }
+    }
+
+    /// Takes back the messages that the target will never begin, and counts the other unfinished ones as lost.
+    pub(super) fn settle(&mut self, kind: FailureKind, reason: &str) {
+        let (mut back, mut lost) = (Vec::new(), Vec::<(Entry<Sent<P>>, u64)>::new());
+        for mut entry in self.window.take_rest() {
+            let is_sealed = self.window.is_sealed();
+            match is_sealed
+                .then(|| take_back(&self.target, &mut entry))
+                .flatten()
+            {
+                Some(envelope) => back.push(envelope),
+                None => match lost.last_mut() {
+                    Some((first, count)) if first.variant == entry.variant => {
+                        release(&mut entry);
+                        *count += 1;
+                    }
+                    _ => lost.push((entry, 1)),
+                },
+            }
+        }
+        for (mut entry, count) in lost {
+            lose(&self.relay, &mut entry, count, kind, reason);
+        }
+        back.extend(self.unsent.take());
+        self.relay.put_back(back);
+        self.publish();
+    }
+}
+
+/// Drops what the relay has kept of a message that will not come back.
+fn release<P: Protocol>(entry: &mut Entry<Sent<P>>) {
+    match entry.kept.take().and_then(|it| it.kept) {
+        Some(Kept::Ask(ask)) => ask.release(),
+        tell => catch_panic::dispose(tell),
+    }
+}
+
+fn take_back<P: Protocol>(target: &Handle<P>, entry: &mut Entry<Sent<P>>) -> Option<P::Envelope> {
+    let Sent { kept, admission } = entry.kept.take()?;
+    let mut envelope = match kept {
+        Some(Kept::Tell(envelope)) => envelope,
+        Some(Kept::Ask(ask)) => ask.take_back()?,
+        None => target.cell().hosted()?.take_back(entry.number)?,
+    };
+    if let Some(pass) = P::pass(&mut envelope) {
+        pass.0 = admission;
+    }
+    Some(envelope)
+}
+
+/// Counts `count` messages like that of `entry` as lost.
+fn lose<P: Protocol>(
+    relay: &Cell<P>,
+    entry: &mut Entry<Sent<P>>,
+    count: u64,
+    kind: FailureKind,
+    reason: &str,
+) {
+    relay.count_unfinished(entry.variant, count, kind, reason);
+    release(entry);
+}
