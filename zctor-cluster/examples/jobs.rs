@@ -106,7 +106,13 @@ async fn main() -> zctor::Result<()> {
 /// Sends jobs as fast as the pool takes them.
 async fn submit(pool: &ActorPool<Worker>) -> zctor::Result<()> {
     for number in 0.. {
-        pool.least_loaded().job(number).await?;
+        // To wait for one worker's mailbox would leave the others idle while that worker is in trouble.
+        while let Err(error) = pool.least_loaded().job(number).try_now() {
+            if !error.is_full() {
+                return Err(error.into());
+            }
+            tokio::time::sleep(Duration::from_millis(2)).await;
+        }
         println!("accepted {number}");
     }
     Ok(())

@@ -632,7 +632,7 @@ impl Cluster {
     /// timeout, and starts with a new state on another node. It keeps its index, its handle and its
     /// queue, and costs no restart of the budget. Any other pool is left as it is.
     ///
-    /// No worker moves to a node on which the pool has been charged a restart within its `within`. The call returns
+    /// No worker moves to a node on which one has crashed or was lost within the pool's `within`. The call returns
     /// early if the pool stops or restarts, or if a move takes longer than a minute.
     ///
     /// # Errors

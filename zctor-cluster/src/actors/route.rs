@@ -262,7 +262,9 @@ impl<P: Remote> Route<P> for RemoteActor {
             Ok(encoded) => encoded,
             Err(error) => return Err((error, envelope)),
         };
-        let extras = self.extras(matches!(caller, Caller::Relays(_)) && source.is_none());
+        // A relay that gets marks calls `send_kept`. The messages of a second relay must not get numbers.
+        let is_from_relay = matches!(caller, Caller::Relays(_)) && source.is_none();
+        let extras = self.extras(is_from_relay && !self.peer.has_level(2));
         match WaitingCaller::of::<P>(envelope) {
             Some(waiting) => return Ok(self.ask(&encoded, &extras, caller, Box::new(waiting))),
             None => self.tell(&encoded, &extras, message, source.as_ref()),

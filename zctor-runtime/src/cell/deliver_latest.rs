@@ -52,7 +52,9 @@ impl<P: Protocol> Cell<P> {
             }
             pushed => pushed,
         };
-        let put = self.latest().put(key, envelope, push_or_evict);
+        let put = self
+            .latest()
+            .put_with(key, envelope, |it| self.replaces(it), push_or_evict);
         // Not under the lock: the message may have an entry as well.
         if let Some(oldest) = oldest {
             self.discard_mail(oldest, Fault::Full);
@@ -77,9 +79,19 @@ impl<P: Protocol> Cell<P> {
             self.append(envelope, false);
             Ok(())
         };
-        if let Put::Replaced(older) = self.latest().put(key, envelope, queue) {
+        if let Put::Replaced(older) =
+            self.latest()
+                .put_with(key, envelope, |it| self.replaces(it), queue)
+        {
             self.mailbox.withdraw();
             self.replaced(kind, older, observed);
+        }
+    }
+
+    /// A replacement waits in the slot of an older message, so it is outside the window of a relay.
+    fn replaces(&self, newer: &mut P::Envelope) {
+        if const { P::ZCTOR_NUMBERED } {
+            self.mark_numbered(newer, Mark::Collected);
         }
     }
 
@@ -90,10 +102,9 @@ impl<P: Protocol> Cell<P> {
         mut older: Option<P::Envelope>,
         observed: Option<u64>,
     ) {
-        if const { P::ZCTOR_NUMBERED }
-            && let Some(older) = &mut older
-        {
-            self.mark_numbered(older, Mark::Dropped);
+        if const { P::ZCTOR_NUMBERED } {
+            let field = older.as_mut().and_then(P::number);
+            self.replace_numbered(field.map_or(0, |it| *it));
         }
         if let Some(key) = observed {
             self.observe_replaced(kind, key);

@@ -20,7 +20,7 @@ pub(crate) struct Flow {
     outside: Mutex<Outside>,
     /// See `open_reply.rs`.
     pub(super) open_replies: AtomicU32,
-    /// The forwarded asks that wait for a slot or a permit of their receiver: see `open_reply.rs`.
+    /// The forwarded asks that wait for a slot, a permit or another node: see `open_reply.rs`.
     pub(super) waiting_forwards: AtomicU32,
     /// The last incarnation that has stopped with open replies, after it had waited for them in vain.
     pub(super) gave_up: AtomicU64,

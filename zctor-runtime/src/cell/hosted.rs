@@ -49,8 +49,8 @@ pub(crate) struct Hosted {
     /// How many of them may be in the mailbox, whatever other senders have there. None if they get no such exception.
     pub(super) allowance: Option<usize>,
     journal: Mutex<Journal>,
-    /// The envelopes for a relay in this process, by their numbers.
-    pub(super) handed_back: Mutex<BTreeMap<u64, Box<dyn Any + Send>>>,
+    /// The envelopes for a relay in this process, by their numbers. None if there is no such relay any more.
+    pub(super) handed_back: Mutex<Option<BTreeMap<u64, Box<dyn Any + Send>>>>,
 }
 
 impl Hosted {
@@ -72,10 +72,6 @@ impl Hosted {
         self.relay != Relay::Counting
     }
 
-    pub(super) fn is_in_process(&self) -> bool {
-        matches!(self.relay, Relay::SameSystem | Relay::SameProcess)
-    }
-
     /// Returns the number for the relay's next message.
     pub(crate) fn next_number(&self) -> u64 {
         self.arrived.load(Relaxed) + 1
@@ -83,8 +79,14 @@ impl Hosted {
 
     /// Takes the envelope of a message that the actor has handed back.
     pub(crate) fn take_back<E: 'static>(&self, number: u64) -> Option<E> {
-        let envelope = lock(&self.handed_back).remove(&number)?;
+        let envelope = lock(&self.handed_back).as_mut()?.remove(&number)?;
         Some(*envelope.downcast().ok()?)
+    }
+
+    /// Notes that the relay takes no more envelopes, and drops those that it has left.
+    pub(crate) fn end_hand_back(&self) {
+        let rest = lock(&self.handed_back).take();
+        rest.into_iter().flatten().for_each(catch_panic::dispose);
     }
 
     /// Notes that this node leaves the cluster, so that the next report is the last.
@@ -177,6 +179,7 @@ impl<P: Protocol> Cell<P> {
         // before it learns that `ready` holds a mailbox full of them, and one of those may release the others.
         let may_grow = relay != Relay::Counting && !self.drops() && !P::MAILBOX.is_lock_free();
         let capacity = self.mailbox.capacity().filter(|_| may_grow);
+        let is_in_process = matches!(relay, Relay::SameSystem | Relay::SameProcess);
         let hosted = Hosted {
             actor: Arc::<Self>::downgrade(self),
             relay,
@@ -189,7 +192,7 @@ impl<P: Protocol> Cell<P> {
             refused_asks: AtomicU64::new(0),
             allowance: capacity.map(|it| it.saturating_mul(2)),
             journal: Mutex::new(Journal::new(relay != Relay::Counting)),
-            handed_back: Mutex::default(),
+            handed_back: Mutex::new(is_in_process.then(BTreeMap::new)),
         };
         let is_first = self.rare().role.set(Box::new(Role::Hosted(hosted))).is_ok();
         if is_first {
@@ -217,9 +220,11 @@ impl<P: Protocol> Cell<P> {
         let own = (totals.unseen + journal.held()) as usize;
         drop(journal);
         let capacity = self.mailbox.capacity().filter(|_| !self.drops());
+        let taken = self.mailbox.state.ordinary();
         let room = match hosted.allowance {
-            Some(allowance) => Some(allowance.saturating_sub(own)),
-            None => capacity.map(|it| it.saturating_sub(self.mailbox.state.ordinary())),
+            // Those with high priority take no slot.
+            Some(allowance) => Some(allowance.saturating_sub(own.min(taken))),
+            None => capacity.map(|it| it.saturating_sub(taken)),
         };
         let intake = match capacity {
             _ if has_ended => Intake::Ended,

@@ -11,7 +11,7 @@ use crate::cell::journal::number_in;
 use crate::cell::route_calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::state::MOST;
-use crate::protocol::{Kind, Protocol, caller_waits};
+use crate::protocol::{Fault, Kind, Protocol, caller_waits};
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
@@ -68,10 +68,14 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Notes that a newer message has replaced the one with this hidden `field`.
+    /// Notes that a newer message has replaced the one with this hidden `field`, which may be 0.
     pub(crate) fn replace_numbered(&self, mut field: u64) {
-        if let Some(hosted) = self.hosted().filter(|_| field != 0) {
-            hosted.journal().mark(&mut field, Mark::Dropped);
+        if let Some(hosted) = self.hosted() {
+            if field != 0 {
+                hosted.journal().mark(&mut field, Mark::Dropped);
+            }
+            // A replacement does not wake the actor.
+            hosted.signal_news();
         }
     }
 
@@ -99,12 +103,13 @@ impl<P: Protocol> Cell<P> {
     #[cold]
     pub(crate) fn hand_back(&self, mut envelope: P::Envelope) {
         self.count_end(Some(P::kind(&envelope).name()), End::HandedBack);
-        match self.numbered(&mut envelope) {
-            Some((hosted, &mut field)) if hosted.is_in_process() => {
-                lock(&hosted.handed_back).insert(number_in(field), Box::new(envelope));
-            }
-            _ => catch_panic::dispose(envelope),
+        if let Some((hosted, &mut field)) = self.numbered(&mut envelope)
+            && let Some(all) = &mut *lock(&hosted.handed_back)
+        {
+            all.insert(number_in(field), Box::new(envelope));
+            return;
         }
+        catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));
     }
 
     /// Queues a message of a relay in a full mailbox: see `Hosted::allowance`. Returns any other message.

@@ -108,7 +108,7 @@ impl OpenReply {
         matches!(crash.place(), Place::Message(_)) && self.actor.upgrade().is_some_and(is_own)
     }
 
-    /// Notes that the ask which is to answer this reply is not queued yet.
+    /// Notes that the ask which is to answer this reply is not queued yet, or is on another node.
     pub(crate) fn forward_waits(&self) -> Option<WaitingForward> {
         let actor = self.actor.upgrade()?;
         actor.flow().waiting_forwards.fetch_add(1, AcqRel);

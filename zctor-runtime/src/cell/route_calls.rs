@@ -86,7 +86,7 @@ impl RelayReply {
 pub enum Mark {
     /// The hook `ready` holds it.
     Held,
-    /// It is in a batch, or waits behind one.
+    /// It is in a batch, waits behind one, or has replaced a queued message.
     Collected,
     Begun,
     Handled,

@@ -60,7 +60,7 @@ pub trait Route<P: Protocol>: Send + Sync + 'static {
     }
 
     /// Like [`send`](Route::send), for the relay of an actor that reports marks. Returns the message and the size of its
-    /// encoding, if the route can give the message back.
+    /// encoding, if the route can return the message.
     #[doc(hidden)]
     fn send_kept(&self, envelope: Envelope<P>, caller: Caller) -> RoutedAndKept<P> {
         self.send(envelope, caller).map(|_| None)

@@ -45,8 +45,22 @@ impl<K: Eq + Hash, M> Latest<K, M> {
         message: M,
         queue: impl FnOnce(M) -> Result<Q, E>,
     ) -> Put<M, Q, E> {
+        self.put_with(key, message, |_| {}, queue)
+    }
+
+    /// Like [`put`](Latest::put), and calls `replaces` with a message that replaces another.
+    pub(crate) fn put_with<Q, E>(
+        &self,
+        key: K,
+        mut message: M,
+        replaces: impl FnOnce(&mut M),
+        queue: impl FnOnce(M) -> Result<Q, E>,
+    ) -> Put<M, Q, E> {
         match lock(&self.0).entry(key) {
-            Entry::Occupied(mut entry) => Put::Replaced(entry.get_mut().replace(message)),
+            Entry::Occupied(mut entry) => {
+                replaces(&mut message);
+                Put::Replaced(entry.get_mut().replace(message))
+            }
             Entry::Vacant(entry) => match queue(message) {
                 Ok(queued) => {
                     entry.insert(None);

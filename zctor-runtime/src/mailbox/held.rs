@@ -100,7 +100,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Holds `items` before all other messages, whatever the capacity. They are not counted in yet. Called by the
-    /// actor's task, which looks at its mailbox afterwards.
+    /// actor's task, between two incarnations.
     #[cfg(feature = "extend")]
     pub(crate) fn hold_first(&self, items: Vec<(Lane, T)>, kind: fn(&T) -> usize)
     where

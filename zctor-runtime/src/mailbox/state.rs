@@ -246,7 +246,8 @@ impl MailboxState {
     /// Returns true if an unbounded mailbox is open, and has exactly one message.
     #[inline]
     pub(crate) fn has_one(&self) -> bool {
-        self.0.load(Acquire) & !EPOCH == 1
+        // The shift drops `EPOCH` without a constant of 64 bits.
+        self.0.load(Acquire) << 1 == 2
     }
 
     /// Counts out the only message, and ends `epoch`. Returns false if another was counted in, or the mailbox closed.

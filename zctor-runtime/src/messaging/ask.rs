@@ -198,7 +198,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// that one actor forwards to the same target still arrive in order (rate-limited asks only
     /// among the asks of the same variant), but messages that the handler sends to the target in
     /// another way may overtake them. An actor that its supervisor or a shutdown stops waits for such asks to be
-    /// queued, as long as it would for background work.
+    /// queued, and for the answers of other nodes, as long as it would for background work.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -243,7 +243,11 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             Poll::Ready(Err(error)) => return self.end_forward(error, reply, caller.is_none()),
             Poll::Pending => Some((system.forwarded.enter(route), reply.forward_waits())),
         };
+        // The other node withdraws the ask if this one leaves first.
+        let is_remote = self.delivery.actor().is_proxy();
+        let unanswered = is_remote.then(|| reply.forward_waits());
         let forwarded = async move {
+            let _unanswered = unanswered;
             let answer = poll_fn(|cx| {
                 if caller
                     .as_ref()

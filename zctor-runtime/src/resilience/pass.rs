@@ -220,6 +220,14 @@ impl Admission {
         Ok(())
     }
 
+    /// Counts a started call as refused, because the breaker has opened before another node has begun it.
+    #[cfg(feature = "extend")]
+    pub(crate) fn refuse(&self) {
+        let refusal = self.breaker().and_then(|it| it.refuse_if_open().err());
+        let mut state = spin_lock(&self.state);
+        (state.call, state.refusal) = (None, refusal);
+    }
+
     pub(crate) fn has_started(&self) -> bool {
         spin_lock(&self.state).has_started
     }

@@ -22,7 +22,16 @@ enum Worker {
     Row(u32),
     #[latest]
     Price(u32),
+    /// These two are held like `Store`.
+    #[latest(by = key)]
+    Stock {
+        key: u32,
+    },
+    #[priority(high)]
+    Alarm,
     Upload(String),
+    #[reply(u32, deferred)]
+    Pass(u32, WorkerHandle),
     Crash,
     Wake,
 }
@@ -54,7 +63,10 @@ impl World {
 #[handlers]
 impl WorkerActor for World {
     fn ready(&self, next: WorkerKind) -> bool {
-        next != WorkerKind::Store || self.has_database.load(SeqCst)
+        !matches!(
+            next,
+            WorkerKind::Store | WorkerKind::Stock | WorkerKind::Alarm
+        ) || self.has_database.load(SeqCst)
     }
 
     async fn job(&mut self, number: u32, takes: Duration, ctx: &mut Context<Worker>) {
@@ -89,6 +101,14 @@ impl WorkerActor for World {
 
     fn crash(&mut self) -> Result<(), Failure> {
         Err(Failure::msg("bad input"))
+    }
+
+    fn stock(&mut self, _key: u32) {}
+
+    fn alarm(&mut self) {}
+
+    fn pass(&mut self, number: u32, to: WorkerHandle, reply: Reply<u32>) {
+        to.ask(number, MOMENT).forward(reply);
     }
 
     fn wake(&mut self) {}
@@ -228,6 +248,101 @@ fn latest_message_that_comes_back_does_not_follow_a_newer_one() {
         worker.price(3)?;
         net.pass(SECOND * 2);
         assert_eq!((world.begun(), pool.stats().dropped()), (vec![0, 3], 2));
+        Ok(())
+    });
+}
+
+#[test]
+fn held_replacements_and_alarms_do_not_block_other_messages() {
+    simulate(|net, a, b| {
+        let world = World::default();
+        let bounded = move |system: &System, ()| {
+            Ok(Worker::builder(world.clone()).mailbox(6).spawn(system)?)
+        };
+        b.register_fallible_kind::<Worker, ()>("worker", bounded)?;
+        let pool = a.pool::<Worker>("worker", ()).size(1).spawn(a.system())?;
+        for _ in 0..2 {
+            (0..5).try_for_each(|key| pool.next().stock(key))?;
+            (0..20).try_for_each(|_| pool.next().alarm())?;
+            net.pass(SECOND);
+        }
+        assert_eq!(pool.next().ask(7, MOMENT).timeout(SECOND).wait()?, 7);
+        Ok(())
+    });
+}
+
+#[test]
+fn flush_is_repeated_for_a_batch_that_comes_back() {
+    simulate(|net, a, b| {
+        let (world, pool) = pool(net, a, b, 1);
+        let worker = pool.next();
+        worker.job(0, SECOND)?;
+        worker.row(1)?;
+        worker.flush_row()?;
+        net.pass(MOMENT);
+        worker.kill();
+        net.pass(SECOND);
+        assert_eq!(world.begun(), [0, 1]);
+        Ok(())
+    });
+}
+
+#[test]
+fn asks_of_a_killed_pool_end_although_its_local_worker_has_another_handle() {
+    simulate(|net, a, _| {
+        let handles = Arc::new(Mutex::new(Vec::new()));
+        a.register_kind::<Worker, ()>("worker", move |system, ()| {
+            let worker = Worker::spawn(system, World::default());
+            handles.lock().unwrap().push(worker.clone());
+            worker
+        })?;
+        let pool = a.pool::<Worker>("worker", ()).size(1).spawn(a.system())?;
+        let asks = [0, 1, 2].map(|number| pool.next().ask(number, SECOND).send());
+        net.pass(MOMENT);
+        pool.actor().kill();
+        assert!(
+            asks.into_iter()
+                .all(|ask| ask.wait().unwrap_err().is_stopped())
+        );
+        Ok(())
+    });
+}
+
+#[test]
+fn shutdown_waits_for_the_asks_that_a_worker_has_forwarded_to_another_node() {
+    simulate(|net, a, b| {
+        let (world, pool) = pool(net, a, b, 1);
+        let receiver = Worker::spawn(a.system(), world);
+        let asks = [0, 1, 2, 3].map(|number| pool.next().pass(number, receiver.clone()).send());
+        net.pass(MOMENT);
+        b.system().shutdown().wait()?;
+        assert_eq!(asks.map(|ask| ask.wait().unwrap()), [0, 1, 2, 3]);
+        Ok(())
+    });
+}
+
+#[test]
+fn transient_child_hands_back_if_its_node_leaves() {
+    #[supervisor]
+    enum App {
+        #[child(restart = transient)]
+        Worker(Worker),
+    }
+    struct AppState(Cluster, Vec<&'static str>);
+    impl AppChildren for AppState {
+        fn worker(&mut self, _: &AppHandle) -> Child<Worker> {
+            self.0.child_on(self.1.pop().unwrap(), "worker", ())
+        }
+    }
+    simulate(|net, a, b| {
+        let world = World::default();
+        [a, b].into_iter().for_each(|node| world.offer(node));
+        let app = App::start(a.system(), AppState(a.clone(), vec!["a", "b"])).wait()?;
+        (0..20).try_for_each(|number| app.worker().job(number, SECOND))?;
+        net.pass(SECOND * 3 / 2);
+        b.leave().wait()?;
+        net.pass(SECOND * 20);
+        assert_eq!(world.begun(), Vec::from_iter(0..20));
         Ok(())
     });
 }

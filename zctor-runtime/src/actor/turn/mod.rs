@@ -189,7 +189,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
         }
         // If any check fails, the loop calls `next`, whose slow path yields, acts on the flags, or
         // stops an actor without handles.
-        self.rested = self.left > 0
+        // Only a simulation ends the turn in a single message.
+        self.rested = (!message_hooks::EXIST || self.left > 0)
             && has_only_mail(ctx)
             && self.inbox.rest_after_single()
             && ctx.cell().is_held();

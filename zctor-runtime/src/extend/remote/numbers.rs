@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::cell::Cell;
 use crate::cell::ends::End;
 use crate::cell::feed::News;
+use crate::cell::hosted::Hosted;
 use crate::cell::route_calls::{Intake, Mark, Progress, Recall};
 use crate::extend::remote::inlet::Inlet;
 use crate::extend::remote::kept::Kept;
@@ -16,7 +17,7 @@ use crate::extend::remote::window::{Entry, Window};
 use crate::messaging::handle::Handle;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Kind, Protocol};
+use crate::protocol::{Fault, Kind, Protocol};
 use crate::resilience::breaker::OpenWatch;
 use crate::resilience::breaker::state::CircuitState;
 use crate::resilience::pass::{ActorBreaker, HasAdmission};
@@ -68,8 +69,14 @@ impl<P: Protocol> Numbers<P> {
         self.window.sent() + 1
     }
 
+    /// Returns the number of the oldest unfinished message, or else of the next one.
+    pub(super) fn oldest(&self) -> u64 {
+        self.window.oldest().unwrap_or(self.next_number())
+    }
+
     pub(super) fn allows(&self, is_high: bool) -> bool {
-        // Held messages keep their slots in the relay's mailbox, unless that drops messages. Then only this bounds them.
+        // Held messages keep their slots in the relay's mailbox. A mailbox that drops messages reserves none, and so needs a
+        // limit here.
         let mailbox = &self.relay.mailbox;
         let holds_too_many = |capacity| self.window.held() / 2 >= capacity && !mailbox.is_closed();
         self.window.allows(is_high, self.last.room)
@@ -123,7 +130,7 @@ impl<P: Protocol> Numbers<P> {
         let refusals = losses.filter(|it| it.kind == FailureKind::Refused);
         self.refusals
             .extend(refusals.map(|it| (it.message, it.reason)));
-        let (mut handled, mut dropped, mut recalled) = (0, 0, Vec::new());
+        let (mut handled, mut dropped) = (0, 0);
         let marks = news.marks.unwrap_or_default();
         let now = relay.executor().now();
         self.window.update(&marks, now, |entry, mark| {
@@ -138,7 +145,7 @@ impl<P: Protocol> Numbers<P> {
                     return lose(relay, entry, 1, FailureKind::Refused, reason);
                 }
                 Mark::Recalled => match take_back(target, entry) {
-                    Some(envelope) => return recalled.push(envelope),
+                    Some(envelope) => return refuse_recalled(relay, envelope),
                     None => relay.count_end(Some(name), End::Returned),
                 },
             }
@@ -151,7 +158,6 @@ impl<P: Protocol> Numbers<P> {
         self.last = new;
         let (failed, skipped) = (new.failed - last.failed, new.skipped - last.skipped);
         relay.count_remote_ends(handled, failed, skipped, dropped);
-        relay.put_back(recalled);
         self.publish();
     }
 
@@ -184,6 +190,8 @@ impl<P: Protocol> Numbers<P> {
         for (mut entry, count) in lost {
             lose(&self.relay, &mut entry, count, kind, reason);
         }
+        let hosted = self.target.cell().hosted();
+        hosted.into_iter().for_each(Hosted::end_hand_back);
         back.extend(self.unsent.take());
         self.relay.put_back(back);
         self.publish();
@@ -209,6 +217,15 @@ fn take_back<P: Protocol>(target: &Handle<P>, entry: &mut Entry<Sent<P>>) -> Opt
         pass.0 = admission;
     }
     Some(envelope)
+}
+
+/// Refuses a message even if its breaker has closed again, because later messages may have run meanwhile.
+fn refuse_recalled<P: Protocol>(relay: &Cell<P>, mut envelope: P::Envelope) {
+    if let Some(admission) = P::pass(&mut envelope).and_then(|pass| pass.0.take()) {
+        admission.refuse();
+    }
+    P::number(&mut envelope).into_iter().for_each(|it| *it = 0);
+    relay.discard(envelope, Fault::CircuitOpen);
 }
 
 /// Counts `count` messages like that of `entry` as lost.

@@ -83,7 +83,8 @@ impl<P: Protocol> Pacing<P> {
             is_moving: false,
             other_node: may_move.then_some(other_node),
         };
-        if may_move {
+        // The actor of a node that has left exits with `NodeLeft`, after which a transient child is restarted too.
+        if relay.may_go_on(ExitKind::Error) {
             pacing.recall(Recall::AtLeave);
         }
         pacing

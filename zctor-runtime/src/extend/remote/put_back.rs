@@ -1,4 +1,4 @@
-//! The two ends of a message that a relay has passed on in vain: it is queued again, or counted as lost.
+//! Queues a message again that the target of a relay has not begun, or counts it as lost.
 
 use crate::cell::deliver::lane_of;
 use crate::cell::ends::End;

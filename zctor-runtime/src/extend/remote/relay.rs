@@ -73,7 +73,7 @@ pub enum NoTarget {
     ChooseAgain(String),
 }
 
-/// The place at which the actor of a [`placed_child`] runs. It is dropped when the actor has exited.
+/// The node on which the actor of a [`placed_child`] runs. It is dropped when the actor has exited.
 #[doc(hidden)]
 pub trait Site: Send + 'static {
     /// Returns true if another node could start the child. The future is polled only if this node shuts down.
@@ -340,7 +340,8 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
     fn update_credit(&mut self, cell: &Cell<P>) {
         self.pacing.update();
         if const { used_options(P::VARIANTS).batch } {
-            self.batches.update(cell, &self.inlet);
+            let next = self.pacing.numbers().map_or(0, |it| it.next_number());
+            self.batches.update(cell, &self.inlet, next);
         }
     }
 
@@ -397,7 +398,8 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
 impl<P: Protocol> Drop for Relay<P> {
     fn drop(&mut self) {
         if const { used_options(P::VARIANTS).batch } {
-            self.batches.put_back(&self.cell);
+            let oldest = self.pacing.numbers().map_or(0, |it| it.oldest());
+            self.batches.put_back(&self.cell, oldest);
         }
         let target = self.pacing.target();
         if target.is_alive() {

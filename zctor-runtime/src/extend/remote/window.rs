@@ -75,6 +75,10 @@ impl<T> Window<T> {
         self.sent
     }
 
+    pub(super) fn oldest(&self) -> Option<u64> {
+        Some(self.entries.front()?.number)
+    }
+
     pub(super) fn on_the_way(&self) -> u64 {
         self.sent - self.arrived
     }
