@@ -190,11 +190,14 @@ impl<'a, P: Protocol> Turn<'a, P> {
         // If any check fails, the loop calls `next`, whose slow path yields, acts on the flags, or
         // stops an actor without handles.
         // Only a simulation ends the turn in a single message.
-        self.rested = (!message_hooks::EXIST || self.left > 0)
+        let rests = (!message_hooks::EXIST || self.left > 0)
             && has_only_mail(ctx)
             && self.inbox.rest_after_single()
             && ctx.cell().is_held();
-        self.rested
+        if !rests {
+            self.rested = false;
+        }
+        rests
     }
 
     /// Records that the handler of a message begins.

@@ -10,6 +10,7 @@ use std::time::Instant;
 
 use crate::cell::route_calls::{Mark, Marks};
 use crate::extend::remote::pace::Pace;
+use crate::util::shrink;
 
 /// A window takes no further message once those that the target has not looked at have this many bytes.
 const MAX_BYTES: usize = 4 << 20;
@@ -158,7 +159,10 @@ impl<T> Window<T> {
         if self.entries.len() > 2 * self.len {
             self.entries.retain(|it| !it.has_ended());
         }
-        crate::util::shrink::trim(&mut self.entries);
+        // A busy window is empty after many reports, and needs its memory again at once.
+        if self.entries.capacity() as u64 / 4 > self.pace.size(true) {
+            shrink::trim(&mut self.entries);
+        }
     }
 
     /// Takes the unfinished messages, the oldest first.
