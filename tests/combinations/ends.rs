@@ -98,7 +98,12 @@ impl ClerkActor for ClerkState {
     ) -> zctor::Result<()> {
         match in_state {
             true => self.kept.push(reply),
-            false => _ = ctx.spawn(async move { reply.send(std::future::pending().await) }),
+            false => {
+                _ = ctx.spawn(async move {
+                    std::future::pending::<()>().await;
+                    reply.send(());
+                })
+            }
         }
         Err("no shelf".into())
     }
@@ -111,7 +116,10 @@ impl ClerkActor for ClerkState {
     }
     fn poll(&mut self, reply: Reply<()>, ctx: &mut Context<Clerk>) {
         let later = ctx.system().sleep(60 * SECOND);
-        ctx.spawn(async move { reply.send(later.await) });
+        ctx.spawn(async move {
+            later.await;
+            reply.send(());
+        });
     }
     fn route(&self, other: ClerkHandle, reply: Reply<()>) {
         other.rationed().forward(reply);

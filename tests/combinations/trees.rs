@@ -70,7 +70,7 @@ impl Way {
     };
 }
 
-/// What the last actor of a route does.
+/// The behaviour of the last actor of a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Task {
     Succeed,

@@ -19,7 +19,7 @@ enum Worker {
     Job(u64),
 }
 
-/// What happens to the jobs of a node after its first 200, which take no time.
+/// The trouble that begins after the first 200 jobs of a node, which take no time.
 #[derive(Clone, Copy, PartialEq, ValueEnum)]
 enum Trouble {
     /// Each takes half a second, as if a database had turned slow

@@ -79,7 +79,7 @@ impl RelayReply {
     }
 }
 
-/// What a hosted actor has done with a message. A message gets its marks in this order, and at most one of the last
+/// The progress of one message at a hosted actor. A message gets its marks in this order, and at most one of the last
 /// four, which end it. Nodes exchange a mark as its position, so new ones go to the end.
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -33,7 +33,7 @@ pub(crate) struct ExitReport {
     pub(crate) reason: ExitReason,
 }
 
-/// What the restart after an exit costs.
+/// The cost of the restart after an exit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Cost {
     /// A restart of the budget, and the backoff.

@@ -8,8 +8,8 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
-use crate::executor::Executor;
 use crate::executor::timer_queue::{TimerAction, TimerId};
+use crate::executor::{Executor, threads};
 
 /// A point in time with its clock, for a thread that has no executor at hand.
 pub(crate) struct Expiry {
@@ -32,7 +32,7 @@ impl Expiry {
     #[inline]
     pub(crate) fn has_passed(&self) -> bool {
         match &self.clock {
-            None => Instant::now() >= self.at,
+            None => threads::real_now() >= self.at,
             Some(clock) => clock.upgrade().is_some_and(|it| it.now() >= self.at),
         }
     }

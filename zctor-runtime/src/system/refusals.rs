@@ -21,7 +21,7 @@ pub(crate) struct Refusals(Mutex<Made>);
 #[derive(Default)]
 struct Made {
     sorted: BTreeSet<Arc<str>>,
-    /// The same, the oldest first.
+    /// The texts of `sorted`, the oldest first.
     by_age: VecDeque<Arc<str>>,
 }
 

@@ -36,7 +36,7 @@ enum Worker {
     Wake,
 }
 
-/// What the workers of all nodes share.
+/// The values that the workers of all nodes share.
 #[derive(Clone, Default)]
 struct World {
     begun: Arc<Mutex<Vec<u32>>>,

@@ -34,3 +34,9 @@ pub(crate) use self::stall_detector::StallLimits;
 pub(crate) use self::{
     executor::ThreadExecutor, stall_detector::Progress, thread_checks::BorrowedThreads,
 };
+
+/// Returns the time of each executor that runs in real time, for a caller that has no reference to its executor.
+#[inline]
+pub(super) fn real_now() -> std::time::Instant {
+    std::time::Instant::now()
+}

@@ -18,6 +18,9 @@ use crate::protocol::Protocol;
 use crate::protocol::exit_report::Unanswered;
 use crate::resilience::pass::HasAdmission;
 
+/// The message that the relay keeps after a send, if any, and the size of its encoding.
+type Left<P> = Option<(Kept<P>, usize)>;
+
 /// If it is dropped before it has left, the message stays for the next target, or is refused with `why`.
 pub(super) struct Parcel<'a, P: Protocol> {
     delivery: Delivery<P>,
@@ -64,11 +67,7 @@ impl<'a, P: Protocol> Parcel<'a, P> {
         }
     }
 
-    /// Ready with what the relay keeps of the message, and the size of its encoding.
-    fn poll_send(
-        &mut self,
-        cx: &mut Context<'_>,
-    ) -> Poll<Result<Option<(Kept<P>, usize)>, Refused>> {
+    fn poll_send(&mut self, cx: &mut Context<'_>) -> Poll<Result<Left<P>, Refused>> {
         let Err(refused) = ready!(self.delivery.queue(cx)) else {
             return Poll::Ready(Ok(None));
         };
