@@ -681,7 +681,7 @@ fn crash_drops_the_contents_of_a_sent_arena() {
         line.send("1 apple").unwrap();
         let crashed = line.send("-1 apple");
         assert!(
-            matches!(crashed, Err(AskError::NoReply { .. })),
+            matches!(crashed, Err(AskError::Crashed { .. })),
             "{crashed:?}"
         );
         // The contents of the arena are dropped, and the arena is back in its pool.
