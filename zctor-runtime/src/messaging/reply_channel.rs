@@ -176,7 +176,8 @@ fn verdict_on(reply: &OpenReply) -> Option<Box<CrashReceiver>> {
     };
     // The handler has stored its reply before it failed.
     let (sender, verdict) = oneshot::async_channel();
-    (reply.has_failed_by(&crash) && sender.send(crash).is_ok()).then(|| Box::new(verdict.into()))
+    (reply.has_failed_by(&crash) && sender.send(crash).is_ok())
+        .then(|| Box::new(CrashReceiver::new(verdict)))
 }
 
 /// Drops the state of an actor. Replies in it carry the actor's id, so that their callers get
