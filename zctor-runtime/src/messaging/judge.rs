@@ -83,11 +83,12 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
         &self,
         reply: Option<reply_channel::Outcome<T, E>>,
         has_left: bool,
+        is_late: bool,
     ) -> Option<reply_channel::Outcome<T, E>> {
         if matches!(reply, Some(Ok(_))) && self.admission.settle_plain_success() {
             return reply;
         }
-        let is_running = before_reply(self);
+        let is_running = before_reply(self, is_late);
         let failed = match reply {
             Some(Ok(_)) => {
                 answered(&self.admission, || Outcome::Success);
@@ -126,17 +127,18 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
 }
 
 /// Counts a call that is overdue, whatever its reply is. Returns false if its actor is exiting.
-fn before_reply(judge: &dyn AnyJudge) -> bool {
+///
+/// Only a reply that `is_late` for its caller can be overdue. The clock may have moved since that was decided, and the
+/// breaker must not count a timeout for a reply that the caller gets.
+fn before_reply(judge: &dyn AnyJudge, is_late: bool) -> bool {
     let (Some(actor), admission) = (judge.actor(), judge.admission()) else {
         return false;
     };
     if actor.is_current() {
         admission.share(actor.handled.load(Relaxed));
     }
-    if admission
-        .overdue_at()
-        .is_some_and(|at| at <= actor.executor().now())
-    {
+    let has_passed = |at| at <= actor.executor().now();
+    if is_late && admission.overdue_at().is_some_and(has_passed) {
         settle(judge, Some(Failed::Timeout));
     }
     !actor.is_ending()

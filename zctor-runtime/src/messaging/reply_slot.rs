@@ -51,8 +51,8 @@ struct Content<V> {
 
 /// A hook that gets the value on the sender's thread, before the receiver does.
 pub(crate) trait Inspector<V>: Send + Sync {
-    /// Returns the value for the receiver. `has_left` is true if the receiver has gone.
-    fn inspect(&self, value: Option<V>, has_left: bool) -> Option<V>;
+    /// Returns the value for the receiver. `has_left` is true if the receiver has gone, and `is_late` if its timeout has expired.
+    fn inspect(&self, value: Option<V>, has_left: bool, is_late: bool) -> Option<V>;
 }
 
 /// The actor that is to answer an ask in place of the one that was asked.
@@ -338,7 +338,7 @@ impl<V> Slot<V> {
             drop(on_close);
             // The inspector is dropped before the receiver wakes, so the thread that frees it has usually allocated it.
             if let Some(inspector) = inspector {
-                value = inspector.inspect(value, self.terms.is_closed());
+                value = inspector.inspect(value, self.terms.is_closed(), is_late);
             }
             content = spin_lock(&self.content);
         }
