@@ -152,6 +152,27 @@ impl ClerkActor for ClerkState {
     }
 }
 
+#[supervisor]
+enum Pair {
+    #[child(count = 2)]
+    Clerk(Clerk),
+}
+
+/// The times that each clerk takes to start and to stop.
+#[derive(Default)]
+struct Times([(Duration, Duration); 2]);
+
+impl PairChildren for Times {
+    fn clerk(&mut self, _: &PairHandle, index: usize) -> Child<Clerk> {
+        let (starts_for, stops_for) = self.0[index];
+        Clerk::child(ClerkState {
+            starts_for,
+            stops_for,
+            ..ClerkState::default()
+        })
+    }
+}
+
 fn supervised(system: &System) -> (ActorPool<Clerk>, ClerkHandle) {
     let pool = Clerk::pool(system, 1, |_| ClerkState::default());
     let clerk = pool.next();
@@ -288,19 +309,8 @@ fn attempts_that_crash_after_the_caller_has_given_up_cost_one_restart() {
 
 #[test]
 fn forwards_that_wait_for_a_permit_are_completed_in_a_shutdown() {
-    #[supervisor]
-    enum Bureau {
-        #[child(count = 2)]
-        Clerk(Clerk),
-    }
-    struct BureauState;
-    impl BureauChildren for BureauState {
-        fn clerk(&mut self, _: &BureauHandle, _: usize) -> Child<Clerk> {
-            Clerk::child(ClerkState::default())
-        }
-    }
     simulate(|system, _| async move {
-        let bureau = Bureau::start(&system, BureauState).await.unwrap();
+        let bureau = Pair::start(&system, Times::default()).await.unwrap();
         let transfer = |_| bureau.clerk(1).transfer(bureau.clerk(0), true).send();
         let transfers = [(); 6].map(transfer);
         system.shutdown().await.unwrap();
@@ -353,25 +363,9 @@ fn waits_for_long_polls_leave_the_last_third_of_a_shutdown() {
 
 #[test]
 fn stop_completes_an_orderly_restart_beside_a_slow_start() {
-    #[supervisor]
-    enum Bureau {
-        #[child(count = 2)]
-        Clerk(Clerk),
-    }
-    struct BureauState;
-    impl BureauChildren for BureauState {
-        fn clerk(&mut self, _: &BureauHandle, index: usize) -> Child<Clerk> {
-            let (starts_for, stops_for) =
-                [(Duration::ZERO, 2 * SECOND), (600 * SECOND, Duration::ZERO)][index];
-            Clerk::child(ClerkState {
-                starts_for,
-                stops_for,
-                ..ClerkState::default()
-            })
-        }
-    }
     simulate(|system, _| async move {
-        let bureau = Bureau::start(&system, BureauState).await.unwrap();
+        let times = Times([(Duration::ZERO, 2 * SECOND), (600 * SECOND, Duration::ZERO)]);
+        let bureau = Pair::start(&system, times).await.unwrap();
         system.restart_actor(bureau.clerk(0).id()).unwrap();
         system.sleep(SECOND / 2).await;
         let queued = bureau.clerk(0).call(true).send();

@@ -151,7 +151,10 @@ fn dropped_reply_returns_an_error_at_once() {
         // On a busy machine the caller may not wait for the crash.
         let error = desk.fail().wait().unwrap_err();
         assert!(
-            error.may_have_been_handled() && !error.is_timeout(),
+            matches!(
+                error,
+                AskError::Crashed { .. } | AskError::NoReply { .. } | AskError::Stopped { .. }
+            ) && error.may_have_been_handled(),
             "{error:?}"
         );
         desk.stopped().wait().unwrap();

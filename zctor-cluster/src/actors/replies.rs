@@ -75,7 +75,7 @@ impl<P: Remote> Target for Inlet<P> {
         let Recall::Variant(tag) = recall else {
             return Inlet::recall(self, recall);
         };
-        if let Some((message, _)) = tags::<P>().iter().find(|(_, it)| *it == tag) {
+        if let Some(message) = message_of::<P>(tag) {
             Inlet::recall(self, Recall::Variant(message));
         }
     }
@@ -93,10 +93,15 @@ impl<P: Remote> Target for Inlet<P> {
     }
 
     fn batch(&self, tag: &str, plan: Option<(usize, Duration)>) {
-        if let Some((message, _)) = tags::<P>().iter().find(|(_, it)| *it == tag) {
+        if let Some(message) = message_of::<P>(tag) {
             Inlet::batch(self, message, plan);
         }
     }
+}
+
+/// Returns the name of the variant with this tag.
+fn message_of<P: Remote>(tag: &str) -> Option<&'static str> {
+    Some(tags::<P>().iter().find(|(_, it)| *it == tag)?.0)
 }
 
 impl Arrival<'_> {

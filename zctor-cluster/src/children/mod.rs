@@ -5,5 +5,5 @@
 
 pub(crate) mod placement;
 pub(crate) mod rebalance;
-pub(crate) mod site;
-mod start;
+mod site;
+pub(crate) mod start;

@@ -26,8 +26,8 @@ struct Table {
     failure: Option<(String, String)>,
     /// The nodes to which a move has failed, by name.
     refusals: BTreeMap<String, Refusal>,
-    /// The nodes on which the pool was charged a restart, each with that time and the period of the budget.
-    charges: BTreeMap<String, (Instant, Duration)>,
+    /// The nodes on which the pool was charged a restart.
+    charges: BTreeMap<String, Charge>,
     /// The worker that `rebalance` has moved last, until its next start has succeeded.
     moving: Option<u64>,
 }
@@ -38,6 +38,18 @@ pub(super) struct Location {
     /// A number that differs for each start.
     pub(super) start: u64,
     pub(super) has_started: bool,
+}
+
+/// A restart that the budget remembers for the time `within`.
+struct Charge {
+    at: Instant,
+    within: Duration,
+}
+
+impl Charge {
+    fn lasts(&self, now: Instant) -> bool {
+        now.saturating_duration_since(self.at) <= self.within
+    }
 }
 
 /// A failed move to a node.
@@ -63,8 +75,7 @@ impl Table {
     }
 
     fn is_charged(&self, node: &str, now: Instant) -> bool {
-        let charge = self.charges.get(node);
-        charge.is_some_and(|(at, within)| now.saturating_duration_since(*at) <= *within)
+        self.charges.get(node).is_some_and(|it| it.lasts(now))
     }
 }
 
@@ -183,8 +194,8 @@ impl Seat {
 
     pub(super) fn note_charge(&self, now: Instant, within: Duration) {
         let charges = &mut lock(&self.placement.table).charges;
-        charges.retain(|_, (at, within)| now.saturating_duration_since(*at) <= *within);
-        charges.insert(self.node.clone(), (now, within));
+        charges.retain(|_, it| it.lasts(now));
+        charges.insert(self.node.clone(), Charge { at: now, within });
     }
 }
 

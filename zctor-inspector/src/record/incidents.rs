@@ -89,7 +89,8 @@ fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, 
     Some((crash.actor().protocol(), clause))
 }
 
-/// Returns the error's text, and that of its root cause if it lacks it. It comes from a user's `Display`, which `bounded` guards.
+/// Returns the error's message, followed by its root cause unless the message quotes that. Both come from a user's
+/// `Display`, which `bounded` guards.
 pub(super) fn cause(crash: &zctor::Crash) -> String {
     struct Cause<'a>(&'a zctor::Crash);
     impl std::fmt::Display for Cause<'_> {

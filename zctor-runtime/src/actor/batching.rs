@@ -27,7 +27,7 @@ use std::task::{Context as TaskContext, Poll, ready};
 
 use crate::cell::Cell;
 use crate::cell::route_calls::Mark;
-use crate::cell::start::Start;
+use crate::cell::start::{Start, needs_start};
 #[cfg(feature = "tracing")]
 use crate::cell::traces::BatchCauses;
 use crate::executor::deadline::Deadline;
@@ -35,7 +35,6 @@ use crate::executor::message_hooks;
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::batch_settings::{Due, reduced_capacity};
 use crate::mailbox::batch_shared::{Kept, Open};
-use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
 use crate::util::shrink;
@@ -342,7 +341,7 @@ impl<P: Protocol> Collecting<P> {
         let open = self.open.take()?;
         let own = mem::take(&mut self.own);
         let mail = self.items.len() - own.len();
-        if const { used_options(P::VARIANTS).start || P::ZCTOR_NUMBERED } {
+        if const { needs_start::<P>() } {
             for _ in 0..self.items.len() {
                 let next = self.items.pop_front();
                 self.items

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use crate::cell::Core;
 use crate::deadlock::tracker;
 use crate::exit::crash::summary;
-use crate::exit::{Crash, Place, is_refusal};
+use crate::exit::{Place, is_refusal};
 use crate::failure::{Failure, WithCauses};
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
@@ -29,8 +29,7 @@ pub(super) fn unless_refused(actor: &Core, mut failure: Failure) -> Option<Failu
         return Some(failure);
     }
     let errors = tracker::take_errors();
-    let crash = Crash::new(actor.label(), actor.place(), errors.cause_of(failure));
-    let crash = crash.with_batch(actor.batch_in_hand());
+    let crash = actor.crash_by(errors.cause_of(failure));
     if let Place::Message(_) = crash.place() {
         actor.count_crash(&crash);
     }

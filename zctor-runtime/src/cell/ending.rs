@@ -20,7 +20,7 @@ pub(crate) struct Ended {
 impl Core {
     /// Records the failure that is to crash the actor, unless it has one already.
     pub(crate) fn note_failure(&self, failure: &Failure) {
-        let crash = self.crash_by(summary(failure, &WithCauses(failure)));
+        let crash = self.crash_by(Cause::Error(summary(failure, &WithCauses(failure))));
         lock(&self.flow().crash).get_or_insert(crash);
     }
 
@@ -29,16 +29,16 @@ impl Core {
         self.flow_if_any().map(|flow| lock(&flow.crash).take());
     }
 
-    fn crash_by(&self, failure: Failure) -> Crash {
-        Crash::new(self.label(), self.place(), Cause::Error(failure))
-            .with_batch(self.batch_in_hand())
+    /// Returns a crash of the current handler or hook.
+    pub(crate) fn crash_by(&self, cause: Cause) -> Crash {
+        Crash::new(self.label(), self.place(), cause).with_batch(self.batch_in_hand())
     }
 
     /// Returns what is known now of the end of the current incarnation.
     pub(crate) fn ended(&self) -> Ended {
         let crash = match std::thread::panicking() {
             // The message of a panic is known only once that is caught.
-            true => Some(self.crash_by(Failure::msg("panicked"))),
+            true => Some(self.crash_by(Cause::Error(Failure::msg("panicked")))),
             false => self
                 .flow_if_any()
                 .and_then(|flow| lock(&flow.crash).clone()),

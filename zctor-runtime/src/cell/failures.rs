@@ -81,8 +81,9 @@ impl Core {
     /// Counts the crash of the current handler. The caller of an ask counts that failure itself.
     pub(crate) fn count_crash(&self, crash: &Crash) {
         self.measure(ActorMeter::mark_failed);
-        self.fail_numbered_in_hand(self.unfailed_in_hand());
-        for _ in 0..self.unfailed_in_hand() {
+        let unfailed = self.unfailed_in_hand();
+        self.fail_numbered_in_hand(unfailed);
+        for _ in 0..unfailed {
             self.count_end(self.place_name(), End::Failed);
         }
         if let Some(tell) = self.variant_in_hand().filter(|variant| !variant.is_ask()) {

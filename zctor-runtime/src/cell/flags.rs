@@ -129,7 +129,8 @@ impl Core {
         self.has_signal(KILLED | FAILED | SUSPENDED)
     }
 
-    /// Returns whether it [is over](Core::is_over), is inspected or has a request to end: one check before each message.
+    /// Returns true if [`is_over`](Core::is_over) does, or if the actor is inspected or has a request to end. So one check
+    /// before each message suffices.
     #[inline]
     pub(crate) fn is_interrupted(&self) -> bool {
         self.has_signal(KILLED | FAILED | SUSPENDED | INSPECTED | IN_REQUEST)

@@ -64,7 +64,7 @@ pub enum Recall<'a> {
     All,
     /// All, from the time at which its node leaves the cluster. It is too late for a recall then.
     AtLeave,
-    /// Those of the variant with this name that have arrived.
+    /// The messages of the variant with this name that have arrived.
     Variant(&'a str),
 }
 
@@ -141,7 +141,7 @@ pub struct Progress {
     /// The relay's messages that the mailbox has accepted.
     pub arrived: u64,
     pub refused_asks: u64,
-    /// The messages that the actor has not looked at. Version 0.1.5 adds those of other senders.
+    /// The messages that the actor has not dequeued. Version 0.1.5 adds those of other senders.
     pub unseen: u64,
     /// The messages that wait now, are in a handler, or were dropped by the exit.
     pub unfinished: u64,

@@ -7,9 +7,15 @@ use std::sync::atomic::Ordering::Relaxed;
 use crate::cell::Cell;
 use crate::cell::ends::End;
 use crate::cell::open_reply::OpenReply;
+use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, caller_waits};
 use crate::resilience::pass::Pass;
 use crate::util::catch_panic;
+
+/// Returns true if the messages of a protocol have to pass [`Cell::start`].
+pub(crate) const fn needs_start<P: Protocol>() -> bool {
+    used_options(P::VARIANTS).start || P::ZCTOR_NUMBERED
+}
 
 /// The way in which a handler gets its message.
 #[derive(Clone, Copy)]

@@ -1,4 +1,4 @@
-//! Records the waits, the errors and the request of the actor that this thread polls, until the poll is over: see
+//! Records the waits, the errors and the request of the actor that this thread polls, until the poll ends: see
 //! `deadlock/mod.rs`, `exit/poll_errors.rs` and `cell/requests.rs`.
 
 use std::cell::{Cell, RefCell};
@@ -219,7 +219,7 @@ pub(crate) fn limit() {
 }
 
 /// Returns the receiver of the reason why the current actor crashes, for the caller of an ask. It
-/// is closed when the poll is over. None outside of actors and their background work.
+/// is closed when the poll ends. None outside of actors and their background work.
 pub(crate) fn crash_receiver() -> Option<CrashReceiver> {
     if current_actor() == 0 && !IN_WORK.get() {
         return None;

@@ -89,7 +89,6 @@ impl ActorBreaker {
 }
 
 /// The state of one message at its guards.
-#[derive(Default)]
 pub(crate) struct Admission {
     breaker: Option<Arc<ActorBreaker>>,
     /// No step of the breaker begins under this lock, because a step may call the breaker's listeners.

@@ -110,6 +110,28 @@ fn child_that_is_full_of_held_mail_stops() {
 }
 
 #[test]
+fn child_stops_although_its_proxy_has_more_held_mail_than_its_actor_takes() {
+    simulate(|net, a, b| {
+        offer(b);
+        for (node, jobs) in [(a, 6), (a, 12), (b, 6), (b, 12)] {
+            let builder = node.pool::<Gate>("gate", ()).size(1).mailbox(16);
+            let pool = builder.spawn(node.system())?;
+            let gate = pool.next();
+            for _ in 0..jobs {
+                gate.job().wait()?;
+                net.pass(SECOND / 4);
+            }
+            pool.stop();
+            net.pass(SECOND * 2);
+            assert!(!gate.is_alive());
+            assert_eq!(gate.stats().dropped(), jobs);
+            assert_eq!(b.system().actor_count(), 0);
+        }
+        Ok(())
+    });
+}
+
+#[test]
 fn mail_for_a_closed_target_waits_until_its_own_supervisor_has_restarted_it() {
     simulate(|net, a, b| {
         let owner = Yard::start(b.system(), Site(None)).wait()?;

@@ -20,7 +20,7 @@ use std::task::{Poll, ready};
 use crate::actor::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
-use crate::cell::start::Start;
+use crate::cell::start::{Start, needs_start};
 use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;
 use crate::executor::ticker::Ticker;
@@ -111,7 +111,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
     where
         S: Behavior<P>,
     {
-        if const { !used_options(P::VARIANTS).start && !P::ZCTOR_NUMBERED } {
+        if const { !needs_start::<P>() } {
             return self.take(state, ctx, message);
         }
         loop {

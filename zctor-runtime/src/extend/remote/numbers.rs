@@ -52,8 +52,7 @@ pub(super) struct Numbers<P: Protocol> {
 }
 
 impl<P: Protocol> Numbers<P> {
-    pub(super) fn new(relay: &Arc<Cell<P>>, target: &Handle<P>) -> Numbers<P> {
-        let pace = Pace::new(relay.mailbox.capacity(), relay.executor().now());
+    pub(super) fn new(relay: &Arc<Cell<P>>, target: &Handle<P>, pace: Pace) -> Numbers<P> {
         Numbers {
             relay: Arc::clone(relay),
             target: target.clone(),
@@ -142,7 +141,7 @@ impl<P: Protocol> Numbers<P> {
                 Mark::Dropped => dropped += 1,
                 Mark::Refused => {
                     let reason = self.refusals.get(name).map_or("it was refused", |it| it);
-                    return lose(relay, entry, 1, FailureKind::Refused, reason);
+                    relay.count_unfinished(entry.variant, 1, FailureKind::Refused, reason);
                 }
                 Mark::Recalled => match take_back(target, entry) {
                     Some(envelope) => return refuse_recalled(relay, envelope),
@@ -170,26 +169,21 @@ impl<P: Protocol> Numbers<P> {
 
     /// Takes back the messages that the target will never begin, and counts the other unfinished ones as lost.
     pub(super) fn settle(&mut self, kind: FailureKind, reason: &str) {
-        let (mut back, mut lost) = (Vec::new(), Vec::<(Entry<Sent<P>>, u64)>::new());
+        let (mut back, mut lost) = (Vec::new(), Vec::new());
         for mut entry in self.window.take_rest() {
-            let is_sealed = self.window.is_sealed();
-            match is_sealed
-                .then(|| take_back(&self.target, &mut entry))
-                .flatten()
+            if self.window.is_sealed()
+                && let Some(envelope) = take_back(&self.target, &mut entry)
             {
-                Some(envelope) => back.push(envelope),
-                None => match lost.last_mut() {
-                    Some((first, count)) if first.variant == entry.variant => {
-                        release(&mut entry);
-                        *count += 1;
-                    }
-                    _ => lost.push((entry, 1)),
-                },
+                back.push(envelope);
+            } else {
+                lost.push(entry);
             }
         }
-        for (mut entry, count) in lost {
-            lose(&self.relay, &mut entry, count, kind, reason);
+        for row in lost.chunk_by(|one, next| one.variant == next.variant) {
+            self.relay
+                .count_unfinished(row[0].variant, row.len() as u64, kind, reason);
         }
+        lost.iter_mut().for_each(release);
         let hosted = self.target.cell().hosted();
         hosted.into_iter().for_each(Hosted::end_hand_back);
         back.extend(self.unsent.take());
@@ -224,18 +218,5 @@ fn refuse_recalled<P: Protocol>(relay: &Cell<P>, mut envelope: P::Envelope) {
     if let Some(admission) = P::pass(&mut envelope).and_then(|pass| pass.0.take()) {
         admission.refuse();
     }
-    P::number(&mut envelope).into_iter().for_each(|it| *it = 0);
     relay.discard(envelope, Fault::CircuitOpen);
-}
-
-/// Counts `count` messages like that of `entry` as lost.
-fn lose<P: Protocol>(
-    relay: &Cell<P>,
-    entry: &mut Entry<Sent<P>>,
-    count: u64,
-    kind: FailureKind,
-    reason: &str,
-) {
-    relay.count_unfinished(entry.variant, count, kind, reason);
-    release(entry);
 }

@@ -67,7 +67,7 @@ impl<P: Protocol> Pacing<P> {
         };
         let pace = || Pace::new(relay.mailbox.capacity(), relay.executor().now());
         let by = match has_marks {
-            Some(true) => Source::Numbers(Numbers::new(relay, target)),
+            Some(true) => Source::Numbers(Numbers::new(relay, target, pace())),
             Some(false) => Source::Counts(Counts::new(pace())),
             None => Source::Credit(Credit::refused(target)),
         };
