@@ -12,9 +12,11 @@ use crate::model::track::RECENT;
 
 /// The seconds within which the exits of a child and its supervisor are considered one.
 const TOGETHER: f64 = 0.5;
+/// The seconds for which a child may wait for its restart.
+const LONG_BACKOFF: f64 = 10.0;
 const GAVE_UP: &str = "gave up restarting its children";
 
-/// Finds children that keep restarting, or have used the last restart of their supervisor.
+/// Finds children that keep restarting, wait long for a restart, or have used the last restart of their supervisor.
 pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
     let (actor, clock) = (&facts.actors[index], facts.clock);
     let exited_at = own_exit(facts, actor).filter(|_| actor.state != State::Ended)?;
@@ -30,11 +32,17 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
     let is_last = actor.restarts_left == Some(0)
         && actor.restarts > 0
         && clock.now - exited_at <= budget.map_or(RECENT, |budget| budget.within);
-    if !is_last && (count < REPEATED || !is_ongoing) {
+    let is_repeated = count >= REPEATED && is_ongoing;
+    let down_for = clock.now - exited_at;
+    let is_down = !is_repeated && actor.state == State::Restarting && down_for >= LONG_BACKOFF;
+    if !(is_last || is_repeated || is_down) {
         return None;
     }
 
-    let mut detail = format!("{} within a minute", counted(count, "restart"));
+    let mut detail = match is_down {
+        true => format!("it has been down for {}", span(down_for)),
+        false => format!("{} within a minute", counted(count, "restart")),
+    };
     if let Some(budget) = budget {
         let within = span(budget.within);
         detail = format!(
@@ -56,9 +64,12 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
         Some(parent) if is_last => {
             format!("{crashes_with}ends {} with one more crash", parent.name)
         }
+        _ if is_down => format!("{crashes_with}waits for its restart"),
         _ => format!("{crashes_with}restarts again and again"),
     };
-    let plural = if is_ongoing {
+    let plural = if is_down {
+        format!("{crash_with}wait for their restart")
+    } else if is_ongoing {
         format!("{crash_with}restart again and again")
     } else {
         "have used the last restart of their supervisor".to_owned()

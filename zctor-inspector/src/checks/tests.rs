@@ -320,6 +320,16 @@ fn two_restarts_are_silent_unless_none_is_left() {
 }
 
 #[test]
+fn child_in_a_long_backoff_is_a_problem_without_many_restarts() {
+    let mut all = actors(&["feeds", "prices"]);
+    (all[1].state, all[1].track.exited_at) = (State::Restarting, Some(95.0));
+    assert_silent(&all);
+    all[1].track.exited_at = Some(70.0);
+    let problem = only_problem(&all, Check::Restarts, "prices waits for its restart");
+    assert_eq!(problem.detail, "it has been down for 30 s");
+}
+
+#[test]
 fn deferred_reply_that_never_comes_is_blamed_on_its_actor() {
     let mut all = actors(&["conn 1", "conn 2", "pool"]);
     (0..2).for_each(|conn| waits(&mut all, conn, 2, Awaited::Answer));
