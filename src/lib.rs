@@ -85,6 +85,7 @@
 //! | feature | what it adds |
 //! |---|---|
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
+//! | `signals` | `System::shutdown_on_signal` [stops a service](guide::supervision#in-a-web-service) at SIGTERM or Ctrl-C; includes `tokio` |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
 //! | `extend` | the module `extend`, for crates that add a [kind of actor](guide::concepts) |
@@ -235,7 +236,7 @@ pub mod guide {
     pub mod lifecycle {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/supervision.md")]
+    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/supervision.md"))]
     pub mod supervision {}
 
     #[doc = include_str!("guide/links.md")]

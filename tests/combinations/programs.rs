@@ -140,8 +140,37 @@ fn sent<P: Protocol>(actor: &Handle<P>, variant: fn(Job) -> P, job: Job) -> Made
     told(actor.recipient(variant).send(job))
 }
 
-fn asked(ask: impl Future<Output = Result<usize, AskError<usize>>> + Send + 'static) -> Made {
-    Made::Lazy(ask.map(Seen::Answered).boxed())
+/// The judge expects the same of an error that is resumed as of a declared one.
+fn asked(
+    job: Job,
+    ask: impl Future<Output = Result<usize, AskError<usize>>> + Send + 'static,
+) -> Made {
+    let as_declared = move |error: AskError<usize>| match &error {
+        AskError::HandlerFailed { cause, .. } if **cause == *UNDECLARED => {
+            assert!(error.may_have_been_handled());
+            AskError::Failed(job.id)
+        }
+        _ => error,
+    };
+    let seen = move |reply: Result<_, _>| Seen::Answered(reply.map_err(as_declared));
+    Made::Lazy(ask.map(seen).boxed())
+}
+
+const UNDECLARED: &str = "an undeclared error";
+
+/// Makes half of the errors undeclared, for a handler with `on_error = resume`. `messages` is the size of its batch.
+fn undeclared(
+    ledger: &Ledger,
+    result: Result<usize, usize>,
+    messages: usize,
+) -> zctor::Result<Result<usize, usize>> {
+    match result {
+        Err(id) if id % 2 == 1 => {
+            ledger.entries().errors += messages;
+            Err(UNDECLARED.into())
+        }
+        declared => Ok(declared),
+    }
 }
 
 /// The actor to which the enums forward.
@@ -224,14 +253,29 @@ impl State {
             .replying(self.ledger.handle(actor, &[job]).await)
     }
 
+    async fn serve_or_fail(&self, actor: ActorId, job: Job) -> zctor::Result<Result<usize, usize>> {
+        let result = undeclared(&self.ledger, self.ledger.handle(actor, &[job]).await, 1)?;
+        Ok(self.ledger.replying(result))
+    }
+
     async fn tell(&self, actor: ActorId, jobs: Vec<Job>) {
         let _ = self.ledger.handle(actor, &jobs).await;
     }
 
+    async fn tell_or_fail(&self, actor: ActorId, jobs: Vec<Job>) -> zctor::Result<()> {
+        undeclared(
+            &self.ledger,
+            self.ledger.handle(actor, &jobs).await,
+            jobs.len(),
+        )
+        .map(drop)
+    }
+
     /// Handles a batch with one call of a provider, so the first job decides for all.
-    async fn gather(&self, actor: ActorId, batch: Batch<(Job, Answer)>) {
+    async fn gather(&self, actor: ActorId, batch: Batch<(Job, Answer)>) -> zctor::Result<()> {
         let (jobs, replies): (Vec<_>, Vec<_>) = batch.unzip();
         let result = self.ledger.handle(actor, &jobs).await;
+        let result = undeclared(&self.ledger, result, jobs.len())?;
         for (job, reply) in jobs.iter().zip(replies) {
             answer(
                 &self.ledger,
@@ -239,6 +283,7 @@ impl State {
                 result.map(|_| job.id).map_err(|_| job.id),
             );
         }
+        Ok(())
     }
 }
 
@@ -264,7 +309,7 @@ impl Program {
 
 macro_rules! declare {
     ([$($options:tt)*] $($(#[$($attribute:tt)*])* $name:ident $(($($field:ty),*))?,)*) => {
-        #[actor($($options)*)]
+        #[actor($($options)*, on_error = resume)]
         pub enum Subject { $($(#[$($attribute)*])* $name $(($($field),*))?,)* }
 
         const VARIANTS: &[(&str, &str)] = &[$((stringify!($name), stringify!($($($attribute)*;)*))),*];
@@ -342,9 +387,9 @@ macro_rules! program {
             #[reply(usize, error = usize, deferred)]
             #[breaker(failures = 3, recovery = RECOVERY)] #[limit(2, per = "1s", burst = 2, overflow = reject)]
             Piped(Job),
-            #[reply(usize, error = usize, deferred)]
+            #[reply(usize, error = usize, deferred)] #[part(Forwards)]
             Forwarded(Job),
-            #[reply(usize, error = usize, deferred)] #[breaker(failures = 3, recovery = RECOVERY)]
+            #[reply(usize, error = usize, deferred)] #[breaker(failures = 3, recovery = RECOVERY)] #[part(Forwards)]
             Transferred(Job),
             #[reply(usize, error = usize)] #[batch(max = 8, within = "5ms")] #[idempotent] #[timeout("300ms")]
             #[breaker(failures = 3, recovery = RECOVERY)] #[limit(1000, per = "1s", burst = 8, overflow = wait)]
@@ -370,12 +415,13 @@ macro_rules! program {
             Entry(Job),
             #[limit(100, per = "1s", burst = 2, overflow = wait, shared)]
             Mailed(Job),
+            #[on_error(crash)]
             Steps(Job),
             Feed(Job),
             #[priority(high)]
             Open(Job),
             Close(Job),
-            #[internal]
+            #[internal] #[on_error(crash)]
             Step(u8),
             #[internal]
             Fetched(Answer, Result<usize, usize>),
@@ -401,17 +447,17 @@ macro_rules! program {
                 !self.is_closed || !matches!(next, Ask | Guarded | Paced | Forwarded | Gathered)
             })?
 
-            async fn ask(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
-                self.serve(ctx.id(), job).await
+            async fn ask(&mut self, job: Job, ctx: &mut Context<Subject>) -> zctor::Result<Result<usize, usize>> {
+                self.serve_or_fail(ctx.id(), job).await
             }
-            async fn guarded(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
-                self.serve(ctx.id(), job).await
+            async fn guarded(&mut self, job: Job, ctx: &mut Context<Subject>) -> zctor::Result<Result<usize, usize>> {
+                self.serve_or_fail(ctx.id(), job).await
             }
             async fn urgent(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
                 self.serve(ctx.id(), job).await
             }
-            async fn paced(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
-                self.serve(ctx.id(), job).await
+            async fn paced(&mut self, job: Job, ctx: &mut Context<Subject>) -> zctor::Result<Result<usize, usize>> {
+                self.serve_or_fail(ctx.id(), job).await
             }
             async fn retried(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<usize, usize> {
                 self.serve(ctx.id(), job).await
@@ -430,29 +476,23 @@ macro_rules! program {
                 self.ledger.entries().own_messages += 1;
                 answer(&self.ledger, reply, result);
             }
-            fn forwarded(&self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
-                self.ledger.begin(ctx.id(), &[job]);
-                self.providers.reads.serve(job).forward(reply);
+            async fn gathered(&mut self, batch: Batch<(Job, Answer)>, ctx: &mut Context<Subject>) -> zctor::Result<()> {
+                self.gather(ctx.id(), batch).await
             }
-            fn transferred(&mut self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
-                self.ledger.begin(ctx.id(), &[job]);
-                self.providers.transfers.serve(job).forward(reply);
+            async fn rationed(&mut self, batch: Batch<(Job, Answer)>, ctx: &mut Context<Subject>) -> zctor::Result<()> {
+                self.gather(ctx.id(), batch).await
             }
-            async fn gathered(&mut self, batch: Batch<(Job, Answer)>, ctx: &mut Context<Subject>) {
-                self.gather(ctx.id(), batch).await;
-            }
-            async fn rationed(&mut self, batch: Batch<(Job, Answer)>, ctx: &mut Context<Subject>) {
-                self.gather(ctx.id(), batch).await;
-            }
-            async fn pooled(&mut self, job: Job, reply: Answer, ctx: &mut Context<Subject>) {
-                answer(&self.ledger, reply, self.ledger.handle(ctx.id(), &[job]).await);
+            async fn pooled(&mut self, job: Job, reply: Answer, ctx: &mut Context<Subject>) -> zctor::Result<()> {
+                let result = undeclared(&self.ledger, self.ledger.handle(ctx.id(), &[job]).await, 1)?;
+                answer(&self.ledger, reply, result);
+                Ok(())
             }
 
             async fn mailed(&mut self, job: Job, ctx: &mut Context<Subject>) {
                 self.tell(ctx.id(), vec![job]).await;
             }
-            async fn note(&mut self, job: Job, ctx: &mut Context<Subject>) {
-                self.tell(ctx.id(), vec![job]).await;
+            async fn note(&mut self, job: Job, ctx: &mut Context<Subject>) -> zctor::Result<()> {
+                self.tell_or_fail(ctx.id(), vec![job]).await
             }
             async fn alarm(&mut self, job: Job, ctx: &mut Context<Subject>) {
                 self.tell(ctx.id(), vec![job]).await;
@@ -469,8 +509,8 @@ macro_rules! program {
             async fn reading(&mut self, batch: Batch<Job>, ctx: &mut Context<Subject>) {
                 self.tell(ctx.id(), batch.collect()).await;
             }
-            async fn entry(&mut self, batch: Batch<Job>, ctx: &mut Context<Subject>) {
-                self.tell(ctx.id(), batch.collect()).await;
+            async fn entry(&mut self, batch: Batch<Job>, ctx: &mut Context<Subject>) -> zctor::Result<()> {
+                self.tell_or_fail(ctx.id(), batch.collect()).await
             }
             fn steps(&mut self, job: Job, ctx: &mut Context<Subject>) -> Result<(), Failure> {
                 self.ledger.begin(ctx.id(), &[job]);
@@ -515,23 +555,35 @@ macro_rules! program {
             }
         }
 
+        #[handlers(Subject)]
+        impl Forwards for $state {
+            fn forwarded(&self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                self.providers.reads.serve(job).forward(reply);
+            }
+            fn transferred(&mut self, job: Job, reply: Reply<usize, usize>, ctx: &mut Context<Subject>) {
+                self.ledger.begin(ctx.id(), &[job]);
+                self.providers.transfers.serve(job).forward(reply);
+            }
+        }
+
         starts!($places, $state);
 
         impl Target for SubjectHandle {
             fn call(&self, message: Message, job: Job, attempts: usize) -> Made {
                 let retry = Retry::times(attempts as u32 - 1).backoff(MS, 4 * MS);
                 let retried = |ask: zctor::IdempotentAsk<Subject, usize, usize>| match attempts {
-                    1 => asked(ask),
-                    _ => asked(ask.retry(retry)),
+                    1 => asked(job, ask),
+                    _ => asked(job, ask.retry(retry)),
                 };
                 // Some calls go through a recipient, and the judge expects the same of them.
                 let erased = job.id % 3 == 2 && attempts == 1;
                 match message {
-                    Message::Ask if erased => asked(self.ask_recipient(Self::ask).ask(job)),
-                    Message::Guarded if erased => asked(self.ask_recipient(Self::guarded).ask(job)),
-                    Message::Paced if erased => asked(self.ask_recipient(Self::paced).ask(job)),
-                    Message::Forwarded if erased => asked(self.ask_recipient(Self::forwarded).ask(job)),
-                    Message::Gathered if erased => asked(self.ask_recipient(Self::gathered).ask(job)),
+                    Message::Ask if erased => asked(job, self.ask_recipient(Self::ask).ask(job)),
+                    Message::Guarded if erased => asked(job, self.ask_recipient(Self::guarded).ask(job)),
+                    Message::Paced if erased => asked(job, self.ask_recipient(Self::paced).ask(job)),
+                    Message::Forwarded if erased => asked(job, self.ask_recipient(Self::forwarded).ask(job)),
+                    Message::Gathered if erased => asked(job, self.ask_recipient(Self::gathered).ask(job)),
                     Message::Note if erased => sent(self, Subject::Note, job),
                     Message::Alarm if erased => sent(self, Subject::Alarm, job),
                     Message::Metered if erased => sent(self, Subject::Metered, job),
@@ -540,17 +592,17 @@ macro_rules! program {
                     Message::Mailed if erased => sent(self, Subject::Mailed, job),
                     Message::Pooled => retried(self.pooled(job)),
                     Message::Mailed => self.mailed(job).into(),
-                    Message::Ask => asked(self.ask(job)),
-                    Message::Guarded => asked(self.guarded(job)),
+                    Message::Ask => asked(job, self.ask(job)),
+                    Message::Guarded => asked(job, self.guarded(job)),
                     Message::Urgent => retried(self.urgent(job)),
                     Message::Paced => retried(self.paced(job)),
                     Message::Retried => retried(self.retried(job)),
                     Message::Spawned => retried(self.spawned(job)),
-                    Message::Piped => asked(self.piped(job)),
-                    Message::Forwarded => asked(self.forwarded(job)),
-                    Message::Transferred => asked(self.transferred(job)),
+                    Message::Piped => asked(job, self.piped(job)),
+                    Message::Forwarded => asked(job, self.forwarded(job)),
+                    Message::Transferred => asked(job, self.transferred(job)),
                     Message::Gathered => retried(self.gathered(job)),
-                    Message::Rationed => asked(self.rationed(job)),
+                    Message::Rationed => asked(job, self.rationed(job)),
                     Message::Note => self.note(job).into(),
                     Message::Alarm => self.alarm(job).into(),
                     Message::Metered => self.metered(job).into(),

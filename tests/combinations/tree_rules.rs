@@ -3,6 +3,7 @@
 //! A seed chooses the enum, the routes and the times. `ZCTOR_SIM_SEED=7` repeats one seed.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -70,7 +71,9 @@ impl Run {
 
     /// Returns the restarts that the supervisors have made, and those that they have charged.
     fn restarts(&self) -> (u64, u64) {
-        let actors = self.world.system.snapshot().actors;
+        let mut actors = self.world.system.snapshot().actors;
+        // The child that starts late has no budget.
+        actors.retain(|it| it.restarts_left != Some(u32::MAX));
         let budgets = actors.iter().filter_map(|it| it.restart_budget);
         (
             actors.iter().map(|it| it.restarts).sum(),
@@ -183,6 +186,10 @@ async fn stop_under_load(run: &mut Run) -> Verdict {
         (&mut run.root.stopped).await;
     }
     future::join_all(answers).await;
+    rule!(
+        run.world.has_drained_first.load(SeqCst),
+        "a task that is the last child finishes before its siblings stop"
+    );
     for &at in places {
         let exit = match at {
             At::Key => None,

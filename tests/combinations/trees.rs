@@ -1,16 +1,16 @@
 //! Programs whose actors call one another: a tree of two levels with a pool, and a key, a spawned child and a lone actor.
 //!
-//! A job follows a route through some of them. Each state owns something exclusive in its background work. The rules
-//! are in `tree_rules.rs`.
+//! A job follows a route through some of them. Each state owns something exclusive in its background work. Beside
+//! them the tree has a task, a child that is left out, and one that starts late. The rules are in `tree_rules.rs`.
 
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures_util::future::{self, BoxFuture, FutureExt};
 use futures_util::stream;
 use zctor::prelude::*;
-use zctor::{ActorId, ActorPool, Batch, ExitReason, PoolOf, Retry};
+use zctor::{ActorId, ActorPool, Batch, ExitReason, PoolOf, Retry, supervising};
 use zctor_keyed::prelude::*;
 
 use crate::programs::MS;
@@ -127,6 +127,10 @@ pub struct World {
     guests: Mutex<Option<GuestsHandle>>,
     seen: Mutex<[Seen; 6]>,
     leases: [AtomicBool; 6],
+    /// The task has finished after its signal, and before any other child of the tree has stopped.
+    pub has_drained_first: AtomicBool,
+    /// The attempts to start the child with `retry_start`.
+    late_starts: AtomicUsize,
 }
 
 impl World {
@@ -139,6 +143,8 @@ impl World {
             guests: Mutex::default(),
             seen: Mutex::default(),
             leases: Default::default(),
+            has_drained_first: AtomicBool::new(false),
+            late_starts: AtomicUsize::new(0),
         })
     }
 
@@ -213,6 +219,35 @@ impl GuestsChildren for GuestState {
     fn guest(&mut self, _: &GuestsHandle) -> Child<Guest> {
         Guest::child(GuestState)
     }
+}
+
+#[supervisor(max_restarts = unlimited, backoff)]
+enum Feeds {
+    #[child]
+    Absent(Guest),
+    #[child(retry_start)]
+    Late(Guest),
+}
+
+impl FeedsChildren for Arc<World> {
+    fn absent(&mut self, _: &FeedsHandle) -> Child<Guest> {
+        Child::ignore()
+    }
+    fn late(&mut self, _: &FeedsHandle) -> Child<Guest> {
+        let is_up = self.late_starts.fetch_add(1, SeqCst) >= 4;
+        let state = is_up.then_some(GuestState).ok_or("the server is down");
+        Guest::child_from(future::ready(state)).backoff(MS, 8 * MS)
+    }
+}
+
+fn server(world: Arc<World>) -> Child<supervising::Task> {
+    supervising::Task::child(|stop| async move {
+        stop.await;
+        world.system.sleep(world.hooks_take).await;
+        let stops = [At::Inner, At::Pool, At::Outer].map(|at| world.seen()[at as usize].stops);
+        world.has_drained_first.store(stops == [0; 3], SeqCst);
+        Ok(())
+    })
 }
 
 /// The root of a tree that has started.
@@ -443,6 +478,10 @@ macro_rules! program {
             Outer(Node),
             #[child]
             Guests(Guests),
+            #[child]
+            Feeds(Feeds),
+            #[child]
+            Server(supervising::Task),
         }
 
         struct Parts(Arc<World>);
@@ -467,6 +506,12 @@ macro_rules! program {
             }
             fn guests(&mut self, _: &TopHandle) -> Child<Guests> {
                 Guests::child(GuestState)
+            }
+            fn feeds(&mut self, _: &TopHandle) -> Child<Feeds> {
+                Feeds::child(Arc::clone(&self.0))
+            }
+            fn server(&mut self, _: &TopHandle) -> Child<supervising::Task> {
+                server(Arc::clone(&self.0))
             }
         }
 

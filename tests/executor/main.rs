@@ -13,6 +13,8 @@ mod foreign_executors;
 mod large_messages;
 #[cfg(feature = "tokio")]
 mod on_tokio;
+#[cfg(all(unix, feature = "signals"))]
+mod signals;
 mod spawn_blocking;
 mod stack_size;
 #[cfg(feature = "tokio")]

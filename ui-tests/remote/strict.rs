@@ -55,6 +55,7 @@ pub enum Register<T> {
     /// Writes.
     Write(T, #[default] u8),
     /// Reads.
+    #[part(Reads)]
     #[query]
     #[reply(T)]
     Read,

@@ -92,6 +92,9 @@ function counts({ mail, rate, handled, failed, lost, restarts }) {
   );
 }
 
+/** The `restarts_left` of a child whose supervisor never gives up. */
+const UNLIMITED = 2 ** 32 - 1;
+
 /** @param {Actor} actor @param {Frame} frame */
 function facts(actor, frame) {
   const { in_hand, budget, restarts_left } = actor;
@@ -111,7 +114,7 @@ function facts(actor, frame) {
     ],
     Handling: !!actor.max && [`mean ${duration(actor.mean)}, max ${duration(actor.max)} `, sampledTag()],
     "Given back": !!actor.returned && number(actor.returned),
-    "Restarts left": restarts_left !== undefined && number(restarts_left),
+    "Restarts left": restarts_left === UNLIMITED ? "unlimited" : restarts_left !== undefined && number(restarts_left),
     "For children": budget && `${budget.left} of ${budget.max} restarts in ${duration(budget.within)} left`,
     Breakers: actor.breakers?.map((breaker) =>
       h("div", {}, h("code", {}, breaker.message), ` ${breaker.state.replace("_", " ")}`),

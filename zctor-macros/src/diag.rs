@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use proc_macro2::{Span, TokenStream};
+use proc_macro2::{Ident, Span, TokenStream};
 use quote::ToTokens;
 use syn::Type;
 
@@ -61,6 +61,7 @@ impl fmt::Display for Message {
 #[derive(Debug)]
 pub(crate) struct Report {
     errors: Vec<syn::Error>,
+    warnings: TokenStream,
     emitted: bool,
 }
 
@@ -68,6 +69,7 @@ impl Report {
     pub(crate) fn new() -> Self {
         Report {
             errors: Vec::new(),
+            warnings: TokenStream::new(),
             emitted: false,
         }
     }
@@ -77,6 +79,7 @@ impl Report {
     pub(crate) fn discarded() -> Self {
         Report {
             errors: Vec::new(),
+            warnings: TokenStream::new(),
             emitted: true,
         }
     }
@@ -89,6 +92,20 @@ impl Report {
     /// Adds an error at one span.
     pub(crate) fn at(&mut self, span: Span, message: Message) {
         self.errors.push(syn::Error::new(span, message));
+    }
+
+    /// Adds a warning, for a mistake in programs that earlier releases have compiled. A macro can only cause the use
+    /// of a deprecated item, whose `name` is the first line of the warning. `allows` lets the user silence it.
+    pub(crate) fn warn(&mut self, span: Span, name: &str, note: &str, allows: TokenStream) {
+        let (declared, used) = (Ident::new(name, Span::call_site()), Ident::new(name, span));
+        self.warnings.extend(quote::quote! {
+            #allows
+            const _: () = {
+                #[deprecated(note = #note)]
+                const fn #declared() {}
+                #used();
+            };
+        });
     }
 
     /// Adds an error of the Rust parser.
@@ -115,7 +132,7 @@ impl Report {
             true => (output, errors),
             false => (errors, output),
         };
-        first.extend(second);
+        first.extend([second, std::mem::take(&mut self.warnings)]);
         first
     }
 }

@@ -75,6 +75,7 @@ use proc_macro::TokenStream;
 /// | `thread = shared` | the actor runs on the workers of its system, and its handlers must not block; the default |
 /// | `thread = dedicated` | the actor runs on a dedicated OS thread, so its handlers may block, for example with `.wait()` |
 /// | `thread = local` | like `dedicated`, and neither the state nor the futures of handlers need be `Send`. The enum gets its own `spawn_from`, `builder_from`, `child_from`, `pool_from`, `pool_builder_from`, `keyed_from` and `local_state`, which make the state on that thread |
+/// | `on_error = resume` | an error that a handler's message does not declare is reported, and the actor continues. The default is `crash`. Not for a durable or replicated actor |
 /// | `handle = Name`, `trait = Name` | other names for the handle and the trait |
 /// | `crate = path` | the path to zctor, if it is renamed or re-exported |
 /// | `double`, `double = Name` | also generates a test double with scripted replies, `CounterDouble`: see [below](#doubles) |
@@ -106,6 +107,8 @@ use proc_macro::TokenStream;
 /// | `#[every("1s")]` | a message without fields that the actor sends to itself with this period. The handle also has a method for it, unless it is `#[internal]` |
 /// | `#[internal]` | a message that the actor sends to itself: the handle has no method for it (`handle.tell(Enum::Variant)` still sends it) |
 /// | `#[method(name)]` | another name for the variant's handler and handle method |
+/// | `#[part(Name)]` | its handler is in the trait `Name`, so that it can have an `impl` in another file: `#[handlers(Counter)] impl Name for CounterState` |
+/// | `#[on_error(resume)]`, `#[on_error(crash)]` | replaces the `on_error` of the enum for this message |
 /// | `#[query]` | with `durable` or `replicated`: an ask that reads the latest state, and writes nothing. Its handler takes `&self` |
 /// | `#[query(stale)]` | with `replicated`: a query that the local replica answers, even without a quorum. It may see an old state |
 /// | `#[view]` | with `durable` and `key`: a query without fields whose reply is kept in a table: see [below](#durable-actors) |
@@ -336,7 +339,7 @@ use proc_macro::TokenStream;
 /// Durations are strings with a unit: `ns`, `us`, `ms`, `s`, `m` or `h`, or a sum such as
 /// `"1m 30s"`. The path of a `Duration` constant works too, as in `#[every(BEAT)]`.
 ///
-/// The documentation, `#[cfg]` and `#[deprecated]` of a variant also apply to the generated items,
+/// The documentation, `#[cfg]`, `#[allow]` and `#[deprecated]` of a variant also apply to the generated items,
 /// and the documentation of fields becomes a list of parameters. `#[non_exhaustive]` also applies
 /// to `CounterKind`. Lifetime parameters are an error, because messages own their data.
 ///
@@ -401,11 +404,12 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// | `strategy = one_for_all` | stops all children and starts them again |
 /// | `strategy = rest_for_one` | restarts the child that has exited, and the children that were declared after it |
 /// | `max_restarts = 3` | the supervisor gives up and exits if it needs more restarts than this in the window `within`. A number, or the path of a constant |
+/// | `max_restarts = unlimited` | the supervisor never gives up. It needs a `backoff` |
 /// | `within = "60s"` | the length of the sliding window in which restarts are counted |
 /// | `auto_shutdown = never` | the supervisor exits only when it is stopped, or after too many restarts; the default |
 /// | `auto_shutdown = any_significant` | the supervisor exits when a significant child has exited and is not restarted |
 /// | `auto_shutdown = all_significant` | the supervisor exits when all significant children have exited and are not restarted |
-/// | `backoff(min = "200ms", max = "10s")` | delays restarts. The delay doubles with each consecutive restart, and has jitter. By default there is no delay |
+/// | `backoff(min = "200ms", max = "10s")` | delays restarts. The delay doubles with each consecutive restart, and has jitter. By default there is no delay. `Child::backoff` replaces it for one child |
 ///
 /// # Options of a child
 ///
@@ -418,6 +422,7 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// | `shutdown = brutal` | the child is killed immediately |
 /// | `shutdown = infinity` | the child has no shutdown timeout; the default for supervisors |
 /// | `significant` | the child's exit can shut down the supervisor: see `auto_shutdown` |
+/// | `retry_start` | if the child's first start fails, the supervisor starts anyway, and restarts the child as after a crash |
 /// | `count = 4` | starts this many children, each with its index |
 /// | `mailbox = 64` | the capacity of the child's mailbox, or for a pool of each worker's mailbox: a number or the path of a constant. The default capacity and all other mailbox settings come from the child's enum |
 /// | `dynamic` | the child is not started with the supervisor, but by `start_…`, any number of times |
@@ -496,7 +501,7 @@ pub fn __documented(_: TokenStream, item: TokenStream) -> TokenStream {
 ///
 /// The handler of a tell returns nothing, and the handler of an ask returns the reply. Either may
 /// return a `Result`. An `Err` crashes the actor, unless the variant declares that error with
-/// `#[reply(T, error = E)]`, in which case the caller gets it.
+/// `#[reply(T, error = E)]`, in which case the caller gets it, or has `on_error = resume`.
 ///
 /// The hook `fn ready(&self, next: CounterKind) -> bool` says which variants the state can handle
 /// now, for example no queries until a connection is open. Without the hook, the state handles all
@@ -510,7 +515,7 @@ pub fn __documented(_: TokenStream, item: TokenStream) -> TokenStream {
 /// | argument | meaning |
 /// |---|---|
 /// | none | the actor of `impl CounterActor for CounterState` is `Counter` |
-/// | `#[handlers(Counter)]` | names the actor's enum, if the trait has another name |
+/// | `#[handlers(Counter)]` | names the actor's enum, if the trait is a `#[part]` or has another name |
 /// | `#[handlers(crate = path)]` | the path to zctor, if it is renamed or re-exported |
 /// | `#[handlers(inspect)]` | lets `System::state_of` and the inspector read the state, formatted with `{:#?}` |
 /// | `#[handlers(inspect = path)]` | like `inspect`, but formats the state with a `fn(&State, &mut dyn fmt::Write) -> fmt::Result`, which can leave secrets out |

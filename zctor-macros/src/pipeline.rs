@@ -1,10 +1,11 @@
 //! The macros as functions from tokens to tokens: parse, validate, expand.
 
 use proc_macro2::TokenStream;
-use quote::ToTokens;
+use quote::{ToTokens, quote};
 
 use crate::diag::Report;
 use crate::editor::hints;
+use crate::model::declared::Options;
 use crate::syntax::constants::Constants;
 use crate::{expand, parse, validate};
 
@@ -28,15 +29,24 @@ fn with_constants(
     constants.unmark(macro_of(options, item))
 }
 
+/// Returns the attribute that calls the macro `name` once more.
+fn again(name: TokenStream, options: &Options, written: &TokenStream) -> TokenStream {
+    let root = validate::root(options);
+    quote!(#[#root::#name(#written)])
+}
+
 /// The braces of the enum, and those of a variant with named fields.
 const BRACES_OF_ENUM: usize = 2;
 
-fn actor_of(options: TokenStream, item: TokenStream) -> TokenStream {
+fn actor_of(written: TokenStream, item: TokenStream) -> TokenStream {
     let mut report = Report::new();
-    let options = parse::options(options, &mut report);
+    let options = parse::options(written.clone(), &mut report);
     let Some(parsed) = parse::item("actor", item.clone(), &mut report) else {
         return report.emit_with(item);
     };
+    if let Some(both) = parse::both_forms(&parsed, || again(quote!(actor), &options, &written)) {
+        return report.emit_with(both);
+    }
     if parse::is_supervisor(&parsed, &mut report) {
         return report.emit_with(item);
     }
@@ -55,12 +65,16 @@ pub(crate) fn supervisor(options: TokenStream, item: TokenStream) -> TokenStream
     all
 }
 
-fn supervisor_of(options: TokenStream, item: TokenStream) -> TokenStream {
+fn supervisor_of(written: TokenStream, item: TokenStream) -> TokenStream {
     let mut report = Report::new();
-    let options = parse::supervisor_options(options, &mut report);
+    let options = parse::supervisor_options(written.clone(), &mut report);
     let Some(parsed) = parse::item("supervisor", item.clone(), &mut report) else {
         return report.emit_with(item);
     };
+    if let Some(both) = parse::both_forms(&parsed, || again(quote!(supervisor), &options, &written))
+    {
+        return report.emit_with(both);
+    }
     let declaration = parse::declaration("supervisor", parsed, options, &mut report);
     if parse::has_too_many(&declaration.item, &mut report) {
         return report.emit_with(declaration.item.to_token_stream());

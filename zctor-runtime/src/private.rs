@@ -66,7 +66,7 @@ pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, Un
 pub use crate::protocol::content::{Field, Hidden};
 pub use crate::protocol::habits::{AskByValue, SpawnOfAState};
 pub use crate::protocol::parameter_names::{
-    Checked, check_names, compare_names, refuse, refuse_query, refuse_view, replies_itself,
+    Checked, check_names, compare_names, is_part, refuse, refuse_query, refuse_view, replies_itself,
 };
 pub use crate::protocol::terms::Terms;
 pub use crate::protocol::type_checks::{
@@ -90,9 +90,8 @@ pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
 pub use crate::testing::doubles::{Double, Script, Verify};
 pub use crate::trace::Trace;
-pub use crate::util::ready::{
-    Awaiting, Holds, Inspect, Ready, inspect_by_debug, ready, ready_with,
-};
+pub use crate::util::holds::{Awaiting, Handlers, Holds, Inspect, Part, inspect_by_debug};
+pub use crate::util::ready::{CalledHandler, ready, ready_with};
 
 /// The paths that the unit tests of the first release name.
 #[cfg(feature = "extend")]

@@ -14,6 +14,8 @@ use crate::actors::record::Record;
 const MESSAGE_ENCODING: u8 = 1;
 /// With `NoReply`: the ask was forwarded. The error of that ask follows, in UTF-8.
 const FORWARD_FAILED: u8 = 2;
+/// With `NoReply`: the handler has failed, and the actor continues. The error follows, in UTF-8.
+const RESUMED: u8 = 3;
 
 /// Queues the answer that `request` has no reply.
 pub(super) fn push(outbox: &mut Outbox, request: u64, why: Unanswered) {
@@ -23,6 +25,9 @@ pub(super) fn push(outbox: &mut Outbox, request: u64, why: Unanswered) {
 
 /// Returns the general variant, and the body with the detail.
 fn split(why: Unanswered) -> (Unanswered, Vec<u8>) {
+    if let Some(cause) = why.resumed_cause() {
+        return (Unanswered::NoReply, [&[RESUMED], cause.as_bytes()].concat());
+    }
     match why {
         Unanswered::Route(RouteError::MessageEncoding(text)) => (
             Unanswered::Route(RouteError::Encoding(text)),
@@ -46,6 +51,9 @@ pub(super) fn with_detail(why: Unanswered, body: &[u8]) -> Unanswered {
             Ok(error) => Unanswered::ForwardFailed(plain(error)),
             Err(_) => Unanswered::NoReply,
         },
+        (Unanswered::NoReply, [RESUMED, cause @ ..]) => {
+            Unanswered::resumed(plain(&String::from_utf8_lossy(cause)))
+        }
         (why, _) => why,
     }
 }
@@ -74,6 +82,9 @@ mod tests {
         let forwarded = bytes(Unanswered::ForwardFailed("x".to_owned()));
         assert_eq!(forwarded, [3, 7, 3, 2, 2, b'x']);
         assert_eq!(read(&forwarded), "ForwardFailed(\"x\")");
+        let resumed = Unanswered::resumed("x".to_owned());
+        assert_eq!(bytes(resumed.clone()), [3, 7, 3, 2, 3, b'x']);
+        assert_eq!(read(&[3, 7, 3, 2, 3, b'x']), format!("{resumed:?}"));
 
         assert_eq!(
             bytes(problem(RouteError::Encoding)),

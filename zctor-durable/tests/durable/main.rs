@@ -24,6 +24,7 @@ mod nodes;
 mod notebook;
 mod outages;
 mod overload;
+mod parts;
 mod paused_clock;
 mod plans;
 mod real_values;

@@ -85,6 +85,18 @@ const THREAD: Word = word("thread", "The kind of thread that the actor runs on."
     ),
     word("local", "Like `dedicated`, and the state need not be `Send`. Not for a supervisor."),
 ]);
+const EFFECTS: &[Word] = &[
+    word("crash", "The error crashes the actor; the default."),
+    word(
+        "resume",
+        "The error is reported, and the actor continues with its state.",
+    ),
+];
+const ON_ERROR: Word = word(
+    "on_error",
+    "The effect of an error that a handler's message does not declare.",
+)
+.values(EFFECTS);
 const HANDLE: Word = word("handle", "Another name for the handle: `handle = Name`.");
 
 /// The options of `#[actor(…)]`, without keywords, which cannot be completed.
@@ -93,6 +105,7 @@ pub(crate) const ACTOR: &[Word] = &[
     OVERFLOW,
     TIMEOUT,
     THREAD,
+    ON_ERROR,
     HANDLE,
     word(
         "double",
@@ -147,7 +160,9 @@ pub(crate) const SUPERVISOR: &[Word] = &[
         word("one_for_all", "Stops all children and starts them again."),
         word("rest_for_one", "Restarts the child that has ended, and those that were declared after it."),
     ]),
-    word("max_restarts", "The number of restarts within the time of `within`, by default 3. One more ends the supervisor."),
+    word("max_restarts", "The number of restarts within the time of `within`, by default 3. One more ends the supervisor.").values(&[
+        word("unlimited", "With `backoff`: the supervisor never gives up."),
+    ]),
     word("within", "The length of the sliding window in which restarts are counted: by default `\"60s\"`."),
     word("auto_shutdown", "The supervisor can end with its significant children.").values(&[
         word("never", "It ends only when it is stopped, or after too many restarts; the default."),
@@ -162,6 +177,7 @@ pub(crate) const SUPERVISOR: &[Word] = &[
     OVERFLOW,
     TIMEOUT,
     THREAD,
+    ON_ERROR,
     HANDLE,
 ];
 
@@ -222,6 +238,8 @@ pub(crate) const MARKS: &[Word] = &[
     word("method", "Another name for its methods: `#[method(name)]`."),
     word("idempotent", "An ask that may be handled twice: its method returns an `IdempotentAsk`, which has `.retry(…)`."),
     word("internal", "A message that the actor sends to itself: the handle has no method for it."),
+    word("part", "Its handler is in a separate trait of this name, for an `impl` in another file: `#[part(Channels)]`."),
+    word("on_error", "The effect of an error that this message does not declare: `#[on_error(resume)]`.").options(EFFECTS),
     word("query", "An ask of a durable or replicated actor that reads the latest state, and writes nothing.").options(&[
         word("stale", "The local replica answers, also without a quorum. Its state may be behind."),
     ]),
@@ -241,6 +259,7 @@ pub(crate) const MARKS: &[Word] = &[
         ]),
         word("significant", "Its end can end the supervisor: see `auto_shutdown`."),
         word("dynamic", "It is not started with the supervisor, but by `start_…`, any number of times."),
+        word("retry_start", "If its first start fails, the supervisor starts anyway, and restarts it as after a crash."),
         word("count", "Starts this many children, each with its index: `count = 4`."),
         word("mailbox", "The capacity of its mailbox: `mailbox = 64`, or the path of a constant. By default that of its enum."),
     ]),

@@ -78,7 +78,8 @@ pub(super) fn signature_and_message(
         quote!(#cfg let #slot = #parameter;)
     });
     let (parameters, message) = (parameters(variant), message(actor, variant));
-    let (method, allow, list) = (&variant.method, allow_many(variant), list(variant));
+    let (method, list) = (&variant.method, list(variant));
+    let allow = allow_many(variant.fields.len() + 1);
     let signature = quote!(#cfg #docs #list #deprecated #allow #vis fn #method(self, #parameters));
     (signature, quote!({ #slots #message }))
 }

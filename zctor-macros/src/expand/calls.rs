@@ -24,10 +24,13 @@ pub(super) fn has_method_syntax(actor: &Actor) -> bool {
     actor.supervisor.is_none() && !actor.is_local()
 }
 
-/// Returns a call of a trait method.
+/// Returns a call of a method of the main trait.
 pub(super) fn call(actor: &Actor, method: &Ident, values: &TokenStream) -> TokenStream {
-    let state = local("state");
-    let (interface, arguments) = (&actor.names.interface, actor.generics.arguments());
+    call_in(actor, &actor.names.interface, method, values)
+}
+
+fn call_in(actor: &Actor, interface: &Ident, method: &Ident, values: &TokenStream) -> TokenStream {
+    let (state, arguments) = (local("state"), actor.generics.arguments());
     match has_method_syntax(actor) {
         true => quote!(#state.#method(#values)),
         false => quote!(<__ZctorState as #interface #arguments>::#method(#state, #values)),
@@ -45,9 +48,8 @@ pub(super) fn state_type(actor: &Actor) -> TokenStream {
 
 /// Returns the `Send` future of a variant's handler.
 pub(super) fn call_handler(actor: &Actor, variant: &Variant, values: &TokenStream) -> TokenStream {
-    sendable(actor, call(actor, &variant.method, values), || {
-        output(actor, variant)
-    })
+    let call = call_in(actor, actor.trait_of(variant), &variant.method, values);
+    sendable(actor, call, || output(actor, variant))
 }
 
 /// Returns the `Send` future of a hook.

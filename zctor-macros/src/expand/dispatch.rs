@@ -8,6 +8,8 @@ use super::handler_match::handler_match;
 use super::locals::{holds, library, local};
 use super::vouch::Vouching;
 use crate::model::actor::Actor;
+use crate::model::names::unraw;
+use crate::tokens;
 
 pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let names = &actor.names;
@@ -58,6 +60,7 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
         &quote!(#next),
     );
     let mut facts = quote!(<__ZctorState as #interface #arguments>::#holds);
+    facts.extend(facts_of_parts(actor));
     if actor.is_local() {
         let text = local("text");
         asked = quote!(#zp::LocalState::ready(#state, |#state| #asked));
@@ -100,4 +103,15 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
             }
         }
     }
+}
+
+/// Returns the call that adds the facts of each part's `impl` to those of the main one.
+fn facts_of_parts(actor: &Actor) -> Option<TokenStream> {
+    let (arguments, holds) = (actor.generics.arguments(), holds());
+    let parts = tokens::with_commas(&actor.parts, |part| {
+        let variants = actor.variants_of(Some(part));
+        let names = variants.iter().map(|variant| unraw(&variant.method));
+        quote!((&[#(#names),*], <__ZctorState as #part #arguments>::#holds.handlers()))
+    });
+    (!parts.is_empty()).then(|| quote!(.with_parts(const { &[#parts] })))
 }

@@ -4,7 +4,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote};
 
 use super::interface::output;
-use super::locals::{allow_deprecated, docs, holds, local};
+use super::locals::{docs, holds, local};
 use super::seal::combinations;
 use crate::model::actor::{Actor, Field, Variant};
 use crate::model::names::{fixed_name, unraw};
@@ -19,7 +19,7 @@ pub(super) fn structure(actor: &Actor) -> Option<TokenStream> {
         "A test double for an actor [`{}`], with scripted answers. Each message has a method `on_…`, and a method `expect_…` for messages that must come. When the double is dropped, it fails the test if a message had no script, or if an expected one has not come.",
         names.actor
     );
-    let allow = allow_deprecated(actor);
+    let allow = &actor.allows;
     Some(quote! {
         #[doc = #doc]
         #cfg
@@ -40,9 +40,16 @@ pub(super) fn implementation(actor: &Actor) -> Option<TokenStream> {
         actor.generics.clause(),
     );
     let closure = script_parameter(actor);
-    let scripting = each(actor, &closure, scripting);
-    let handlers = each(actor, &closure, handler);
+    let scripting = each(actor, &actor.variants, &closure, scripting);
     let (interface, holds) = (&names.interface, holds());
+    let parts = tokens::each(&actor.parts, |part| {
+        let handlers = each(actor, actor.variants_of(Some(part)), &closure, handler);
+        quote!(impl #parameters #part #arguments for #zp::Script<#protocol> #clause {
+            #handlers
+            const #holds: #zp::Holds<Self> = #zp::Holds::NEVER;
+        })
+    });
+    let handlers = each(actor, actor.variants_of(None), &closure, handler);
     let f = local("f");
     let named = |name: &str| fixed_name(name, names.actor.span());
     let (new, own) = (named("new"), named("handle"));
@@ -82,6 +89,7 @@ pub(super) fn implementation(actor: &Actor) -> Option<TokenStream> {
             #handlers
             const #holds: #zp::Holds<Self> = #zp::Holds::NEVER;
         }
+        #parts
     })
 }
 
@@ -113,13 +121,14 @@ struct ScriptedMessage<'a> {
 }
 
 /// Calls `make` for each variant, and for each combination of its conditional fields.
-fn each(
+fn each<'a>(
     actor: &Actor,
+    variants: impl IntoIterator<Item = &'a Variant>,
     closure: &Ident,
     make: fn(&ScriptedMessage<'_>) -> TokenStream,
 ) -> TokenStream {
     let mut all = TokenStream::new();
-    for variant in &actor.variants {
+    for variant in variants {
         for (condition, fields) in combinations(&variant.fields) {
             all.extend(make(&message(actor, variant, closure, condition, &fields)));
         }

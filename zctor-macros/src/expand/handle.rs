@@ -6,8 +6,7 @@ use quote::quote;
 use super::durations::optional;
 use super::envelope::answer;
 use super::locals::{
-    allow_deprecated, allow_many, library, link, list, local, parameters, section, shadowable,
-    slots,
+    allow_many, library, link, list, local, parameters, section, shadowable, slots,
 };
 use super::vouch::{Bound, Vouching};
 use crate::model::actor::{Actor, Variant};
@@ -27,7 +26,7 @@ pub(super) fn structure(actor: &Actor) -> TokenStream {
         "A handle to {what} [`{}`]: cheap to clone, with a method for each {methods}.",
         names.actor
     );
-    let allow = allow_deprecated(actor);
+    let allow = &actor.allows;
     quote! {
         #[doc = #doc]
         #cfg
@@ -211,7 +210,7 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
             &format!("If the actor {when}. The error returns the message."),
         )
     });
-    let (allow, list) = (allow_many(variant), list(variant));
+    let (allow, list) = (allow_many(variant.fields.len() + 1), list(variant));
     quote! {
         #cfg #docs #doc #list #errors #deprecated #allow
         #vis fn #method(&self, #parameters) -> #output {

@@ -1,13 +1,13 @@
-//! `trait CounterActor`, which the state implements: handlers and hooks.
+//! `trait CounterActor`, which the state implements: handlers and hooks. Each `#[part]` is a supertrait of it.
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Ident, TokenStream};
 use quote::{quote, quote_spanned};
 
 use super::as_written;
-use super::locals::{allow_deprecated, allow_many, holds, link, list, parameters};
+use super::locals::{allow_many, holds, link, list, parameters};
 use crate::editor::rust_analyzer;
 use crate::model::actor::{Actor, Ask, Variant};
-use crate::model::names::fixed_name;
+use crate::model::names::{definition_span, fixed_name, with_span};
 use crate::tokens;
 use crate::wording::traits::{self as say, Unimplemented};
 
@@ -29,20 +29,16 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
         Some(_) => say::of_factory(&name.to_string(), text, actor.is_durable()).to_vec(),
         None => vec![note],
     };
-    // An editor completes handlers from these declarations.
-    let written = rust_analyzer::is_expanding();
-    let future = HandlerFuture::new(actor);
-    let send = send(actor);
-    let methods = tokens::each(&actor.variants, |variant| match written {
-        true => as_written::method(actor, variant),
-        false => method(actor, variant, &future),
-    });
-    let hooks = match written {
+    let methods = methods(actor, None);
+    let hooks = match rust_analyzer::is_expanding() {
         true => as_written::hooks(actor),
         false => hooks(actor),
     };
+    let (send, arguments) = (send(actor), actor.generics.arguments());
+    let supertraits = tokens::each(&actor.parts, |part| quote!(+ #part #arguments));
+    let parts = tokens::each(&actor.parts, |name| part(actor, name));
     let shared = super::worker::declaration(actor);
-    let allow = allow_deprecated(actor);
+    let allow = &actor.allows;
     // `on_unimplemented` has to be on the generated trait: a bound `S: CounterActor` shows only the
     // message of this trait. The compiler does not resolve the attribute under
     // `no_implicit_prelude`, or if another module, crate or macro `diagnostic` is in scope. There
@@ -52,12 +48,57 @@ pub(super) fn interface(actor: &Actor) -> TokenStream {
         #cfg
         #allow
         #[diagnostic::on_unimplemented(message = #message, label = #label, #(note = #notes),*)]
-        #vis trait #name #declaration: #zp::Sized #send + 'static #clause {
+        #vis trait #name #declaration: #zp::Sized #send + 'static #supertraits #clause {
             #methods
             #hooks
             #shared
         }
+        #parts
     }
+}
+
+/// Returns the trait of a part. It has the hidden items of the main trait, because `#[handlers]` cannot tell the two
+/// apart.
+fn part(actor: &Actor, name: &Ident) -> TokenStream {
+    let (vis, cfg, allow, names) = (&actor.vis, &actor.cfg, &actor.allows, &actor.names);
+    let (declaration, clause) = (actor.generics.declaration(), actor.generics.clause());
+    let doc = format!(
+        "A part of the handlers of the actor [`{}`]. Its state implements this beside [`{}`].",
+        names.actor, names.interface
+    );
+    let Unimplemented {
+        message,
+        label,
+        note,
+    } = say::part(&name.to_string(), &names.text);
+    let (zp, send, holds) = (&names.private, send(actor), holds());
+    let (methods, shared) = (
+        methods(actor, Some(name)),
+        super::worker::declaration(actor),
+    );
+    let name = with_span(name, definition_span(name.span()));
+    quote! {
+        #[doc = #doc]
+        #cfg
+        #allow
+        #[diagnostic::on_unimplemented(message = #message, label = #label, note = #note)]
+        #vis trait #name #declaration: #zp::Sized #send + 'static #clause {
+            #methods
+            #[doc(hidden)]
+            const #holds: #zp::Holds<Self> = #zp::Holds::MAYBE;
+            #shared
+        }
+    }
+}
+
+fn methods(actor: &Actor, part: Option<&Ident>) -> TokenStream {
+    // An editor completes handlers from these declarations.
+    let written = rust_analyzer::is_expanding();
+    let future = HandlerFuture::new(actor);
+    tokens::each(&actor.variants_of(part), |variant| match written {
+        true => as_written::method(actor, variant),
+        false => method(actor, variant, &future),
+    })
 }
 
 /// Returns the bound of the state and its futures, unless they stay on one thread.
@@ -91,7 +132,7 @@ fn method(actor: &Actor, variant: &Variant, future: &HandlerFuture) -> TokenStre
     });
     let zp = &actor.names.private;
     let (method, parameters, context) = (&variant.method, parameters(variant), &variant.context);
-    let (protocol, allow) = (&actor.generics.actor, allow_many(variant));
+    let protocol = &actor.generics.actor;
     let deferred = variant.ask.as_ref().and_then(|ask| {
         let (name, answer, error) = (ask.deferred.as_ref()?, &ask.answer, ask.error.iter());
         Some(quote!(#name: #zp::Reply<#answer #(, #error)*>,))
@@ -110,6 +151,7 @@ fn method(actor: &Actor, variant: &Variant, future: &HandlerFuture) -> TokenStre
         };
     }
     let list = list(variant);
+    let allow = allow_many(variant.fields.len() + usize::from(deferred.is_some()) + 2);
     quote! {
         #cfg #docs #doc #list #deprecated #allow
         fn #method(#this, #parameters #deferred #context) -> #before #output #after;

@@ -3,7 +3,7 @@
 use proc_macro2::TokenStream;
 use quote::quote;
 
-use super::locals::{allow_deprecated, library, local};
+use super::locals::{library, local};
 use crate::model::actor::Actor;
 use crate::tokens;
 
@@ -24,7 +24,7 @@ pub(super) fn kind(actor: &Actor) -> TokenStream {
         });
         quote!(#cfg #docs #doc #deprecated #ident,)
     });
-    let allow = allow_deprecated(actor);
+    let allow = &actor.allows;
     let non_exhaustive = &actor.non_exhaustive;
     quote! {
         #[doc = #doc]

@@ -86,7 +86,7 @@ pub(super) fn link(actor: &Actor, variant: &Variant) -> String {
     format!("[`{}::{}`]", actor.names.text, variant.text)
 }
 
-/// Returns the user's documentation of the fields, as a list of parameters.
+/// Returns the user's documentation of the fields, as a list of parameters. Its examples are tested on the enum.
 pub(super) fn list(variant: &Variant) -> TokenStream {
     let mut begun = false;
     tokens::each(&variant.fields, |field| {
@@ -95,8 +95,8 @@ pub(super) fn list(variant: &Variant) -> TokenStream {
         let gap = (!begun).then(|| quote!(#[doc = ""]));
         begun = true;
         Some(match condition(field) {
-            Some(condition) => quote!(#gap #[cfg_attr(#condition, doc = #item)]),
-            None => quote!(#gap #[doc = #item]),
+            Some(condition) => quote!(#gap #[cfg_attr(all(#condition, not(doctest)), doc = #item)]),
+            None => quote!(#gap #[cfg_attr(not(doctest), doc = #item)]),
         })
     })
 }
@@ -141,14 +141,10 @@ pub(super) fn section(title: &str, text: &str) -> TokenStream {
     quote!(#[doc = ""] #[doc = #section])
 }
 
-/// Allows generated code to use deprecated items of the user's.
-pub(super) fn allow_deprecated(actor: &Actor) -> Option<TokenStream> {
-    actor.deprecated.then(|| quote!(#[allow(deprecated)]))
-}
-
-/// Allows as many parameters as the user's variant has fields.
-pub(super) fn allow_many(variant: &Variant) -> Option<TokenStream> {
-    (variant.fields.len() > 4).then(|| quote!(#[allow(clippy::too_many_arguments)]))
+/// Allows a method with this many parameters, `self` included, if Clippy would report it. A needless `allow` is a
+/// warning in a crate that forbids the lint's group.
+pub(crate) fn allow_many(parameters: usize) -> Option<TokenStream> {
+    (parameters > 7).then(|| quote!(#[allow(clippy::too_many_arguments)]))
 }
 
 /// Returns the user's variant as an expression, made from the bindings of its fields.

@@ -37,8 +37,7 @@ mod watches;
 mod worker;
 
 pub(crate) use documented::documented;
-use locals::allow_deprecated;
-pub(crate) use locals::{GENERICS, holds};
+pub(crate) use locals::{GENERICS, allow_many, holds};
 use proc_macro2::TokenStream;
 use quote::quote;
 pub(crate) use worker::{HAS_WORKERS, shared_method};
@@ -79,7 +78,7 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
     ];
     let (cfg, zp) = (&actor.cfg, &actor.names.private);
     let documented = rustdoc::is_expanding().then(|| quote!(#[#zp::documented]));
-    let (allow, library) = (allow_deprecated(actor), locals::library());
+    let (allow, library) = (&actor.allows, locals::library());
     quote! {
         #item
         #probes

@@ -11,7 +11,6 @@ use quote::{format_ident, quote, quote_spanned};
 use syn::Type;
 use syn::spanned::Spanned;
 
-use super::locals::allow_deprecated;
 use super::vouch::vouches;
 use crate::model::actor::Actor;
 use crate::model::names::diagnostic_span;
@@ -44,7 +43,7 @@ pub(super) fn probes(actor: &Actor, children: Option<TokenStream>) -> TokenStrea
     if probes.is_empty() && children.is_none() {
         return TokenStream::new();
     }
-    let (cfg, allow) = (&actor.cfg, allow_deprecated(actor));
+    let (cfg, allow) = (&actor.cfg, &actor.allows);
     quote! {
         #cfg
         #allow

@@ -45,6 +45,9 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let is_local = actor
         .is_local()
         .then(|| quote!(const LOCAL: #zp::bool = true;));
+    let parts = actor.parts.iter().map(unraw);
+    let parts = (!actor.parts.is_empty())
+        .then(|| quote!(const PARTS: &'static [&'static #zp::str] = &[#(#parts),*];));
     let room = room(actor);
     let queue = if actor.mailbox.lock_free {
         quote!(LockFree)
@@ -133,6 +136,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             const FINGERPRINTS: &'static [#zp::u64] = &[#fingerprints];
             #is_supervisor
             #is_local
+            #parts
             #replicated_table
             #durable_table
         }
@@ -304,6 +308,10 @@ fn row(actor: &Actor, number: usize, variant: &Variant) -> TokenStream {
     };
     let row = match variant.is_view {
         true => quote!(#zp::Variant::view(#row)),
+        false => row,
+    };
+    let row = match variant.resumes {
+        true => quote!(#zp::Variant::resuming(#row)),
         false => row,
     };
     let row = super::flow::row(&actor.names.private, number, variant, row);

@@ -5,10 +5,11 @@ use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 
 use super::durations::{duration, optional};
-use super::locals::{allow_deprecated, local, panic_at, section};
+use super::locals::{local, panic_at, section};
 use crate::editor::rust_analyzer;
 use crate::model::actor::Actor;
-use crate::model::declared::{AutoShutdown, Patience, Restart, Strategy};
+use crate::model::attributes::Attributes;
+use crate::model::declared::{AutoShutdown, MaxRestarts, Patience, Restart, Strategy};
 use crate::model::names::{call_site_at, diagnostic_span, with_span};
 use crate::model::supervisor::{Child, Supervisor};
 use crate::tokens;
@@ -59,8 +60,7 @@ fn removed_variants(actor: &Actor, supervisor: &Supervisor) -> Option<TokenStrea
     })
 }
 
-fn documentation(child: &Child, text: String) -> TokenStream {
-    let docs = &child.docs;
+fn documentation(child: &Child, docs: &Attributes, text: String) -> TokenStream {
     let doc = (!child.documented).then(|| quote!(#[doc = #text]));
     quote!(#docs #doc)
 }
@@ -122,7 +122,11 @@ fn factories(actor: &Actor, supervisor: &Supervisor) -> TokenStream {
     let methods = tokens::each(&supervisor.children, |child| {
         let (cfg, deprecated, method, ty) =
             (&child.cfg, &child.deprecated, &child.method, &child.ty);
-        let docs = documentation(child, format!("Makes the child `{}`.", child.text));
+        let docs = documentation(
+            child,
+            &child.docs,
+            format!("Makes the child `{}`.", child.text),
+        );
         // The compiler shows the source from the span of the first type to that of the last one.
         // This makes it show the variant.
         let (first, last) = (call_site_at(child.at), call_site_at(ty.span()));
@@ -138,7 +142,7 @@ fn factories(actor: &Actor, supervisor: &Supervisor) -> TokenStream {
             fn #method(#this, supervisor: #supervisor, #index #parameters) -> #zp::Child<#ty>;
         }
     });
-    let allow = allow_deprecated(actor);
+    let allow = &actor.allows;
     quote! {
         #[doc = #doc]
         #cfg
@@ -163,7 +167,11 @@ fn child_enum(actor: &Actor, supervisor: &Supervisor) -> TokenStream {
     );
     let variants = tokens::each(&supervisor.children, |child| {
         let (cfg, deprecated, ident) = (&child.cfg, &child.deprecated, &child.ident);
-        let docs = documentation(child, format!("The child `{}`.", child.text));
+        let docs = documentation(
+            child,
+            &child.original_docs,
+            format!("The child `{}`.", child.text),
+        );
         let fields = match (&child.count, child.dynamic) {
             (Some(_), _) => quote!((#[doc = "Its index, from 0."] #zp::usize)),
             (None, true) => quote!((#[doc = "The id of its actor."] #zp::ActorId)),
@@ -171,11 +179,12 @@ fn child_enum(actor: &Actor, supervisor: &Supervisor) -> TokenStream {
         };
         quote!(#cfg #docs #deprecated #ident #fields,)
     });
-    let non_exhaustive = &actor.non_exhaustive;
+    let (non_exhaustive, allow) = (&actor.non_exhaustive, &actor.allows);
     quote! {
         #[doc = #doc]
         #cfg
         #non_exhaustive
+        #allow
         #[derive(#zp::Clone, #zp::Copy, #zp::Debug, #zp::PartialEq, #zp::Eq, #zp::Hash)]
         #vis enum #name {
             #variants
@@ -343,9 +352,11 @@ fn context(actor: &Actor, supervisor: &Supervisor) -> TokenStream {
             fn #start(&mut self, #parameters) -> #handle;
         }
     });
+    let allow = &actor.allows;
     quote! {
         #[doc = #doc]
         #cfg
+        #allow
         #vis trait #name #declaration #clause {
             #methods
         }
@@ -422,7 +433,11 @@ fn supervision(actor: &Actor, supervisor: &Supervisor) -> TokenStream {
         AutoShutdown::AnySignificant => quote!(AnySignificant),
         AutoShutdown::AllSignificant => quote!(AllSignificant),
     };
-    let (most, within) = (&supervisor.max_restarts, duration(zp, &supervisor.within));
+    let most = match &supervisor.max_restarts {
+        MaxRestarts::Number(most) => most.clone(),
+        MaxRestarts::Unlimited => quote!(#zp::Supervision::UNLIMITED),
+    };
+    let within = duration(zp, &supervisor.within);
     let backoff = supervisor.backoff.as_ref().map(|backoff| {
         let (min, max) = (
             optional(zp, backoff.min.as_ref()),
@@ -462,6 +477,7 @@ fn spec(zp: &TokenStream, child: &Child) -> TokenStream {
     });
     let significant = child.significant.then(|| quote!(.significant()));
     let dynamic = child.dynamic.then(|| quote!(.dynamic()));
+    let retry = child.retries_start.then(|| quote!(.retry_start()));
     let count = child.count.as_ref().map(|count| quote!(.count(#count)));
     let at = call_site_at(ty.span());
     let (protocol, path) = (
@@ -475,7 +491,7 @@ fn spec(zp: &TokenStream, child: &Child) -> TokenStream {
         .mailbox
         .as_ref()
         .map(|capacity| quote!(.mailbox(#capacity)));
-    quote!(#cfg #of #restart #shutdown #significant #dynamic #count #mailbox)
+    quote!(#cfg #of #restart #shutdown #significant #dynamic #retry #count #mailbox)
 }
 
 /// Returns the time that all children together may take to stop.

@@ -113,11 +113,12 @@ fn arm(actor: &Actor, variant: &Variant) -> TokenStream {
         Some(_) => Ident::new("answer_or_fail", Span::call_site()),
         None => Ident::new("answer", Span::call_site()),
     };
-    let method = unraw(&variant.method);
+    let (method, interface) = (unraw(&variant.method), actor.trait_of(variant));
+    let arguments = actor.generics.arguments();
     quote! {
         #cfg #name::#ident { #fields #port #rest } => __zctor_cluster::#answer(
             #port,
-            #state.__zctor_shared(#method, &mut __zctor_cluster::arguments([#boxed]), #context),
+            <__ZctorState as #interface #arguments>::__zctor_shared(#state, #method, &mut __zctor_cluster::arguments([#boxed]), #context),
         ),
     }
 }

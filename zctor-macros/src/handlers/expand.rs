@@ -268,12 +268,12 @@ fn closure_body(function: &ImplItemFn, at: Span) -> TokenTree {
 }
 
 /// Returns the return type of a handler without `async`. It must have the macro's own span `at`, or the
-/// compiler reports that it refines the trait. `Ready` is faster to check than an opaque type, but a
+/// compiler reports that it refines the trait. `CalledHandler` is faster to check than an opaque type, but a
 /// path that may begin with `$crate` has to keep its span.
 fn ready_future(zp: &TokenStream, output: &TokenStream, at: Span) -> TokenStream {
     if matches!(zp.clone().into_iter().next(), Some(TokenTree::Punct(_))) {
         let zp = tokens::with_span(zp.clone(), at);
-        return quote_spanned!(at=> #zp::Ready<#output>);
+        return quote_spanned!(at=> #zp::CalledHandler<#output>);
     }
     quote_spanned!(at=> impl #zp::Future<Output = #output> + #zp::Send)
 }

@@ -17,6 +17,7 @@ use syn::{Attribute, Meta, Token};
 use super::check::conditions;
 use super::model::{Handler, Handlers};
 use crate::editor::rust_analyzer;
+use crate::expand::allow_many;
 use crate::model::generics::replace_self;
 use crate::syntax::{FnArg, Pat, PatType};
 use crate::tokens;
@@ -127,7 +128,8 @@ fn separated(handlers: &Handlers, handler: &Handler, macros: &TokenStream) -> Op
         let (cfg, handed) = (conditions(&typed.attrs), handed_on(typed, at));
         values.extend(quote!(#cfg #handed,));
         inputs.push(FnArg::Typed(Box::new(PatType {
-            attrs: typed.attrs.clone(),
+            // Its lint attributes are about the body, which is in the separate method.
+            attrs: cfg.0,
             pat: Pat::from(handed),
             colon_token: typed.colon_token,
             ty: typed.ty.clone(),
@@ -198,14 +200,16 @@ pub(super) fn separate(
         **ty = replace_self(ty, state);
     }
     let body = &function.body;
-    // The declaration has the parameters of the user's handler, or one more. Clippy must not report them in
-    // generated code.
-    let allow = (sig.inputs.len() > 5).then(|| quote!(#[allow(clippy::too_many_arguments)]));
+    let allow = allow_many(sig.inputs.len());
+    // Clippy would report that the future of this copy is not `Send`, and an `allow` fails where the lint is forbidden.
+    let cfg = (role == Role::Checked).then(|| quote!(#[cfg(not(clippy))]));
     let items = quote! {
+        #cfg
         trait #name #parameters #clause {
             #allow
             #asyncness fn #of #own (#receiver, #declared) #promised #own_clause;
         }
+        #cfg
         impl #parameters #name #arguments for #state #clause {
             #attrs #asyncness fn #of #own (#receiver, #defined) #output #own_clause #body
         }
@@ -213,10 +217,12 @@ pub(super) fn separate(
     Some((items, quote!(<#state as #name #arguments>::#of)))
 }
 
-/// Returns the name by which a parameter is passed on: its own, if it has one.
+/// Returns the name by which a parameter is passed on: its own, unless that says that it is unused.
 fn handed_on(typed: &PatType, at: usize) -> Ident {
     match &typed.pat {
-        Pat::Ident(name) if name.subpat.is_empty() => name.ident.clone(),
+        Pat::Ident(name) if name.subpat.is_empty() && !name.ident.to_string().starts_with('_') => {
+            name.ident.clone()
+        }
         _ => format_ident!("__zctor_{}", at, span = Span::mixed_site()),
     }
 }

@@ -1,8 +1,8 @@
-//! Checks of the handlers of replicated and durable actors.
+//! Checks of the handlers of replicated and durable actors, and of parts.
 //!
 //! The macro does not see the enum, so the compiler evaluates them. All are in one constant and
 //! behind one condition for each kind, so that other actors compile fast. It reports the first
-//! mistake. Programs without `zctor-raft` and `zctor-durable` have no such constant.
+//! mistake. Programs without `zctor-raft` and `zctor-durable` have it only for `inspect`.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
@@ -21,7 +21,7 @@ use crate::model::names::{call_site_at, unraw};
 use crate::syntax::ImplItem;
 use crate::tokens;
 use crate::wording::calls::{self as say, Group};
-use crate::wording::{durable, replicated, tables, worker};
+use crate::wording::{durable, handling, replicated, tables, worker};
 
 /// The handlers that one kind of actor refuses, with their messages.
 struct Rules {
@@ -67,7 +67,7 @@ pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
     if matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
         return None;
     }
-    let mut all = Vec::new();
+    let mut all = Vec::from_iter(check_inspect(handlers));
     // The constant of a generic impl is evaluated as late as the runtime's own refusal, which would
     // give two errors.
     let calls = match handlers.concrete && RULES.iter().any(|rules| rules.needed) {
@@ -90,6 +90,19 @@ pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
         }
     }
     (!all.is_empty()).then(|| quote!(#(#all)else*))
+}
+
+/// Returns a panic for `inspect` on a part, where the runtime would not find it.
+fn check_inspect(handlers: &Handlers) -> Option<TokenStream> {
+    handlers.inspect.as_ref()?;
+    let name = &handlers.head.trait_.as_ref()?.0.segments.last()?.ident;
+    let (zp, protocol, part) = (&handlers.private, &handlers.protocol, unraw(name));
+    let (message, at) = (
+        handling::inspect_in_part(&part).to_string(),
+        call_site_at(name.span()),
+    );
+    let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
+    Some(quote!(if #zp::is_part::<#protocol>(#part) { #call; }))
 }
 
 /// Returns the panics for hooks and for handlers with `&mut self`, up to the first without a `#[cfg]`.

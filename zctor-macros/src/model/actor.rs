@@ -27,8 +27,10 @@ pub(crate) struct Actor {
     pub(crate) thread: Thread,
     /// True if a tell returns a future that waits for room in the mailbox.
     pub(crate) tells_wait: bool,
-    /// True if anything in the enum is deprecated: generated code then allows `deprecated`.
-    pub(crate) deprecated: bool,
+    /// The `#[allow]`s for generated items, which repeat the user's types.
+    pub(crate) allows: Attributes,
+    /// The names of the traits of `#[part]`, in the order of their first variants.
+    pub(crate) parts: Vec<Ident>,
     /// Set for a supervisor.
     pub(crate) supervisor: Option<Supervisor>,
     /// Set if the messages are encoded: for a remote, replicated or durable actor.
@@ -49,6 +51,17 @@ pub(crate) struct Actor {
 impl Actor {
     pub(crate) fn is_local(&self) -> bool {
         self.thread == Thread::Local
+    }
+
+    /// Returns the variants whose handlers are in this part, or for `None` in the main trait.
+    pub(crate) fn variants_of(&self, part: Option<&Ident>) -> Vec<&Variant> {
+        let all = self.variants.iter();
+        all.filter(|it| it.part.as_ref() == part).collect()
+    }
+
+    /// Returns the name of the trait that has the handler of a variant.
+    pub(crate) fn trait_of<'a>(&'a self, variant: &'a Variant) -> &'a Ident {
+        variant.part.as_ref().unwrap_or(&self.names.interface)
     }
 
     pub(crate) fn is_durable(&self) -> bool {
@@ -136,6 +149,10 @@ pub(crate) struct Variant {
     pub(crate) tag: Option<String>,
     pub(crate) style: Style,
     pub(crate) method: Ident,
+    /// The name in `#[part]`.
+    pub(crate) part: Option<Ident>,
+    /// True if an undeclared error of its handler does not crash the actor.
+    pub(crate) resumes: bool,
     pub(crate) fields: Vec<Field>,
     /// Set for an ask.
     pub(crate) ask: Option<Ask>,

@@ -30,6 +30,7 @@ pub(crate) struct Options {
     pub(crate) overflow: Option<Given<Overflow>>,
     pub(crate) timeout: Option<Given<Time>>,
     pub(crate) thread: Option<Given<Thread>>,
+    pub(crate) on_error: Option<Given<OnError>>,
     pub(crate) handle: Option<Given<Ident>>,
     pub(crate) interface: Option<Given<Ident>>,
     pub(crate) root: Option<Given<Path>>,
@@ -69,7 +70,7 @@ pub(crate) struct Keying {
 #[derive(Default)]
 pub(crate) struct Supervising {
     pub(crate) strategy: Option<Given<Strategy>>,
-    pub(crate) max_restarts: Option<Given<TokenStream>>,
+    pub(crate) max_restarts: Option<Given<MaxRestarts>>,
     pub(crate) within: Option<Given<Time>>,
     pub(crate) auto_shutdown: Option<Given<AutoShutdown>>,
     pub(crate) backoff: Option<Given<Backoff>>,
@@ -87,6 +88,13 @@ pub(crate) enum AutoShutdown {
     Never,
     AnySignificant,
     AllSignificant,
+}
+
+#[derive(Clone)]
+pub(crate) enum MaxRestarts {
+    /// An integer literal or the path of a constant.
+    Number(TokenStream),
+    Unlimited,
 }
 
 /// The values of `backoff(…)`. The runtime has the defaults.
@@ -118,6 +126,7 @@ pub(crate) struct ChildMark {
     pub(crate) shutdown: Option<Given<Patience>>,
     pub(crate) significant: Option<Given<()>>,
     pub(crate) dynamic: Option<Given<()>>,
+    pub(crate) retry_start: Option<Given<()>>,
     pub(crate) count: Option<Given<TokenStream>>,
     pub(crate) mailbox: Option<Given<TokenStream>>,
 }
@@ -128,6 +137,9 @@ pub(crate) struct Marks {
     pub(crate) reply: Option<Given<Reply>>,
     pub(crate) timeout: Option<Given<Time>>,
     pub(crate) method: Option<Given<Ident>>,
+    /// The name of the trait that has its handler.
+    pub(crate) part: Option<Given<Ident>>,
+    pub(crate) on_error: Option<Given<OnError>>,
     pub(crate) internal: Option<Given<()>>,
     pub(crate) idempotent: Option<Given<()>>,
     pub(crate) query: Option<Given<Query>>,
@@ -236,6 +248,13 @@ pub(crate) enum Overflow {
     Reject,
     DropNewest,
     DropOldest,
+}
+
+/// The effect of an error that a handler's message does not declare.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum OnError {
+    Crash,
+    Resume,
 }
 
 /// The kind of thread that an actor runs on.

@@ -4,7 +4,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use syn::Type;
 
 use super::attributes::Attributes;
-use super::declared::{AutoShutdown, Backoff, Patience, Restart, Strategy};
+use super::declared::{AutoShutdown, Backoff, MaxRestarts, Patience, Restart, Strategy};
 use crate::model::time::Time;
 
 pub(crate) struct Supervisor {
@@ -15,7 +15,7 @@ pub(crate) struct Supervisor {
     /// `ShopContext`
     pub(crate) context: Ident,
     pub(crate) strategy: Strategy,
-    pub(crate) max_restarts: TokenStream,
+    pub(crate) max_restarts: MaxRestarts,
     pub(crate) within: Time,
     pub(crate) auto_shutdown: AutoShutdown,
     pub(crate) backoff: Option<Backoff>,
@@ -37,6 +37,8 @@ pub(crate) struct Child {
     pub(crate) start: Ident,
     pub(crate) cfg: Attributes,
     pub(crate) docs: Attributes,
+    /// The documentation with its doc tests, for the one item that takes the place of the variant.
+    pub(crate) original_docs: Attributes,
     pub(crate) documented: bool,
     pub(crate) deprecated: Attributes,
     /// The enum of the child's actor.
@@ -47,6 +49,7 @@ pub(crate) struct Child {
     pub(crate) shutdown: Option<(Span, Patience)>,
     pub(crate) significant: bool,
     pub(crate) dynamic: bool,
+    pub(crate) retries_start: bool,
     pub(crate) count: Option<TokenStream>,
     /// The capacity of its mailbox, if it differs from that of its actor.
     pub(crate) mailbox: Option<TokenStream>,

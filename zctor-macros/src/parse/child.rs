@@ -39,6 +39,7 @@ fn option(entry: Entry, mark: &mut ChildMark, report: &mut Report) {
     match name.as_str() {
         "significant" => flag(&mut mark.significant, &key, &entry.form, report),
         "dynamic" => flag(&mut mark.dynamic, &key, &entry.form, report),
+        "retry_start" => flag(&mut mark.retry_start, &key, &entry.form, report),
         "restart" | "shutdown" | "count" | "mailbox" => {
             let tokens = assigned_value(&key, &entry.form, &entry.tokens, report);
             match name.as_str() {

@@ -105,6 +105,7 @@ pub(crate) fn declaration(
         let mut marks = marks(&mut variant.attrs, report);
         marks.query = query;
         marks.view = view;
+        super::handling::marks(&mut variant.attrs, &item.attrs, &mut marks, report);
         variant
             .attrs
             .retain(|attr| match mark_in_cfg_attr(attr, report) {

@@ -8,8 +8,10 @@ mod appends;
 mod argument;
 pub(crate) mod assignment;
 mod child;
+mod conditional_parameters;
 mod duration;
 mod flow;
+mod handling;
 mod item;
 mod keyed;
 pub(crate) mod list;
@@ -23,6 +25,7 @@ mod unfinished;
 pub(crate) mod value;
 mod view;
 
+pub(crate) use conditional_parameters::both_forms;
 pub(crate) use item::{declaration, has_too_many, is_supervisor, item};
 pub(crate) use options::options;
 pub(crate) use supervisor::options as supervisor_options;

@@ -196,6 +196,13 @@ pub(super) fn shared_option(
         "mailbox" => set(&mut options.mailbox, &key, tokens, report, value::mailbox),
         "overflow" => set(&mut options.overflow, &key, tokens, report, value::overflow),
         "thread" => set(&mut options.thread, &key, tokens, report, value::thread),
+        "on_error" => set(
+            &mut options.on_error,
+            &key,
+            tokens,
+            report,
+            super::handling::on_error,
+        ),
         "timeout" => {
             let paste = |value: &str| format!("timeout = \"{value}\"");
             set(

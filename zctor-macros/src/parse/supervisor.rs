@@ -9,7 +9,7 @@ use super::list::{Entry, Form, entries, report_duplicate};
 use super::options::{each_option, shared_option};
 use super::value::{self, compact};
 use crate::diag::Report;
-use crate::model::declared::{AutoShutdown, Backoff, Given, Options, Strategy};
+use crate::model::declared::{AutoShutdown, Backoff, Given, MaxRestarts, Options, Strategy};
 use crate::model::time::Time;
 use crate::wording::{options as shared, supervisor as say};
 
@@ -151,8 +151,11 @@ fn auto_shutdown(tokens: &TokenStream, report: &mut Report) -> Option<AutoShutdo
     )
 }
 
-fn max_restarts(tokens: &TokenStream, report: &mut Report) -> Option<TokenStream> {
-    number(tokens, "max_restarts", report)
+fn max_restarts(tokens: &TokenStream, report: &mut Report) -> Option<MaxRestarts> {
+    match compact(tokens).as_str() {
+        "unlimited" => Some(MaxRestarts::Unlimited),
+        _ => number(tokens, "max_restarts", report).map(MaxRestarts::Number),
+    }
 }
 
 /// Reads a number, or the path of a constant.

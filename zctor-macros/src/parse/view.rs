@@ -53,7 +53,7 @@ fn meant_reply(attr: &Attribute) -> Option<TokenStream> {
     }
 }
 
-fn may_have_helpers(attr: &Attribute) -> bool {
+pub(super) fn may_have_helpers(attr: &Attribute) -> bool {
     let is_standard = |derive: &Entry| {
         matches!(
             &*derive.tokens.to_string(),

@@ -1,7 +1,7 @@
 //! The user's attributes that are copied to generated items.
 
-use proc_macro2::{Literal, TokenStream, TokenTree};
-use quote::quote;
+use proc_macro2::{Ident, Literal, Span, TokenStream, TokenTree};
+use quote::{ToTokens, quote};
 use syn::{Attribute, Expr, Lit, Meta, Visibility, parse_quote};
 
 use crate::model::attributes::Attributes;
@@ -77,14 +77,43 @@ fn only(tokens: TokenStream, name: &str) -> Option<TokenStream> {
     (!of_that_name.is_empty()).then(|| quote!(#when, #(#of_that_name),*))
 }
 
-/// Returns true if anything in the enum is deprecated.
-pub(super) fn any_deprecated(item: &ItemEnum) -> bool {
-    let deprecated = |attrs: &[Attribute]| !named(attrs, "deprecated").is_empty();
-    deprecated(&item.attrs)
-        || item.variants.iter().any(|variant| {
-            let mut fields = variant.fields.iter();
-            deprecated(&variant.attrs) || fields.any(|field| deprecated(&field.attrs))
-        })
+/// Returns an `#[allow]` for each lint that the user allows or expects anywhere in the enum, and for `deprecated` if
+/// anything in it is deprecated. The enum itself still gets the lints that its variants do not allow.
+pub(super) fn allows(item: &ItemEnum) -> Attributes {
+    let mut lists = vec![&item.attrs];
+    for variant in &item.variants {
+        lists.push(&variant.attrs);
+        lists.extend(variant.fields.iter().map(|field| &field.attrs));
+    }
+    let mut all: Vec<(String, Attribute)> = Vec::new();
+    for attrs in lists {
+        let mut found = Vec::new();
+        for level in ["allow", "expect"] {
+            let metas = named(attrs, level).0.into_iter().map(|attr| attr.meta);
+            found.extend(metas.map(|meta| as_allow(meta.to_token_stream())));
+        }
+        if !named(attrs, "deprecated").is_empty() {
+            found.push(quote!(allow(deprecated)));
+        }
+        for meta in found {
+            let text = meta.to_string();
+            if all.iter().all(|(known, _)| *known != text) {
+                all.push((text, parse_quote!(#[#meta])));
+            }
+        }
+    }
+    Attributes(all.into_iter().map(|(_, attr)| attr).collect())
+}
+
+/// Replaces `expect(…)` by `allow(…)`, because a copy may not meet the expectation.
+fn as_allow(meta: TokenStream) -> TokenStream {
+    tokens::map_trees(meta, &mut |tree| match tree {
+        TokenTree::Ident(word) if word == "expect" || word == "allow" => {
+            TokenTree::Ident(Ident::new("allow", Span::call_site()))
+        }
+        TokenTree::Group(group) => tokens::replace_contents(&group, as_allow(group.stream())),
+        other => other,
+    })
 }
 
 pub(super) struct Documentation {
@@ -123,6 +152,24 @@ pub(super) fn documentation(attrs: &[Attribute], actor: &TokenStream) -> Documen
     }
 }
 
+/// Hides a copy of documentation from the collection of doc tests if it may have an example, which would otherwise run
+/// once for each copy.
+pub(super) fn without_tests(mut docs: Attributes) -> Attributes {
+    if may_have_example(&tokens::concat(&docs.0).to_string()) {
+        for attr in &mut docs.0 {
+            let meta = &attr.meta;
+            attr.meta = parse_quote!(cfg_attr(not(doctest), #meta));
+        }
+    }
+    docs
+}
+
+fn may_have_example(text: &str) -> bool {
+    ["```", "~~~", "    ", "include_str"]
+        .iter()
+        .any(|sign| text.contains(sign))
+}
+
 /// Returns the documentation of a field, formatted as an item of a list.
 pub(super) fn listed(attrs: &[Attribute], actor: &TokenStream) -> Option<String> {
     let mut text = String::new();
@@ -153,7 +200,7 @@ fn elsewhere(text: &str, actor: &TokenStream) -> String {
         _ => return text.to_owned(),
     };
     let mut text = text.to_owned();
-    for opening in ["[", "[`", "(", "(`"] {
+    for opening in ["[", "[`", "(", "(`", "]: ", "]: `"] {
         for ending in ["::", "]", "`]", ")"] {
             let own = format!("{opening}Self{ending}");
             text = text.replace(own.as_str(), &format!("{opening}{name}{ending}"));

@@ -3,12 +3,12 @@
 use proc_macro2::Ident;
 use quote::{ToTokens, format_ident, quote};
 use syn::spanned::Spanned;
-use syn::{Fields, Type};
+use syn::{Fields, GenericArgument, PathArguments, Type};
 
 use super::attributes;
 use crate::diag::Report;
 use crate::model::declared::{
-    AutoShutdown, ChildMark, Given, Marks, Options, Restart, Strategy, Supervising,
+    AutoShutdown, ChildMark, Given, Marks, MaxRestarts, Options, Restart, Strategy, Supervising,
 };
 use crate::model::generics::Generics;
 use crate::model::names::{definition_span, identifier, snake_case, unraw, with_span};
@@ -86,7 +86,7 @@ pub(super) fn supervisor(
         child: made("Child"),
         context: made("Context"),
         strategy: given(&own.strategy).unwrap_or(Strategy::OneForOne),
-        max_restarts: given(&own.max_restarts).unwrap_or_else(|| quote!(3)),
+        max_restarts: max_restarts(own, uncertain, report),
         within: given(&own.within).unwrap_or(Time::seconds(60)),
         auto_shutdown,
         backoff: given(&own.backoff),
@@ -96,6 +96,16 @@ pub(super) fn supervisor(
 
 fn given<T: Clone>(given: &Option<Given<T>>) -> Option<T> {
     given.as_ref().and_then(|given| given.value.clone())
+}
+
+fn max_restarts(own: &Supervising, uncertain: bool, report: &mut Report) -> MaxRestarts {
+    let most = given(&own.max_restarts).unwrap_or_else(|| MaxRestarts::Number(quote!(3)));
+    if let (MaxRestarts::Unlimited, Some(given), None) = (&most, &own.max_restarts, &own.backoff)
+        && !uncertain
+    {
+        report.at(given.at, say::unlimited_without_backoff());
+    }
+    most
 }
 
 fn significance(
@@ -156,6 +166,7 @@ fn child(
     };
     let types = types(variant, &name, report)?;
     let (ty, arguments) = types.split_first()?;
+    let ty = &without_option(&name, ty, report);
     conflicts(&name, ty, arguments, &mark, supervisor, report);
     let text = unraw(&method);
     let documentation = attributes::documentation(&variant.attrs, &generics.actor);
@@ -185,7 +196,8 @@ fn child(
         text,
         cfg: attributes::cfg(&variant.attrs),
         documented: documentation.says_something,
-        docs: documentation.attrs,
+        docs: attributes::without_tests(documentation.attrs.clone()),
+        original_docs: documentation.attrs,
         deprecated: attributes::named(&variant.attrs, "deprecated"),
         ty: generics.resolve_self(ty),
         arguments: named,
@@ -196,6 +208,7 @@ fn child(
             .and_then(|given| Some((given.at, given.value.clone()?))),
         significant: mark.significant.is_some(),
         dynamic,
+        retries_start: mark.retry_start.is_some(),
         // An invalid count is reported, but the factory still gets an index.
         count: mark
             .count
@@ -205,11 +218,27 @@ fn child(
     })
 }
 
+/// Reports a child of the type `Option<T>`, and returns `T` for it.
+fn without_option<'a>(name: &str, ty: &'a Type, report: &mut Report) -> &'a Type {
+    if let Type::Path(path) = ty
+        && let Some(first) = path.path.segments.first().filter(|it| it.ident == "Option")
+        && let PathArguments::AngleBracketed(arguments) = &first.arguments
+        && let Some(GenericArgument::Type(actor)) = arguments.args.first()
+    {
+        let written = compact(&actor.to_token_stream());
+        report.on(ty, say::optional_child(name, &written));
+        return actor;
+    }
+    ty
+}
+
 /// Reports attributes that only messages have.
 fn useless_marks(name: &str, marks: &Marks, report: &mut Report) {
     let marks = [
         ("reply", marks.reply.as_ref().map(|given| given.at)),
         ("timeout", marks.timeout.as_ref().map(|given| given.at)),
+        ("part", marks.part.as_ref().map(|given| given.at)),
+        ("on_error", marks.on_error.as_ref().map(|given| given.at)),
         ("view", marks.view.as_ref().map(|given| given.at)),
         ("internal", marks.internal.as_ref().map(|given| given.at)),
         ("priority", marks.priority.as_ref().map(|given| given.at)),
@@ -263,6 +292,13 @@ fn conflicts(
 ) {
     if let (Some(_), Some(count)) = (&mark.dynamic, &mark.count) {
         report.at(count.at, say::count_of_dynamic(name));
+    }
+    if let (Some(_), Some(retry)) = (&mark.dynamic, &mark.retry_start) {
+        report.at(retry.at, say::retry_start_of_dynamic(name));
+    } else if let (Some(restart), Some(retry)) = (&mark.restart, &mark.retry_start)
+        && restart.value == Some(Restart::Temporary)
+    {
+        report.at(retry.at, say::retry_start_of_temporary(name));
     }
     if mark.dynamic.is_none() {
         if let Some(first) = arguments.first() {

@@ -9,6 +9,7 @@ mod durable;
 mod flow;
 mod generics;
 mod given_names;
+mod handling;
 mod keyed;
 mod mail;
 mod methods;
@@ -70,6 +71,8 @@ pub(crate) fn supervisor(mut declaration: Declaration, report: &mut Report) -> A
         marks,
     } = &mut declaration;
     refuse_local(options, "a supervisor", report);
+    // With the attributes of the children, which leave the enum now.
+    let allows = attributes::allows(item);
     let declared = children::take(item, marks);
     given_names::check(options, item, true, report);
     let names = names(item, options);
@@ -88,10 +91,7 @@ pub(crate) fn supervisor(mut declaration: Declaration, report: &mut Report) -> A
     }
     let supervisor = children::supervisor(item, declared, options, &generics, taken, report);
     let mut actor = messages(declaration, report);
-    actor.deprecated |= supervisor
-        .children
-        .iter()
-        .any(|child| !child.deprecated.is_empty());
+    actor.allows = allows;
     document_children(&mut actor.item, &supervisor);
     actor.supervisor = Some(supervisor);
     add_phantom_variant(&mut actor);
@@ -146,6 +146,8 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
     let tables = tables::prepare(&item, &mut options, &mut marks, report);
     durable::prepare(&item, &mut options, &mut marks, report);
     let names = names(&item, &options);
+    let parts = handling::parts(&mut marks, &names, report);
+    handling::check_on_error(&options, &marks, report);
     generics::check(&item.generics, report);
     generics::borrows(&mut item, &mut marks, report);
     let generics = Generics::new(&item.ident, &item.generics, &names.private);
@@ -167,7 +169,7 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
     replicated::check(&item, &options, &marks, report);
     let remote = remote::remote(&item, &options, &marks, &variants, &names, report);
     let keyed = keyed::keyed(&options, remote.as_ref(), &generics, report);
-    let deprecated = attributes::any_deprecated(&item);
+    let allows = attributes::allows(&item);
     generics.remove_lifetimes(&mut item);
     Actor {
         vis: attributes::visibility(&item.vis),
@@ -179,7 +181,8 @@ fn messages(declaration: Declaration, report: &mut Report) -> Actor {
         overflow,
         thread: thread.unwrap_or(Thread::Shared),
         tells_wait,
-        deprecated,
+        allows,
+        parts,
         supervisor: None,
         remote,
         keyed,
@@ -204,12 +207,16 @@ fn double(options: &Options) -> Option<Option<Ident>> {
     Some(given.value.clone().flatten())
 }
 
-fn names(item: &ItemEnum, options: &Options) -> Names {
-    let root = options.root.as_ref().and_then(|given| given.value.as_ref());
-    let root = match root {
+/// Returns the path to zctor.
+pub(crate) fn root(options: &Options) -> TokenStream {
+    match options.root.as_ref().and_then(|given| given.value.as_ref()) {
         Some(path) => quote!(#path),
         None => crate::manifest::root(),
-    };
+    }
+}
+
+fn names(item: &ItemEnum, options: &Options) -> Names {
+    let root = root(options);
     let text = unraw(&item.ident);
     let made = |suffix: &str| {
         format_ident!(

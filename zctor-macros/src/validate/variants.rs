@@ -44,6 +44,8 @@ pub(super) fn variant(
         style,
         context: free_name(["ctx", "context", "__zctor_ctx"], &fields),
         method: method.ident,
+        part: marks.part.as_ref().and_then(|given| given.value.clone()),
+        resumes: super::handling::resumes(marks, options),
         extent: extent(variant),
         fields,
         ask,
@@ -59,7 +61,7 @@ pub(super) fn variant(
         on_handle: method.on_handle,
         cfg: attributes::cfg(&variant.attrs),
         documented: documentation.says_something,
-        docs: documentation.attrs,
+        docs: attributes::without_tests(documentation.attrs),
         deprecated: attributes::named(&variant.attrs, "deprecated"),
     }
 }

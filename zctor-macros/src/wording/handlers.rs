@@ -96,7 +96,7 @@ pub(crate) fn not_an_actor_trait(name: &str, state: &str) -> Message {
     .help(format!(
         "if `{name}` is the actor's enum, write `impl {name}Actor for {state}`"
     ))
-    .help("if it is a trait of another name, name the actor's enum: `#[handlers(Counter)]`")
+    .help("if it is a `#[part]` or a trait of another name, name the actor's enum: `#[handlers(Counter)]`")
     .note("without that, the actor of `CounterActor` is `Counter`")
 }
 

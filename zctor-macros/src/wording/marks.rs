@@ -164,7 +164,7 @@ const FOREIGN: &[(&[&str], &str, Option<&str>)] = &[
 
 fn all() -> String {
     let mut marks = Vec::new();
-    for mark in MARKS {
+    for mark in [MARKS, super::handling::MARKS].concat() {
         marks.push(format!("#[{mark}]"));
     }
     format!("the attributes of a variant are {}", list(&marks))

@@ -8,6 +8,7 @@ pub(crate) mod checks;
 pub(crate) mod durable;
 pub(crate) mod flow;
 pub(crate) mod handlers;
+pub(crate) mod handling;
 pub(crate) mod item;
 pub(crate) mod keyed;
 pub(crate) mod marks;

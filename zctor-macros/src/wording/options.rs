@@ -4,7 +4,7 @@ use super::near::{list, nearest};
 use crate::diag::Message;
 
 pub(crate) const OPTIONS: &[&str] = &[
-    "mailbox", "overflow", "timeout", "thread", "handle", "trait", "crate", "double",
+    "mailbox", "overflow", "timeout", "thread", "on_error", "handle", "trait", "crate", "double",
 ];
 const POLICIES: &[&str] = &["wait", "reject", "drop_newest", "drop_oldest"];
 const THREADS: &[&str] = &["shared", "dedicated", "local"];
@@ -188,8 +188,7 @@ pub(crate) fn unknown(name: &str) -> Message {
         .find(|(words, _)| words.contains(&lower.as_str()))
         .map(|(_, help)| (*help).to_owned());
     let near = nearest(name, &names()).map(|near| format!("did you mean `{near}`?"));
-    let mark = super::marks::MARKS
-        .contains(&name)
+    let mark = (super::marks::MARKS.contains(&name) || name == "part")
         .then(|| format!("`#[{name}]` is an attribute of variants"));
     message.maybe_help(mark.or(foreign).or(near)).help(all())
 }
@@ -206,6 +205,7 @@ fn example(name: &str) -> &'static str {
         "overflow" => "overflow = reject",
         "timeout" => "timeout = \"5s\"",
         "thread" => "thread = dedicated",
+        "on_error" => "on_error = resume",
         "handle" => "handle = Name",
         "trait" => "trait = Name",
         "double" => "double = Name",

@@ -71,6 +71,18 @@ pub(crate) fn serde_attribute() -> Message {
         )
 }
 
+/// Returns the name and the note of the warning about `#[serde(skip)]` on a field.
+pub(crate) fn skipped_field(is_stored: bool) -> (&'static str, String) {
+    let (name, fate) = match is_stored {
+        true => ("skipped_field_is_stored", "stores this field"),
+        false => ("skipped_field_is_sent", "sends this field to other nodes"),
+    };
+    let note = format!(
+        "zctor {fate}, because `#[serde(skip)]` applies only to your derive; to leave it out, move it into a struct that skips it; to accept this, write `#[allow(deprecated)]` on the field"
+    );
+    (name, note)
+}
+
 pub(crate) fn reference() -> Message {
     Message::new("a reference cannot be sent to another node").help(
         "use an owned type, such as `String` or `Cow<'static, str>` in place of `&'static str`",

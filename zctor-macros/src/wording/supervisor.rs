@@ -19,6 +19,7 @@ const CHILD_OPTIONS: &[&str] = &[
     "shutdown",
     "significant",
     "dynamic",
+    "retry_start",
     "count",
     "mailbox",
 ];
@@ -211,6 +212,7 @@ pub(crate) fn not_a_number(option: &str, value: &str) -> Message {
     ));
     match option {
         "mailbox" => message.note("this is only the capacity; all other settings of the mailbox are those in `#[actor(…)]` of its enum"),
+        "max_restarts" => message.help("to restart forever, write `max_restarts = unlimited, backoff`"),
         _ => message,
     }
 }
@@ -272,7 +274,33 @@ pub(crate) fn backoff_upside_down() -> Message {
     Message::new("the `min` of `backoff` is longer than its `max`").help("exchange the two")
 }
 
+pub(crate) fn unlimited_without_backoff() -> Message {
+    Message::new("`max_restarts = unlimited` needs a `backoff`")
+        .help("add `backoff(min = \"200ms\", max = \"10s\")`; a factory can replace these delays with `Child::backoff`")
+        .note("without a delay, a child that always crashes would be restarted in a busy loop")
+}
+
 // ---- children
+
+pub(crate) fn retry_start_of_dynamic(variant: &str) -> Message {
+    Message::new(format!(
+        "`retry_start` has no effect on the dynamic child `{variant}`"
+    ))
+    .help("remove it: the caller who starts a dynamic child gets the error, and can try again")
+}
+
+pub(crate) fn retry_start_of_temporary(variant: &str) -> Message {
+    Message::new(format!(
+        "the temporary child `{variant}` is never restarted, so it cannot have `retry_start`"
+    ))
+    .help("write `restart = transient` to retry it until it has exited normally")
+}
+
+pub(crate) fn optional_child(variant: &str, actor: &str) -> Message {
+    Message::new(format!("the child `{variant}` cannot be an `Option`"))
+        .help(format!("write `{variant}({actor})`, and let its factory return `Child::ignore()` to leave the child out"))
+        .help("to start it later, write `#[child(dynamic, restart = permanent)]`")
+}
 
 const CHILD_FOREIGN: &[(&[&str], &str)] = &[
     (

@@ -22,6 +22,17 @@ pub(crate) fn handlers(interface: &str, actor: &str) -> Unimplemented {
     }
 }
 
+/// For the trait of a `#[part]`.
+pub(crate) fn part(part: &str, actor: &str) -> Unimplemented {
+    Unimplemented {
+        message: format!("`{{Self}}` lacks the part `{part}` of `{actor}`"),
+        label: label(part),
+        note: format!(
+            "write `#[handlers({actor})] impl {part} for {{Self}}`, with a handler for each variant that has `#[part({part})]`"
+        ),
+    }
+}
+
 /// The notes for the handlers of a keyed actor. `{Self}` may be the future of an async factory, so they
 /// do not advise an impl for it.
 pub(crate) fn of_factory(interface: &str, actor: &str, is_durable: bool) -> [String; 2] {

@@ -149,7 +149,7 @@ where
     }
 
     fn only_reads(kind: P::Kind) -> bool {
-        const { P::HOLDS }.only_reads(P::VARIANTS[kind.index()].method())
+        const { P::HOLDS.handlers() }.only_reads(P::VARIANTS[kind.index()].method())
     }
 
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {

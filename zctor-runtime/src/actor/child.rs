@@ -3,12 +3,14 @@
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::cell::Cell;
 use crate::children::factory::{AnyChild, ChildSettings, State, States};
 use crate::children::options::{Patience, Restart};
 use crate::lifecycle::state::MessageLoop;
 use crate::protocol::{Mailbox, Protocol};
+use crate::resilience::backoff::Backoff;
 use crate::util::catch_panic::Contained;
 
 /// A child actor that has not been started yet. `Counter::child(state)` makes one, for
@@ -70,6 +72,31 @@ impl<P: Protocol> Child<P> {
     fn new(states: States) -> Child<P> {
         let settings = ChildSettings::default();
         AnyChild { settings, states }.typed()
+    }
+
+    /// Returns no child, for a factory that leaves its child out, as OTP's `ignore` does. Use it for a child that only
+    /// some configurations have.
+    ///
+    /// The supervisor continues with its next child, and the handle of this one refuses messages. The factory is
+    /// called again by [`restart_child`](crate::Handle::restart_child), and when the child's group is restarted.
+    #[doc(alias = "none")]
+    #[doc(alias = "optional")]
+    pub fn ignore() -> Child<P> {
+        let mut child = Child::new(States::One(None));
+        child.any.settings.is_ignored = true;
+        child
+    }
+
+    /// Sets the [backoff](Backoff) before each restart of this child, in place of its supervisor's. Use it for delays
+    /// that come from your configuration. Both are at least 1 ms, and `max` is at least `min`.
+    ///
+    /// It has no effect on a child of `spawn_child`, which is never restarted. For the workers of a pool, call
+    /// `backoff` on the pool's builder or on the `Child` of each worker.
+    pub fn backoff(mut self, min: Duration, max: Duration) -> Self {
+        let min = min.max(Duration::from_millis(1));
+        let max = max.max(min);
+        self.any.settings.backoff = Some(Arc::new(Backoff { min, max }));
+        self
     }
 
     /// Sets a name, like [`ActorBuilder::name`](crate::ActorBuilder::name).

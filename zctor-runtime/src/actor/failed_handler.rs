@@ -1,7 +1,8 @@
 //! Decides whether the error of a handler or of `on_stop` crashes its actor.
 //!
-//! An error that is only the refusal by a stop is no crash while this actor stops too. In a shutdown many actors stop
-//! together, so the first `?` would otherwise drop the rest of the queue, and skip `on_stop`.
+//! Two kinds of error are no crash: that of a handler with `on_error = resume`, and the refusal by a stop while this
+//! actor stops too. In a shutdown many actors stop together, so the first `?` would otherwise drop the rest of the
+//! queue, and skip `on_stop`.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -14,9 +15,9 @@ use crate::failure::{Failure, WithCauses};
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
-/// Returns the failure that crashes the actor. A refusal is counted and reported instead, and the actor continues.
+/// Returns the failure that crashes the actor. Any other is counted and reported, and the actor continues.
 #[cold]
-pub(super) fn unless_refused(actor: &Core, mut failure: Failure) -> Option<Failure> {
+pub(crate) fn unless_survived(actor: &Core, mut failure: Failure) -> Option<Failure> {
     let may_have_reply = || catch_panic::catch(|| failure.has_undelivered()) == Some(true);
     if actor.system.has_deferred.load(Relaxed) && may_have_reply() {
         // A crash is kept for long, and the caller of a `Reply` in its error would wait as long.
@@ -24,19 +25,24 @@ pub(super) fn unless_refused(actor: &Core, mut failure: Failure) -> Option<Failu
         failure = summary(&original, &WithCauses(&original));
         catch_panic::dispose(original);
     }
-    if actor.has_failed() || !stops_at_any_level(actor) || !is_or_quotes_refusal(actor, &failure) {
+    let resumes = actor.variant_in_hand().is_some_and(|it| it.resumes);
+    let is_refused = || stops_at_any_level(actor) && is_or_quotes_refusal(actor, &failure);
+    if actor.has_failed() || !(resumes || is_refused()) {
         actor.note_failure(&failure);
         return Some(failure);
     }
     let errors = tracker::take_errors();
-    let crash = actor.crash_by(errors.cause_of(failure));
+    let crash = actor.crash_by(errors.cause_of(failure)).resumed(resumes);
     if let Place::Message(_) = crash.place() {
         actor.count_crash(&crash);
     }
-    actor.system.report_cut_short(
-        crash.actor(),
-        format_args!("continues its stop, although it has failed {crash}"),
-    );
+    match resumes {
+        true => actor.system.report_resumed(&crash),
+        false => actor.system.report_cut_short(
+            crash.actor(),
+            format_args!("continues its stop, although it has failed {crash}"),
+        ),
+    }
     errors.report(&crash);
     None
 }

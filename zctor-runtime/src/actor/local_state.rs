@@ -16,7 +16,7 @@ use crate::actor::context::Context;
 use crate::actor::handler::Output;
 use crate::failure::Failure;
 use crate::protocol::Protocol;
-use crate::util::ready::Holds;
+use crate::util::holds::Holds;
 use crate::util::thread_bound::ThreadBound;
 
 /// A state `S` that stays on the thread which has made it.

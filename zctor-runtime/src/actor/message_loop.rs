@@ -10,7 +10,7 @@ use pin_project_lite::pin_project;
 
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
-use crate::actor::failed_handler::unless_refused;
+use crate::actor::failed_handler::unless_survived;
 use crate::actor::handler::Counters;
 use crate::actor::stopping::report_held;
 use crate::actor::turn::Turn;
@@ -37,7 +37,7 @@ fn kind(end: &End, core: &Core) -> ExitKind {
 
 /// Called before the state is dropped, and with it the replies that it keeps. Their callers are told of the end, even
 /// if another incarnation follows.
-fn begin_end(core: &Core, end: &End) -> Ended {
+pub(crate) fn begin_end(core: &Core, end: &End) -> Ended {
     if !core.may_go_on(kind(end, core)) {
         core.set_ending();
     }
@@ -126,7 +126,7 @@ where
                     .await;
                     turn.end();
                     if let Err(failure) = handled
-                        && let Some(failure) = unless_refused(&cell, failure)
+                        && let Some(failure) = unless_survived(&cell, failure)
                     {
                         break 'life End::failed(cell.place(), failure);
                     }
@@ -178,7 +178,7 @@ fn after_stop(
 ) -> End {
     match stopped
         .err()
-        .and_then(|it| unless_refused(core, it))
+        .and_then(|it| unless_survived(core, it))
         .or(failure)
     {
         Some(failure) => End::failed(Place::Stop, failure),

@@ -20,7 +20,7 @@ pub(crate) mod context_timers;
 pub(crate) mod durable;
 #[cfg(feature = "extend")]
 pub(crate) mod effects;
-mod failed_handler;
+pub(crate) mod failed_handler;
 pub(crate) mod handler;
 pub(crate) mod launch;
 pub(crate) mod local_events;

@@ -13,6 +13,7 @@ use crate::cell::Cell;
 use crate::children::spec::LIMIT;
 use crate::children::stop::Entry;
 use crate::children::stop::ON_THE_CHILD;
+use crate::exit::ExitReason;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
@@ -112,6 +113,10 @@ impl<P: Protocol> Context<P> {
         let system = Arc::clone(&self.cell().system);
         let handle = Handle::first(Cell::<Q>::new(system, settings.name.clone(), mailbox));
         let actor = Arc::clone(handle.cell()) as Arc<dyn AnyActor>;
+        if settings.is_ignored {
+            actor.end_unstarted(ExitReason::left_out());
+            return Ok(Q::Handle::from(handle));
+        }
         // The user's code, which may panic, is called before the registration.
         let state = child.next_state().map(Contained::into_inner);
         let first = state.and_then(|state| state(&actor));

@@ -15,6 +15,7 @@ const PIPE: u16 = START - 3;
 const NOTICE: u16 = START - 4;
 const RESTART: u16 = START - 5;
 const STATE: u16 = START - 6;
+const TASK: u16 = START - 7;
 /// Added to the index of a variant while the hook `ready` is called for it.
 const READY: u16 = 1 << 14;
 /// Added to any of them from a call of `ctx.stop()` until the next activity.
@@ -54,6 +55,10 @@ impl Core {
 
     pub(crate) fn at_pipe(&self) {
         self.place.store(PIPE, Relaxed);
+    }
+
+    pub(crate) fn at_task(&self) {
+        self.place.store(TASK, Relaxed);
     }
 
     pub(crate) fn at_notice(&self) {
@@ -97,6 +102,7 @@ impl Core {
             STATE => Place::State,
             TIMER => Place::Timer,
             PIPE => Place::Pipe,
+            TASK => Place::Task,
             NOTICE => Place::Notice,
             place => match place.checked_sub(READY) {
                 Some(index) => Place::Ready(self.variant_name(index)),

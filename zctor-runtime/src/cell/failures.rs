@@ -88,12 +88,12 @@ impl Core {
         }
         if let Some(tell) = self.variant_in_hand().filter(|variant| !variant.is_ask()) {
             let count = crash.batch().unwrap_or(1) as u64;
-            self.count_failures(
-                Some(tell.name()),
-                FailureKind::Crashed,
-                count,
-                &format_args!("the actor {} crashed {crash}", crash.actor()),
-            );
+            let (kind, verb) = match crash.is_resumed() {
+                true => (FailureKind::Refused, "failed"),
+                false => (FailureKind::Crashed, "crashed"),
+            };
+            let text = format_args!("the actor {} {verb} {crash}", crash.actor());
+            self.count_failures(Some(tell.name()), kind, count, &text);
         }
     }
 

@@ -105,7 +105,7 @@ impl Hosted {
         }
         self.signal_news();
         let (executor, actor) = (core.executor(), Weak::clone(&self.actor));
-        let late = Deadline::after(executor, core.system.shutdown_limit / 4);
+        let late = Deadline::after(executor, core.system.time_to_shut_down() / 4);
         let stop = async move {
             late.await;
             actor.upgrade().iter().for_each(|actor| actor.stop());

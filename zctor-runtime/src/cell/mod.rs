@@ -44,7 +44,7 @@ pub(crate) mod parent_link;
 mod requests;
 #[cfg(feature = "extend")]
 pub(crate) mod role;
-mod root;
+pub(crate) mod root;
 #[cfg_attr(not(feature = "extend"), path = "route_off.rs")]
 pub(crate) mod route;
 #[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]

@@ -44,15 +44,20 @@ impl Core {
         }
     }
 
-    #[cold]
-    pub(super) fn root_exited(&self, reason: &ExitReason) {
-        let gave_up = self.rare().gave_up.load(Relaxed);
+    /// Returns true if a supervisor that has exited for this reason has failed.
+    pub(crate) fn has_failed_as_root(&self, reason: &ExitReason) -> bool {
         // The root was told to stop, whatever its `on_stop` then did.
         let was_stopped =
             matches!(reason, ExitReason::Crashed(crash) if crash.place() == Place::Stop);
+        self.rare().gave_up.load(Relaxed) || is_failure(reason) && !was_stopped
+    }
+
+    #[cold]
+    pub(super) fn root_exited(&self, reason: &ExitReason) {
+        let gave_up = self.rare().gave_up.load(Relaxed);
         let exit = if self.system.is_shutting_down() || matches!(reason, ExitReason::Killed) {
             RootExit::Other
-        } else if gave_up || is_failure(reason) && !was_stopped {
+        } else if self.has_failed_as_root(reason) {
             let (crash, cause) = origin(reason);
             RootExit::Failed(FailedRoot {
                 label: self.label(),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::children::arguments::Arguments;
 use crate::children::options::{Patience, Restart};
 use crate::lifecycle::state::MessageLoop;
+use crate::resilience::backoff::Backoff;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic::Contained;
 
@@ -30,6 +31,10 @@ pub(crate) struct ChildSettings {
     pub(crate) significant: bool,
     pub(crate) ends_with_last_handle: bool,
     pub(crate) stops_concurrently: bool,
+    /// The delay of its restarts, in place of its supervisor's.
+    pub(crate) backoff: Option<Arc<Backoff>>,
+    /// Its factory has left it out.
+    pub(crate) is_ignored: bool,
 }
 
 /// A state, as the function that begins an incarnation of an actor with it. It returns None for

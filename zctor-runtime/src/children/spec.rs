@@ -35,6 +35,9 @@ pub(crate) struct Rules {
 }
 
 impl Supervision {
+    /// The `max_restarts` of a supervisor that never gives up.
+    pub const UNLIMITED: u32 = u32::MAX;
+
     pub const fn new(
         strategy: Strategy,
         max_restarts: u32,
@@ -95,6 +98,8 @@ pub struct ChildSpec {
     pub(crate) rules: ChildRules,
     pub(crate) shutdown: Option<Patience>,
     pub(crate) dynamic: bool,
+    /// A failed first start is considered a crash, and does not fail the start of the supervisor.
+    pub(crate) retries_start: bool,
     /// The children of this declaration are the workers of a pool. They are stopped at once, as
     /// they do not depend on each other.
     pub(crate) together: bool,
@@ -160,6 +165,11 @@ impl ChildSpec {
 
     pub const fn significant(mut self) -> ChildSpec {
         self.rules.significant = true;
+        self
+    }
+
+    pub const fn retry_start(mut self) -> ChildSpec {
+        self.retries_start = true;
         self
     }
 

@@ -217,7 +217,7 @@ impl StopChildren {
                     format!("actor {actor} did not stop within {limit:?}, and is killed")
                 });
                 if let Some(setting) = stopping.entry.setting
-                    && child.system.is_shutting_down()
+                    && (child.system.is_shutting_down() || child.system.shutdown.has_begun())
                 {
                     child.system.shutdown.add_overdue(child.label(), setting);
                 }

@@ -4,6 +4,7 @@ use std::fmt::{self, Write};
 
 use crate::children::info::ChildState;
 use crate::children::options::AutoShutdown;
+use crate::children::spec::Supervision;
 use crate::children::tree::{Node, Tree};
 use crate::resilience::backoff::Backoff;
 
@@ -203,7 +204,10 @@ impl Node {
                 true => " per worker",
                 false => "",
             };
-            parts.push(format!("max {most} restarts{scope} within {within:?}"));
+            parts.push(match most {
+                Supervision::UNLIMITED => "unlimited restarts".to_owned(),
+                _ => format!("max {most} restarts{scope} within {within:?}"),
+            });
             if rules.auto_shutdown != AutoShutdown::Never {
                 parts.push(format!("auto_shutdown {}", rules.auto_shutdown));
             }

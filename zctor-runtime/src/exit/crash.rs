@@ -25,6 +25,8 @@ struct Report {
     actor: ActorLabel,
     place: Place,
     batch: Option<usize>,
+    /// The actor has kept its state, by `on_error = resume`. Users never get such a report.
+    is_resumed: bool,
     /// Contained, as the drop of the user's error may panic.
     cause: Contained<Cause>,
 }
@@ -62,6 +64,8 @@ pub enum Place {
     Stop,
     /// The start of the actor's dedicated thread.
     Thread,
+    /// The future of a [`Task`](crate::Task).
+    Task,
 }
 
 /// Displays as a phrase, such as ``in the handler of `Add` ``.
@@ -80,6 +84,7 @@ impl fmt::Display for Place {
             Place::Notice => f.write_str("in the maker of a notice's message"),
             Place::Stop => f.write_str("in `on_stop`"),
             Place::Thread => f.write_str("at the start of its thread"),
+            Place::Task => f.write_str("in its future"),
         }
     }
 }
@@ -198,6 +203,7 @@ impl Crash {
             actor,
             place,
             batch: None,
+            is_resumed: false,
             cause: Contained::new(cause),
         }))
     }
@@ -208,6 +214,18 @@ impl Crash {
             report.batch = batch;
         }
         self
+    }
+
+    /// Marks an error after which the actor continues. For a crash without clones.
+    pub(crate) fn resumed(mut self, is_resumed: bool) -> Crash {
+        if let Some(report) = Arc::get_mut(&mut self.0) {
+            report.is_resumed = is_resumed;
+        }
+        self
+    }
+
+    pub(crate) fn is_resumed(&self) -> bool {
+        self.0.is_resumed
     }
 
     /// Returns the crash as other actors get it: with the text of the error in place of the
@@ -221,7 +239,9 @@ impl Crash {
             Cause::Error(failure) => Cause::Error(summary(failure, &WithCauses(failure))),
             Cause::Ask(failure, text) => Cause::Error(summary(failure, text)),
         };
-        Crash::new(self.actor().clone(), self.place(), cause).with_batch(self.batch())
+        Crash::new(self.actor().clone(), self.place(), cause)
+            .with_batch(self.batch())
+            .resumed(self.is_resumed())
     }
 
     /// Returns the actor that crashed.

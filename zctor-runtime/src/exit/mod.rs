@@ -88,6 +88,12 @@ impl Departure {
 }
 
 impl ExitReason {
+    /// Returns the reason of a child for which a factory has returned `Child::ignore`.
+    pub(crate) fn left_out() -> ExitReason {
+        let why = ShutdownReason::Said("its factory has left it out".into());
+        ExitReason::ShutdownFor(Box::new(why))
+    }
+
     /// Returns true if the exit was orderly: normal, or by a shutdown.
     #[must_use]
     pub fn is_orderly(&self) -> bool {

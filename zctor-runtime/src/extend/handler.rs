@@ -59,7 +59,7 @@ pub async fn call_handler<P: HandledBy<S>, S>(
 /// written without `#[handlers]` and returns a custom future.
 #[must_use]
 pub fn is_async<P: HandledBy<S>, S>(variant: &Variant) -> bool {
-    const { P::HOLDS }.awaits(variant.method())
+    const { P::HOLDS.handlers() }.awaits(variant.method())
 }
 
 /// Writes a state as the inspector shows it. Returns `None` without `#[handlers(inspect)]`.

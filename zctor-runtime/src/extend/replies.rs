@@ -15,7 +15,7 @@ use crate::mailbox::refused::Refused;
 use crate::mailbox::route_error::RouteError;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
-use crate::messaging::reply_future::CRASH_REASON_LIMIT;
+use crate::messaging::reply_future::crash_reason_limit;
 use crate::protocol::Fault;
 use crate::protocol::any_reply::{AnyPort, WithoutCaller};
 use crate::protocol::exit_report::{ExitReport, Unanswered};
@@ -136,7 +136,7 @@ impl<T, E> PendingReply<T, E> {
     /// Returns how long to wait for the reason of a crash, if a poll has found that the handler has
     /// crashed. After that time, report [`Unanswered::Crashed`] without a reason.
     pub fn crash_limit(&self) -> Option<Duration> {
-        self.has_crashed.then_some(CRASH_REASON_LIMIT)
+        self.has_crashed.then(|| crash_reason_limit(&*self.actor.0))
     }
 
     /// Polls for the outcome. Do not poll again after it is ready.

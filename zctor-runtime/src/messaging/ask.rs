@@ -18,6 +18,7 @@ use crate::executor::budget::HeldError;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::Guard;
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error::passing_on::ForwardedError;
 use crate::messaging::handle::Handle;
 use crate::messaging::judge::Ignores;
 use crate::messaging::reply_channel::{AwaitedReply, Reply};
@@ -180,7 +181,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     }
 
     /// Sends this ask and passes its result to a [`Reply`], without waiting here. Use it in a
-    /// handler with a deferred reply, to let another actor answer.
+    /// handler with a deferred reply, to let another actor answer. A declared error is converted by `From`.
     ///
     /// If this ask fails, the original caller gets an error of the same variant, such as `Timeout`, or `Limited` with
     /// its `retry_after`. That error names the forwarding actor, and its `source()` is this ask's error, as an
@@ -224,10 +225,24 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// assert_eq!(desk.order(7).wait()?, "file 7");
     /// # system.shutdown().wait() }
     /// ```
-    pub fn forward(mut self, reply: Reply<T, E>)
+    pub fn forward(self, reply: Reply<T, impl ForwardedError<E>>)
     where
         T: Send + 'static,
         E: Send + 'static,
+    {
+        self.forward_with(reply, ForwardedError::of_forwarded);
+    }
+
+    /// Like [`forward`](Ask::forward), with a function that converts the declared error. If this ask declares none,
+    /// the function is `|never| match never {}`.
+    pub fn forward_with<F>(
+        mut self,
+        reply: Reply<T, F>,
+        convert: impl FnOnce(E) -> F + Send + 'static,
+    ) where
+        T: Send + 'static,
+        E: Send + 'static,
+        F: 'static,
     {
         let system = Arc::clone(&self.delivery.handle().cell().system);
         let (route, caller) = (self.route(), reply.if_only_read());
@@ -240,7 +255,9 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         };
         let mut turn = match queued {
             Poll::Ready(Ok(())) => None,
-            Poll::Ready(Err(error)) => return self.end_forward(error, reply, caller.is_none()),
+            Poll::Ready(Err(error)) => {
+                return self.end_forward(error.map_err(convert), reply, caller.is_none());
+            }
             Poll::Pending => Some((system.forwarded.enter(route), reply.forward_waits())),
         };
         // The other node withdraws the ask if this one leaves first.
@@ -270,7 +287,9 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             });
             match answer.await {
                 Some(Ok(value)) => reply.send(value),
-                Some(Err(error)) => self.end_forward(error, reply, caller.is_none()),
+                Some(Err(error)) => {
+                    self.end_forward(error.map_err(convert), reply, caller.is_none())
+                }
                 None => {}
             }
         };
@@ -281,7 +300,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Answers `reply` with the error of this forwarded ask.
     #[cold]
-    fn end_forward(&self, error: AskError<E>, reply: Reply<T, E>, may_complete_change: bool) {
+    fn end_forward<F>(&self, error: AskError<F>, reply: Reply<T, F>, may_complete_change: bool) {
         let receiver = self.delivery.actor();
         // The caller may have left, and the counts end with the process. So only a report shows this loss.
         let has_stopped = error.is_stopped() && !error.is_forwarded();

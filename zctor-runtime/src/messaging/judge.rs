@@ -45,6 +45,7 @@ pub(super) trait AnyJudge: HasAdmission {
 pub(super) enum Failed {
     Timeout,
     Crashed,
+    Resumed,
     NoReply,
 }
 
@@ -72,6 +73,11 @@ impl<E> AnyJudge for Judge<E> {
                 message,
                 crash: None,
             },
+            Failed::Resumed => AskError::HandlerFailed {
+                actor,
+                message,
+                cause: "".into(),
+            },
             Failed::NoReply => AskError::NoReply { actor, message },
         };
         outcome_of(&error, self.ignores)
@@ -88,6 +94,19 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
         if matches!(reply, Some(Ok(_))) && self.admission.settle_plain_success() {
             return reply;
         }
+        self.inspect_slowly(reply, has_left, is_late)
+    }
+}
+
+impl<E> Judge<E> {
+    /// Counts any reply but a plain success. It is not inlined, so that a success does not pay for its stack frame.
+    #[inline(never)]
+    fn inspect_slowly<T>(
+        &self,
+        reply: Option<reply_channel::Outcome<T, E>>,
+        has_left: bool,
+        is_late: bool,
+    ) -> Option<reply_channel::Outcome<T, E>> {
         let is_running = before_reply(self, is_late);
         let failed = match reply {
             Some(Ok(_)) => {
@@ -102,6 +121,7 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
                     .ok()
                     .map(|error| Err(NoReply::Failed(error)));
             }
+            Some(Err(NoReply::Crashed(_))) if resumes(self) => Some(Failed::Resumed),
             Some(Err(NoReply::Crashed(_) | NoReply::Fault(Fault::Crashed))) => {
                 Some(Failed::Crashed)
             }
@@ -124,6 +144,12 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
         }
         reply
     }
+}
+
+/// Returns true if the handler that fails now has returned an error, and has `on_error = resume`.
+fn resumes(judge: &dyn AnyJudge) -> bool {
+    let variant = judge.actor().and_then(|actor| actor.variant_in_hand());
+    variant.is_some_and(|it| it.resumes) && !std::thread::panicking()
 }
 
 /// Counts a call that is overdue, whatever its reply is. Returns false if its actor is exiting.
@@ -180,6 +206,7 @@ pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome
                 | AskError::Unavailable { .. }
                 | AskError::OutcomeUnknown { .. }
                 | AskError::Rejected { .. }
+                | AskError::HandlerFailed { .. }
                 | AskError::NoReply { .. }
         );
     // The predicate is the user's code. If it panics, the error counts.

@@ -564,6 +564,14 @@ impl<T, E> Reply<T, E> {
         self.0.take_port().settle(Err(NoReply::Failed(error)));
     }
 
+    /// Sends an `Ok` as [`send`](Reply::send) does, and an `Err` as [`fail`](Reply::fail) does.
+    pub fn send_result(self, result: Result<T, E>) {
+        match result {
+            Ok(value) => self.send(value),
+            Err(error) => self.fail(error),
+        }
+    }
+
     /// Returns the link to the caller, if an ask that is forwarded now may be withdrawn when that caller leaves.
     pub(crate) fn if_only_read(&self) -> Option<Arc<OpenReply>> {
         let has_caller = self.0.get().0.is_some();

@@ -60,15 +60,22 @@ struct Crashed {
     is_certain: bool,
 }
 
-/// Time limit of that wait. The reason is known when the panic has been caught. That may never
+/// Returns the timeout of that wait. The reason is known when the panic has been caught. That may never
 /// happen: a handler may catch it itself and go on, and the drop of a state may wait for this task.
-pub(crate) const CRASH_REASON_LIMIT: Duration = Duration::from_millis(100);
+///
+/// Only the reason tells a resumed error from a crash, so a busy machine must not cut that wait short.
+pub(crate) fn crash_reason_limit(actor: &dyn AnyActor) -> Duration {
+    match actor.variants().iter().any(|variant| variant.resumes) {
+        true => Duration::from_secs(5),
+        false => Duration::from_millis(100),
+    }
+}
 
 impl Crashed {
     fn awaited(reason: CrashReceiver, is_certain: bool, actor: &dyn AnyActor) -> Box<Rare> {
         Box::new(Rare::Crashed(Crashed {
             reason: reason.into_inner().unwrap_or_else(PoisonError::into_inner),
-            deadline: Deadline::after(actor.executor(), CRASH_REASON_LIMIT),
+            deadline: Deadline::after(actor.executor(), crash_reason_limit(actor)),
             is_certain,
         }))
     }
@@ -442,11 +449,7 @@ impl<T, E> Answer<T, E> {
         };
         let crash = ready!(crashed.poll(cx));
         let error = match crashed.is_certain || crash.is_some() {
-            true => AskError::Crashed {
-                actor: actor.label(),
-                message: self.message,
-                crash,
-            },
+            true => AskError::of_crash(crash, actor.label(), self.message),
             false => AskError::dropped(actor, self.message),
         };
         Poll::Ready(Err(self.fail(error, actor)))

@@ -13,6 +13,7 @@ use crate::executor::block_on::wait;
 use crate::executor::deadline::Deadline;
 use crate::messaging::ask::{Ask, Sent};
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error::passing_on::ForwardedError;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::Reply;
 use crate::protocol::Protocol;
@@ -118,12 +119,22 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
     }
 
     /// Like [`Ask::forward`].
-    pub fn forward(self, reply: Reply<T, E>)
+    pub fn forward(self, reply: Reply<T, impl ForwardedError<E>>)
     where
         T: Send + 'static,
         E: Send + 'static,
     {
         self.once().forward(reply);
+    }
+
+    /// Like [`Ask::forward_with`].
+    pub fn forward_with<F>(self, reply: Reply<T, F>, convert: impl FnOnce(E) -> F + Send + 'static)
+    where
+        T: Send + 'static,
+        E: Send + 'static,
+        F: 'static,
+    {
+        self.once().forward_with(reply, convert);
     }
 }
 
@@ -220,7 +231,8 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
     ///
     /// A declared error from the handler is a reply, so it is not retried. If another attempt could
     /// succeed, call [`also_when_failed`](Retrying::also_when_failed). To choose among all errors,
-    /// use [`also_when`](Retrying::also_when) or [`when`](Retrying::when). Whatever you choose,
+    /// use [`also_when`](Retrying::also_when) or [`when`](Retrying::when), which can also retry
+    /// `HandlerFailed`. Whatever you choose,
     /// there is no retry after a permanent exit of the actor, a deadlock, an encoding error, or
     /// `.wait()` in a handler.
     ///
@@ -372,7 +384,7 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     fn is_tried_again(&mut self, error: &AskError<E>) -> bool {
         let again = match &mut self.when {
             Some(when) => when(error),
-            None => !matches!(error, AskError::Failed(_)),
+            None => !matches!(error, AskError::Failed(_) | AskError::HandlerFailed { .. }),
         };
         let again = again || self.also.iter_mut().any(|also| also(error));
         again

@@ -31,7 +31,8 @@ pub enum FailureKind {
     /// whose client has disconnected.
     Cancelled,
     /// An ask failed, or a tell was returned or lost, for a reason that no other kind covers. For
-    /// example, the mailbox was full, a circuit breaker was open, or the actor had stopped.
+    /// example, the mailbox was full, a circuit breaker was open, the actor had stopped, or a handler
+    /// with `on_error = resume` failed.
     Refused,
     /// The handler of the request crashed.
     Crashed,

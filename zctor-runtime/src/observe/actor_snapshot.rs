@@ -53,11 +53,12 @@ pub struct ActorSnapshot {
     pub restarts: u64,
     /// The restart limit of a supervisor or pool, which all its children share. None for a pool
     /// with [`max_restarts_per_worker`](crate::ActorPoolBuilder::max_restarts_per_worker), whose
-    /// workers share no limit.
+    /// workers share no limit, and with `max_restarts = unlimited`.
     pub restart_budget: Option<RestartBudget>,
     /// How many restarts are [`left`](RestartBudget::left) in the budget of the actor's supervisor,
     /// or in the actor's own budget if its pool has one for each worker. `None` for an actor that
-    /// is never restarted, because it has no supervisor or is a temporary child.
+    /// is never restarted, because it has no supervisor or is a temporary child. `u32::MAX`
+    /// with `max_restarts = unlimited`.
     pub restarts_left: Option<u32>,
     /// The actors that this actor is waiting for, at most 64 for one handler. Waits in piped
     /// futures do not block the actor, and are not listed.

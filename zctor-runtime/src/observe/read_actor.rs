@@ -10,6 +10,7 @@ use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::children::queue::Stage;
 use crate::children::record::Key;
+use crate::children::spec::Supervision;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waiter;
 use crate::deadlock::cycle::Awaited;
@@ -67,7 +68,8 @@ pub(super) fn read<'a>(
         restarts: restarts.unwrap_or(0),
         restart_budget: table
             .filter(|table| !table.supervision().budget_per_worker)
-            .map(|table| budget(table, None)),
+            .map(|table| budget(table, None))
+            .filter(|budget| budget.max != Supervision::UNLIMITED),
         restarts_left: charged_budget
             .filter(|_| is_restarted)
             .map(|budget| budget.left),
@@ -114,7 +116,10 @@ fn budget(table: &ChildTable, worker: Option<Key>) -> RestartBudget {
     let used = lock(&table.restart_times).count_since(worker, start);
     let used = u32::try_from(used).unwrap_or(u32::MAX);
     RestartBudget {
-        left: rules.max_restarts.saturating_sub(used),
+        left: match rules.max_restarts {
+            Supervision::UNLIMITED => u32::MAX,
+            most => most.saturating_sub(used),
+        },
         max: rules.max_restarts,
         within: rules.within,
     }

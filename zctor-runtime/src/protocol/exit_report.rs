@@ -59,7 +59,7 @@ pub enum Unanswered {
     Full,
     /// The actor had exited or was stopping, for this reason if it is known.
     Stopped(Option<ExitReport>),
-    /// The handler has crashed, for this reason if it is known.
+    /// The handler has crashed or, with `on_error = resume`, failed: for this reason if it is known.
     Crashed(Option<ExitReport>),
     /// The actor has dropped the reply.
     NoReply,
@@ -72,9 +72,11 @@ pub enum Unanswered {
 /// Stands for [`Place::Message`] if the handler has failed by the refusal of a stop. A release that does not know the
 /// number reads it as that place too.
 const REFUSED_IN_MESSAGE: u8 = u8::MAX;
+/// Likewise, if the actor has continued by `on_error = resume`. [`Unanswered`] can have no further variant.
+const RESUMED_IN_MESSAGE: u8 = u8::MAX - 1;
 
 /// Returns all places. Their positions are sent to other nodes, so new ones go to the end.
-fn places(message: &'static str) -> [Place; 12] {
+fn places(message: &'static str) -> [Place; 13] {
     [
         Place::Message(message),
         Place::Ready(message),
@@ -88,6 +90,7 @@ fn places(message: &'static str) -> [Place; 12] {
         Place::Notice,
         Place::Stop,
         Place::Thread,
+        Place::Task,
     ]
 }
 
@@ -148,8 +151,9 @@ impl ExitReport {
                     false if place == REFUSED_IN_MESSAGE => Cause::Error(RefusedFor(cause).into()),
                     false => Cause::Error(Failure::msg(cause)),
                 };
+                let is_resumed = place == RESUMED_IN_MESSAGE;
                 let place = *places.get(usize::from(place)).unwrap_or(&places[0]);
-                ExitReason::Crashed(Crash::new(actor, place, cause))
+                ExitReason::Crashed(Crash::new(actor, place, cause).resumed(is_resumed))
             }
         }
     }
@@ -164,6 +168,7 @@ fn crashed(crash: &Crash) -> ExitOrigin {
     let place = numbered.find(|(_, place)| *place == crash.place());
     ExitOrigin::Crashed {
         place: match place {
+            _ if crash.is_resumed() => RESUMED_IN_MESSAGE,
             Some((_, Place::Message(_)))
                 if crash.failure().is_some_and(|it| is_refusal(it.as_error())) =>
             {
@@ -184,9 +189,37 @@ impl From<ExitOrigin> for ExitReport {
     }
 }
 
+#[doc(hidden)]
+impl Unanswered {
+    /// Returns the reason for [`AskError::HandlerFailed`](crate::AskError::HandlerFailed).
+    #[must_use]
+    pub fn resumed(cause: String) -> Unanswered {
+        let origin = ExitOrigin::Crashed {
+            place: RESUMED_IN_MESSAGE,
+            message: String::new(),
+            is_panic: false,
+            cause,
+        };
+        Unanswered::Crashed(Some(origin.into()))
+    }
+
+    /// Returns the cause, if this is such a reason.
+    #[must_use]
+    pub fn resumed_cause(&self) -> Option<&str> {
+        let Unanswered::Crashed(Some(report)) = self else {
+            return None;
+        };
+        match &report.origin {
+            ExitOrigin::Crashed { place, cause, .. } if *place == RESUMED_IN_MESSAGE => Some(cause),
+            _ => None,
+        }
+    }
+}
+
 impl fmt::Display for Unanswered {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
+            _ if self.resumed_cause().is_some() => "the handler failed",
             Unanswered::Full => "the mailbox was full",
             Unanswered::Stopped(_) => "the actor had stopped",
             Unanswered::Crashed(_) => "the actor crashed",

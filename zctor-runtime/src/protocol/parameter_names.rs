@@ -154,6 +154,19 @@ pub const fn refuse_view<P: Table>(
     }
 }
 
+/// Returns true if the trait with this name is a part of the actor.
+#[doc(hidden)]
+pub const fn is_part<P: Table>(name: &str) -> bool {
+    let mut parts = P::PARTS;
+    while let [part, rest @ ..] = parts {
+        if same_bytes(part.as_bytes(), name.as_bytes()) {
+            return true;
+        }
+        parts = rest;
+    }
+    false
+}
+
 /// Panics with `message`.
 #[doc(hidden)]
 #[track_caller]

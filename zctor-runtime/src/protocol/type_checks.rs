@@ -126,6 +126,8 @@ pub trait Table {
     const WORKER: bool = false;
     /// True for `#[actor(thread = local)]`.
     const LOCAL: bool = false;
+    /// The names of the traits of `#[part]`.
+    const PARTS: &'static [&'static str] = &[];
 }
 
 /// Returns the rows of an enum's table.

@@ -43,6 +43,8 @@ pub struct Variant {
     query: bool,
     stale: bool,
     pub(super) view: bool,
+    /// An undeclared error of its handler does not crash the actor.
+    pub(crate) resumes: bool,
     error_text: Option<ErrorText>,
 }
 
@@ -88,6 +90,7 @@ impl Variant {
             query: false,
             stale: false,
             view: false,
+            resumes: false,
             error_text: None,
         }
     }
@@ -137,6 +140,11 @@ impl Variant {
 
     pub const fn view(mut self) -> Variant {
         self.view = true;
+        self
+    }
+
+    pub const fn resuming(mut self) -> Variant {
+        self.resumes = true;
         self
     }
 

@@ -14,7 +14,7 @@ use crate::children::error::ChildError;
 use crate::children::factory::{ChildSettings, Factories, State};
 use crate::children::info::ChildState;
 use crate::children::options::Restart;
-use crate::children::queue::Request;
+use crate::children::queue::{Cost, Request};
 use crate::children::record::{Key, Origin};
 use crate::children::stop::{Next, StopChildren};
 use crate::executor::timer_queue::TimerId;
@@ -28,6 +28,7 @@ use crate::mailbox::state::MOST;
 use crate::resilience::backoff::delay;
 use crate::supervision::engine::{Engine, Input, Last, Step};
 use crate::supervision::plan::{Action, Down, Event, Refused};
+use crate::supervision::planner;
 use crate::system::registry::{AnyActor, Refusal};
 use crate::util::catch_panic;
 
@@ -123,9 +124,14 @@ impl Engine {
         });
         catch_panic::dispose(unneeded.ok_or(ExitReason::Shutdown)?);
         let (settings, state) = made?;
+        let Some(state) = state else {
+            self.leave_out(key, &actor, is_passing);
+            return Ok(());
+        };
         // The planner has its own copy of the rules, by which it stops a group for a restart.
         if let Some(child) = self.planner.children.get_mut(&key) {
             child.rules.set_concurrent(settings.stops_concurrently);
+            child.backoff.clone_from(&settings.backoff);
         }
         if actor.has_ended() || !actor.is_settled() {
             actor = self.table.replace(key).ok_or(ExitReason::Shutdown)?;
@@ -147,6 +153,21 @@ impl Engine {
         Ok(())
     }
 
+    /// Ends the actor of a child that its factory has left out. The plan continues.
+    fn leave_out(&mut self, key: Key, actor: &Arc<dyn AnyActor>, is_passing: bool) {
+        if let Some(command) = self.command.take_if(|command| command.is_start()) {
+            command.answer(Ok(Some(Arc::clone(actor))));
+        }
+        self.answer_started(key);
+        actor.end_if_reserved(ExitReason::left_out());
+        self.planner.set(key, planner::State::Stopped);
+        self.release(key);
+        if is_passing {
+            self.planner.forget(key);
+            self.table.forget(key);
+        }
+    }
+
     /// Reports that the last child could not be made, in each of its tries.
     fn report_not_started(&self, supervisor: &Core) {
         let error = self.not_started(supervisor.label());
@@ -162,6 +183,20 @@ impl Engine {
     }
 
     pub(crate) fn start_failed(&mut self, child: Key) {
+        if self.table.record(child, |child| child.spec.retries_start) == Some(true)
+            && let Some(start) = self.planner.first_start(child)
+            && let Some(last) = self.last.clone().filter(|it| !it.reason.is_orderly())
+        {
+            // The plan continues, as if the child had crashed just after its start.
+            self.step = Step::Next;
+            let cost = Cost::Charged;
+            return self.inputs.push_back(Input::Exited {
+                child,
+                start,
+                last,
+                cost,
+            });
+        }
         if self.interrupted.is_none() {
             self.table.set_grows_to(None);
         }
@@ -201,7 +236,7 @@ impl Engine {
         self.table
             .record(child, |child| child.state = ChildState::Restarting);
         let supervision = self.table.supervision();
-        let (Some(attempt), Some(backoff)) = (attempt, supervision.rules.backoff) else {
+        let (Some(attempt), Some(backoff)) = (attempt, self.planner.backoff_of(child)) else {
             // Other workers may exit before the retry, and must not be blamed for this budget.
             let last = self.last.clone().filter(|_| supervision.budget_per_worker);
             self.inputs.push_back(Input::Due { child, token, last });
@@ -282,18 +317,19 @@ impl Engine {
     }
 }
 
-/// Makes the next state of a child. None if the only one is used up.
+/// Makes the next state of a child, unless the child is left out. None if its only state is used up.
 fn make_state(
     origin: &mut Origin,
     declaration: &'static str,
     factories: &mut dyn Factories,
-) -> Option<(ChildSettings, State)> {
-    let mut made = match origin {
-        Origin::Declared(index) => factories.child(declaration, *index, None),
-        Origin::Dynamic(arguments) => factories.child(declaration, 0, Some(arguments.give()?)),
-        Origin::Given(child) => return Some((child.settings.clone(), child.next_state()?)),
+) -> Option<(ChildSettings, Option<State>)> {
+    let child = match origin {
+        Origin::Declared(index) => &mut factories.child(declaration, *index, None),
+        Origin::Dynamic(arguments) => &mut factories.child(declaration, 0, Some(arguments.give()?)),
+        Origin::Given(child) => child,
     };
-    made.next_state().map(|state| (made.settings, state))
+    let state = child.next_state();
+    (state.is_some() || child.settings.is_ignored).then(|| (child.settings.clone(), state))
 }
 
 /// Begins the next incarnation of a child: in its paused task, or in a new one. Returns the end of

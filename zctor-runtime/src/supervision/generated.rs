@@ -35,6 +35,7 @@ impl ChildSpec {
             },
             shutdown: None,
             dynamic: false,
+            retries_start: false,
             together: false,
             count: None,
             capacity: None,

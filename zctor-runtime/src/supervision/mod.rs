@@ -16,5 +16,8 @@ mod node_losses;
 pub(crate) mod plan;
 pub(crate) mod planner;
 pub(crate) mod preparation;
+#[cfg(feature = "signals")]
+mod signals;
 pub(crate) mod starting;
 pub(crate) mod supervisor;
+pub(crate) mod task;

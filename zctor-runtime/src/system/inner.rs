@@ -149,6 +149,11 @@ impl SystemInner {
         self.is_shutting_down.load(Acquire) || self.events.is_closed()
     }
 
+    /// Returns the time that the shutdown of the system has, from its start.
+    pub(crate) fn time_to_shut_down(&self) -> Duration {
+        self.shutdown.time_left().unwrap_or(self.shutdown_limit)
+    }
+
     pub(crate) fn next_id(&self) -> ActorId {
         ActorId::new(self.spawned.fetch_add(1, Relaxed) + 1)
     }

@@ -26,6 +26,17 @@ impl SystemInner {
         self.report(entry, format_args!("actor {actor} crashed {text}"));
     }
 
+    /// Reports the error of a handler with `on_error = resume`.
+    pub(crate) fn report_resumed(&self, failed: &Crash) {
+        let actor = failed.actor();
+        let text = or_else(failed, "with an error that cannot be shown");
+        let entry = LogEntry::warn("handler_error").actor(actor);
+        self.report(
+            entry,
+            format_args!("actor {actor} continues after an error {text}"),
+        );
+    }
+
     pub(crate) fn report_gave_up(&self, supervisor: &ActorLabel, why: &ShutdownReason) {
         let (entry, text) = (LogEntry::error("gave_up"), or_else(why, "gave up"));
         self.report(

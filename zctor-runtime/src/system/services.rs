@@ -48,9 +48,10 @@ impl System {
         self.inner.phases.hook(phase, work)
     }
 
-    /// Returns the system's [`shutdown_limit`](crate::SystemBuilder::shutdown_limit).
+    /// Returns the system's [`shutdown_limit`](crate::SystemBuilder::shutdown_limit). In the shutdown of
+    /// `shutdown_on_signal` it returns the part that the tree has left, so read it after the shutdown has begun.
     pub fn shutdown_limit(&self) -> std::time::Duration {
-        self.inner.shutdown_limit
+        self.inner.time_to_shut_down()
     }
 
     /// Writes a report to stderr, unless the system is quiet, and to `tracing` if that feature is

@@ -11,6 +11,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Acquire;
 use std::task::{Context, Poll};
+use std::time::Duration;
 #[cfg(feature = "extend")]
 use std::time::Instant;
 
@@ -65,8 +66,7 @@ pub struct Shutdown {
 
 impl Shutdown {
     pub(crate) fn new(system: Arc<SystemInner>) -> Shutdown {
-        let executor = Arc::clone(&system.executor);
-        let end = Box::pin(async move {
+        Shutdown::by(&Arc::clone(&system), async move {
             if !on_actor_thread() {
                 return shut_down(system).await;
             }
@@ -75,10 +75,16 @@ impl Shutdown {
                 // Another caller has ended the threads, and that task with them.
                 Err(_) => shut_down(system).await,
             }
-        });
+        })
+    }
+
+    pub(crate) fn by(
+        system: &SystemInner,
+        end: impl Future<Output = Result<(), Failure>> + Send + 'static,
+    ) -> Shutdown {
         Shutdown {
-            end,
-            executor,
+            end: Box::pin(end),
+            executor: Arc::clone(&system.executor),
             note: Note::default(),
         }
     }
@@ -126,10 +132,11 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         return Ok(result?);
     }
     system.set_shutting_down();
+    let limit = system.time_to_shut_down();
     let real = in_real_time(&system.executor);
     #[cfg_attr(not(feature = "extend"), allow(unused_assignments))]
-    let mut end = real.now().checked_add(system.shutdown_limit);
-    let mut in_time = stop_actors(&system).await;
+    let mut end = real.now().checked_add(limit);
+    let mut in_time = stop_actors(&system, limit).await;
     let was_orderly = in_time;
     // The killed actors are dropped on other threads. Meanwhile a paused clock would jump to their timers.
     let _held = (!was_orderly).then(|| system.executor.hold_clock());
@@ -169,12 +176,10 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
 }
 
 /// Stops the users' actors. Returns false if some have not ended within the limit.
-async fn stop_actors(system: &Arc<SystemInner>) -> bool {
+async fn stop_actors(system: &Arc<SystemInner>, limit: Duration) -> bool {
     system.registry.close();
     let now = system.events.since_start();
-    system
-        .shutdown
-        .begin(now.checked_add(system.shutdown_limit));
+    system.shutdown.begin(now.checked_add(limit));
     let mut has_own_threads = false;
     #[cfg(feature = "extend")]
     {
@@ -191,7 +196,7 @@ async fn stop_actors(system: &Arc<SystemInner>) -> bool {
     if !(has_own_threads && system.executor.clock_jumps()) {
         clocks.push(Arc::clone(&system.executor));
     }
-    let deadline = |clock| Deadline::after(clock, system.shutdown_limit);
+    let deadline = |clock| Deadline::after(clock, limit);
     actors_end_before(system, clocks.iter().map(deadline).collect()).await
 }
 

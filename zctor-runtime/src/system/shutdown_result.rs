@@ -29,6 +29,9 @@ struct Progress {
     overdue: Vec<(ActorLabel, &'static str)>,
     /// The time since the start of the system at which the shutdown kills the remaining actors.
     deadline: Option<Duration>,
+    has_begun: bool,
+    /// The part of the `shutdown_limit` that the stop of a tree has left.
+    time_left: Option<Duration>,
     result: Option<Result<(), ShutdownError>>,
 }
 
@@ -45,6 +48,21 @@ impl ShutdownState {
     pub(crate) fn begin(&self, deadline: Option<Duration>) {
         let mut progress = lock(&self.0);
         progress.deadline = progress.deadline.or(deadline);
+        progress.has_begun = true;
+    }
+
+    /// Returns true also while a tree stops before the system does.
+    pub(crate) fn has_begun(&self) -> bool {
+        lock(&self.0).has_begun
+    }
+
+    #[cfg(feature = "signals")]
+    pub(crate) fn set_time_left(&self, left: Duration) {
+        lock(&self.0).time_left = Some(left);
+    }
+
+    pub(super) fn time_left(&self) -> Option<Duration> {
+        lock(&self.0).time_left
     }
 
     pub(crate) fn add_overdue(&self, child: ActorLabel, setting: &'static str) {

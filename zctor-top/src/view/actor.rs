@@ -69,6 +69,7 @@ fn figures(sheet: &mut Sheet, frame: &Frame, actor: &Actor) {
     ));
     let left = actor
         .restarts_left
+        .filter(|left| *left < u64::from(u32::MAX)) // unlimited
         .map(|left| format!(", {left} left"))
         .unwrap_or_default();
     sheet.text(&format!("restarts   {}{left}", count(actor.restarts)));

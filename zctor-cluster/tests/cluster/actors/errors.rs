@@ -220,3 +220,34 @@ fn tell_that_the_other_release_does_not_know_costs_no_other_message() {
         Ok(())
     });
 }
+
+#[actor(remote, on_error = resume)]
+enum Meter {
+    #[part(Readings)]
+    #[reply(u32)]
+    Add(String),
+}
+
+#[handlers]
+impl MeterActor for u32 {}
+
+#[handlers(Meter)]
+impl Readings for u32 {
+    fn add(&mut self, text: String) -> zctor::Result<u32> {
+        *self += text.parse::<u32>()?;
+        Ok(*self)
+    }
+}
+
+#[test]
+fn resumed_error_on_another_node_names_its_cause() {
+    simulate(|_, a, b| {
+        b.register("meter", &Meter::spawn(b.system(), 5))?;
+        let meter = a.lookup::<Meter>("meter").wait()?;
+        let error = meter.add("x".to_owned()).wait().unwrap_err();
+        assert!(matches!(error, AskError::HandlerFailed { .. }), "{error}");
+        assert_names(&error, &["meter@b", "invalid digit"]);
+        assert_eq!(meter.add("2".to_owned()).wait()?, 7);
+        Ok(())
+    });
+}

@@ -111,8 +111,7 @@ pub(crate) fn spawn(
     let system = &engine.system;
     let hook = |phase| system.shutdown_hook(phase, format!("a job of {}", plain(kind)));
     let (begins, ends) = (hook(ShutdownPhase::Actors), hook(ShutdownPhase::Leases));
-    let grace = millis(system.shutdown_limit().saturating_sub(RESERVE));
-    ends.needs(to_duration(grace.max(MIN_GRACE) + LAST_COMMITS));
+    ends.needs(to_duration(grace(system).max(MIN_GRACE) + LAST_COMMITS));
     system.spawn(timers::convert(
         Arc::clone(engine),
         Arc::clone(kind),
@@ -122,13 +121,18 @@ pub(crate) fn spawn(
         // The queue has the user's state, whose `Drop` may panic or need tokio. So it is dropped with the system's
         // tasks, and not by the writer.
         let _queue = Arc::clone(&task.queue);
-        task.run(begins, ends, grace).await;
+        task.run(begins, ends).await;
         std::future::pending::<()>().await;
     });
 }
 
+/// Returns the time that running jobs get in a shutdown.
+fn grace(system: &zctor::System) -> Millis {
+    millis(system.shutdown_limit().saturating_sub(RESERVE))
+}
+
 impl Task {
-    async fn run(mut self, mut begins: ShutdownHook, mut ends: ShutdownHook, grace: Millis) {
+    async fn run(mut self, mut begins: ShutdownHook, mut ends: ShutdownHook) {
         let queue = Arc::clone(&self.queue);
         let engine = &queue.engine;
         while !engine.is_stopping() && !engine.is_closed() {
@@ -141,7 +145,8 @@ impl Task {
             if cut_at.is_none() && poll_fn(|cx| Poll::Ready(ends.poll_due(cx).is_ready())).await {
                 // Slow actors or a short limit leave less time, and a claim that is not released looks like a crash.
                 let left = millis(engine.system.shutdown_limit()) - (now - begun);
-                cut_at = Some((begun + grace).max(now + (left / 2).clamp(0, MIN_GRACE)));
+                cut_at =
+                    Some((begun + grace(&engine.system)).max(now + (left / 2).clamp(0, MIN_GRACE)));
             }
             match cut_at.map(|at| now - at) {
                 Some(late) if late >= LAST_COMMITS / 2 => break,

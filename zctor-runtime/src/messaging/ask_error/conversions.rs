@@ -2,7 +2,8 @@
 
 use std::panic::AssertUnwindSafe;
 
-use crate::exit::ExitReason;
+use crate::exit::{Crash, ExitReason};
+use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::protocol::Fault;
@@ -66,6 +67,22 @@ impl<E> AskError<E> {
                 crash: None,
                 actor: actor.label(),
                 message,
+            },
+        }
+    }
+
+    /// Returns the error of an ask whose handler has failed.
+    pub(crate) fn of_crash(crash: Option<Crash>, actor: ActorLabel, message: &'static str) -> Self {
+        match crash {
+            Some(failed) if failed.is_resumed() => AskError::HandlerFailed {
+                actor,
+                message,
+                cause: failed.cause().into(),
+            },
+            crash => AskError::Crashed {
+                actor,
+                message,
+                crash,
             },
         }
     }

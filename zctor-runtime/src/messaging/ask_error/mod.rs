@@ -3,6 +3,7 @@
 mod conversions;
 pub(super) mod count;
 mod note;
+pub(crate) mod passing_on;
 #[cfg(feature = "extend")]
 mod routed;
 mod text;
@@ -233,6 +234,17 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The description of the failure.
         reason: Arc<str>,
+    },
+    /// The handler has `on_error = resume`, and returned an error that `#[reply]` does not declare. The actor
+    /// continues, and keeps what the handler has changed in its state.
+    #[non_exhaustive]
+    HandlerFailed {
+        /// The actor that was asked.
+        actor: ActorLabel,
+        /// The name of the message's variant.
+        message: &'static str,
+        /// The message of the error, with its causes. The middle of a long message is left out.
+        cause: Arc<str>,
     },
 }
 

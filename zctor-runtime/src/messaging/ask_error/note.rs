@@ -75,6 +75,7 @@ impl<E> AskError<E> {
         Unavailable(reason),
         OutcomeUnknown(reason),
         Rejected(reason),
+        HandlerFailed(cause),
     }
 
     pub(in crate::messaging) fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {

@@ -83,14 +83,13 @@ impl<E> AskError<E> {
                     reason,
                 }
             }
-            Unanswered::Crashed(report) => AskError::Crashed {
-                actor,
-                message,
-                crash: match report.map(|report| report.reason_of(asked)) {
+            Unanswered::Crashed(report) => {
+                let crash = match report.map(|report| report.reason_of(asked)) {
                     Some(ExitReason::Crashed(crash)) => Some(crash),
                     _ => None,
-                },
-            },
+                };
+                AskError::of_crash(crash, actor, message)
+            }
         }
     }
 }

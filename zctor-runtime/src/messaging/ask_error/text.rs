@@ -67,7 +67,12 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             AskError::Rejected { actor, reason, .. } if reason.ends_with(NO_HANDLER) => {
                 write!(f, "{actor} has refused it: {reason}")
             }
-            AskError::Rejected { actor, reason, .. } => {
+            AskError::Rejected { actor, reason, .. }
+            | AskError::HandlerFailed {
+                actor,
+                cause: reason,
+                ..
+            } => {
                 write!(f, "the handler of {actor} failed: {reason}")
             }
         }

@@ -131,7 +131,7 @@ impl<R, E> RecipientAsk<R, E> {
         self.0.send()
     }
 
-    /// Sends the ask, and passes its result to `reply`: see [`Ask::forward`].
+    /// Sends the ask, and passes its result to `reply`: see [`Ask::forward`]. Both need the same declared error.
     pub fn forward(self, reply: Reply<R, E>) {
         self.0.forward(reply);
     }

@@ -18,6 +18,7 @@ pub(crate) mod schedules;
 
 use std::collections::VecDeque;
 use std::ops::Range;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::children::options::{AutoShutdown, Restart, Strategy};
@@ -65,6 +66,8 @@ pub(crate) struct Unfinished {
 
 pub(crate) struct Child {
     pub(crate) rules: ChildRules,
+    /// Its own backoff, if its factory has set one.
+    pub(crate) backoff: Option<Arc<Backoff>>,
     state: State,
     /// The number of the last start.
     pub(crate) start: u64,
@@ -132,6 +135,7 @@ impl Planner {
     pub(crate) fn add(&mut self, key: Key, rules: ChildRules, start: u64) {
         let child = Child {
             rules,
+            backoff: None,
             state: State::Stopped,
             start,
             token: 0,
@@ -241,10 +245,15 @@ impl Planner {
             return self.give_up(key);
         }
         self.stop_group(key);
-        match self.rules.backoff.filter(|_| cost != Cost::Orderly) {
+        match self.backoff_of(key).filter(|_| cost != Cost::Orderly) {
             None => self.start_group(key),
             backoff => self.retry(key, backoff),
         }
+    }
+
+    pub(crate) fn backoff_of(&self, key: Key) -> Option<Backoff> {
+        let own = self.children.get(&key).and_then(|it| it.backoff.as_deref());
+        own.copied().or(self.rules.backoff)
     }
 
     /// Counts a restart against the budget of a child. Returns false if it is one too many.
@@ -358,11 +367,17 @@ impl Planner {
                 self.push(Action::Release(key));
                 self.push(Action::Answer(Err(Refused::StartFailed)));
             }
-            Purpose::Restarts => match self.rules.backoff {
+            Purpose::Restarts => match self.backoff_of(key) {
                 Some(_) => self.restart(key, Cost::Charged),
                 None => self.retry(key, None),
             },
         }
+    }
+
+    /// Returns the number of the child's start, if that is a part of the supervisor's own start.
+    pub(crate) fn first_start(&self, key: Key) -> Option<u64> {
+        let is_first = matches!(self.purpose, Purpose::First);
+        Some(self.children.get(&key).filter(|_| is_first)?.start)
     }
 
     pub(crate) fn forget(&mut self, key: Key) {
@@ -422,7 +437,7 @@ impl Planner {
         self.children.get(&key).map(|child| child.state)
     }
 
-    fn set(&mut self, key: Key, state: State) {
+    pub(crate) fn set(&mut self, key: Key, state: State) {
         if let Some(child) = self.children.get_mut(&key) {
             child.set(state, &mut self.significant);
         }

@@ -1,0 +1,10 @@
+use zctor::prelude::*;
+
+#[actor]
+enum Network {
+    #[part(Peers)]
+    #[part(Channels)]
+    Connect(String),
+}
+
+fn main() {}

@@ -1,0 +1,23 @@
+use zctor::prelude::*;
+
+#[actor]
+enum Network {
+    #[part(Peers)]
+    Connect(String),
+    Reset,
+}
+
+#[derive(Debug)]
+struct NetworkState;
+
+#[handlers]
+impl NetworkActor for NetworkState {
+    fn reset(&mut self) {}
+}
+
+#[handlers(Network, inspect)]
+impl Peers for NetworkState {
+    fn connect(&mut self, _peer: String) {}
+}
+
+fn main() {}

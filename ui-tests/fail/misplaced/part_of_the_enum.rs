@@ -1,0 +1,8 @@
+use zctor::prelude::*;
+
+#[actor(part = Peers)]
+enum Network {
+    Connect(String),
+}
+
+fn main() {}

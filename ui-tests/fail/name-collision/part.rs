@@ -1,0 +1,9 @@
+use zctor::prelude::*;
+
+#[actor]
+enum Network {
+    #[part(NetworkActor)]
+    Connect(String),
+}
+
+fn main() {}

@@ -1,0 +1,24 @@
+use zctor::prelude::*;
+
+#[actor]
+enum Network {
+    #[part(Peers)]
+    Connect(String),
+    Reset,
+}
+
+#[derive(Debug)]
+struct NetworkState;
+
+#[handlers]
+impl NetworkActor for NetworkState {
+    fn reset(&mut self) {}
+}
+
+#[handlers(Network)]
+impl Peers for NetworkState {
+    fn connect(&mut self, _peer: String) {}
+    fn on_start(&mut self) {}
+}
+
+fn main() {}
