@@ -1,7 +1,7 @@
 //! A web service with an actor for each customer. Axum and the actors share tokio's threads.
 //!
 //! ```sh
-//! cargo run --example axum_carts --features tokio -- 127.0.0.1:3000
+//! cargo run --example axum_carts --features signals -- 127.0.0.1:3000
 //! curl -X POST http://127.0.0.1:3000/carts/ada/tea
 //! curl http://127.0.0.1:3000/carts/ada
 //! ```
@@ -12,7 +12,6 @@
 //! has crashed. In your service use the crate `zctor-keyed`, which does both: see `docs/keyed.md`.
 
 use std::collections::HashMap;
-use std::future::Future;
 
 use axum::Router;
 use axum::extract::{Path, State};
@@ -20,6 +19,7 @@ use axum::http::StatusCode;
 use axum::routing::{get, post};
 use tokio::net::TcpListener;
 use zctor::prelude::*;
+use zctor::supervising::Task;
 
 /// The cart of one customer. It handles one message at a time, so its state needs no lock.
 #[actor(timeout = "2s")]
@@ -79,54 +79,65 @@ impl ShopActor for ShopState {
     }
 }
 
-type Response = Result<String, (StatusCode, String)>;
+type Response = Result<String, StatusCode>;
 
-fn unavailable(error: AskError) -> (StatusCode, String) {
-    (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\n"))
+fn status(error: AskError) -> StatusCode {
+    eprintln!("{error}");
+    StatusCode::from_u16(error.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
 }
 
 async fn add(
     State(shop): State<ShopHandle>,
     Path((customer, item)): Path<(String, String)>,
 ) -> Response {
-    let cart = shop.cart_of(customer).await.map_err(unavailable)?;
-    Ok(format!("{}\n", cart.add(item).await.map_err(unavailable)?))
+    let cart = shop.cart_of(customer).await.map_err(status)?;
+    Ok(format!("{}\n", cart.add(item).await.map_err(status)?))
 }
 
 async fn items(State(shop): State<ShopHandle>, Path(customer): Path<String>) -> Response {
-    let cart = shop.cart_of(customer).await.map_err(unavailable)?;
-    Ok(format!("{:?}\n", cart.items().await.map_err(unavailable)?))
+    let cart = shop.cart_of(customer).await.map_err(status)?;
+    Ok(format!("{:?}\n", cart.items().await.map_err(status)?))
 }
 
-/// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.
-fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
-    #[cfg(unix)]
-    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-    Ok(async move {
-        #[cfg(unix)]
-        let terminated = terminate.recv();
-        #[cfg(not(unix))]
-        let terminated = std::future::pending::<()>();
-        tokio::select! {
-            _ = terminated => {}
-            _ = tokio::signal::ctrl_c() => {}
-        }
-    })
+/// The web server is the last child, so it stops first.
+#[supervisor]
+enum App {
+    #[child]
+    Shop(Shop),
+    #[child(shutdown = "5s")]
+    Http(Task),
+}
+
+struct AppState {
+    address: String,
+}
+
+impl AppChildren for AppState {
+    fn shop(&mut self, _: &AppHandle) -> Child<Shop> {
+        Shop::child(ShopState::default())
+    }
+
+    fn http(&mut self, app: &AppHandle) -> Child<Task> {
+        let routes = Router::new()
+            .route("/carts/{customer}", get(items))
+            .route("/carts/{customer}/{item}", post(add))
+            .with_state(app.shop());
+        let address = self.address.clone();
+        Task::child(|stop| async move {
+            let listener = TcpListener::bind(address).await?;
+            println!("listening on http://{}", listener.local_addr()?);
+            Ok(axum::serve(listener, routes)
+                .with_graceful_shutdown(stop)
+                .await?)
+        })
+    }
 }
 
 #[tokio::main]
 async fn main() -> zctor::Result<()> {
     let address = std::env::args().nth(1);
-    let listener = TcpListener::bind(address.as_deref().unwrap_or("127.0.0.1:3000")).await?;
+    let address = address.unwrap_or_else(|| "127.0.0.1:3000".to_owned());
     let system = System::on_tokio()?;
-    let routes = Router::new()
-        .route("/carts/{customer}", get(items))
-        .route("/carts/{customer}/{item}", post(add))
-        .with_state(Shop::spawn(&system, ShopState::default()));
-    let signal = shutdown_signal()?;
-    println!("listening on http://{}", listener.local_addr()?);
-    axum::serve(listener, routes)
-        .with_graceful_shutdown(signal)
-        .await?;
-    system.shutdown().await
+    let app = App::start(&system, AppState { address }).await?;
+    system.shutdown_on_signal(&app).await
 }

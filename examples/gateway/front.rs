@@ -111,10 +111,13 @@ impl Handles {
 fn refuse(error: &AskError<Trouble>) -> Response<Full<Bytes>> {
     let (status, text) = match error {
         AskError::Failed(trouble) => (StatusCode::BAD_GATEWAY, trouble.to_string()),
-        AskError::Timeout { .. } => (StatusCode::GATEWAY_TIMEOUT, error.to_string()),
-        AskError::Limited { .. } => (StatusCode::TOO_MANY_REQUESTS, error.to_string()),
-        // The circuit is open, or the mailbox is full.
-        _ => (StatusCode::SERVICE_UNAVAILABLE, error.to_string()),
+        _ => {
+            let status = StatusCode::from_u16(error.http_status());
+            (
+                status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
+                error.to_string(),
+            )
+        }
     };
     let mut response = respond(status, text.into());
     if let StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE = status {

@@ -21,6 +21,7 @@ use tokio::net::TcpListener;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, oneshot, watch};
 use zctor::prelude::*;
+use zctor::supervising::Task;
 use zctor_keyed::prelude::*;
 
 /// The number of lines that a new member gets.
@@ -95,8 +96,8 @@ impl RoomActor for RoomState {
 #[derive(Clone)]
 struct App {
     rooms: Keyed<Room>,
-    /// Each socket holds a clone, because axum's graceful shutdown does not wait for WebSockets.
-    open: watch::Receiver<()>,
+    /// Each open socket subscribes to this, because axum's graceful shutdown does not wait for WebSockets.
+    sockets: watch::Sender<()>,
 }
 
 async fn enter(
@@ -105,6 +106,7 @@ async fn enter(
     upgrade: WebSocketUpgrade,
 ) -> Response {
     let upgrade = upgrade.max_message_size(4096).max_frame_size(4096);
+    let open = app.sockets.subscribe();
     upgrade.on_upgrade(async move |mut socket| {
         let ended = chat(&mut socket, app.rooms.get(name)).await;
         let code = ended.unwrap_or_else(|error| {
@@ -117,7 +119,7 @@ async fn enter(
         let _ = socket.send(close).await;
         let answer = async { while let Some(Ok(_)) = socket.recv().await {} };
         let _ = tokio::time::timeout(Duration::from_secs(5), answer).await;
-        drop(app.open);
+        drop(open);
     })
 }
 
@@ -152,38 +154,45 @@ async fn chat(socket: &mut WebSocket, room: RoomHandle) -> zctor::Result<u16> {
     }
 }
 
-/// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.
-fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
-    #[cfg(unix)]
-    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-    Ok(async move {
-        #[cfg(unix)]
-        let terminated = terminate.recv();
-        #[cfg(not(unix))]
-        let terminated = std::future::pending::<()>();
-        tokio::select! {
-            _ = terminated => {}
-            _ = tokio::signal::ctrl_c() => {}
-        }
-    })
+#[supervisor]
+enum Server {
+    #[child(shutdown = "5s")]
+    Http(Task),
+}
+
+struct ServerState {
+    address: String,
+    app: App,
+}
+
+impl ServerChildren for ServerState {
+    fn http(&mut self, _: &ServerHandle) -> Child<Task> {
+        let routes = Router::new().route("/rooms/{name}", get(enter));
+        let (address, routes) = (self.address.clone(), routes.with_state(self.app.clone()));
+        Task::child(|stop| async move {
+            let listener = TcpListener::bind(address).await?;
+            println!("listening on ws://{}", listener.local_addr()?);
+            Ok(axum::serve(listener, routes)
+                .with_graceful_shutdown(stop)
+                .await?)
+        })
+    }
 }
 
 /// Runs the server until a signal stops it.
 pub async fn serve(address: &str) -> zctor::Result<()> {
-    let listener = TcpListener::bind(address).await?;
     let system = System::on_tokio()?;
     let rooms = Room::keyed(&system, |_name| RoomState::new());
-    let (sockets, open) = watch::channel(());
-    let routes = Router::new()
-        .route("/rooms/{name}", get(enter))
-        .with_state(App { rooms, open });
-    let signal = shutdown_signal()?;
-    println!("listening on ws://{}", listener.local_addr()?);
-    axum::serve(listener, routes)
-        .with_graceful_shutdown(signal)
-        .await?;
-    // A room that stops drops its channel, which closes the sockets of its members.
-    let stopped = system.shutdown().await;
+    let sockets = watch::Sender::new(());
+    // A clone of `rooms` stays here, because the rooms would stop with its last one.
+    let app = App {
+        rooms: rooms.clone(),
+        sockets: sockets.clone(),
+    };
+    let address = address.to_owned();
+    let server = Server::start(&system, ServerState { address, app }).await?;
+    // The rooms stop after the web server. Each drops its channel, which closes the sockets of its members.
+    let stopped = system.shutdown_on_signal(&server).await;
     let _ = tokio::time::timeout(Duration::from_secs(10), sockets.closed()).await;
     stopped
 }

@@ -29,18 +29,34 @@ mod options;
 mod statement;
 mod wallet;
 
-use std::future::Future;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use tokio::net::TcpListener;
 use zctor::Metrics;
 use zctor::prelude::*;
+use zctor::supervising::Task;
 use zctor_cluster::Cluster;
 use zctor_durable::prelude::*;
 
 use crate::options::Options;
 use crate::wallet::{Wallet, WalletState};
+
+/// The web server. If it fails, the process exits with an error.
+#[supervisor(max_restarts = 0)]
+enum Server {
+    /// axum would wait for a stalled client forever.
+    #[child(shutdown = "5s")]
+    Http(Task),
+}
+
+struct ServerState(Option<Child<Task>>);
+
+impl ServerChildren for ServerState {
+    fn http(&mut self, _: &ServerHandle) -> Child<Task> {
+        self.0.take().unwrap_or_else(Child::ignore)
+    }
+}
 
 #[tokio::main]
 async fn main() -> ExitCode {
@@ -66,15 +82,17 @@ async fn run(options: Options) -> zctor::Result<ExitCode> {
             .build()?,
         None => System::on_tokio()?,
     };
-    let result = if options.check {
-        check(&system, &options).await
-    } else {
-        serve(&system, &options).await.map(|()| ExitCode::SUCCESS)
-    };
+    if options.check {
+        let result = check(&system, &options).await;
+        let stopped = system.shutdown().await;
+        return result.and_then(|code| stopped.map(|()| code));
+    }
+    // The start waits for the database. As the supervisor's state it is cancelled by a signal.
+    let server = Server::spawn_from(&system, open(system.unowned(), options));
     // The web server stops first, so that open requests still find their wallets. The shutdown runs
     // after an error too, because the other nodes would otherwise have to wait for a timeout.
-    let stopped = system.shutdown().await;
-    result.and_then(|code| stopped.map(|()| code))
+    system.shutdown_on_signal(&server).await?;
+    Ok(ExitCode::SUCCESS)
 }
 
 async fn check(system: &System, options: &Options) -> zctor::Result<ExitCode> {
@@ -84,20 +102,15 @@ async fn check(system: &System, options: &Options) -> zctor::Result<ExitCode> {
     Ok(report.exit_code())
 }
 
-async fn serve(system: &System, options: &Options) -> zctor::Result<()> {
-    let mut signal = Box::pin(shutdown_signal()?);
+async fn open(system: System, options: Options) -> zctor::Result<ServerState> {
     let listener = TcpListener::bind(&options.listen).await;
     let listener =
         listener.map_err(|error| format!("cannot listen on {}: {error}", options.listen))?;
     if let Some(address) = &options.inspect {
-        let inspector = zctor_inspector::serve(system, address)?;
+        let inspector = zctor_inspector::serve(&system, address)?;
         println!("inspector: {}", inspector.url());
     }
-    // The start waits for the database, and must not delay a signal.
-    let wallets = tokio::select! {
-        wallets = open_wallets(system, options) => wallets?,
-        () = &mut signal => return Ok(()),
-    };
+    let wallets = open_wallets(&system, &options).await?;
 
     let url = format!("http://{}", listener.local_addr()?);
     println!(
@@ -111,10 +124,11 @@ the accounts are in {store}; try:
         store = options.printable_store()
     );
     let routes = http::router(wallets.clone()).merge(statement::router(wallets));
-    axum::serve(listener, routes)
-        .with_graceful_shutdown(signal)
-        .await?;
-    Ok(())
+    Ok(ServerState(Some(Task::child(|stop| async move {
+        Ok(axum::serve(listener, routes)
+            .with_graceful_shutdown(stop)
+            .await?)
+    }))))
 }
 
 async fn open_wallets(system: &System, options: &Options) -> zctor::Result<Durable<Wallet>> {
@@ -140,22 +154,6 @@ async fn start_wallets(store: &Store, options: &Options) -> zctor::Result<Durabl
         .keep_receipts(Duration::from_secs(options.keep_receipts))
         .build(store, |_key| WalletState::default());
     Ok(wallets.await?)
-}
-
-/// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.
-fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
-    #[cfg(unix)]
-    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-    Ok(async move {
-        #[cfg(unix)]
-        let terminated = terminate.recv();
-        #[cfg(not(unix))]
-        let terminated = std::future::pending::<()>();
-        tokio::select! {
-            _ = terminated => {}
-            _ = tokio::signal::ctrl_c() => {}
-        }
-    })
 }
 
 /// Fails after a change of a stored type, and says whether a rolling update and a rollback survive it.

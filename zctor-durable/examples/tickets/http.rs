@@ -10,7 +10,7 @@ use axum::response::sse::{self, KeepAlive, Sse};
 use axum::response::{Html, IntoResponse};
 use axum::routing::{get, post};
 use futures_util::StreamExt;
-use futures_util::future::{BoxFuture, Shared};
+use zctor::supervising::StopSignal;
 use zctor_durable::prelude::*;
 
 use crate::errors::failure;
@@ -25,7 +25,7 @@ pub struct Shop {
     /// The timeout of a request that awaits its checkout.
     pub wait: Duration,
     /// Completes at SIGTERM. axum then waits for all open responses, so each long one must end itself.
-    pub closing: Shared<BoxFuture<'static, ()>>,
+    pub closing: StopSignal,
 }
 
 type Response<T = String> = Result<T, (StatusCode, String)>;

@@ -39,9 +39,9 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
-use futures_util::FutureExt;
 use tokio::net::TcpListener;
 use zctor::prelude::*;
+use zctor::supervising::Task;
 use zctor_durable::prelude::*;
 
 use crate::calendar::{Calendar, CalendarState};
@@ -91,18 +91,35 @@ struct Actors {
     calendar: Durable<Calendar>,
 }
 
+/// The web server. If it fails, the process exits with an error.
+#[supervisor(max_restarts = 0)]
+enum Server {
+    /// axum would wait for a stalled client forever.
+    #[child(shutdown = "5s")]
+    Http(Task),
+}
+
+struct ServerState(Option<Child<Task>>);
+
+impl ServerChildren for ServerState {
+    fn http(&mut self, _: &ServerHandle) -> Child<Task> {
+        self.0.take().unwrap_or_else(Child::ignore)
+    }
+}
+
 #[tokio::main]
 async fn main() -> zctor::Result<ExitCode> {
     let builder = System::builder().metrics(zctor::Metrics::Sampled);
     let (options, system) = (Options::parse(), builder.on_tokio().build()?);
-    let result = if options.check {
-        check(&system, &options).await
-    } else {
-        serve(&system, options).await.map(|()| ExitCode::SUCCESS)
-    };
-    // Also after an error, so that the other nodes need not wait for a timeout.
-    let stopped = system.shutdown().await;
-    result.and_then(|code| stopped.map(|()| code))
+    if options.check {
+        let result = check(&system, &options).await;
+        let stopped = system.shutdown().await;
+        return result.and_then(|code| stopped.map(|()| code));
+    }
+    // The start waits for the database. As the supervisor's state it is cancelled by a signal.
+    let server = Server::spawn_from(&system, open(system.unowned(), options));
+    system.shutdown_on_signal(&server).await?;
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Starts all enums and workers. The provider sends its webhooks to `address`.
@@ -143,19 +160,19 @@ async fn check(system: &System, options: &Options) -> zctor::Result<ExitCode> {
     Ok(report.exit_code())
 }
 
-async fn serve(system: &System, options: Options) -> zctor::Result<()> {
+async fn open(system: System, options: Options) -> zctor::Result<ServerState> {
     let listener = TcpListener::bind(&options.listen).await?;
-    let (address, signal) = (listener.local_addr()?, shutdown_signal()?);
+    let address = listener.local_addr()?;
     if let Some(address) = &options.inspect {
         let on = options.inspector_controls;
         let inspector = zctor_inspector::Inspector::builder()
             .controls(on)
             .show_data(on);
-        println!("inspector: {}", inspector.serve(system, address)?.url());
+        println!("inspector: {}", inspector.serve(&system, address)?.url());
     }
 
     let builder = Store::builder(&options.store).on_private_network();
-    let store = builder.open(system).await?;
+    let store = builder.open(&system).await?;
     let actors = start(&store, &options, address).await?;
     actors.calendar.get(()).start().await?;
 
@@ -168,31 +185,16 @@ async fn serve(system: &System, options: Options) -> zctor::Result<()> {
   curl http://{address}/events/1
 or buy seats in a browser, at http://{address}/?event=1"
     );
-    let closing = signal.boxed().shared();
-    let shop = http::Shop {
-        events: actors.events,
-        orders: actors.orders,
-        wait: Duration::from_secs(options.wait),
-        closing: closing.clone(),
-    };
-    let server = axum::serve(listener, http::router(shop));
-    Ok(server.with_graceful_shutdown(closing).await?)
-}
-
-/// Returns a future that waits for Ctrl-C, or for SIGTERM where it exists.
-fn shutdown_signal() -> std::io::Result<impl Future<Output = ()>> {
-    #[cfg(unix)]
-    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
-    Ok(async move {
-        #[cfg(unix)]
-        let terminated = terminate.recv();
-        #[cfg(not(unix))]
-        let terminated = std::future::pending::<()>();
-        tokio::select! {
-            _ = terminated => {}
-            _ = tokio::signal::ctrl_c() => {}
-        }
-    })
+    Ok(ServerState(Some(Task::child(move |stop| async move {
+        let shop = http::Shop {
+            events: actors.events,
+            orders: actors.orders,
+            wait: Duration::from_secs(options.wait),
+            closing: stop.clone(),
+        };
+        let server = axum::serve(listener, http::router(shop));
+        Ok(server.with_graceful_shutdown(stop).await?)
+    }))))
 }
 
 /// Fails after a change of a stored type, and says whether a rolling update and a rollback survive it.

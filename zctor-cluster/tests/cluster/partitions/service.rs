@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use axum::{Router, routing::get};
 use tokio::net::TcpListener;
-use tokio::signal::unix::{SignalKind, signal};
-use zctor::System;
+use zctor::{prelude::*, supervising::Task};
 use zctor_cluster::link::{Direct, Tls};
-use zctor_cluster::{Cluster, ClusterError, Config};
+use zctor_cluster::{Cluster, Config};
 
 fn config() -> zctor::Result<Config> {
     let var = |name| std::env::var(name).map_err(|error| format!("{name}: {error}"));
@@ -25,25 +24,33 @@ fn config() -> zctor::Result<Config> {
         .leave_at_shutdown())
 }
 
-pub async fn serve(system: System, app: impl AsyncFnOnce(Cluster) -> Router) -> zctor::Result<()> {
-    let mut sigterm = signal(SignalKind::terminate())?;
-    let mut same_sigterm = signal(SignalKind::terminate())?;
-    let deadline = async move {
-        same_sigterm.recv().await;
-        tokio::time::sleep(Duration::from_secs(10)).await;
-    };
-    let config = config()?;
-    let start = async { Ok::<_, ClusterError>(app(Cluster::join(&system, config).await?).await) };
-    let routes = tokio::select! {
-        routes = start => routes?.route("/healthz", get(async || "ok")),
-        _ = sigterm.recv() => return system.shutdown().await,
-    };
-    let listener = TcpListener::bind((std::env::var("NODE_IP")?.trim(), 8080)).await?;
-    let server = axum::serve(listener, routes)
-        .with_graceful_shutdown(async move { _ = sigterm.recv().await });
-    tokio::select! {
-        served = server => served?,
-        () = deadline => {}
+#[supervisor]
+enum Server {
+    #[child(shutdown = "5s")]
+    Http(Task),
+}
+
+struct ServerState(Router);
+
+impl ServerChildren for ServerState {
+    fn http(&mut self, _: &ServerHandle) -> Child<Task> {
+        let routes = self.0.clone().route("/healthz", get(async || "ok"));
+        Task::child(|stop| async move {
+            let listener = TcpListener::bind((std::env::var("NODE_IP")?.trim(), 8080)).await?;
+            let server = axum::serve(listener, routes);
+            Ok(server.with_graceful_shutdown(stop).await?)
+        })
     }
-    system.shutdown().await
+}
+
+pub async fn serve<F>(system: System, app: fn(Cluster) -> F) -> zctor::Result<()>
+where
+    F: Future<Output = Router> + Send + 'static,
+{
+    let (node, config) = (system.unowned(), config()?);
+    let server = Server::spawn_from(&system, async move {
+        let cluster = Cluster::join(&node, config).await?;
+        zctor::Result::<_>::Ok(ServerState(app(cluster).await))
+    });
+    system.shutdown_on_signal(&server).await
 }
