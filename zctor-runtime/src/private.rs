@@ -23,21 +23,21 @@ pub use std::vec::Vec;
 
 pub use crate::__zctor_with_tests as with_tests;
 pub use crate::actor::answer::Nested;
-pub use crate::actor::builder::ActorBuilder;
-pub use crate::actor::child::Child;
 pub use crate::actor::context::Context;
 pub use crate::actor::handler::{Counters, HandledBy, HandlerError, Hook, Output, Running};
-pub use crate::actor::local_source::{
+pub use crate::actor::kinds::local_source::{
     LocalChild, LocalFactory, LocalSource, LocalStart, MadeOnItsThread, local_factory, local_keys,
     local_state,
 };
-pub use crate::actor::local_state::{LocalState, local_handler};
-pub use crate::actor::running::{OneOf1, OneOf2, OneOf3, OneOf4, OneOf5, OneOf6};
-pub use crate::actor::shared_call::{
+pub use crate::actor::kinds::local_state::{LocalState, local_handler};
+pub use crate::actor::kinds::shared_call::{
     ReturnedBy, ReturnedFuture, ReturnedLocalFuture, ReturnedResult, ReturnedValue,
     SharedArguments, SharedHandler,
 };
-pub use crate::actor::spawn::Spawn;
+pub use crate::actor::running::{OneOf1, OneOf2, OneOf3, OneOf4, OneOf5, OneOf6};
+pub use crate::actor::spawning::builder::ActorBuilder;
+pub use crate::actor::spawning::child::Child;
+pub use crate::actor::spawning::spawn::Spawn;
 pub use crate::child_name::ChildName;
 pub use crate::children::arguments::{Arguments, Repeatable};
 pub use crate::children::factory::AnyChild;

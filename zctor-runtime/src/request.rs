@@ -2,7 +2,7 @@
 //!
 //! The attempts of one bad request would use up the default restart budget. So a crash is free if its request has
 //! been charged one already, three times for each charge. The request travels with each attempt, and with all that its
-//! handler starts: see `cell/requests.rs`.
+//! handler starts: see `cell/supervised/requests.rs`.
 
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;

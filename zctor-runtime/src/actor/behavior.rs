@@ -6,9 +6,9 @@ use std::future::ready;
 use std::sync::Arc;
 use std::task::Poll;
 
-use crate::actor::batching::Batched;
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
+use crate::actor::options::batching::Batched;
 use crate::cell::Cell;
 use crate::children::arguments::Arguments;
 use crate::children::factory::{AnyChild, Factories};

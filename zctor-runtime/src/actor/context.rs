@@ -5,14 +5,14 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime};
 
-use crate::actor::durable::not_durable;
-use crate::actor::local_events::Signals;
-use crate::actor::local_events::{AnyLocalEvents, LocalEvents};
-use crate::actor::own_messages::Ready;
-use crate::actor::replicated::not_replicated;
+use crate::actor::events::local_events::Signals;
+use crate::actor::events::local_events::{AnyLocalEvents, LocalEvents};
+use crate::actor::events::own_messages::Ready;
+use crate::actor::kinds::durable::not_durable;
+use crate::actor::kinds::replicated::not_replicated;
 use crate::cell::Cell;
 #[cfg(feature = "extend")]
-use crate::cell::role::EntryValues;
+use crate::cell::remote::role::EntryValues;
 use crate::exit::ShutdownReason;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
@@ -65,7 +65,7 @@ pub(crate) struct Own<P: Protocol> {
     events: Option<Box<dyn AnyLocalEvents<P>>>,
     /// Not a part of the events, whose code would then be compiled for each durable enum.
     #[cfg(feature = "extend")]
-    pub(crate) effects: Option<Box<dyn crate::actor::effects::Effects<P>>>,
+    pub(crate) effects: Option<Box<dyn crate::actor::kinds::effects::Effects<P>>>,
 }
 
 impl<P: Protocol> Context<P> {
@@ -78,7 +78,7 @@ impl<P: Protocol> Context<P> {
     }
 
     #[cfg(feature = "extend")]
-    pub(crate) fn effects(&mut self) -> Option<&mut dyn crate::actor::effects::Effects<P>> {
+    pub(crate) fn effects(&mut self) -> Option<&mut dyn crate::actor::kinds::effects::Effects<P>> {
         Some(&mut **inside(self.own.as_mut()?).effects.as_mut()?)
     }
 

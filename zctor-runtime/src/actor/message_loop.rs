@@ -10,9 +10,9 @@ use pin_project_lite::pin_project;
 
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::events::stopping::report_held;
 use crate::actor::failed_handler::unless_survived;
 use crate::actor::handler::Counters;
-use crate::actor::stopping::report_held;
 use crate::actor::turn::Turn;
 use crate::cell::ending::Ended;
 use crate::cell::{Cell, Core, in_own_frame, is_large};

@@ -31,11 +31,11 @@ use std::task::{Context, Poll, ready};
 
 use async_task::{ScheduleInfo, WithInfo};
 
+use crate::actor::events::work::AbortedWork;
 use crate::actor::stop_order::stop_order;
-use crate::actor::work::AbortedWork;
 use crate::cell::Core;
 use crate::cell::flags::WAITED;
-use crate::cell::parent_link::ParentLink;
+use crate::cell::supervised::parent_link::ParentLink;
 use crate::children::ending::Cleanup;
 use crate::children::queue::Cost;
 use crate::children::stop::StopChildren;

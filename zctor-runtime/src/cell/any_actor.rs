@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use crate::cell::Cell;
 use crate::cell::core::Core;
 use crate::cell::flags::{ENDING, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN};
-use crate::cell::parent_link::ParentLink;
+use crate::cell::supervised::parent_link::ParentLink;
 use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};

@@ -8,13 +8,13 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
-use crate::cell::batches::AnyBatches;
-use crate::cell::flow::Flow;
-use crate::cell::inspection::Inspection;
-use crate::cell::parent_link::ParentLink;
+use crate::cell::monitored::watchers::Watchers;
+use crate::cell::observed::inspection::Inspection;
+use crate::cell::options::batches::AnyBatches;
+use crate::cell::options::flow::Flow;
 #[cfg(feature = "extend")]
-use crate::cell::role::Role;
-use crate::cell::watchers::Watchers;
+use crate::cell::remote::role::Role;
+use crate::cell::supervised::parent_link::ParentLink;
 use crate::children::spawned::SpawnedChildren;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waits;
@@ -79,7 +79,7 @@ pub(crate) struct Core {
     /// Set if the first message starts the actor. Not in `rare`, which would add a third to the
     /// memory of such an actor.
     #[cfg(feature = "extend")]
-    pub(crate) demand: Option<Box<crate::cell::demand::Demand>>,
+    pub(crate) demand: Option<Box<crate::cell::on_demand::demand::Demand>>,
     /// Set in a system with metrics, and so in a simulation.
     pub(crate) meter: Option<Arc<ActorMeter>>,
     /// Tells if an on-demand or hosted actor is idle. It is written for each message, so it is beside the
@@ -95,12 +95,12 @@ pub(crate) struct Rare {
     pub(crate) tally: Tally,
     /// The actor belongs to a service: see `system/phases.rs`.
     is_service: AtomicBool,
-    /// Set only for supervisors: see `root.rs`.
+    /// Set only for supervisors: see `supervised/root.rs`.
     pub(super) is_spawned_child: AtomicBool,
     pub(super) gave_up: AtomicBool,
-    /// The low bits of `handled` when a message last failed in its own handler: see `batches.rs`.
+    /// The low bits of `handled` when a message last failed in its own handler: see `options/batches.rs`.
     pub(super) failed_at: AtomicU32,
-    /// The messages that wait, are not in the mailbox, and have no age: see `flow.rs`.
+    /// The messages that wait, are not in the mailbox, and have no age: see `options/flow.rs`.
     pub(super) own_waiting: AtomicUsize,
     pub(crate) links: Links,
     pub(crate) waits: Waits,
@@ -110,7 +110,7 @@ pub(crate) struct Rare {
     /// Set if the actor is a supervisor.
     pub(crate) child_table: OnceLock<Arc<ChildTable>>,
     pub(crate) flow: OnceLock<Arc<Flow>>,
-    /// The time at which its parent kills the stopping actor, or 0: see `stop_time.rs`.
+    /// The time at which its parent kills the stopping actor, or 0: see `supervised/stop_time.rs`.
     pub(super) killed_at: AtomicU64,
     /// The choices of a worker by its pool: see `routing/pool/choices.rs`.
     pub(crate) choices: AtomicU64,
@@ -125,7 +125,7 @@ pub(crate) struct Rare {
     arena: OnceLock<Arc<crate::memory::message_arena::ArenaSlot>>,
 }
 
-/// The connections of an actor: see `links.rs`.
+/// The connections of an actor: see `monitored/links.rs`.
 #[derive(Default)]
 pub(crate) struct Links {
     pub(crate) arrivals: Arrivals,
@@ -247,7 +247,7 @@ impl Core {
             .is_some_and(|it| it.is_service.load(Relaxed))
     }
 
-    /// Returns true if the first message starts the actor: see `demand.rs`.
+    /// Returns true if the first message starts the actor: see `on_demand/`.
     #[inline]
     pub(crate) fn is_on_demand(&self) -> bool {
         #[cfg(feature = "extend")]

@@ -10,10 +10,10 @@
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use crate::cell::Cell;
-#[cfg(feature = "extend")]
-use crate::cell::demand::Entry;
 use crate::cell::ends::End;
-use crate::cell::route_calls::Mark;
+#[cfg(feature = "extend")]
+use crate::cell::on_demand::demand::Entry;
+use crate::cell::remote::route_calls::Mark;
 use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
@@ -23,7 +23,7 @@ use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Overflow, Protocol, is_high};
 use crate::util::catch_panic;
 #[cfg(feature = "tracing")]
-use crate::{cell::traces::take_trace, trace::scope::Sender};
+use crate::{cell::observed::traces::take_trace, trace::scope::Sender};
 
 /// Limits how often a sender looks for the oldest message of a full mailbox.
 ///

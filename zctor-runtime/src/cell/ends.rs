@@ -3,7 +3,7 @@
 //!
 //! A message is counted as *handled* when its turn comes (`current_activity.rs`), so `Failed` and `Skipped`
 //! are parts of that count. A message with another end has had no turn. What the caller has seen is counted
-//! separately, in `failures.rs`.
+//! separately, in `observed/failures.rs`.
 
 use std::sync::atomic::Ordering::Relaxed;
 

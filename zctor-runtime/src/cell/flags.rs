@@ -20,7 +20,7 @@ pub(crate) const GIVEN_UP: u16 = 1 << 4;
 pub(crate) const DEDICATED: u16 = 1 << 5;
 /// The actor has rested in a handler that waits for another actor.
 pub(crate) const WAITED: u16 = 1 << 6;
-/// The current handler works for a retried ask: see `requests.rs`.
+/// The current handler works for a retried ask: see `supervised/requests.rs`.
 pub(crate) const IN_REQUEST: u16 = 1 << 7;
 /// `Context::fail` was called.
 pub(crate) const FAILED: u16 = 1 << 8;
@@ -28,7 +28,7 @@ pub(crate) const FAILED: u16 = 1 << 8;
 pub(crate) const SUSPENDED: u16 = 1 << 9;
 /// The supervisor has stopped the actor for good.
 pub(crate) const FINAL: u16 = 1 << 10;
-/// A relay passes messages to the actor, and is told of its progress: see `hosted.rs`.
+/// A relay passes messages to the actor, and is told of its progress: see `remote/hosted.rs`.
 pub(crate) const HOSTED: u16 = 1 << 11;
 /// The actor has no task yet. The thread that clears this flag starts one, or ends the actor.
 pub(crate) const RESERVED: u16 = 1 << 12;
@@ -36,7 +36,7 @@ pub(crate) const RESERVED: u16 = 1 << 12;
 pub(crate) const KILLED_BELOW: u16 = 1 << 13;
 /// One incarnation is over, and the supervisor has not begun the next.
 pub(crate) const PAUSED: u16 = 1 << 14;
-/// The actor is on hold, or is asked for its state: see `inspection.rs`.
+/// The actor is on hold, or is asked for its state: see `observed/inspection.rs`.
 pub(crate) const INSPECTED: u16 = 1 << 15;
 
 impl Core {

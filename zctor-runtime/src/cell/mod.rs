@@ -4,60 +4,26 @@
 //! compiled once for each protocol, in the user's crate, so there is little of it. Code that needs
 //! a whole actor takes a [`dyn AnyActor`](AnyActor).
 //!
-//! Begin with `core.rs`; the other files add functions to it, each for one concern. The folder uses
-//! all below `protocol`, and the data of `children`.
+//! Begin with `core.rs`; the other files add functions to it, each for one concern. The files of this folder are what
+//! every actor uses, and each subfolder has what only some do.
 
 pub(crate) mod any_actor;
-pub(crate) mod as_child;
-pub(crate) mod batches;
 pub(crate) mod core;
 pub(crate) mod current_activity;
 pub(crate) mod deliver;
-pub(crate) mod deliver_latest;
-#[cfg(feature = "extend")]
-mod deliver_parked;
-#[cfg(feature = "extend")]
-pub(crate) mod demand;
 pub(crate) mod ending;
 pub(crate) mod ends;
-pub(crate) mod events;
-#[cfg(feature = "extend")]
-mod exit_report;
-mod failures;
-#[cfg(feature = "extend")]
-pub(crate) mod feed;
 pub(crate) mod flags;
-pub(crate) mod flow;
-pub(crate) mod guards;
 pub(crate) mod holder;
+pub(crate) mod monitored;
+pub(crate) mod observed;
 #[cfg(feature = "extend")]
-pub(crate) mod hosted;
-pub(crate) mod inspection;
-#[cfg(feature = "extend")]
-mod journal;
-pub(crate) mod links;
-pub(crate) mod metrics;
-#[cfg_attr(not(feature = "extend"), path = "numbered_off.rs")]
-mod numbered;
-pub(crate) mod open_reply;
-pub(crate) mod parent_link;
-mod requests;
-#[cfg(feature = "extend")]
-pub(crate) mod role;
-pub(crate) mod root;
-#[cfg_attr(not(feature = "extend"), path = "route_off.rs")]
-pub(crate) mod route;
-#[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
-pub(crate) mod route_calls;
-pub(crate) mod sim_hooks;
+pub(crate) mod on_demand;
+pub(crate) mod options;
+pub(crate) mod remote;
 pub(crate) mod start;
-mod stop_time;
+pub(crate) mod supervised;
 pub(crate) mod terminate;
-#[cfg(feature = "tracing")]
-pub(crate) mod traces;
-#[cfg(feature = "extend")]
-mod unstarted;
-pub(crate) mod watchers;
 
 use std::any::TypeId;
 use std::ops::Deref;
@@ -171,7 +137,7 @@ impl<P: Protocol> Cell<P> {
     #[cfg(feature = "extend")]
     pub(crate) fn on_demand(
         system: Arc<SystemInner>,
-        activator: Box<dyn demand::AnyActivator>,
+        activator: Box<dyn on_demand::demand::AnyActivator>,
     ) -> Arc<Cell<P>> {
         let dedicated = matches!(P::THREAD, Thread::Dedicated);
         if const { is_large::<P>() } {
@@ -180,7 +146,10 @@ impl<P: Protocol> Cell<P> {
         }
         let cell = Arc::new_cyclic(|cell: &Weak<Cell<P>>| {
             let mut core = Core::new(system, None, Self::PROFILE, P::MAILBOX.overflow());
-            core.demand = Some(Box::new(demand::Demand::new(cell.clone(), activator)));
+            core.demand = Some(Box::new(on_demand::demand::Demand::new(
+                cell.clone(),
+                activator,
+            )));
             let mailbox = Mailbox::new(P::MAILBOX.capacity());
             Cell { core, mailbox }
         });

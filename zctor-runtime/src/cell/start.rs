@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
 use crate::cell::ends::End;
-use crate::cell::open_reply::OpenReply;
+use crate::cell::options::open_reply::OpenReply;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, caller_waits};
 use crate::resilience::pass::Pass;

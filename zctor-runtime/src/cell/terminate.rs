@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::AcqRel;
 
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
-use crate::cell::watchers::Scope;
+use crate::cell::monitored::watchers::Scope;
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, HasExited, ShutdownReason};
 use crate::metrics::actor::ActorMeter;

@@ -1,5 +1,5 @@
 //! Children that are not started yet, whatever their protocol. Their states are made and taken in
-//! `actor/child.rs`.
+//! `actor/spawning/child.rs`.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
 //! Records the waits, the errors and the request of the actor that this thread polls, until the poll ends: see
-//! `deadlock/mod.rs`, `exit/poll_errors.rs` and `cell/requests.rs`.
+//! `deadlock/mod.rs`, `exit/poll_errors.rs` and `cell/supervised/requests.rs`.
 
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;

@@ -8,15 +8,15 @@ use std::sync::atomic::Ordering::{AcqRel, Relaxed, Release, SeqCst};
 use std::task::Poll;
 use std::time::Duration;
 
-use crate::actor::batching::Batched;
 use crate::actor::behavior::{Behavior, HookFuture, Plain};
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
 use crate::actor::message_loop::boxed;
-use crate::actor::state_source::is_cancelled;
+use crate::actor::options::batching::Batched;
+use crate::actor::spawning::state_source::is_cancelled;
 use crate::actor::task;
-use crate::cell::demand::{ASKED, AWAKE, AnyActivator, IDLE, Parked};
 use crate::cell::holder::Holder;
+use crate::cell::on_demand::demand::{ASKED, AWAKE, AnyActivator, IDLE, Parked};
 use crate::cell::{Cell, Core};
 use crate::executor::ask_depth;
 use crate::executor::deadline::Deadline;

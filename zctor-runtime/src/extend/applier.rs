@@ -10,7 +10,7 @@ use crate::actor::context::Context;
 use crate::actor::handler::{HandledBy, dispatch};
 use crate::cell::Cell;
 use crate::cell::ends::End;
-use crate::cell::role::{EntryValues, Role};
+use crate::cell::remote::role::{EntryValues, Role};
 use crate::executor::message_hooks::{self, Replicated};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::Actor;

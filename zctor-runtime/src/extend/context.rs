@@ -3,8 +3,8 @@
 use std::any::Any;
 
 use crate::actor::context::{Context, Own};
-use crate::actor::effects::Effects;
-use crate::cell::role::{DirectCall, Role};
+use crate::actor::kinds::effects::Effects;
+use crate::cell::remote::role::{DirectCall, Role};
 use crate::protocol::Protocol;
 
 /// Returns the data of a handler's actor, if it has the type `T`. For an

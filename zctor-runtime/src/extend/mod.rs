@@ -108,7 +108,7 @@
 //!
 //! The module [`remote`] has the parts that only a transport between nodes needs.
 
-// Begin with `proxy.rs`, and `cell/route.rs` for the senders' side. The folder uses all up to
+// Begin with `proxy.rs`, and `cell/remote/route.rs` for the senders' side. The folder uses all up to
 // `routing`.
 
 mod activation;
@@ -124,12 +124,12 @@ pub mod remote;
 mod replies;
 mod service;
 
-pub use crate::actor::effects::{Effects, Timer};
+pub use crate::actor::kinds::effects::{Effects, Timer};
 #[doc(hidden)]
-pub use crate::actor::shared_call::{SharedArguments, SharedHandler};
+pub use crate::actor::kinds::shared_call::{SharedArguments, SharedHandler};
 #[doc(hidden)]
-pub use crate::cell::role::DirectCall;
-pub use crate::cell::route_calls::{Caller, Command};
+pub use crate::cell::remote::role::DirectCall;
+pub use crate::cell::remote::route_calls::{Caller, Command};
 #[doc(hidden)]
 pub use crate::executor::blocking_work::BlockingWork;
 pub use crate::extend::applier::Applier;

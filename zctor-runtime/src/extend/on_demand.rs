@@ -1,5 +1,5 @@
 //! Actors that their first message starts: the public interface. `activation.rs` connects it with
-//! the message loop, and `cell/demand.rs` has the protocol.
+//! the message loop, and `cell/on_demand/demand.rs` has the protocol.
 
 use std::any::Any;
 use std::fmt;
@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::task::Waker;
 use std::time::Duration;
 
-use crate::cell::demand::{ASKED, Demand, IDLE};
+use crate::cell::on_demand::demand::{ASKED, Demand, IDLE};
 use crate::cell::{Cell, Core};
 use crate::exit::ExitReason;
 use crate::failure::Failure;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::task::{Wake, Waker};
 
 use crate::cell::Cell;
-use crate::cell::role::Role;
-use crate::cell::route::{AnyRoute, Caller, Command, Proxy};
+use crate::cell::remote::role::Role;
+use crate::cell::remote::route::{AnyRoute, Caller, Command, Proxy};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::WeakActor;
 use crate::extend::remote::kept::Kept;

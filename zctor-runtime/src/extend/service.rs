@@ -2,8 +2,8 @@
 
 use crate::actor::behavior::Plain;
 use crate::actor::handler::HandledBy;
-use crate::actor::launch::start;
 use crate::actor::message_loop::boxed;
+use crate::actor::spawning::launch::start;
 use crate::cell::Cell;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;

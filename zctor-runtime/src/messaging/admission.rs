@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
-use crate::cell::guards::Gate;
+use crate::cell::options::guards::Gate;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::judge::{

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::fmt;
 
-use crate::cell::guards::variant_id;
+use crate::cell::options::guards::variant_id;
 use crate::failure::{Failure, Result};
 use crate::messaging::handle::Handle;
 use crate::protocol::{Kind, Protocol};

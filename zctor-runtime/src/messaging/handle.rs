@@ -8,7 +8,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Weak};
 
 use crate::cell::Cell;
-use crate::cell::route::{Caller, Command};
+use crate::cell::remote::route::{Caller, Command};
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
 use crate::mailbox::refused::Refused;

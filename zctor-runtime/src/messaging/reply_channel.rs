@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::task::{self, Poll, Waker};
 
 use crate::cell::ending::Ended;
-use crate::cell::open_reply::{OpenReply, WaitingForward};
+use crate::cell::options::open_reply::{OpenReply, WaitingForward};
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
 use crate::executor::ticker;

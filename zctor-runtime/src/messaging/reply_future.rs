@@ -6,7 +6,7 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
 use crate::cell::ends::End;
-use crate::cell::route::{Caller, Outstanding};
+use crate::cell::remote::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
 use crate::deadlock::{HandedOver, Waiter};

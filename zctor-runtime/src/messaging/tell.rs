@@ -7,7 +7,7 @@ use std::task::{Context, Poll, ready};
 
 use crate::cell::Core;
 use crate::cell::ends::End;
-use crate::cell::route::Caller;
+use crate::cell::remote::route::Caller;
 use crate::executor::block_on::wait;
 use crate::executor::budget::HeldError;
 use crate::mailbox::refused::Refused;

@@ -16,7 +16,7 @@ mod snapshot;
 mod state;
 mod watch;
 
-pub use crate::cell::inspection::{StateError, StateText};
+pub use crate::cell::observed::inspection::{StateError, StateText};
 pub use crate::executor::load::WorkerMetrics;
 pub use crate::lifecycle::event_kinds::EventKinds;
 pub use crate::metrics::actor::{ActorMetrics, InHand};

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use crate::cell::Core;
-use crate::cell::parent_link::ParentLink;
+use crate::cell::supervised::parent_link::ParentLink;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::children::queue::Stage;
@@ -90,7 +90,8 @@ pub(super) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
         return false;
     }
     #[cfg(feature = "extend")]
-    if core.rest.load(std::sync::atomic::Ordering::Relaxed) == crate::cell::demand::IDLE {
+    if core.rest.load(std::sync::atomic::Ordering::Relaxed) == crate::cell::on_demand::demand::IDLE
+    {
         return !core.is_on_hold();
     }
     // An actor with a stream or a deferred reply never rests, but is idle between its messages.

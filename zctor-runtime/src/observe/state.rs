@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::cell::inspection::{StateError, StateResult, StateText};
+use crate::cell::observed::inspection::{StateError, StateResult, StateText};
 use crate::executor::block_on::wait;
 use crate::id::ActorId;
 use crate::system::System;

@@ -17,7 +17,7 @@ use std::task::{Wake, Waker};
 
 use crate::cell::ends::End;
 use crate::cell::holder::Holder;
-use crate::cell::watchers::{Monitor, Scope, Ticket, Watcher};
+use crate::cell::monitored::watchers::{Monitor, Scope, Ticket, Watcher};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::mailbox::refused::Refused;

@@ -19,7 +19,7 @@ use std::task::{Context, Poll};
 use std::vec;
 
 use crate::cell::Core;
-use crate::cell::parent_link::Phase;
+use crate::cell::supervised::parent_link::Phase;
 use crate::child_name::ChildName;
 use crate::children::factory::Factories;
 use crate::children::options::Strategy;

@@ -1,6 +1,6 @@
 //! Methods of [`Handle`] for supervisors.
 
-use crate::actor::child::Child;
+use crate::actor::spawning::child::Child;
 use crate::child_name::ChildName;
 use crate::children::error::ChildError;
 use crate::children::factory::States;

@@ -2,8 +2,8 @@
 
 use crate::actor::behavior::Plain;
 use crate::actor::handler::{HandledBy, HandlerError};
-use crate::actor::launch::{spawn, spawn_with};
-use crate::actor::state_source::opening;
+use crate::actor::spawning::launch::{spawn, spawn_with};
+use crate::actor::spawning::state_source::opening;
 use crate::children::spec::{ChildSpec, Supervision};
 use crate::children::tree::Tree;
 use crate::messaging::handle::Handle;

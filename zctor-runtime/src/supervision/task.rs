@@ -12,11 +12,11 @@ use std::sync::{Arc, Mutex};
 use std::task::{self, Poll};
 
 use crate::actor::behavior::{Behavior, HookFuture};
-use crate::actor::child::Child;
 use crate::actor::context::Context;
 use crate::actor::failed_handler::unless_survived;
 use crate::actor::handler::Counters;
 use crate::actor::message_loop::{self, begin_end};
+use crate::actor::spawning::child::Child;
 use crate::cell::Cell;
 use crate::exit::Place;
 use crate::failure::{Failure, Result};

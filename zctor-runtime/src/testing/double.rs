@@ -7,10 +7,10 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::actor::child::Child;
 use crate::actor::handler::HandledBy;
-use crate::actor::launch::spawn;
 use crate::actor::message_loop::boxed;
+use crate::actor::spawning::child::Child;
+use crate::actor::spawning::launch::spawn;
 use crate::executor::block_on::wait_unless_worker;
 use crate::executor::deadline::Deadline;
 use crate::executor::in_real_time;

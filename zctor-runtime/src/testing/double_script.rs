@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy, Running, dispatch, hook};
-use crate::actor::local_state::LocalState;
+use crate::actor::kinds::local_state::LocalState;
 use crate::failure::Failure;
 use crate::protocol::{Kind, Protocol, Variant};
 use crate::testing::waitable::Waitable;

@@ -4,7 +4,7 @@ use std::any::{Any, type_name};
 use std::fmt;
 use std::time::Duration;
 
-use crate::actor::timer_name::TimerName;
+use crate::actor::events::timer_name::TimerName;
 use crate::failure::Failure;
 use crate::protocol::any_reply::{AnswerSlot, AnyAnswer, Received};
 use crate::protocol::{Fault, Kind, Protocol};
@@ -53,13 +53,13 @@ pub struct Handled<P: Protocol> {
     pub(crate) timers: Vec<SetTimer<P>>,
     pub(crate) stopping: bool,
     #[cfg(feature = "extend")]
-    pub(crate) call: std::sync::Arc<crate::cell::role::DirectCall>,
+    pub(crate) call: std::sync::Arc<crate::cell::remote::role::DirectCall>,
 }
 
 #[cfg(feature = "extend")]
 #[doc(hidden)]
-impl<P: Protocol> AsRef<crate::cell::role::DirectCall> for Handled<P> {
-    fn as_ref(&self) -> &crate::cell::role::DirectCall {
+impl<P: Protocol> AsRef<crate::cell::remote::role::DirectCall> for Handled<P> {
+    fn as_ref(&self) -> &crate::cell::remote::role::DirectCall {
         &self.call
     }
 }

@@ -8,11 +8,11 @@ use std::task::{Context as Cx, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use crate::actor::context::Context;
+use crate::actor::events::timer_name::AnyTimerName;
 use crate::actor::handler::{HandledBy, dispatch};
-use crate::actor::timer_name::AnyTimerName;
 use crate::cell::Cell;
 #[cfg(feature = "extend")]
-use crate::cell::role::{DirectCall, Role};
+use crate::cell::remote::role::{DirectCall, Role};
 use crate::executor::Executor as _;
 use crate::executor::block_on::as_worker;
 use crate::exit::ExitReason;

@@ -11,7 +11,7 @@ use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, Test
 
 use crate::actor::behavior::Plain;
 use crate::actor::handler::HandledBy;
-use crate::actor::launch::spawn;
+use crate::actor::spawning::launch::spawn;
 use crate::executor::coarse_clock::nanos;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::Protocol;

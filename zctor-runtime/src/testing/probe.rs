@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::actor::behavior::Behavior;
-use crate::actor::child::Child;
 use crate::actor::handler::HandledBy;
-use crate::actor::launch::spawn;
 use crate::actor::message_loop::boxed;
+use crate::actor::spawning::child::Child;
+use crate::actor::spawning::launch::spawn;
 use crate::executor::in_real_time;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;

@@ -5,16 +5,16 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use crate::actor::batching::Batched;
 use crate::actor::behavior::{Behavior, FactoryCall, Plain};
-use crate::actor::builder::ActorBuilder;
-use crate::actor::child::Child;
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
 use crate::actor::message_loop::boxed;
-use crate::actor::spawn::Spawn;
+use crate::actor::options::batching::Batched;
+use crate::actor::spawning::builder::ActorBuilder;
+use crate::actor::spawning::child::Child;
+use crate::actor::spawning::spawn::Spawn;
 #[cfg(feature = "tracing")]
-use crate::cell::traces::{put_trace, take_trace};
+use crate::cell::observed::traces::{put_trace, take_trace};
 use crate::children::factory::AnyChild;
 use crate::exit::Exit;
 use crate::failure::Failure;

@@ -3,7 +3,7 @@
 //!
 //! While a handler is polled, its scope is in a thread-local. A message that enters a
 //! mailbox takes a [`Trace`] from there, and the scope of its own handler is made from that trace
-//! (`cell/traces.rs`). The trace is a null pointer unless there is a span or a followed message.
+//! (`cell/observed/traces.rs`). The trace is a null pointer unless there is a span or a followed message.
 //!
 //! Begin with `cause.rs` and `scope.rs`. Only `spans.rs` calls the crate `tracing`. The folder uses
 //! `util`, `id`, `failure` and the clock of `lifecycle`.

@@ -1,14 +1,14 @@
 //! The turn of an actor with `#[batch]`: collects messages until a batch is full or due.
 //!
-//! `actor/batching.rs` stores the batches. This file feeds them, and closes them early when the
+//! `actor/options/batching.rs` stores the batches. This file feeds them, and closes them early when the
 //! actor cannot wait for more messages.
 
 use std::task::{Poll, ready};
 
 use super::{Turn, ask, must_end};
-use crate::actor::batching::{Collecting, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::options::batching::{Collecting, Origin, Work};
 use crate::executor::message_hooks;
 use crate::protocol::{Kind, Protocol};
 use crate::supervision::engine::Engine;

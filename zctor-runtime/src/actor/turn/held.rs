@@ -6,7 +6,7 @@ use super::{TURN, Turn, ask};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::cell::Cell;
-use crate::cell::route_calls::Mark;
+use crate::cell::remote::route_calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Source, offer};

@@ -17,9 +17,9 @@ mod select;
 use std::sync::Arc;
 use std::task::{Poll, ready};
 
-use crate::actor::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::options::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::cell::start::{Start, needs_start};
 use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::task::{Poll, ready};
 
 use super::{TURN, Turn, ask, collects, must_end, takes_mail_in_order};
-use crate::actor::batching::Origin;
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
-use crate::actor::local_events::Signals;
+use crate::actor::events::local_events::Signals;
+use crate::actor::options::batching::Origin;
 use crate::cell::Cell;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::fill;

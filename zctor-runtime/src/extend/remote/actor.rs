@@ -4,10 +4,10 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, Weak};
 
-use crate::cell::feed::Loss;
-use crate::cell::route::Proxy;
-use crate::cell::route_calls::{Marks, Progress};
-use crate::cell::watchers::{Monitor, Observer, Scope, Watcher};
+use crate::cell::monitored::watchers::{Monitor, Observer, Scope, Watcher};
+use crate::cell::remote::feed::Loss;
+use crate::cell::remote::route::Proxy;
+use crate::cell::remote::route_calls::{Marks, Progress};
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
 use crate::messaging::handle::Handle;

@@ -6,8 +6,8 @@ use std::time::Instant;
 
 use crate::cell::Core;
 use crate::cell::ends::End;
-use crate::cell::feed::News;
-use crate::cell::route_calls::{Intake, Progress};
+use crate::cell::remote::feed::News;
+use crate::cell::remote::route_calls::{Intake, Progress};
 use crate::extend::remote::pace::Pace;
 use crate::metrics::failures::FailureKind;
 

@@ -7,7 +7,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::cell::route_calls::{Command, RelayReply};
+use crate::cell::remote::route_calls::{Command, RelayReply};
 use crate::executor::deadline::Deadline;
 use crate::extend::remote::inlet::{CLOSED, Inlet, STALLED};
 use crate::messaging::handle::Handle;

@@ -25,8 +25,8 @@ mod relay;
 pub(super) mod sim_trace;
 mod window;
 
-pub use crate::cell::route_calls::RelayReply;
-pub use crate::cell::watchers::Observer;
+pub use crate::cell::monitored::watchers::Observer;
+pub use crate::cell::remote::route_calls::RelayReply;
 pub use crate::extend::remote::actor::{Actor, StrongActor, WeakActor};
 pub use crate::extend::remote::inlet::Inlet;
 pub use crate::extend::remote::predecessors::Predecessors;
@@ -37,7 +37,7 @@ pub use crate::extend::remote::sim_trace::{
 pub use crate::protocol::exit_report::{ExitOrigin, ExitReport};
 
 #[doc(hidden)]
-pub use crate::cell::route_calls::{Intake, Mark, Marks, Progress, Recall, Run};
+pub use crate::cell::remote::route_calls::{Intake, Mark, Marks, Progress, Recall, Run};
 #[doc(hidden)]
 pub use crate::extend::proxy::RoutedAndKept;
 #[doc(hidden)]

@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use crate::cell::Cell;
 use crate::cell::ends::End;
-use crate::cell::feed::News;
-use crate::cell::hosted::Hosted;
-use crate::cell::route_calls::{Intake, Mark, Progress, Recall};
+use crate::cell::remote::feed::News;
+use crate::cell::remote::hosted::Hosted;
+use crate::cell::remote::route_calls::{Intake, Mark, Progress, Recall};
 use crate::extend::remote::inlet::Inlet;
 use crate::extend::remote::kept::Kept;
 use crate::extend::remote::pace::Pace;

@@ -6,9 +6,9 @@ use std::sync::atomic::Ordering::{Acquire, Release};
 use std::task::Poll;
 
 use crate::cell::Cell;
-use crate::cell::feed::News;
-use crate::cell::hosted::Relay;
-use crate::cell::route_calls::{Intake, Progress, Recall};
+use crate::cell::remote::feed::News;
+use crate::cell::remote::hosted::Relay;
+use crate::cell::remote::route_calls::{Intake, Progress, Recall};
 use crate::exit::{ExitKind, ExitReason, Fate};
 use crate::extend::remote::counts::Counts;
 use crate::extend::remote::credit::Credit;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use crate::cell::ends::End;
-use crate::cell::route::{Caller, Command};
+use crate::cell::remote::route::{Caller, Command};
 use crate::extend::remote::inlet::refuse;
 use crate::extend::remote::kept::Kept;
 use crate::extend::remote::numbers::Sent;

@@ -11,7 +11,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use crate::cell::Core;
-use crate::cell::watchers::Observer;
+use crate::cell::monitored::watchers::Observer;
 use crate::executor::deadline::Deadline;
 use crate::exit::Exit;
 use crate::extend::remote::actor::Actor;

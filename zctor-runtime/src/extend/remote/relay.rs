@@ -17,15 +17,15 @@ use std::time::Duration;
 use scopeguard::ScopeGuard;
 
 use crate::actor::behavior::{Behavior, HookFuture};
-use crate::actor::child::Child;
 use crate::actor::context::Context;
 use crate::actor::handler::Counters;
 use crate::actor::message_loop::boxed;
-use crate::actor::spawn::Spawn;
-use crate::cell::parent_link::ParentLink;
-use crate::cell::route_calls::Recall;
+use crate::actor::spawning::child::Child;
+use crate::actor::spawning::spawn::Spawn;
 #[cfg(feature = "tracing")]
-use crate::cell::traces::take_trace;
+use crate::cell::observed::traces::take_trace;
+use crate::cell::remote::route_calls::Recall;
+use crate::cell::supervised::parent_link::ParentLink;
 use crate::cell::{Cell, Core};
 use crate::children::queue::Cost;
 use crate::exit::{Departure, ExitReason, Place};

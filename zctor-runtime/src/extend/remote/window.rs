@@ -8,7 +8,7 @@
 use std::collections::VecDeque;
 use std::time::Instant;
 
-use crate::cell::route_calls::{Mark, Marks};
+use crate::cell::remote::route_calls::{Mark, Marks};
 use crate::extend::remote::pace::Pace;
 use crate::util::shrink;
 
@@ -178,7 +178,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::cell::route_calls::Run;
+    use crate::cell::remote::route_calls::Run;
     use crate::extend::remote::pace::{MAX_SIZE, MIN_SIZE};
 
     const MS: Duration = Duration::from_millis(1);

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::actor::behavior::Plain;
-use crate::actor::child::Child;
 use crate::actor::handler::{HandledBy, HandlerError};
-use crate::actor::launch::end_refused;
 use crate::actor::message_loop::boxed;
-use crate::actor::spawn::Spawn;
-use crate::actor::spawn_error::SpawnError;
+use crate::actor::spawning::child::Child;
+use crate::actor::spawning::launch::end_refused;
+use crate::actor::spawning::spawn::Spawn;
+use crate::actor::spawning::spawn_error::SpawnError;
 use crate::actor::task;
 use crate::cell::Cell;
 use crate::children::options::Patience;

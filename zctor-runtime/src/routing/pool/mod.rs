@@ -14,7 +14,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::actor::spawn::Spawn;
+use crate::actor::spawning::spawn::Spawn;
 use crate::children::info::ChildInfo;
 use crate::children::tree::Tree;
 use crate::lifecycle::stats::Stats;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::task::{self, Poll};
 
-use crate::actor::spawn::Spawn;
+use crate::actor::spawning::spawn::Spawn;
 use crate::child_name::ChildName;
 use crate::children::error::ChildError;
 use crate::children::queue::Request;

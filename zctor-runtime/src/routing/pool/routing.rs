@@ -3,7 +3,7 @@
 use std::hash::Hash;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::actor::spawn::Spawn;
+use crate::actor::spawning::spawn::Spawn;
 use crate::messaging::tell_error::TellError;
 use crate::routing::broadcast::Broadcast;
 use crate::routing::pool::ActorPool;

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use crate::cell::Cell;
-use crate::cell::parent_link::ParentLink;
+use crate::cell::supervised::parent_link::ParentLink;
 use crate::children::table::{ChildTable, Listing};
 use crate::children::turns::drop_in_turns;
 use crate::messaging::handle::Handle;

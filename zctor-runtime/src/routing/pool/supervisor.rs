@@ -10,10 +10,10 @@ use std::future::{poll_fn, ready};
 use std::task::Poll;
 use std::time::Duration;
 
-use crate::actor::child::Child;
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy, Running, hook};
-use crate::actor::spawn::Spawn;
+use crate::actor::spawning::child::Child;
+use crate::actor::spawning::spawn::Spawn;
 use crate::cell::Cell;
 use crate::children::arguments::Arguments;
 use crate::children::factory::AnyChild;

@@ -1,0 +1,445 @@
+//! The events of an incarnation that do not come through its mailbox: messages to itself, timers,
+//! pipes, and the ends of monitored and linked actors.
+//!
+//! They take no place in the mailbox, so they count against no capacity, and no overflow policy
+//! drops them. The message loop takes them in turns with the mail.
+
+use std::collections::VecDeque;
+use std::panic::resume_unwind;
+use std::sync::{Arc, Weak};
+
+use crate::actor::events::own_messages::{OwnMessages, Ready};
+use crate::actor::events::pipe_results::PIPED;
+use crate::actor::events::pipes::Pipes;
+use crate::actor::events::stopping::StopWait;
+use crate::actor::events::timers::Timers;
+use crate::cell::Cell;
+use crate::cell::ends::End;
+use crate::cell::monitored::watchers::Ticket;
+use crate::executor::message_hooks;
+use crate::exit::ShutdownReason;
+use crate::exit::{Exit, Place};
+use crate::failure::Failure;
+use crate::lifecycle::signals::{Signal, Tag};
+use crate::protocol::Protocol;
+use crate::system::registry::AnyActor;
+#[cfg(feature = "tracing")]
+use crate::trace::Trace;
+use crate::util::catch_panic;
+use crate::util::ordered_map::OrderedMap;
+use crate::util::shrink;
+
+/// The signals that an actor makes messages of. Messages to itself are handled in any case.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Signals {
+    All,
+    /// The actor stops, but a caller waits. Timers, streams and monitors are ignored.
+    OfFutures,
+    /// The actor stops.
+    None,
+}
+
+/// The local events of one incarnation.
+pub(crate) struct LocalEvents<P: Protocol> {
+    pub(crate) sent: OwnMessages<P>,
+    pub(crate) timers: Timers<P>,
+    pub(crate) pipes: Pipes<P>,
+    pub(crate) monitors: OrderedMap<Tag, Monitoring<P>>,
+    /// Makes a message of the end of a linked actor, if this one traps exits.
+    pub(crate) trap: Option<Box<dyn FnMut(Exit) -> P + Send>>,
+    /// The error of [`Context::fail`](crate::Context::fail).
+    pub(crate) failure: Option<Failure>,
+    /// The reason of [`Context::shut_down`](crate::Context::shut_down), or of a supervisor that ends itself.
+    pub(crate) shutdown_reason: Option<Box<ShutdownReason>>,
+    pub(crate) stop_wait: StopWait,
+    /// The current message is one that the actor has sent to itself.
+    pub(crate) handles_own: bool,
+    tags: u64,
+    /// Signals that are not handled yet, except for `notices`.
+    signals: VecDeque<Signal>,
+    /// The exits of monitored and linked actors, each with the value of `mails` at which it is due. So an exit is
+    /// handled after the messages that were queued when it was noticed, including all that the exited actor has
+    /// sent.
+    notices: VecDeque<(u64, Signal)>,
+    /// The number of mails that were handled.
+    mails: u64,
+    /// A message was handled since the last call of `next`.
+    active: bool,
+    /// The last local event was a signal, so a message to itself is next: an endless stream cannot
+    /// delay those.
+    signal_last: bool,
+    /// The cause of the signal whose message was made last, until that message is sealed.
+    #[cfg(feature = "tracing")]
+    cause: Trace,
+}
+
+/// [`LocalEvents`] as the message loop uses them. They are type-erased, so that their code is
+/// compiled only for protocols with a handler that uses them.
+pub(crate) trait AnyLocalEvents<P: Protocol>: Send {
+    fn all(&mut self) -> &mut LocalEvents<P>;
+
+    /// Returns the next message.
+    ///
+    /// `no_mail` tells that the mailbox was empty. With `ready` only messages that are ready are returned. The others stay
+    /// with their timers and streams, so that they can be cancelled and do not pile up.
+    fn next(
+        &mut self,
+        cell: &Arc<Cell<P>>,
+        signals: Signals,
+        no_mail: bool,
+        ready: Option<Ready<'_, P>>,
+    ) -> Option<P::Envelope>;
+
+    /// Removes timers, pipes and monitors, and drops the messages that were not handled.
+    fn close(self: Box<Self>, cell: &Cell<P>);
+}
+
+impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
+    fn all(&mut self) -> &mut LocalEvents<P> {
+        self
+    }
+
+    fn next(
+        &mut self,
+        cell: &Arc<Cell<P>>,
+        signals: Signals,
+        no_mail: bool,
+        mut ready: Option<Ready<'_, P>>,
+    ) -> Option<P::Envelope> {
+        if std::mem::take(&mut self.active) {
+            self.timers.restart_receive_timeout(cell);
+        }
+        let mut next = None;
+        if std::mem::take(&mut self.signal_last) {
+            next = self.next_sent(cell, &mut ready);
+        }
+        let may_wait = !matches!(self.stop_wait, StopWait::Expired);
+        if next.is_none() && (signals == Signals::All || signals == Signals::OfFutures && may_wait)
+        {
+            let message = match &mut ready {
+                ready if signals == Signals::OfFutures => self.next_of_futures(cell, ready),
+                Some(ready) => self.next_ready_signal(cell, no_mail, ready),
+                None => self.next_signal(cell, no_mail),
+            };
+            self.signal_last = message.is_some();
+            next = message.map(P::seal);
+            #[cfg(feature = "tracing")]
+            match (&mut next, std::mem::take(&mut self.cause)) {
+                (Some(envelope), cause) => cell.stamp_own(envelope, cause),
+                (None, cause) => drop(cause),
+            }
+        }
+        let next = next.or_else(|| self.next_sent(cell, &mut ready))?;
+        cell.set_own_waiting(self.sent.len());
+        (self.active, self.handles_own) = (true, !self.signal_last);
+        Some(next)
+    }
+
+    fn close(mut self: Box<Self>, cell: &Cell<P>) {
+        let links = cell.links();
+        links.set_trapping(false);
+        self.timers.clear(cell);
+        for (_, monitoring) in self.monitors.take_all() {
+            monitoring.remove();
+        }
+        self.signals.extend(links.arrivals.close());
+        let is_orderly = cell.place() == Place::Stop;
+        for signal in std::mem::take(&mut self.signals) {
+            let is_unwanted = is_orderly && matches!(signal, Signal::StreamItem(..));
+            let message = match signal {
+                Signal::PipeDone(tag) => self.pipes.take_piped(tag),
+                Signal::StreamItem(tag, number) => self.pipes.take_item(tag, number),
+                other => {
+                    catch_panic::dispose(other);
+                    None
+                }
+            };
+            match message {
+                Some(message) if is_unwanted => cell.discard_own(message.seal(), End::Unwanted),
+                Some(message) => cell.discard_own(message.seal(), End::Abandoned),
+                None => {}
+            }
+        }
+        self.pipes.close(cell);
+        while let Some((envelope, _)) = self.sent.next(&mut None) {
+            cell.discard_own(envelope, End::Abandoned);
+        }
+        cell.set_own_waiting(0);
+        catch_panic::dispose(self);
+    }
+}
+
+impl<P: Protocol> LocalEvents<P> {
+    /// Makes the empty state, and accepts signals from now on.
+    pub(crate) fn open(cell: &Cell<P>) -> Box<LocalEvents<P>> {
+        cell.links().arrivals.open();
+        Box::new(LocalEvents {
+            sent: OwnMessages::new(),
+            timers: Timers::new(),
+            pipes: Pipes::new(),
+            monitors: OrderedMap::new(),
+            trap: None,
+            failure: None,
+            shutdown_reason: None,
+            stop_wait: StopWait::NotBegun,
+            handles_own: false,
+            tags: 0,
+            signals: VecDeque::new(),
+            notices: VecDeque::new(),
+            mails: 0,
+            active: false,
+            signal_last: false,
+            #[cfg(feature = "tracing")]
+            cause: Trace::NONE,
+        })
+    }
+
+    pub(crate) fn new_tag(&mut self, cell: &Cell<P>) -> Tag {
+        self.tags += 1;
+        Tag {
+            incarnation: cell.incarnation(),
+            number: self.tags,
+        }
+    }
+
+    pub(crate) fn has_notices(&self) -> bool {
+        !self.notices.is_empty()
+    }
+
+    pub(crate) fn count_mail(&mut self, messages: u64) {
+        self.mails += messages;
+        self.handles_own &= messages == 0;
+        self.active = true;
+    }
+
+    fn next_sent(
+        &mut self,
+        cell: &Cell<P>,
+        ready: &mut Option<Ready<'_, P>>,
+    ) -> Option<P::Envelope> {
+        let (envelope, request) = self.sent.next(ready)?;
+        cell.begin_request(request);
+        Some(envelope)
+    }
+
+    fn next_signal(&mut self, cell: &Arc<Cell<P>>, mut no_mail: bool) -> Option<P> {
+        if let Some(message) = self.next_notice(cell, &mut no_mail) {
+            return Some(message);
+        }
+        while let Some(signal) = shrink::pop(&mut self.signals) {
+            if let Some(message) = self.message_of(cell, signal) {
+                return Some(message);
+            }
+        }
+        None
+    }
+
+    fn next_ready_signal(
+        &mut self,
+        cell: &Arc<Cell<P>>,
+        mut no_mail: bool,
+        ready: Ready<'_, P>,
+    ) -> Option<P> {
+        // The message of a notice is made once, and then stashed like one to itself.
+        while let Some(message) = self.next_notice(cell, &mut no_mail) {
+            #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
+            let mut envelope = message.seal();
+            #[cfg(feature = "tracing")]
+            cell.stamp_own(&mut envelope, Trace::NONE);
+            self.sent.stash(envelope);
+        }
+        let mut at = 0;
+        while let Some(signal) = self.signals.remove(at) {
+            if self.must_wait(cell, at, &signal, ready) {
+                self.signals.insert(at, signal);
+                at += 1;
+                continue;
+            }
+            shrink::trim(&mut self.signals);
+            if let Some(message) = self.message_of(cell, signal) {
+                return Some(message);
+            }
+        }
+        None
+    }
+
+    /// Returns the next result of a pipe. The other signals stay, and end with the actor.
+    fn next_of_futures(
+        &mut self,
+        cell: &Arc<Cell<P>>,
+        ready: &mut Option<Ready<'_, P>>,
+    ) -> Option<P> {
+        self.take_signals(cell);
+        let mut at = 0;
+        while let Some(signal) = self.signals.remove(at) {
+            let is_of_future = match signal {
+                Signal::PipeDone(tag) | Signal::StreamEnded(tag) | Signal::Panicked(tag, _) => {
+                    self.pipes.is_future(tag)
+                }
+                _ => false,
+            };
+            if !is_of_future
+                || ready
+                    .as_mut()
+                    .is_some_and(|ready| self.must_wait(cell, at, &signal, *ready))
+            {
+                self.signals.insert(at, signal);
+                at += 1;
+            } else if let Some(message) = self.message_of(cell, signal) {
+                return Some(message);
+            }
+        }
+        None
+    }
+
+    /// Returns true if the message of a signal, which was at this place, is not ready.
+    fn must_wait(
+        &mut self,
+        cell: &Arc<Cell<P>>,
+        at: usize,
+        signal: &Signal,
+        ready: Ready<'_, P>,
+    ) -> bool {
+        let kind = match signal {
+            Signal::TimerFired(timer) => self.timers.kind_of(cell, *timer),
+            Signal::PipeDone(tag) => self.pipes.kind_of(*tag, PIPED),
+            Signal::StreamItem(tag, number) => self.pipes.kind_of(*tag, *number),
+            Signal::StreamEnded(tag) => {
+                let is_item =
+                    |other: &Signal| matches!(other, Signal::StreamItem(of, _) if of == tag);
+                if self.signals.iter().take(at).any(is_item) {
+                    return true;
+                }
+                self.pipes.kind_of_end(*tag)
+            }
+            Signal::Panicked(..) | Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
+        };
+        kind.is_some_and(|kind| !ready(kind))
+    }
+
+    /// Takes the signals that have arrived. Returns true if there was a notice.
+    fn take_signals(&mut self, cell: &Cell<P>) -> bool {
+        let Some(arrived) = cell.take_arrived() else {
+            return false;
+        };
+        // Not `queued`, which may be too low for a moment.
+        let after = self.mails + (cell.mailbox.len() + cell.collected()) as u64;
+        let before = self.notices.len();
+        for signal in arrived {
+            match signal {
+                Signal::ActorEnded(..) | Signal::LinkEnded(..) => {
+                    self.notices.push_back((after, signal));
+                }
+                _ => self.signals.push_back(signal),
+            }
+        }
+        self.notices.len() > before
+    }
+
+    /// Returns the message of the next notice, if all mail before it was handled.
+    fn next_notice(&mut self, cell: &Arc<Cell<P>>, no_mail: &mut bool) -> Option<P> {
+        loop {
+            while let Some((after, _)) = self.notices.front()
+                && (*no_mail || *after <= self.mails)
+            {
+                let (_, notice) = shrink::pop(&mut self.notices)?;
+                if let Some(message) = self.message_of(cell, notice) {
+                    return Some(message);
+                }
+            }
+            if !self.take_signals(cell) {
+                return None;
+            }
+            // The mailbox was empty earlier, and may have mail that was sent before these notices.
+            *no_mail = false;
+        }
+    }
+
+    /// Returns the message of a signal. None if its timer, pipe or monitor was removed.
+    fn message_of(&mut self, cell: &Arc<Cell<P>>, signal: Signal) -> Option<P> {
+        if message_hooks::is_on() {
+            cell.observe_own(&signal);
+        }
+        #[cfg(feature = "tracing")]
+        self.keep_cause(&signal);
+        // Before the message is made, because that may resume the panic of a future.
+        cell.begin_request(match &signal {
+            Signal::TimerFired(timer) => self.timers.request_of(*timer),
+            Signal::PipeDone(tag)
+            | Signal::StreamItem(tag, _)
+            | Signal::StreamEnded(tag)
+            | Signal::Panicked(tag, _) => self.pipes.request_of(*tag),
+            Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
+        });
+        let message = self.make_message(cell, signal);
+        if message.is_none() {
+            cell.end_request();
+        }
+        message
+    }
+
+    fn make_message(&mut self, cell: &Arc<Cell<P>>, signal: Signal) -> Option<P> {
+        match signal {
+            Signal::TimerFired(timer) => self.timers.fire(cell, timer),
+            Signal::PipeDone(tag) => self.pipes.take_piped(tag),
+            Signal::StreamItem(tag, number) => self.pipes.take_item(tag, number),
+            Signal::StreamEnded(tag) => self.pipes.finish(tag),
+            Signal::Panicked(tag, panic) => {
+                if self.pipes.abort(tag) {
+                    cell.at_pipe();
+                    resume_unwind(panic);
+                }
+                catch_panic::dispose(panic);
+                None
+            }
+            Signal::ActorEnded(tag, exit) => {
+                let monitoring = self.monitors.remove(&tag)?;
+                cell.at_notice();
+                Some((monitoring.make)(exit))
+            }
+            Signal::LinkEnded(exit) => {
+                let make = self.trap.as_mut()?;
+                cell.at_notice();
+                Some(make(exit))
+            }
+        }
+    }
+
+    /// Copies the cause of a signal, since its timer or pipe is removed when the message is taken.
+    #[cfg(feature = "tracing")]
+    fn keep_cause(&mut self, signal: &Signal) {
+        let cause = match signal {
+            Signal::TimerFired(timer) => self.timers.cause_of(*timer),
+            Signal::PipeDone(tag) | Signal::StreamItem(tag, _) | Signal::StreamEnded(tag) => {
+                self.pipes.cause_of(*tag)
+            }
+            Signal::Panicked(..) | Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
+        };
+        self.cause = cause.cloned().unwrap_or_default();
+    }
+
+    /// Removes the trapped ends for which `of` returns true.
+    pub(crate) fn forget_exits(&mut self, cell: &Cell<P>, of: &impl Fn(&Exit) -> bool) {
+        self.take_signals(cell);
+        let forgotten = |signal: &Signal| matches!(signal, Signal::LinkEnded(exit) if of(exit));
+        self.notices.retain(|(_, signal)| !forgotten(signal));
+    }
+}
+
+/// A monitor, in the actor that has set it.
+pub(crate) struct Monitoring<P> {
+    pub(crate) make: Box<dyn FnOnce(Exit) -> P + Send>,
+    /// The monitored actor, and the monitor's number there. None if the actor had ended before.
+    pub(crate) watched: Option<(Weak<dyn AnyActor>, Ticket)>,
+}
+
+impl<P> Monitoring<P> {
+    pub(crate) fn remove(self) {
+        if let Some((watched, ticket)) = &self.watched
+            && let Some(watched) = watched.upgrade()
+        {
+            watched.unwatch(*ticket);
+        }
+        catch_panic::dispose(self.make);
+    }
+}

@@ -1,0 +1,165 @@
+//! Turns what the user gives to `spawn_from` of a local actor into a `Send` future of a [`LocalState`].
+//!
+//! The functions of `Spawn` require `Send`, and released programs name their type parameters. So `#[actor]`
+//! gives a local enum inherent functions of the same names, which call these and then `Spawn`.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
+use std::task::{Poll, Waker};
+
+use crate::actor::handler::{HandledBy, HandlerError};
+use crate::actor::kinds::local_state::{LocalFuture, LocalState};
+use crate::actor::spawning::child::Child;
+use crate::actor::spawning::spawn::Spawn;
+use crate::actor::spawning::state_source::{FutureForEachStart, OneFuture};
+use crate::failure::Failure;
+use crate::protocol::Protocol;
+use crate::util::catch_panic;
+use crate::util::lock::lock;
+
+/// A future that makes a state on the thread which polls it.
+pub type LocalStart<P, S> = Pin<Box<dyn Future<Output = Result<LocalState<P, S>, Failure>> + Send>>;
+
+/// The factory of a pool of local actors.
+pub type LocalFactory<P, S> = Box<dyn FnMut(usize) -> LocalStart<P, S> + Send>;
+
+/// A `Send` future of a `Result<S, E>`, or a `Send` closure that returns any such future.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is neither a future of a `Result` with a state, nor a closure that returns one",
+    label = "expected `|| async {{ Ok::<_, Failure>(State::new()) }}`",
+    note = "an actor with `thread = local` makes its state on its own thread"
+)]
+pub trait LocalSource<Kind, S, E>: 'static {
+    /// Returns the future. It is called on the actor's thread.
+    fn open(self) -> impl Future<Output = Result<S, E>>;
+}
+
+impl<F: Future<Output = Result<S, E>> + 'static, S, E> LocalSource<OneFuture, S, E> for F {
+    fn open(self) -> impl Future<Output = Result<S, E>> {
+        self
+    }
+}
+
+impl<C, F, S, E> LocalSource<FutureForEachStart, S, E> for C
+where
+    C: FnOnce() -> F + 'static,
+    F: Future<Output = Result<S, E>>,
+{
+    fn open(self) -> impl Future<Output = Result<S, E>> {
+        self()
+    }
+}
+
+/// Like [`LocalSource`], but a closure is called for each start.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is neither a future of a `Result` with a state, nor a closure that returns one for each start",
+    label = "expected `|| async {{ Ok::<_, Failure>(State::new()) }}`",
+    note = "the closure is called again for a restart, so clone the future's arguments inside the closure"
+)]
+pub trait LocalChild<Kind, S, E>: 'static {
+    /// Prepares the child.
+    fn child<P: Spawn + HandledBy<LocalState<P, S>>>(self) -> Child<P>
+    where
+        Self: Send;
+}
+
+impl<F, S: 'static, E: HandlerError + 'static> LocalChild<OneFuture, S, E> for F
+where
+    F: Future<Output = Result<S, E>> + 'static,
+{
+    fn child<P: Spawn + HandledBy<LocalState<P, S>>>(self) -> Child<P>
+    where
+        F: Send,
+    {
+        P::child_from(local_state(self))
+    }
+}
+
+impl<C, F, S: 'static, E: HandlerError + 'static> LocalChild<FutureForEachStart, S, E> for C
+where
+    C: FnMut() -> F + 'static,
+    F: Future<Output = Result<S, E>> + 'static,
+{
+    fn child<P: Spawn + HandledBy<LocalState<P, S>>>(mut self) -> Child<P>
+    where
+        C: Send,
+    {
+        let mut factory = local_factory(move |_| self());
+        P::child_from(move || factory(0))
+    }
+}
+
+/// Returns a future that opens `source` in its first poll, and binds the state to that thread.
+pub fn local_state<P: Protocol, K: 'static, S: 'static, E: HandlerError + 'static>(
+    source: impl LocalSource<K, S, E> + Send,
+) -> LocalStart<P, S> {
+    Box::pin(async move {
+        let making = LocalFuture::new(async move {
+            let made = source.open().await;
+            made.map(LocalState::new).map_err(E::into_failure)
+        });
+        making.await
+    })
+}
+
+/// Returns a factory whose futures call `factory` on the thread of each worker.
+pub fn local_factory<P: Protocol, F, S: 'static, E: HandlerError + 'static>(
+    factory: impl FnMut(usize) -> F + Send + 'static,
+) -> LocalFactory<P, S>
+where
+    F: Future<Output = Result<S, E>>,
+{
+    let shared = Arc::new(Mutex::new((Some(factory), Vec::new())));
+    Box::new(move |index| {
+        let shared = Arc::clone(&shared);
+        local_state(move || async move { call_in_turn(&shared, index).await.await })
+    })
+}
+
+/// Calls an `FnMut` that several threads share. It is taken out of the lock for the call, so that an actor which
+/// waits for its turn can still be killed.
+async fn call_in_turn<F>(
+    shared: &Mutex<(Option<impl FnMut(usize) -> F>, Vec<Waker>)>,
+    index: usize,
+) -> F {
+    let taken = poll_fn(|cx| {
+        let waker = cx.waker().clone();
+        let (factory, waiting) = &mut *lock(shared);
+        if factory.is_none() {
+            waiting.push(waker);
+        }
+        factory.take().map_or(Poll::Pending, Poll::Ready)
+    });
+    let mut factory = scopeguard::guard(taken.await, |factory| {
+        let (_, waiting) = std::mem::replace(&mut *lock(shared), (Some(factory), Vec::new()));
+        catch_panic::wake_all(waiting);
+    });
+    factory(index)
+}
+
+/// Returns a factory whose futures call `factory` on the thread of each key.
+pub fn local_keys<P: Protocol, K: Send + 'static, F, S: 'static, E: HandlerError + 'static>(
+    factory: impl Fn(K) -> F + Send + Sync + 'static,
+) -> Box<dyn Fn(K) -> LocalStart<P, S> + Send + Sync>
+where
+    F: Future<Output = Result<S, E>>,
+{
+    let factory = Arc::new(factory);
+    Box::new(move |key| {
+        let factory = Arc::clone(&factory);
+        local_state(move || factory(key))
+    })
+}
+
+/// No type implements this trait. It is the bound of a local enum's `spawn`, `child` and similar functions.
+#[diagnostic::on_unimplemented(
+    message = "an actor with `thread = local` makes its state on its own thread, so it takes a future of the state",
+    label = "this would be made on another thread",
+    note = "write `spawn_from(&system, || async {{ Ok::<_, Failure>(State::new()) }})`",
+    note = "likewise, use `builder_from`, `child_from`, `pool_from`, `pool_builder_from` or `keyed_from`"
+)]
+pub trait MadeOnItsThread {
+    /// Stands for the body of such a function.
+    fn unreachable<T>(self) -> T;
+}

@@ -1,0 +1,9 @@
+//! What only local, durable and replicated actors need.
+
+pub(crate) mod durable;
+#[cfg(feature = "extend")]
+pub(crate) mod effects;
+pub(crate) mod local_source;
+pub(crate) mod local_state;
+pub(crate) mod replicated;
+pub(crate) mod shared_call;

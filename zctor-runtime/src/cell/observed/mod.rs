@@ -1,0 +1,9 @@
+//! What tools see of an actor: its events, metrics, traces and state, and in a simulation each message.
+
+pub(crate) mod events;
+mod failures;
+pub(crate) mod inspection;
+pub(crate) mod metrics;
+pub(crate) mod sim_hooks;
+#[cfg(feature = "tracing")]
+pub(crate) mod traces;

@@ -1,0 +1,369 @@
+//! `Cell` methods for the messages of an actor that is started on demand: see `demand.rs`.
+
+use std::collections::HashMap;
+use std::convert::Infallible;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::MutexGuard;
+use std::sync::atomic::Ordering::Relaxed;
+
+use crate::cell::Cell;
+use crate::cell::deliver::{Counting, Retries, lane_of};
+use crate::cell::ends::End;
+use crate::cell::flags::SHUTDOWN;
+use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
+use crate::cell::options::deliver_latest::observed;
+use crate::executor::{ask_depth, message_hooks};
+use crate::exit::ExitReason;
+use crate::mailbox::Lane;
+use crate::mailbox::conflate::Put;
+use crate::mailbox::refused::Refused;
+use crate::metrics::failures::FailureKind;
+use crate::protocol::any_reply::{AnyPort, PortTaker};
+use crate::protocol::variant::used_options;
+use crate::protocol::{Fault, Kind, Overflow, Protocol};
+use crate::util::catch_panic;
+use crate::util::ordered_map::OrderedMap;
+
+/// The arguments of [`Cell::replaced`], for a `#[latest]` message that a parked one has replaced.
+type Replaced<P> = (
+    <P as Protocol>::Kind,
+    Option<<P as Protocol>::Envelope>,
+    Option<u64>,
+);
+
+/// The messages for the next activation.
+struct Queue<P: Protocol> {
+    /// By their numbers, in the order of arrival.
+    messages: OrderedMap<u64, P::Envelope>,
+    /// The numbers of the `#[latest]` messages. It may have those of dropped ones too.
+    latest: HashMap<P::Latest, u64>,
+    arrived: u64,
+    /// How many messages count toward the capacity of the mailbox, with those being made.
+    ordinary: usize,
+}
+
+impl<P: Protocol> Queue<P> {
+    fn of(state: &mut State) -> &mut Queue<P> {
+        let parked = state.parked.get_or_insert_with(|| {
+            Box::new(Queue::<P> {
+                messages: OrderedMap::new(),
+                latest: HashMap::new(),
+                arrived: 0,
+                ordinary: 0,
+            })
+        });
+        parked.downcast_mut().expect("it is made here only")
+    }
+
+    fn messages(parked: Option<Parked>) -> Vec<(u64, P::Envelope)> {
+        let queue = parked.and_then(|parked| parked.downcast::<Queue<P>>().ok());
+        queue.map_or_else(Vec::new, |mut queue| queue.messages.take_all())
+    }
+
+    /// Puts a `#[latest]` message in the place of the one with its key, and returns that one.
+    ///
+    /// # Errors
+    /// Gives the message back if there is no such one.
+    fn replace(
+        &mut self,
+        key: Option<&P::Latest>,
+        envelope: P::Envelope,
+    ) -> Result<P::Envelope, P::Envelope> {
+        let number = key.and_then(|key| self.latest.get(key));
+        match number.and_then(|number| self.messages.get_mut(number)) {
+            Some(older) => Ok(std::mem::replace(older, envelope)),
+            None => Err(envelope),
+        }
+    }
+
+    fn push(&mut self, key: Option<P::Latest>, envelope: P::Envelope) {
+        self.arrived += 1;
+        self.ordinary += usize::from(lane_of::<P>(&envelope) == Lane::Ordinary);
+        self.messages.insert(self.arrived, envelope);
+        if const { used_options(P::VARIANTS).latest } {
+            self.latest.extend(key.map(|key| (key, self.arrived)));
+            if self.latest.len() > 2 * self.messages.len() {
+                self.latest.retain(|_, it| self.messages.get(it).is_some());
+            }
+        }
+    }
+
+    fn take_oldest(&mut self) -> Option<P::Envelope> {
+        let is_ordinary = |(_, envelope): &(_, _)| lane_of::<P>(*envelope) == Lane::Ordinary;
+        let (oldest, _) = self.messages.iter().find(is_ordinary)?;
+        self.ordinary -= 1;
+        self.messages.remove(&oldest)
+    }
+}
+
+impl<P: Protocol> Cell<P> {
+    /// Delivers the message in `slot`, which the closed mailbox has refused. A message that is
+    /// refused again stays there.
+    pub(crate) fn deliver_on_demand(
+        &self,
+        demand: &Demand,
+        slot: &mut Option<P::Envelope>,
+    ) -> Result<(), Refused> {
+        let mut retries = Retries::default();
+        loop {
+            // The key is the user's code, so it is made without the lock.
+            let key = slot.as_ref().and_then(P::latest);
+            let entry = demand.enter(self)?;
+            let Some(envelope) = slot.take() else {
+                return Ok(());
+            };
+            if P::VARIANTS[P::kind(&envelope).index()].is_ask() {
+                // The activation may begin before the caller waits for the reply.
+                demand.depth.fetch_max(ask_depth::current(), Relaxed);
+            }
+            let refusal = match entry {
+                Entry::Open(begun) => {
+                    let pushed = self.push(envelope, Counting::ByMeter);
+                    drop(begun);
+                    pushed.err()
+                }
+                Entry::Park(state) => {
+                    let refused = self.park(state, key, envelope).err();
+                    refused.map(|envelope| (Refused::Full, envelope))
+                }
+            };
+            let Some((refused, envelope)) = refusal else {
+                return Ok(());
+            };
+            if refused == Refused::Full && self.drops() && !self.make_room(&mut retries) {
+                self.discard(envelope, Fault::Full);
+                return Ok(());
+            }
+            *slot = Some(envelope);
+            if refused == Refused::Full && !self.drops() {
+                return Err(refused);
+            }
+        }
+    }
+
+    /// Returns true if the mailbox is closed, and no message would open it.
+    pub(crate) fn refuses_mail(&self) -> bool {
+        self.mailbox.is_closed() && (!self.is_on_demand() || self.system.is_shutting_down())
+    }
+
+    pub(crate) fn drops(&self) -> bool {
+        matches!(self.overflow, Overflow::DropNewest | Overflow::DropOldest)
+    }
+
+    /// Parks a message, or gives it back if there is no free slot.
+    fn park(
+        &self,
+        mut state: MutexGuard<'_, State>,
+        key: Option<P::Latest>,
+        envelope: P::Envelope,
+    ) -> Result<(), P::Envelope> {
+        let (queue, kind) = (Queue::<P>::of(&mut state), P::kind(&envelope));
+        let envelope = match queue.replace(key.as_ref(), envelope) {
+            Err(envelope) => envelope,
+            Ok(older) => {
+                drop(state);
+                self.replaced(kind, Some(older), key.as_ref().and_then(observed));
+                return Ok(());
+            }
+        };
+        let mut oldest = None;
+        if lane_of::<P>(&envelope) == Lane::Ordinary && !self.has_room_beside(queue) {
+            // Messages in the mailbox are older, and `make_room` drops those.
+            if self.overflow == Overflow::DropOldest && self.mailbox.state.ordinary() == 0 {
+                oldest = queue.take_oldest();
+            }
+            if oldest.is_none() {
+                return Err(envelope);
+            }
+        }
+        queue.push(key, envelope);
+        drop(state);
+        if let Some(oldest) = oldest {
+            self.discard(oldest, Fault::Full);
+        }
+        Ok(())
+    }
+
+    /// Parked and queued messages share the capacity, because a crash can leave both to the next
+    /// activation. The mailbox is closed, so its count only falls.
+    fn has_room_beside(&self, queue: &Queue<P>) -> bool {
+        let capacity = self.mailbox.capacity();
+        capacity.is_none_or(|capacity| self.mailbox.state.ordinary() + queue.ordinary < capacity)
+    }
+
+    /// Like [`deliver_made`](Cell::deliver_made), while an activation is ending.
+    #[cold]
+    pub(crate) fn park_made<T>(
+        &self,
+        demand: &Demand,
+        mut state: MutexGuard<'_, State>,
+        value: T,
+        make: impl FnOnce(T) -> P::Envelope,
+    ) {
+        let make = || {
+            let envelope = make(value);
+            if message_hooks::EXIST && message_hooks::is_on() {
+                return self.observe_made(envelope);
+            }
+            Some(envelope)
+        };
+        let envelope = if self.drops() {
+            drop(state);
+            make()
+        } else {
+            // The value cannot be given back once the message is made, so its slot is reserved.
+            Queue::<P>::of(&mut state).ordinary += 1;
+            state.makers += 1;
+            drop(state);
+            let made = catch_unwind(AssertUnwindSafe(|| {
+                make().map(|envelope| (P::latest(&envelope), envelope))
+            }));
+            let mut state = demand.state();
+            state.makers -= 1;
+            let queue = Queue::<P>::of(&mut state);
+            queue.ordinary = queue.ordinary.saturating_sub(1);
+            match made {
+                Ok(Some((key, envelope))) if !state.has_ended() => {
+                    self.park_reserved(state, key, envelope);
+                    None
+                }
+                Ok(made) => {
+                    drop(state);
+                    made.map(|(_, envelope)| envelope)
+                }
+                Err(panic) => {
+                    drop(state);
+                    resume_unwind(panic)
+                }
+            }
+        };
+        // Only an actor that has ended for good refuses it.
+        if let Some(Err((_, envelope))) = envelope.map(|it| self.deliver_unobserved(it)) {
+            self.discard(envelope, Fault::Stopped);
+        }
+    }
+
+    /// Returns true if [`park_made`](Cell::park_made) may make a message.
+    pub(crate) fn may_park_made(&self, state: &mut State) -> bool {
+        self.drops() || self.has_room_beside(Queue::of(state))
+    }
+
+    fn park_reserved(
+        &self,
+        mut state: MutexGuard<'_, State>,
+        key: Option<P::Latest>,
+        envelope: P::Envelope,
+    ) {
+        let (queue, kind) = (Queue::<P>::of(&mut state), P::kind(&envelope));
+        match queue.replace(key.as_ref(), envelope) {
+            Err(envelope) => queue.push(key, envelope),
+            Ok(older) => {
+                drop(state);
+                self.replaced(kind, Some(older), key.as_ref().and_then(observed));
+            }
+        }
+    }
+
+    /// Leaves the mail of an activation that has ended to the next one.
+    pub(crate) fn leave_mail(&self, demand: &Demand, reason: &ExitReason, has_worked: bool) {
+        // After a crash it is still open. From here on senders park their messages.
+        self.mailbox.close();
+        if let (ExitReason::Crashed(_), false) = (reason, has_worked) {
+            // Otherwise the callers would wait through every further attempt, perhaps for ever.
+            self.discard_batches();
+            let fail = &mut |envelope| self.fail_unstarted(envelope, reason);
+            self.mailbox.empty(fail);
+        } else if reason.is_orderly() && self.has_signal(SHUTDOWN) {
+            // The hook `ready` has held these back, and would do so in every further activation.
+            self.any().drop_all_mail();
+        }
+        let mut state = demand.state();
+        while state.makers > 0 {
+            // A sender has reserved a slot among the parked messages, and is about to fill it.
+            state.is_draining = true;
+            drop(state);
+            std::thread::yield_now();
+            state = demand.state();
+        }
+        state.is_draining = false;
+        let mut replaced = Vec::new();
+        for (_, envelope) in Queue::<P>::messages(state.parked.take()) {
+            self.enqueue_closed(envelope, &mut replaced);
+        }
+        demand.settle(state, self, reason);
+        // These are the user's values, so they are dropped without the lock.
+        for (kind, older, observed) in replaced {
+            self.replaced(kind, older, observed);
+        }
+    }
+
+    /// Queues a message although the mailbox is closed.
+    fn enqueue_closed(&self, envelope: P::Envelope, replaced: &mut Vec<Replaced<P>>) {
+        let kind = P::kind(&envelope);
+        let enqueue = |envelope| -> Result<(), Infallible> {
+            let lane = lane_of::<P>(&envelope);
+            self.mailbox
+                .state
+                .enter_closed(lane, self.mailbox.room.is_some());
+            self.measure(|meter| meter.queued(kind.index()));
+            match lane {
+                Lane::High => self.mailbox.high().push(envelope),
+                Lane::Ordinary => self.push_ordinary(envelope, false),
+            }
+            Ok(())
+        };
+        // The key is the user's code. A message whose key panics is dropped, and is counted.
+        let queued = catch_panic::catch(|| {
+            if const { used_options(P::VARIANTS).latest }
+                && let Some(key) = P::latest(&envelope)
+            {
+                let observed = observed(&key);
+                if let Put::Replaced(older) = self.latest().put(key, envelope, enqueue) {
+                    replaced.push((kind, older, observed));
+                }
+            } else {
+                let Ok(()) = enqueue(envelope);
+            }
+        });
+        if queued.is_none() {
+            self.count_end(Some(kind.name()), End::Lost);
+        }
+    }
+
+    /// Drops a queued message because its actor could not start. A caller gets the `reason`.
+    fn fail_unstarted(&self, envelope: P::Envelope, reason: &ExitReason) {
+        struct Fail<'a>(&'a ExitReason, bool);
+
+        impl PortTaker for Fail<'_> {
+            fn take<T: AnyPort>(&mut self, port: T) {
+                self.1 = true;
+                port.fail_start(self.0);
+            }
+        }
+
+        let kind = P::kind(&envelope);
+        self.count_evicted(kind.index());
+        let envelope = self.newest(envelope);
+        self.observe_dropped(&envelope, Fault::Stopped);
+        self.count_end(Some(kind.name()), End::Outlived);
+        let mut fail = Fail(reason, false);
+        catch_panic::catch(|| drop(P::open_with(envelope, &mut fail)));
+        // The caller of an ask counts its error itself.
+        if !fail.1 {
+            let (message, actor) = (kind.name(), self.label());
+            self.count_failures(
+                Some(message),
+                FailureKind::Refused,
+                1,
+                &format_args!("`{message}` was not handled: the actor {actor} {reason}"),
+            );
+        }
+    }
+
+    /// Drops the parked messages of an actor that has ended for good.
+    pub(crate) fn discard_parked(&self, parked: Option<Parked>) {
+        for (_, envelope) in Queue::<P>::messages(parked) {
+            self.discard(envelope, Fault::Stopped);
+        }
+    }
+}

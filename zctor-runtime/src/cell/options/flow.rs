@@ -1,0 +1,118 @@
+//! [`Flow`]: what an actor knows of messages that are outside its mailbox, because they wait elsewhere or
+//! are still being answered. It is made when an actor first needs it.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU32, AtomicU64};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use crate::cell::core::Core;
+use crate::cell::options::guards::Guards;
+use crate::exit::Crash;
+use crate::request::Request;
+use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
+
+#[derive(Default)]
+pub(crate) struct Flow {
+    /// The circuit breaker and the rate limit of each variant.
+    pub(super) guards: OnceLock<Box<[Guards]>>,
+    outside: Mutex<Outside>,
+    /// See `open_reply.rs`.
+    pub(super) open_replies: AtomicU32,
+    /// The forwarded asks that wait for a slot, a permit or another node: see `open_reply.rs`.
+    pub(super) waiting_forwards: AtomicU32,
+    /// The last incarnation that has stopped with open replies, after it had waited for them in vain.
+    pub(super) gave_up: AtomicU64,
+    /// See `supervised/requests.rs`.
+    pub(crate) request: Mutex<Option<Request>>,
+    /// The crash that ends the current incarnation, from the failure of its handler on.
+    pub(crate) crash: Mutex<Option<Crash>>,
+    /// A relay's record of a target that it has killed, until the target has reported what it has not begun.
+    remainder: Mutex<Option<Box<dyn Send>>>,
+    /// Closed when the aborted futures and streams of the last incarnation are dropped: see `actor/events/work.rs`.
+    aborted_work: Mutex<Option<oneshot::AsyncReceiver<()>>>,
+}
+
+/// The messages that wait for a permit, or are the results of pipes.
+#[derive(Default)]
+struct Outside {
+    /// The time since which each waits, in the order of their arrival.
+    since: OrderedMap<u64, Duration>,
+    arrived: u64,
+}
+
+/// Counts one message as waiting outside the mailbox, until this is dropped.
+pub(crate) struct Waiting(Arc<Flow>, u64);
+
+impl Drop for Waiting {
+    fn drop(&mut self) {
+        lock(&self.0.outside).since.remove(&self.1);
+    }
+}
+
+impl Core {
+    pub(crate) fn flow(&self) -> &Arc<Flow> {
+        self.rare().flow.get_or_init(Arc::default)
+    }
+
+    #[inline]
+    pub(crate) fn flow_if_any(&self) -> Option<&Flow> {
+        Some(self.rare.get()?.flow.get()?)
+    }
+
+    pub(crate) fn wait_outside(&self) -> Waiting {
+        let (flow, now) = (self.flow(), self.system.events.since_start());
+        let mut outside = lock(&flow.outside);
+        outside.arrived += 1;
+        let number = outside.arrived;
+        outside.since.insert(number, now);
+        Waiting(Arc::clone(flow), number)
+    }
+
+    /// Stores the number of unfinished messages that the actor has sent to itself, or as a relay to its target.
+    /// They come and go too often for a [`Waiting`] each.
+    pub(crate) fn set_own_waiting(&self, messages: usize) {
+        self.rare().own_waiting.store(messages, Relaxed);
+    }
+
+    /// Returns the number of messages that wait outside the mailbox.
+    pub(crate) fn waiting_outside(&self) -> usize {
+        let own = self
+            .rare
+            .get()
+            .map_or(0, |rare| rare.own_waiting.load(Relaxed));
+        own + self
+            .flow_if_any()
+            .map_or(0, |flow| lock(&flow.outside).since.len())
+    }
+
+    /// Returns how long the oldest of them has waited.
+    pub(crate) fn oldest_outside(&self) -> Option<Duration> {
+        let outside = lock(&self.flow_if_any()?.outside);
+        let since = *outside.since.get(&outside.since.first_key()?)?;
+        Some(self.system.events.since_start().saturating_sub(since))
+    }
+
+    /// Keeps the remainder of a relay's incarnation. It refers to this cell, so each path must drop it again.
+    #[cfg(feature = "extend")]
+    pub(crate) fn keep_remainder(&self, remainder: Box<dyn Send>) {
+        let earlier = lock(&self.flow().remainder).replace(remainder);
+        drop(earlier);
+    }
+
+    /// Drops the remainder, which puts its messages back into the mailbox.
+    pub(crate) fn drop_remainder(&self) {
+        let flow = self.flow_if_any();
+        drop(flow.and_then(|flow| lock(&flow.remainder).take()));
+    }
+
+    pub(crate) fn set_aborted_work(&self, all_dropped: oneshot::AsyncReceiver<()>) {
+        *lock(&self.flow().aborted_work) = Some(all_dropped);
+    }
+
+    #[inline]
+    pub(crate) fn take_aborted_work(&self) -> Option<oneshot::AsyncReceiver<()>> {
+        lock(&self.flow_if_any()?.aborted_work).take()
+    }
+}

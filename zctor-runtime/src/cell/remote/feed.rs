@@ -1,0 +1,96 @@
+//! [`Feed`]: what a transport has learned about the actor behind a proxy, until the proxy's relay reads it.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::{Acquire, Release};
+use std::sync::{Mutex, OnceLock};
+
+use crate::cell::remote::route::Proxy;
+use crate::cell::remote::route_calls::{Marks, Progress};
+use crate::metrics::failures::FailureKind;
+use crate::util::lock::lock;
+
+#[derive(Default)]
+pub(crate) struct Feed {
+    /// Set if the other node reports progress.
+    news: OnceLock<Box<Mutex<News>>>,
+    has_news: AtomicBool,
+    /// One of the nodes leaves in order, so the route takes no more messages.
+    pub(crate) is_closing: AtomicBool,
+}
+
+#[derive(Default)]
+pub(crate) struct News {
+    pub(crate) progress: Progress,
+    /// None if the other node reports only counts.
+    pub(crate) marks: Option<Marks>,
+    pub(crate) losses: Vec<Loss>,
+}
+
+impl News {
+    pub(crate) fn add(&mut self, progress: Progress, marks: Option<Marks>) {
+        self.progress = progress;
+        match (&mut self.marks, marks) {
+            (Some(all), Some(new)) => {
+                (all.arrived, all.is_sealed) = (new.arrived, new.is_sealed);
+                all.runs.extend(new.runs);
+            }
+            (Some(_), None) => {}
+            (all, new) => *all = new,
+        }
+    }
+}
+
+/// Tells of the relay that have not reached the mailbox.
+pub(crate) struct Loss {
+    pub(crate) message: &'static str,
+    pub(crate) count: u64,
+    pub(crate) kind: FailureKind,
+    pub(crate) reason: String,
+}
+
+impl Feed {
+    /// Returns None if the other node reports no progress. Called before the first news are taken.
+    pub(crate) fn has_marks(&self) -> Option<bool> {
+        Some(lock(self.news.get()?).marks.is_some())
+    }
+
+    /// Returns true if the actor's node has said that it leaves in order.
+    pub(crate) fn is_leaving(&self) -> bool {
+        let shuts_down = self
+            .news
+            .get()
+            .is_some_and(|it| lock(it).progress.is_leaving);
+        shuts_down || self.is_closing.load(Acquire)
+    }
+
+    pub(crate) fn take_news(&self) -> Option<News> {
+        let mut news = lock(self.news.get().filter(|_| self.has_news.load(Acquire))?);
+        self.has_news.store(false, Release);
+        Some(News {
+            progress: news.progress,
+            marks: news.marks.take(),
+            losses: std::mem::take(&mut news.losses),
+        })
+    }
+}
+
+impl Proxy {
+    pub(crate) fn add_news(&self, add: impl FnOnce(&mut News)) {
+        let mut news = lock(self.feed.news.get_or_init(Box::default));
+        add(&mut news);
+        self.feed.has_news.store(true, Release);
+        drop(news);
+        self.wake_relay();
+    }
+
+    pub(crate) fn set_closing(&self) {
+        self.feed.is_closing.store(true, Release);
+        self.wake_relay();
+    }
+
+    fn wake_relay(&self) {
+        if let Some(relay) = self.relay() {
+            relay.core().wake();
+        }
+    }
+}

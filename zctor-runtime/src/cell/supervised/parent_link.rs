@@ -1,0 +1,335 @@
+//! The link of a child to the supervisor that restarts it, and the child's side of a restart.
+//!
+//! A child reports its end to the queue of its supervisor, and the supervisor gives the paused task
+//! of the child its next state. Each start of a child has a number, which the report names. So a
+//! report that comes late is known to be about an earlier start, and is ignored.
+
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
+
+use crate::cell::core::Core;
+use crate::cell::flags::{
+    ENDING, FAILED, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, PAUSED, SUSPENDED,
+};
+use crate::cell::monitored::watchers::Scope;
+use crate::child_name::ChildName;
+use crate::children::options::Restart;
+use crate::children::queue::{Cost, ExitReport, Queued};
+use crate::children::record::Key;
+use crate::children::wait_node::PlanNode;
+use crate::deadlock::Wait;
+use crate::deadlock::cycle::Awaited;
+use crate::exit::{Exit, ExitKind, ExitReason};
+use crate::id::ActorLabel;
+use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event_kinds::EventKinds;
+use crate::lifecycle::state::MessageLoop;
+use crate::system::registry::AnyActor;
+use crate::util::catch_panic;
+use crate::util::lock::lock;
+
+pub(crate) struct ParentLink {
+    pub(crate) supervisor: Weak<dyn AnyActor>,
+    pub(crate) key: Key,
+    pub(crate) restart: Restart,
+    /// The child was registered before its first start.
+    pub(super) is_registered: AtomicBool,
+    /// The child's state is elsewhere, and this actor only passes messages on: see `extend/remote/relay.rs`.
+    pub(crate) is_relay: AtomicBool,
+    /// The relay keeps its messages, because its target is stopping or the next one has not started.
+    pub(crate) is_draining: AtomicBool,
+    /// An incarnation has ended, and the next has not started.
+    is_restarting: AtomicBool,
+    name: Option<ChildName>,
+    /// The number of incarnations that have begun. Written under the lock of `current`.
+    incarnations: AtomicU64,
+    current: Mutex<Current>,
+    /// The supervisor further up whose last handle was dropped.
+    pub(crate) dropped_supervisor: OnceLock<Arc<ActorLabel>>,
+}
+
+/// The last start of a child, and its next state.
+#[derive(Default)]
+struct Current {
+    start: u64,
+    phase: Phase,
+    next: Option<MessageLoop>,
+    /// The end of the last incarnation, for `on_restart`.
+    previous: Option<Exit>,
+    /// No plan waits for this start, so the child reports it: see `supervision/lone_starts.rs`.
+    starts_alone: bool,
+    cost: Cost,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// `on_start` has not returned.
+    Starting,
+    Started,
+    /// The child has no state: it has not begun, or its end was reported.
+    #[default]
+    Stateless,
+    /// The actor has ended for good, and takes no other state.
+    Ended,
+}
+
+impl Core {
+    /// Makes the actor the child of a supervisor, before any other thread has it.
+    pub(crate) fn set_supervisor(
+        &self,
+        supervisor: Weak<dyn AnyActor>,
+        key: Key,
+        restart: Restart,
+        name: Option<ChildName>,
+    ) {
+        let link = ParentLink {
+            supervisor,
+            key,
+            restart,
+            name,
+            is_registered: AtomicBool::new(false),
+            is_relay: AtomicBool::new(false),
+            is_draining: AtomicBool::new(false),
+            is_restarting: AtomicBool::new(false),
+            incarnations: AtomicU64::new(0),
+            current: Mutex::default(),
+            dropped_supervisor: OnceLock::new(),
+        };
+        // It is the first link, so there is none to be returned.
+        let _ = self.rare().parent_link.set(Box::new(link));
+    }
+
+    /// Reports that `on_start` has returned, and all children have started.
+    pub(crate) fn set_started(&self) {
+        self.record(EventKinds::STARTS, || EventKind::Started);
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            demand.set_started();
+        }
+        self.stage.set_started();
+        if let Some(link) = self.parent_link() {
+            link.set_started();
+        }
+    }
+
+    /// Returns true if an actor whose incarnation ends in this way may have another one. Every end
+    /// of an incarnation is decided here.
+    #[inline]
+    pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
+        if self.is_on_demand() {
+            return !self.has_signal(FINAL | GIVEN_UP);
+        }
+        !self.has_signal(FINAL | GIVEN_UP)
+            && self.parent_link().is_some_and(|link| {
+                link.is_supervised() && (self.is_suspended() || link.restart.is_after(kind))
+            })
+    }
+
+    /// Returns true if an actor that has stopped may have another incarnation: false once it is
+    /// known to end for good.
+    pub(crate) fn may_be_back(&self) -> bool {
+        self.stage.reason().is_none() && self.may_go_on(ExitKind::Killed)
+    }
+
+    /// Ends an incarnation, after its state and its children are gone, and waits for the
+    /// supervisor. Returns false if the actor may not have another one.
+    pub(crate) fn pause(&self, reason: &ExitReason) -> bool {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand().filter(|_| self.may_go_on(reason.kind())) {
+            demand.deactivate(self, reason);
+            return true;
+        }
+        let Some(link) = self.parent_link().filter(|_| self.may_go_on(reason.kind())) else {
+            return false;
+        };
+        let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
+        let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
+        self.record(sets, || EventKind::Exited(reason.clone()));
+        self.announce(Scope::Incarnation, &exit);
+        let report = link.end(Phase::Stateless, Some(exit), reason.clone());
+        // From here on the next incarnation may begin, also before the report is sent.
+        self.signal(PAUSED);
+        if let Some(report) = report {
+            Queued::Exited(report).send(&link.supervisor);
+        }
+        true
+    }
+
+    /// Returns the incarnation that a paused task is to run, if there is one yet.
+    pub(crate) fn take_next(&self) -> Option<MessageLoop> {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            return demand.take_next(self);
+        }
+        lock(&self.parent_link()?.current).next.take()
+    }
+
+    /// Returns the end of the last incarnation, for `on_restart`.
+    #[inline]
+    pub(crate) fn previous(&self) -> Option<Exit> {
+        #[cfg(feature = "extend")]
+        if let Some(demand) = self.demand() {
+            return demand.previous(self);
+        }
+        self.parent_link()?.previous()
+    }
+
+    /// Returns the wait of a child for its supervisor to give it a state, if it has none.
+    pub(crate) fn wait_for_state(&self) -> Option<Wait> {
+        let link = self.parent_link()?;
+        // The number is read first: it grows before the child can pause once more.
+        let number = link.incarnations.load(Acquire);
+        let waits = self.waits_for_state() && link.is_supervised();
+        let plan = waits.then(|| PlanNode::of(Weak::clone(&link.supervisor)))?;
+        Some(Wait::by_state(number, plan, Awaited::Begin))
+    }
+}
+
+impl ParentLink {
+    /// Returns the number of the incarnation that runs, from 1. Before the first it is 1, too.
+    pub(crate) fn incarnation(&self) -> u64 {
+        self.incarnations.load(Acquire).max(1)
+    }
+
+    /// Returns the name of the child among its siblings.
+    pub(crate) fn name(&self) -> Option<&Arc<str>> {
+        self.name.as_ref().map(ChildName::shared)
+    }
+
+    /// Begins the start with this number. An actor that is paused comes with its `next` state: its
+    /// mailbox is opened again, and its task woken.
+    pub(crate) fn begin(
+        &self,
+        actor: &dyn AnyActor,
+        start: u64,
+        is_alone: bool,
+        next: Option<MessageLoop>,
+    ) {
+        if next.is_some() {
+            let over = KILLED | KILLED_BELOW | FAILED | ENDING | SUSPENDED | PAUSED;
+            actor.signals.fetch_and(!over, AcqRel);
+            *lock(&actor.links().kill_reason) = None;
+            actor.mailbox_state().reopen();
+        }
+        let mut current = lock(&self.current);
+        if current.phase == Phase::Ended {
+            drop(current);
+            catch_panic::dispose(next);
+        } else {
+            self.incarnations.fetch_add(1, AcqRel);
+            current.start = start;
+            current.phase = Phase::Starting;
+            current.next = next;
+            (current.starts_alone, current.cost) = (is_alone, Cost::Charged);
+            drop(current);
+        }
+        actor.core().wake();
+    }
+
+    pub(crate) fn previous(&self) -> Option<Exit> {
+        lock(&self.current).previous.clone()
+    }
+
+    /// Returns the phase of the start with this number, unless a later one has begun.
+    pub(crate) fn phase(&self, start: u64) -> Option<Phase> {
+        let current = lock(&self.current);
+        (current.start == start).then_some(current.phase)
+    }
+
+    /// Returns true if the current incarnation has started and not ended.
+    pub(crate) fn is_started(&self) -> bool {
+        lock(&self.current).phase == Phase::Started
+    }
+
+    /// Returns true if an incarnation has ended, and the next has not begun.
+    pub(crate) fn is_between_states(&self) -> bool {
+        let current = lock(&self.current);
+        current.phase == Phase::Stateless && current.previous.is_some()
+    }
+
+    /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
+    pub(crate) fn set_started(&self) {
+        self.is_restarting.store(false, Release);
+        let mut current = lock(&self.current);
+        let is_starting = current.phase == Phase::Starting;
+        if is_starting {
+            current.phase = Phase::Started;
+        }
+        let (child, start, is_reported) =
+            (self.key, current.start, is_starting && current.starts_alone);
+        drop(current);
+        match is_reported {
+            true => Queued::Started { child, start }.send(&self.supervisor),
+            false => self.wake_supervisor(),
+        }
+    }
+
+    /// Returns the number of the current start, if it is not over and no plan waits for it.
+    pub(crate) fn lone_start(&self) -> Option<u64> {
+        let current = lock(&self.current);
+        (current.starts_alone && current.phase == Phase::Starting).then_some(current.start)
+    }
+
+    /// Sets the cost of the restart after the current incarnation.
+    pub(crate) fn set_cost(&self, cost: Cost) {
+        lock(&self.current).cost = cost;
+    }
+
+    pub(crate) fn set_restarting(&self) {
+        self.is_restarting.store(true, Release);
+    }
+
+    pub(crate) fn is_restarting(&self) -> bool {
+        self.is_restarting.load(Acquire)
+    }
+
+    /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
+    pub(crate) fn report_end(&self, reason: &ExitReason, by_itself: bool) {
+        let Some(report) = self.end(Phase::Ended, None, reason.clone()) else {
+            return;
+        };
+        if by_itself
+            && let Some(supervisor) = self.supervisor.upgrade()
+            && let Some(siblings) = supervisor.child_table()
+        {
+            siblings.drop_unneeded_origin(self.key, report.start, reason.kind());
+        }
+        Queued::Exited(report).send(&self.supervisor);
+    }
+
+    /// Returns the report of the end, unless it was reported already.
+    fn end(&self, phase: Phase, exit: Option<Exit>, reason: ExitReason) -> Option<ExitReport> {
+        let mut current = lock(&self.current);
+        let before = current.phase;
+        if before != Phase::Ended {
+            current.phase = phase;
+        }
+        let next = current.next.take();
+        let previous = std::mem::replace(&mut current.previous, exit);
+        let (start, cost) = (current.start, current.cost);
+        drop(current);
+        catch_panic::dispose(previous);
+        catch_panic::dispose(next);
+        matches!(before, Phase::Starting | Phase::Started).then_some(ExitReport {
+            child: self.key,
+            start,
+            started: before == Phase::Started,
+            cost,
+            reason,
+        })
+    }
+
+    /// Wakes the supervisor, which may wait for this child.
+    pub(crate) fn wake_supervisor(&self) {
+        if let Some(supervisor) = self.supervisor.upgrade() {
+            supervisor.wake();
+        }
+    }
+
+    /// Returns true if there is a supervisor that can give the child another state.
+    pub(crate) fn is_supervised(&self) -> bool {
+        self.supervisor.strong_count() > 0
+    }
+}
