@@ -54,7 +54,7 @@ fn slow_messages_end_a_turn_early_even_after_fast_ones() {
         workers
             .iter()
             .for_each(|worker| worker.done().wait().unwrap());
-        // Turns of 128 messages would give 2. It is 200 unless the monitor thread is short of time.
+        // Turns of 128 messages would give 2. It is 200 unless the driver thread is short of time.
         let changes = state.0.0.load(SeqCst);
         assert!(changes > 10, "{changes}");
     });
@@ -67,7 +67,7 @@ fn threads() -> impl Iterator<Item = String> {
     threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("status")).ok())
 }
 
-/// Returns the number of times that the monitor thread has gone to sleep.
+/// Returns the number of times that the driver thread has gone to sleep.
 #[cfg(target_os = "linux")]
 fn sleeps_of_the_monitor() -> u128 {
     let status = threads().find(|it| it.contains("zctor-driver")).unwrap();
@@ -91,7 +91,7 @@ fn monitor_thread_does_not_tick_for_ten_messages_a_second() {
             });
             let before = sleeps_of_the_monitor();
             std::thread::sleep(Duration::from_millis(100));
-            // Ticks would be 50. However long this thread sleeps, the monitor thread only finishes
+            // Ticks would be 50. However long this thread sleeps, the driver thread only finishes
             // its tick and takes the four steps to its deep sleep. `pace.rs` tests the exact counts.
             let sleeps = sleeps_of_the_monitor() - before;
             assert!(sleeps <= 5, "{sleeps}");

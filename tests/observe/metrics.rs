@@ -171,7 +171,8 @@ fn batch_is_timed_once_and_evicted_messages_not_at_all() {
     }
     sim.advance(50 * MS);
     let item = of(sim.system(), "Item");
-    assert_eq!((item.handled, item.dropped), (4, 4));
+    assert_eq!(item.handled, 4, "two batches of two");
+    assert_eq!(item.dropped, 4, "those sent at 2 to 5 ms");
     assert_eq!((item.handling.count(), item.handling.total()), (2, 20 * MS));
     assert_eq!((item.waiting.count(), item.waiting.total()), (4, 9 * MS));
     assert_eq!(of_actor(sim.system(), lossy.id()).lost, 4);

@@ -26,7 +26,7 @@ fn blocked_worker_is_reported_with_the_remedy() {
                 let blocked = clerk(&system).block(gate.clone(), Vec::new()).send();
                 let event = events.next().await.unwrap();
                 assert!(matches!(event.kind(), EventKind::Blocked { .. }));
-                // The report follows the event on the monitor thread, and so does this timer.
+                // The report follows the event on the driver thread, and so does this timer.
                 system.sleep(MOMENT).await;
                 gate.open();
                 blocked.await.unwrap();

@@ -3,7 +3,7 @@
 use std::mem;
 
 use crate::actor::handler::{Counters, Output, Running};
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::failure::Failure;
 use crate::messaging::reply_channel::{DeferredPort, NoReply, Port};
 use crate::protocol::any_reply::WithoutCaller;
@@ -33,7 +33,7 @@ impl<T, E> Port<T, E> {
 fn claim_by_terms(terms: &Terms, Counters(actor): Counters<'_>) -> bool {
     let is_withdrawn = terms.is_closed();
     match is_withdrawn {
-        true => actor.count_end(actor.place_name(), End::Skipped),
+        true => actor.count_end(actor.place_name(), MessageEnd::Skipped),
         false => actor.begin_request(terms.take_request()),
     }
     !is_withdrawn
@@ -43,7 +43,7 @@ impl<T, E> DeferredPort<T, E> {
     /// Like [`Port::claim`].
     #[must_use]
     pub fn claim(&self, counters: Counters<'_>) -> bool {
-        self.0.claim(counters)
+        self.port.claim(counters)
     }
 }
 

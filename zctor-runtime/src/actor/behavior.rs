@@ -117,19 +117,29 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
 impl<P: Protocol, S: Behavior<P>> Factories for (&mut S, &Arc<Cell<P>>) {
     fn child(&mut self, name: &'static str, index: usize, given: Option<Arguments>) -> AnyChild {
         let (state, supervisor) = self;
-        state.child(FactoryCall(Handle::new(supervisor), name, index, given))
+        state.child(FactoryCall {
+            supervisor: Handle::new(supervisor),
+            name,
+            index,
+            given,
+        })
     }
 }
 
 /// The arguments of [`HandledBy::child`].
-pub(crate) struct FactoryCall<P: Protocol>(Handle<P>, &'static str, usize, Option<Arguments>);
+pub(crate) struct FactoryCall<P: Protocol> {
+    supervisor: Handle<P>,
+    name: &'static str,
+    index: usize,
+    given: Option<Arguments>,
+}
 
 impl<P: Protocol> FactoryCall<P> {
     pub(crate) fn on<S>(self, state: &mut S) -> AnyChild
     where
         P: HandledBy<S>,
     {
-        P::child(state, &self.0, self.1, self.2, self.3)
+        P::child(state, &self.supervisor, self.name, self.index, self.given)
     }
 }
 

@@ -16,28 +16,28 @@ use crate::actor::handler::Counters;
 use crate::actor::turn::Turn;
 use crate::cell::ending::Ended;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
-use crate::children::queue::Stage;
+use crate::children::queue::QueueState;
 use crate::exit::{ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
-use crate::lifecycle::state::{End, MessageLoop};
+use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::Protocol;
 use crate::supervision::engine::Engine;
 use crate::util::catch_panic;
 
-fn kind(end: &End, core: &Core) -> ExitKind {
+fn kind(end: &LoopEnd, core: &Core) -> ExitKind {
     match end {
-        End::Orderly => core.orderly_reason().kind(),
-        End::Shutdown(_) => ExitKind::Shutdown,
-        End::Failed(_) => ExitKind::Error,
-        End::Remote(reason) => reason.kind(),
+        LoopEnd::Orderly => core.orderly_reason().kind(),
+        LoopEnd::Shutdown(_) => ExitKind::Shutdown,
+        LoopEnd::Failed(_) => ExitKind::Error,
+        LoopEnd::Remote(reason) => reason.kind(),
     }
 }
 
 /// Called before the state is dropped, and with it the replies that it keeps. Their callers are told of the end, even
 /// if another incarnation follows.
-pub(crate) fn begin_end(core: &Core, end: &End) -> Ended {
+pub(crate) fn begin_end(core: &Core, end: &LoopEnd) -> Ended {
     if !core.may_go_on(kind(end, core)) {
         core.set_ending();
     }
@@ -45,7 +45,7 @@ pub(crate) fn begin_end(core: &Core, end: &End) -> Ended {
 }
 
 #[inline(never)]
-fn drop_state<S>(core: &Core, end: &End, state: S) {
+fn drop_state<S>(core: &Core, end: &LoopEnd, state: S) {
     reply_channel::ended_with(begin_end(core, end), || drop(state));
 }
 
@@ -63,7 +63,7 @@ where
 /// Runs `state` until the actor is told to stop and has handled its mail.
 ///
 /// A block and not an `async fn`: what a block captures is stored once.
-pub(crate) fn run<P, S>(state: S, cell: Arc<Cell<P>>) -> impl Future<Output = End> + Send
+pub(crate) fn run<P, S>(state: S, cell: Arc<Cell<P>>) -> impl Future<Output = LoopEnd> + Send
 where
     P: Protocol,
     S: Behavior<P>,
@@ -76,15 +76,15 @@ where
                 cell.at_restart();
                 cell.measure(ActorMeter::restarted);
                 if let Err(failure) = state.on_restart(previous, &mut ctx).await {
-                    break 'life End::failed(Place::Restart, failure);
+                    break 'life LoopEnd::failed(Place::Restart, failure);
                 }
                 cell.at_start();
             }
             if let Err(failure) = state.on_start(&mut ctx).await {
-                break 'life End::failed(Place::Start, failure);
+                break 'life LoopEnd::failed(Place::Start, failure);
             }
             if let Some(failure) = ctx.take_failure() {
-                break 'life End::failed(Place::Start, failure);
+                break 'life LoopEnd::failed(Place::Start, failure);
             }
             if const { !S::WHOLE && !P::EVERY.is_empty() } {
                 ctx.start_ticks();
@@ -96,7 +96,7 @@ where
                 if const { P::SUPERVISES.is_some() }
                     && let Some(child_table) = cell.child_table()
                 {
-                    child_table.close(Stage::Childless);
+                    child_table.close(QueueState::Childless);
                 }
                 cell.set_started();
             }
@@ -128,7 +128,7 @@ where
                     if let Err(failure) = handled
                         && let Some(failure) = unless_survived(&cell, failure)
                     {
-                        break 'life End::failed(cell.place(), failure);
+                        break 'life LoopEnd::failed(cell.place(), failure);
                     }
                     if const { P::ZCTOR_NUMBERED } {
                         cell.finish_numbered();
@@ -152,13 +152,13 @@ where
             drop(turn);
             if const { P::SUPERVISES.is_some() } {
                 match Engine::end(&cell) {
-                    Some(End::Shutdown(why)) => ctx.parts().1.shutdown_reason = Some(why),
+                    Some(LoopEnd::Shutdown(why)) => ctx.parts().1.shutdown_reason = Some(why),
                     Some(end) => break 'life end,
                     None => {}
                 }
             }
             if let Some(failure) = ctx.take_failure() {
-                break 'life End::failed(cell.place(), failure);
+                break 'life LoopEnd::failed(cell.place(), failure);
             }
             cell.at_stop();
             let stopped = at_end(&cell, state.on_stop(&mut ctx)).await;
@@ -175,14 +175,14 @@ fn after_stop(
     stopped: Result<(), Failure>,
     failure: Option<Failure>,
     why: Option<Box<ShutdownReason>>,
-) -> End {
+) -> LoopEnd {
     match stopped
         .err()
         .and_then(|it| unless_survived(core, it))
         .or(failure)
     {
-        Some(failure) => End::failed(Place::Stop, failure),
-        None => why.map_or(End::Orderly, End::Shutdown),
+        Some(failure) => LoopEnd::failed(Place::Stop, failure),
+        None => why.map_or(LoopEnd::Orderly, LoopEnd::Shutdown),
     }
 }
 

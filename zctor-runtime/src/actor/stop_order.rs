@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::children::queue::Stage;
+use crate::children::queue::QueueState;
 use crate::children::stop::Next;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
@@ -21,7 +21,7 @@ pub(super) fn stop_order(
         // Before the children stop, because one of them may wait for the answer to a command.
         match goes_on {
             true => table.pause(),
-            false => table.close(Stage::Closed),
+            false => table.close(QueueState::Closed),
         }
         supervised = Some(Arc::clone(table).stop_order(goes_on));
     }

@@ -47,7 +47,7 @@ use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, ExitKind, ExitReason, Place};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
-use crate::lifecycle::state::{End, MessageLoop};
+use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::AnyActor;
@@ -308,13 +308,13 @@ fn poll_message_loop(
 
 /// Returns the reason for which an incarnation has ended. Reports a crash.
 #[cold]
-fn reason_of(core: &Core, end: std::thread::Result<End>) -> ExitReason {
+fn reason_of(core: &Core, end: std::thread::Result<LoopEnd>) -> ExitReason {
     let errors = tracker::end_last_poll();
     let (place, cause) = match end {
-        Ok(End::Orderly) => return core.orderly_reason(),
-        Ok(End::Shutdown(why)) => return ExitReason::ShutdownFor(why),
-        Ok(End::Remote(reason)) => return *reason,
-        Ok(End::Failed(failed)) => {
+        Ok(LoopEnd::Orderly) => return core.orderly_reason(),
+        Ok(LoopEnd::Shutdown(why)) => return ExitReason::ShutdownFor(why),
+        Ok(LoopEnd::Remote(reason)) => return *reason,
+        Ok(LoopEnd::Failed(failed)) => {
             let (place, failure) = *failed;
             (place, errors.cause_of(failure))
         }
@@ -358,8 +358,8 @@ fn report_lost_queue(actor: &dyn AnyActor) {
 #[inline(always)]
 fn take_state(core: &Core, state: &mut State) -> State {
     core.measure(ActorMeter::end);
-    if core.is_on_hold() {
-        core.set_on_hold(false);
+    if core.is_halted() {
+        core.set_halted(false);
     }
     if core.has_signal(WAITED) {
         drop(core.waits().take_all());

@@ -11,7 +11,7 @@ use std::time::Duration;
 use crate::cell::monitored::watchers::Watchers;
 use crate::cell::observed::inspection::Inspection;
 use crate::cell::options::batches::AnyBatches;
-use crate::cell::options::flow::Flow;
+use crate::cell::options::traffic::Traffic;
 #[cfg(feature = "extend")]
 use crate::cell::remote::role::Role;
 use crate::cell::supervised::parent_link::ParentLink;
@@ -100,7 +100,7 @@ pub(crate) struct Rare {
     pub(super) gave_up: AtomicBool,
     /// The low bits of `handled` when a message last failed in its own handler: see `options/batches.rs`.
     pub(super) failed_at: AtomicU32,
-    /// The messages that wait, are not in the mailbox, and have no age: see `options/flow.rs`.
+    /// The messages that wait, are not in the mailbox, and have no age: see `options/traffic.rs`.
     pub(super) own_waiting: AtomicUsize,
     pub(crate) links: Links,
     pub(crate) waits: Waits,
@@ -109,7 +109,7 @@ pub(crate) struct Rare {
     pub(crate) parent_link: OnceLock<Box<ParentLink>>,
     /// Set if the actor is a supervisor.
     pub(crate) child_table: OnceLock<Arc<ChildTable>>,
-    pub(crate) flow: OnceLock<Arc<Flow>>,
+    pub(crate) traffic: OnceLock<Arc<Traffic>>,
     /// The time at which its parent kills the stopping actor, or 0: see `supervised/stop_time.rs`.
     pub(super) killed_at: AtomicU64,
     /// The choices of a worker by its pool: see `routing/pool/choices.rs`.
@@ -316,14 +316,14 @@ impl Core {
     }
 
     /// Adds a holder.
-    pub(crate) fn hold(&self) {
+    pub(crate) fn add_holder(&self) {
         self.holders.fetch_add(1, Relaxed);
     }
 
     /// Adds a holder, unless there is none left.
-    pub(crate) fn hold_if_held(&self) -> bool {
-        let held = |holders: usize| (holders > 0).then_some(holders + 1);
-        self.holders.fetch_update(AcqRel, Acquire, held).is_ok()
+    pub(crate) fn add_holder_if_any(&self) -> bool {
+        let added = |holders: usize| (holders > 0).then_some(holders + 1);
+        self.holders.fetch_update(AcqRel, Acquire, added).is_ok()
     }
 
     /// Removes a holder. The last one wakes the actor, which ends.
@@ -337,7 +337,7 @@ impl Core {
         }
     }
 
-    pub(crate) fn is_held(&self) -> bool {
+    pub(crate) fn has_holders(&self) -> bool {
         self.holders() > 0
     }
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::exit::Place;
 use crate::protocol::{Kind, Variant};
 
@@ -41,7 +41,7 @@ impl Core {
         self.handled
             .store(self.handled.load(Relaxed) + all, Relaxed);
         self.measure(|meter| meter.begin_batch(kind.index(), all, skipped));
-        (0..skipped).for_each(|_| self.count_end(self.place_name(), End::Skipped));
+        (0..skipped).for_each(|_| self.count_end(self.place_name(), MessageEnd::Skipped));
         self.hand_over(all, skipped);
     }
 

@@ -10,7 +10,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 #[cfg(feature = "extend")]
 use crate::cell::on_demand::demand::Entry;
 use crate::cell::remote::route_calls::Mark;
@@ -261,7 +261,7 @@ impl<P: Protocol> Cell<P> {
                 (Ok(was_idle), _) => break was_idle,
                 (Err(Refused::Full), _) if self.make_room(&mut retries) => {}
                 (Err(Refused::Full), Overflow::DropNewest | Overflow::DropOldest) => {
-                    self.count_end(None, End::Lost);
+                    self.count_end(None, MessageEnd::Lost);
                     catch_panic::dispose(value);
                     return Ok(());
                 }
@@ -359,7 +359,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Like [`discard`](Cell::discard), for a message that has not come through the mailbox.
-    pub(crate) fn discard_own(&self, envelope: P::Envelope, end: End) {
+    pub(crate) fn discard_own(&self, envelope: P::Envelope, end: MessageEnd) {
         self.observe_dropped(&envelope, Fault::Stopped);
         self.count_end(Some(P::kind(&envelope).name()), end);
         catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));
@@ -371,7 +371,7 @@ impl<P: Protocol> Cell<P> {
         if const { P::ZCTOR_NUMBERED } && !self.is_ending() {
             self.mark_numbered(&mut envelope, Mark::Dropped);
         }
-        self.count_end(Some(P::kind(&envelope).name()), End::of(fault));
+        self.count_end(Some(P::kind(&envelope).name()), MessageEnd::of(fault));
         catch_panic::catch(|| P::refuse(envelope, fault));
     }
 }

@@ -21,12 +21,13 @@ impl Core {
     /// Records the failure that is to crash the actor, unless it has one already.
     pub(crate) fn note_failure(&self, failure: &Failure) {
         let crash = self.crash_by(Cause::Error(summary(failure, &WithCauses(failure))));
-        lock(&self.flow().crash).get_or_insert(crash);
+        lock(&self.traffic().crash).get_or_insert(crash);
     }
 
     /// Forgets that failure, before the next incarnation.
     pub(crate) fn forget_failure(&self) {
-        self.flow_if_any().map(|flow| lock(&flow.crash).take());
+        self.traffic_if_any()
+            .map(|traffic| lock(&traffic.crash).take());
     }
 
     /// Returns a crash of the current handler or hook.
@@ -40,8 +41,8 @@ impl Core {
             // The message of a panic is known only once that is caught.
             true => Some(self.crash_by(Cause::Error(Failure::msg("panicked")))),
             false => self
-                .flow_if_any()
-                .and_then(|flow| lock(&flow.crash).clone()),
+                .traffic_if_any()
+                .and_then(|traffic| lock(&traffic.crash).clone()),
         };
         let by_link = || Some(self.kill_reason().truncated()).filter(|it| !it.is_stop());
         let failure = crash

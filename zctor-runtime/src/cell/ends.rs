@@ -15,7 +15,7 @@ use crate::metrics::actor::ActorMeter;
 use crate::protocol::Fault;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum End {
+pub(crate) enum MessageEnd {
     /// The handler has crashed, or the reply is the declared error.
     Failed,
     /// The caller of an ask had left when its turn came.
@@ -41,36 +41,41 @@ pub(crate) enum End {
     HandedBack,
 }
 
-impl End {
+impl MessageEnd {
     /// Returns the end of a message that the runtime has refused with `fault`.
-    pub(crate) fn of(fault: Fault) -> End {
+    pub(crate) fn of(fault: Fault) -> MessageEnd {
         match fault {
-            Fault::Full => End::Overflowed,
-            Fault::Stopped | Fault::Crashed => End::Outlived,
-            Fault::CircuitOpen => End::Returned,
+            Fault::Full => MessageEnd::Overflowed,
+            Fault::Stopped | Fault::Crashed => MessageEnd::Outlived,
+            Fault::CircuitOpen => MessageEnd::Returned,
         }
     }
 }
 
 impl Core {
     /// Counts the end of a message. Without a name it is a value that was to become a message.
-    pub(crate) fn count_end(&self, message: Option<&'static str>, end: End) {
+    pub(crate) fn count_end(&self, message: Option<&'static str>, end: MessageEnd) {
         let tally = &self.rare().tally;
         let count = match end {
-            End::Failed => &tally.failed,
-            End::Skipped => &tally.skipped,
-            End::Returned | End::HandedBack => &tally.returned,
+            MessageEnd::Failed => &tally.failed,
+            MessageEnd::Skipped => &tally.skipped,
+            MessageEnd::Returned | MessageEnd::HandedBack => &tally.returned,
             _ => &tally.dropped,
         };
         count.fetch_add(1, Relaxed);
         self.measure(|meter| self.measure_end(meter, message, end));
 
         let reason = match end {
-            End::Failed | End::Returned | End::Lost | End::HandedBack => return,
-            End::Skipped => None,
-            End::Overflowed => Some(DropReason::Overflow),
-            End::Outlived | End::Abandoned | End::Unwanted => Some(DropReason::Ended),
-            End::Replaced | End::ReplacedOwn => Some(DropReason::Replaced),
+            MessageEnd::Failed
+            | MessageEnd::Returned
+            | MessageEnd::Lost
+            | MessageEnd::HandedBack => return,
+            MessageEnd::Skipped => None,
+            MessageEnd::Overflowed => Some(DropReason::Overflow),
+            MessageEnd::Outlived | MessageEnd::Abandoned | MessageEnd::Unwanted => {
+                Some(DropReason::Ended)
+            }
+            MessageEnd::Replaced | MessageEnd::ReplacedOwn => Some(DropReason::Replaced),
         };
         let (message, count) = (message.unwrap_or("?"), 1);
         self.record(EventKinds::DROPS, || match reason {
@@ -83,7 +88,7 @@ impl Core {
         });
     }
 
-    fn measure_end(&self, meter: &ActorMeter, message: Option<&str>, end: End) {
+    fn measure_end(&self, meter: &ActorMeter, message: Option<&str>, end: MessageEnd) {
         let variant = || {
             self.variants()
                 .iter()
@@ -91,21 +96,23 @@ impl Core {
         };
         let outcomes = || meter.protocol().outcomes(message);
         match end {
-            End::Failed => variant().into_iter().for_each(|it| meter.failed(it)),
-            End::Skipped => _ = outcomes().skipped.fetch_add(1, Relaxed),
-            End::Returned => meter.returned(),
-            End::Overflowed => {
+            MessageEnd::Failed => variant().into_iter().for_each(|it| meter.failed(it)),
+            MessageEnd::Skipped => _ = outcomes().skipped.fetch_add(1, Relaxed),
+            MessageEnd::Returned => meter.returned(),
+            MessageEnd::Overflowed => {
                 meter.dropped(message);
                 outcomes().overflowed.fetch_add(1, Relaxed);
             }
             // A hosted actor gets its messages from a relay, usually on another node, which counts this loss in its
             // metrics.
-            End::Outlived if self.has_signal(HOSTED) => {}
-            End::Outlived | End::Abandoned | End::Lost => meter.dropped(message),
-            End::Replaced | End::ReplacedOwn => {
+            MessageEnd::Outlived if self.has_signal(HOSTED) => {}
+            MessageEnd::Outlived | MessageEnd::Abandoned | MessageEnd::Lost => {
+                meter.dropped(message)
+            }
+            MessageEnd::Replaced | MessageEnd::ReplacedOwn => {
                 variant().into_iter().for_each(|it| meter.replaced(it));
             }
-            End::Unwanted | End::HandedBack => {}
+            MessageEnd::Unwanted | MessageEnd::HandedBack => {}
         }
     }
 

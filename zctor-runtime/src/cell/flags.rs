@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, SeqCst};
 
 use crate::cell::core::Core;
 use crate::deadlock::Waits;
-use crate::system::registry::Refusal;
+use crate::system::registry::NotRegistered;
 
 /// The actor was killed, and ends before its next message.
 pub(crate) const KILLED: u16 = 1;
@@ -36,7 +36,7 @@ pub(crate) const RESERVED: u16 = 1 << 12;
 pub(crate) const KILLED_BELOW: u16 = 1 << 13;
 /// One incarnation is over, and the supervisor has not begun the next.
 pub(crate) const PAUSED: u16 = 1 << 14;
-/// The actor is on hold, or is asked for its state: see `observed/inspection.rs`.
+/// The actor is halted by a tool, or is asked for its state: see `observed/inspection.rs`.
 pub(crate) const INSPECTED: u16 = 1 << 15;
 
 impl Core {
@@ -74,14 +74,14 @@ impl Core {
 
     /// Starts the thread of its own, if it is to have one. If that fails, removes the actor from
     /// the registry.
-    pub(crate) fn start_thread(&self) -> Result<(), Refusal> {
+    pub(crate) fn start_thread(&self) -> Result<(), NotRegistered> {
         if !self.is_dedicated() {
             return Ok(());
         }
         let started = self.system.executor.start_dedicated(&self.label());
         started.map_err(|error| {
             self.system.registry.remove(self.id, self.name());
-            Refusal::NoThread(error)
+            NotRegistered::NoThread(error)
         })
     }
 

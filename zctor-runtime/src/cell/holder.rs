@@ -8,7 +8,7 @@ pub(crate) struct Holder(Arc<dyn AnyActor>);
 
 impl Holder {
     pub(crate) fn new(actor: Arc<dyn AnyActor>) -> Holder {
-        actor.hold();
+        actor.add_holder();
         Holder(actor)
     }
 }

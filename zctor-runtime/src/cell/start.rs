@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::options::open_reply::OpenReply;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, caller_waits};
@@ -113,7 +113,7 @@ impl<P: Protocol> Cell<P> {
             meter.begin(kind.index(), true);
             meter.end();
         });
-        self.count_end(Some(kind.name()), End::Skipped);
+        self.count_end(Some(kind.name()), MessageEnd::Skipped);
         self.observe_dropped(&envelope, Fault::Stopped);
         catch_panic::dispose(envelope);
     }

@@ -9,7 +9,7 @@ use crate::cell::monitored::watchers::Scope;
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, HasExited, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
-use crate::system::registry::{AnyActor, Refusal};
+use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::lock::lock;
 
 impl Core {
@@ -148,7 +148,7 @@ impl Core {
 
 impl dyn AnyActor {
     /// Registers the actor, and starts its own thread if it has one.
-    pub(crate) fn register(self: &Arc<Self>) -> Result<(), Refusal> {
+    pub(crate) fn register(self: &Arc<Self>) -> Result<(), NotRegistered> {
         let core = self.core();
         core.system.registry.add(Arc::clone(self))?;
         core.start_thread()?;

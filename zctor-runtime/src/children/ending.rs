@@ -4,7 +4,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::children::queue::Stage;
+use crate::children::queue::QueueState;
 use crate::children::record::{ALL_KEYS, ChildRecord, Key};
 use crate::children::stop::Next;
 use crate::children::table::{ChildTable, Records};
@@ -32,7 +32,7 @@ impl Cleanup {
     /// Does the work of one turn. Returns true if all is done.
     pub(crate) fn advance(&mut self, table: &ChildTable) -> bool {
         if !self.abandon.is_empty() {
-            table.close(Stage::Closed);
+            table.close(QueueState::Closed);
             self.abandon_turn(table);
         }
         if self.abandon.is_empty() {

@@ -13,11 +13,11 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use std::task::{Context, Poll};
 
 use crate::child_name::ChildName;
-use crate::children::record::{Key, Origin};
+use crate::children::record::{Key, StateOrigin};
 use crate::children::table::{ChildTable, Listing};
 use crate::children::turns::{TURN, end_turn};
 use crate::lifecycle::stats::Stats;
-use crate::system::registry::Refusal;
+use crate::system::registry::NotRegistered;
 use crate::util::lock::lock;
 
 /// The workers that a copy of the list lacks.
@@ -44,7 +44,7 @@ impl ChildTable {
         for index in size..size + count {
             let name = ChildName::from(format!("{}[{index}]", spec.name));
             // Workers are the only children, so no other has the name.
-            if let Some((key, _)) = self.add(*spec, Some(name), Origin::Declared(index)) {
+            if let Some((key, _)) = self.add(*spec, Some(name), StateOrigin::Declared(index)) {
                 keys = Some(keys.map_or(key, |keys| keys.start)..key + 1);
             }
         }
@@ -71,7 +71,7 @@ impl ChildTable {
 
     /// Registers all workers before they begin, for a pool whose handle is there at once. If one
     /// cannot be registered, all end.
-    pub(crate) fn register_workers(&self) -> Result<(), Refusal> {
+    pub(crate) fn register_workers(&self) -> Result<(), NotRegistered> {
         for actor in &self.actors() {
             if let Err(refusal) = actor.register_early() {
                 self.abandon();

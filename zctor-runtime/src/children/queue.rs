@@ -12,7 +12,7 @@ use crate::id::ActorLabel;
 use crate::system::registry::AnyActor;
 
 pub(crate) enum Queued {
-    Exited(ExitReport),
+    Exited(ChildExit),
     /// A child for which no plan waits has started.
     Started {
         child: Key,
@@ -23,7 +23,7 @@ pub(crate) enum Queued {
 
 /// The report of a child that its incarnation has ended. The actor may be started again if it has
 /// not ended for good.
-pub(crate) struct ExitReport {
+pub(crate) struct ChildExit {
     pub(crate) child: Key,
     /// The number of the start that is over.
     pub(crate) start: u64,
@@ -105,7 +105,7 @@ impl Command {
 
 #[derive(Default)]
 pub(super) struct Queue {
-    pub(super) stage: Stage,
+    pub(super) stage: QueueState,
     /// Reports are queued only for an engine: the next one has no use for them.
     pub(super) has_engine: bool,
     pub(super) entries: VecDeque<Queued>,
@@ -113,7 +113,7 @@ pub(super) struct Queue {
 
 /// The state of a supervisor, as far as its queue depends on it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Stage {
+pub(crate) enum QueueState {
     /// It runs, or starts.
     #[default]
     Open,

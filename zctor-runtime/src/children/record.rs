@@ -32,7 +32,7 @@ pub(crate) struct ChildRecord {
     /// The child is there only for this incarnation of the supervisor.
     pub(crate) is_passing: bool,
     /// None while the user's factory makes the next state, and when there will be no other.
-    pub(crate) origin: Option<Origin>,
+    pub(crate) origin: Option<StateOrigin>,
     pub(crate) actor: Arc<dyn AnyActor>,
     /// The number of the last start. It grows as long as the child has its place, also when the
     /// supervisor is restarted.
@@ -45,7 +45,7 @@ pub(crate) struct ChildRecord {
 }
 
 /// The source of the states of a child.
-pub(crate) enum Origin {
+pub(crate) enum StateOrigin {
     /// The factory of a declared child, which is called with this index.
     Declared(usize),
     /// The factory of a dynamic child, which is called with these arguments.
@@ -54,14 +54,14 @@ pub(crate) enum Origin {
     Given(Box<AnyChild>),
 }
 
-impl Origin {
+impl StateOrigin {
     /// Returns the start arguments, or the `Child` that was given, unless they are used up.
     pub(crate) fn into_any(self, spec: &ChildSpec) -> Option<Box<dyn Any + Send>> {
         match self {
-            Origin::Declared(_) => None,
-            Origin::Dynamic(arguments) => arguments.into_any(),
-            Origin::Given(child) if matches!(child.states, States::One(None)) => None,
-            Origin::Given(child) => Some((spec.functions.child)(*child)),
+            StateOrigin::Declared(_) => None,
+            StateOrigin::Dynamic(arguments) => arguments.into_any(),
+            StateOrigin::Given(child) if matches!(child.states, States::One(None)) => None,
+            StateOrigin::Given(child) => Some((spec.functions.child)(*child)),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Queues reports and commands for a supervisor, or refuses them, by its [`Stage`].
+//! Queues reports and commands for a supervisor, or refuses them, by its [`QueueState`].
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -6,8 +6,8 @@ use std::sync::{Arc, Weak};
 
 use crate::child_name::ChildName;
 use crate::children::error::{ChildError, StartArguments};
-use crate::children::queue::{Command, Queued, Request, Stage};
-use crate::children::record::{Key, Origin};
+use crate::children::queue::{Command, QueueState, Queued, Request};
+use crate::children::record::{Key, StateOrigin};
 use crate::children::spec::ChildSpec;
 use crate::children::table::ChildTable;
 use crate::id::ActorLabel;
@@ -22,7 +22,8 @@ impl Queued {
             && let Some(table) = supervisor.child_table()
         {
             let mut queue = lock(&table.queue);
-            if queue.has_engine && matches!(queue.stage, Stage::Open | Stage::Restarting) {
+            if queue.has_engine && matches!(queue.stage, QueueState::Open | QueueState::Restarting)
+            {
                 queue.entries.push_back(self);
             }
             drop(queue);
@@ -32,7 +33,7 @@ impl Queued {
 }
 
 impl ChildTable {
-    pub(crate) fn stage(&self) -> Stage {
+    pub(crate) fn stage(&self) -> QueueState {
         lock(&self.queue).stage
     }
 
@@ -40,18 +41,18 @@ impl ChildTable {
     pub(crate) fn command(&self, command: Command) -> Result<(), Command> {
         let mut queue = lock(&self.queue);
         match queue.stage {
-            Stage::Closed => return Err(command),
-            Stage::Childless => {
+            QueueState::Closed => return Err(command),
+            QueueState::Childless => {
                 drop(queue);
                 if let Some(supervisor) = self.label() {
                     command.not_found(supervisor);
                 }
             }
-            Stage::Restarting if command.is_start() => {
+            QueueState::Restarting if command.is_start() => {
                 drop(queue);
                 self.refuse(command);
             }
-            Stage::Open | Stage::Restarting => {
+            QueueState::Open | QueueState::Restarting => {
                 queue.entries.push_back(Queued::Command(command));
                 drop(queue);
                 if let Some(supervisor) = self.supervisor.upgrade() {
@@ -67,22 +68,22 @@ impl ChildTable {
         &self,
         spec: ChildSpec,
         name: Option<ChildName>,
-        origin: Origin,
+        origin: StateOrigin,
         supervisor: ActorLabel,
     ) -> Result<(Request, ChildName), ChildError> {
         let child = name.clone().unwrap_or_else(|| ChildName::from(spec.name));
         match self.stage() {
-            Stage::Open => match self.add(spec, name, origin) {
+            QueueState::Open => match self.add(spec, name, origin) {
                 Some((key, name)) => Ok((Request::Start(key), name)),
                 None => Err(ChildError::AlreadyPresent { supervisor, child }),
             },
-            Stage::Restarting => Err(ChildError::SupervisorRestarting {
+            QueueState::Restarting => Err(ChildError::SupervisorRestarting {
                 supervisor,
                 child,
                 arguments: StartArguments::new(origin.into_any(&spec)),
             }),
-            Stage::Childless => Err(ChildError::NotFound { supervisor, child }),
-            Stage::Closed => Err(ChildError::Stopped { supervisor }),
+            QueueState::Childless => Err(ChildError::NotFound { supervisor, child }),
+            QueueState::Closed => Err(ChildError::Stopped { supervisor }),
         }
     }
 
@@ -125,7 +126,7 @@ impl ChildTable {
     pub(crate) fn detach_engine(&self, commands: Vec<Command>) {
         let mut queue = lock(&self.queue);
         queue.has_engine = false;
-        if queue.stage != Stage::Closed {
+        if queue.stage != QueueState::Closed {
             for command in commands.into_iter().rev() {
                 queue.entries.push_front(Queued::Command(command));
             }
@@ -135,8 +136,8 @@ impl ChildTable {
     /// Refuses starts, also the queued ones, until the supervisor has its next state.
     pub(crate) fn pause(&self) {
         let mut queue = lock(&self.queue);
-        if queue.stage == Stage::Open {
-            queue.stage = Stage::Restarting;
+        if queue.stage == QueueState::Open {
+            queue.stage = QueueState::Restarting;
         }
         let mut starts = Vec::new();
         for queued in std::mem::take(&mut queue.entries) {
@@ -154,8 +155,8 @@ impl ChildTable {
     /// Takes starts again, as the supervisor has its next state.
     pub(crate) fn resume(&self) {
         let mut queue = lock(&self.queue);
-        if queue.stage == Stage::Restarting {
-            queue.stage = Stage::Open;
+        if queue.stage == QueueState::Restarting {
+            queue.stage = QueueState::Open;
         }
     }
 
@@ -170,9 +171,9 @@ impl ChildTable {
     }
 
     /// Refuses all commands from now on, and drops those that wait.
-    pub(crate) fn close(&self, stage: Stage) {
+    pub(crate) fn close(&self, stage: QueueState) {
         let mut queue = lock(&self.queue);
-        if queue.stage != Stage::Closed {
+        if queue.stage != QueueState::Closed {
             queue.stage = stage;
         }
         let left = std::mem::take(&mut queue.entries);

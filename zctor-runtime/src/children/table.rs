@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use crate::child_name::ChildName;
 use crate::children::info::{ChildInfo, ChildState};
 use crate::children::queue::Queue;
-use crate::children::record::{ChildRecord, Key, Origin};
+use crate::children::record::{ChildRecord, Key, StateOrigin};
 use crate::children::restart_times::RestartTimes;
 use crate::children::spec::{ChildSpec, Supervision};
 use crate::children::turns::{TURN, run_in_turns};
@@ -156,7 +156,7 @@ impl ChildTable {
                     None => ChildName::from(spec.name),
                     Some(_) => ChildName::from(format!("{}[{index}]", spec.name)),
                 };
-                table.add(*spec, Some(name), Origin::Declared(index));
+                table.add(*spec, Some(name), StateOrigin::Declared(index));
             }
         }
         table.list_all();
@@ -187,11 +187,11 @@ impl ChildTable {
         &self,
         spec: ChildSpec,
         name: Option<ChildName>,
-        origin: Origin,
+        origin: StateOrigin,
     ) -> Option<(Key, ChildName)> {
         let children = self.supervision().children;
         let declaration = match origin {
-            Origin::Given(_) => None,
+            StateOrigin::Given(_) => None,
             _ => children.iter().position(|other| other.name == spec.name),
         };
         let mut records = lock(&self.records);
@@ -213,7 +213,7 @@ impl ChildTable {
             name.unwrap_or_else(|| ChildName::from(format!("{}{}", spec.name, actor.label().id())));
         let child = ChildRecord {
             name: name.clone(),
-            is_passing: !matches!(origin, Origin::Declared(_)),
+            is_passing: !matches!(origin, StateOrigin::Declared(_)),
             spec,
             origin: Some(origin),
             actor,

@@ -226,7 +226,7 @@ const MAX_SUBTASKS: usize = 64;
 #[derive(Default)]
 pub(crate) struct Waits {
     /// A spin lock, as each ask takes it. A search copies the waits under it, while the actor rests.
-    waiting: SpinMutex<Option<Box<Waiting>>>,
+    waiting: SpinMutex<Option<Box<RecordedWaits>>>,
     /// The waits are published. Set under the lock, cleared by the actor without it.
     published: AtomicBool,
     /// There is a verdict, or there are subtasks, for the next poll to take.
@@ -234,7 +234,7 @@ pub(crate) struct Waits {
 }
 
 #[derive(Default)]
-pub(crate) struct Waiting {
+pub(crate) struct RecordedWaits {
     /// Out of date while the actor is polled.
     waits: Vec<Wait>,
     /// Empty while the actor is polled, because `take_for_poll` has moved the subtasks to the thread's tracker.
@@ -252,7 +252,7 @@ pub(crate) struct Waiting {
     waker: Option<Waker>,
 }
 
-impl Waiting {
+impl RecordedWaits {
     /// Returns the waits that count; none if there are too many subtasks. Subtasks may have been
     /// left aside, so they count only if there is no other wait. In a handler with a time limit
     /// only asks and sends count.
@@ -422,14 +422,14 @@ impl Waits {
     }
 
     /// Takes everything, for the caller to drop.
-    pub(crate) fn take_all(&self) -> Option<Box<Waiting>> {
+    pub(crate) fn take_all(&self) -> Option<Box<RecordedWaits>> {
         self.published.store(false, Release);
         self.for_poll.store(false, Release);
         spin_lock(&self.waiting).take()
     }
 
     /// Calls `look` if the waits are published.
-    pub(crate) fn while_resting<T>(&self, look: impl FnOnce(&mut Waiting) -> T) -> Option<T> {
+    pub(crate) fn while_resting<T>(&self, look: impl FnOnce(&mut RecordedWaits) -> T) -> Option<T> {
         let mut waiting = spin_lock(&self.waiting);
         let waiting = waiting.as_deref_mut();
         waiting.filter(|_| self.published.load(Acquire)).map(look)

@@ -195,24 +195,24 @@ pub fn wait<F: Future>(future: F) -> Result<F::Output, WaitInHandler> {
     {
         return Err(WaitInHandler(refusal));
     }
-    wait_unless_worker(future).ok_or(WaitInHandler(Refusal::Worker))
+    wait_unless_worker(future).ok_or(WaitInHandler(CannotWait::Worker))
 }
 
 /// Returns the reason why this thread must not block, if a system needs it for a tokio runtime.
 #[cfg(feature = "tokio")]
-fn refusal_by_tokio() -> Option<Refusal> {
+fn refusal_by_tokio() -> Option<CannotWait> {
     if !crate::executor::tokio_context::on_needed_thread() {
         let stalls = crate::executor::on_tokio::would_stall_a_host();
-        return (stalls && simulations().is_empty()).then_some(Refusal::Undriven);
+        return (stalls && simulations().is_empty()).then_some(CannotWait::Undriven);
     }
     let workers = tokio::runtime::Handle::try_current()
         .ok()?
         .metrics()
         .num_workers();
     let refusal = if workers == 1 {
-        Refusal::Runtime
+        CannotWait::Runtime
     } else {
-        Refusal::TokioWorker
+        CannotWait::TokioWorker
     };
     simulations().is_empty().then_some(refusal)
 }
@@ -332,11 +332,11 @@ fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>])
 #[doc(alias = "WaitError")]
 #[doc(alias = "BlockOnError")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct WaitInHandler(Refusal);
+pub struct WaitInHandler(CannotWait);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
-enum Refusal {
+enum CannotWait {
     /// Other actors need the thread.
     Worker,
     /// The tokio runtime of the handlers needs it.
@@ -350,7 +350,7 @@ enum Refusal {
 impl WaitInHandler {
     /// Returns true if the thread is the only one of a tokio runtime.
     pub(crate) fn is_in_runtime(self) -> bool {
-        matches!(self.0, Refusal::Runtime | Refusal::Undriven)
+        matches!(self.0, CannotWait::Runtime | CannotWait::Undriven)
     }
 
     pub(crate) const RUNTIME_TEXT: &str = "`.wait()` was called in async code on the only thread of the \
@@ -363,13 +363,13 @@ impl WaitInHandler {
 impl fmt::Display for WaitInHandler {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.0 {
-            Refusal::Worker => Self::TEXT,
-            Refusal::Runtime => Self::RUNTIME_TEXT,
-            Refusal::TokioWorker => {
+            CannotWait::Worker => Self::TEXT,
+            CannotWait::Runtime => Self::RUNTIME_TEXT,
+            CannotWait::TokioWorker => {
                 "`.wait()` was called on a worker of the tokio runtime that runs the actors, which \
                  may need this very thread; `.await` instead"
             }
-            Refusal::Undriven => {
+            CannotWait::Undriven => {
                 "`.wait()` was called while no thread drives the tokio runtime that runs the actors; \
                  `.await` instead, inside its `block_on`"
             }
@@ -404,6 +404,9 @@ mod tests {
             wait(async {})
         });
         let refused = refused.join();
-        assert!(matches!(refused, Ok(Err(WaitInHandler(Refusal::Worker)))));
+        assert!(matches!(
+            refused,
+            Ok(Err(WaitInHandler(CannotWait::Worker)))
+        ));
     }
 }

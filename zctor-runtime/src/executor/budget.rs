@@ -55,10 +55,10 @@ pub(crate) fn is_used_up() -> bool {
 }
 
 /// The error of a future, while its task yields. The mutex keeps the future `Sync`.
-pub(crate) struct HeldError<E>(ColdOption<Box<Mutex<E>>>);
+pub(crate) struct DelayedError<E>(ColdOption<Box<Mutex<E>>>);
 
-impl<E> HeldError<E> {
-    pub(crate) const NONE: HeldError<E> = HeldError(ColdOption::NONE);
+impl<E> DelayedError<E> {
+    pub(crate) const NONE: DelayedError<E> = DelayedError(ColdOption::NONE);
 
     pub(crate) fn hold(&mut self, error: E) {
         *self.0 = Some(Box::new(Mutex::new(error)));

@@ -1,9 +1,9 @@
-//! A clock that costs one load to read: the monitor thread advances it every millisecond while a
+//! A clock that costs one load to read: the driver thread advances it every millisecond while a
 //! thread runs actors.
 //!
 //! Metrics read it before and after each handler. Only if the two readings differ do they read the
 //! real clock, and so find slow handlers without timing the fast ones. Such a time is accurate to
-//! within half a tick, but can be too short if the monitor thread gets no processor.
+//! within half a tick, but can be too short if the driver thread gets no processor.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -58,7 +58,7 @@ impl CoarseClock {
 
     /// Estimates when a reading was taken. None if there has been no tick since.
     ///
-    /// The estimate goes back from the next tick: if the monitor thread was late, a handler seems
+    /// The estimate goes back from the next tick: if the driver thread was late, a handler seems
     /// faster than it was, and never slower.
     pub(crate) fn time_of(&self, reading: u64) -> Option<Instant> {
         let ticks = lock(&self.ticks);

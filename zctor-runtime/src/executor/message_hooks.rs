@@ -47,8 +47,8 @@ impl Drop for EnabledHooks {
 #[cfg_attr(not(feature = "extend"), allow(dead_code))]
 pub(crate) trait MessageHooks {
     /// A message is about to be queued: decides its fate.
-    fn on_send(&self, _message: &Addressed) -> Fate {
-        Fate::Queue
+    fn on_send(&self, _message: &Addressed) -> SendFate {
+        SendFate::Queue
     }
 
     /// A message was queued.
@@ -61,13 +61,13 @@ pub(crate) trait MessageHooks {
     fn on_dropped(&self, _message: &Addressed, _newest: bool) {}
 
     /// An actor takes a signal that becomes a message, such as that of a timer.
-    fn on_signal(&self, _origin: Origin) {}
+    fn on_signal(&self, _origin: SignalSource) {}
 
     /// An actor is about to handle a batch of messages with these fields.
     fn on_batch_items(&self, _contents: Vec<String>) {}
 
     /// An actor begins to handle a message or a batch. The hook may panic, to inject a crash.
-    fn on_handle(&self, _message: &Addressed, _handling: Handling) {}
+    fn on_handle(&self, _message: &Addressed, _handling: HandlerStart) {}
 
     /// An actor has ended, and receives no more messages.
     fn on_actor_end(&self, _actor: ActorId) {}
@@ -109,7 +109,7 @@ pub(crate) struct Addressed {
 }
 
 /// How an actor begins to handle a message.
-pub(crate) struct Handling {
+pub(crate) struct HandlerStart {
     pub(crate) incarnation: u64,
     /// How many messages there are.
     pub(crate) batch: u64,
@@ -152,7 +152,7 @@ pub(crate) enum Replicated {
 
 /// The source of a message that does not come from the mailbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub(crate) enum SignalSource {
     Timer,
     Pipe,
     Stream,
@@ -162,7 +162,7 @@ pub(crate) enum Origin {
 
 /// The fate of a message that is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub(crate) enum SendFate {
     Queue,
     /// The message never arrives, and its sender is not told.
     Lose,

@@ -102,7 +102,7 @@ pub(crate) trait Executor: Send + Sync {
     /// executor with a single thread has no other thread that could notice.
     fn set_stall_handler(&self, _stall_handler: Weak<dyn StallHandler>) {}
 
-    /// Wakes the monitor thread after a kill, so that it checks whether the actor blocks its
+    /// Wakes the driver thread after a kill, so that it checks whether the actor blocks its
     /// thread.
     fn check_killed(&self) {}
 
@@ -168,7 +168,7 @@ pub(crate) trait Executor: Send + Sync {
     }
 
     /// Keeps a clock that [jumps](Executor::clock_jumps) from doing so, until the result is dropped.
-    fn hold_clock(&self) -> Option<Box<dyn Send>> {
+    fn pin_clock(&self) -> Option<Box<dyn Send>> {
         None
     }
 

@@ -1,10 +1,10 @@
-//! The ticker counts the ticks of the monitor thread, which bound the turn of an actor in time.
+//! The ticker counts the ticks of the driver thread, which bound the turn of an actor in time.
 //!
 //! An actor with a backlog compares the count with its value at the start of the poll, and yields
 //! when it has changed. That costs a load for each message, where a clock would cost a call.
 //!
-//! The monitor thread ticks only while that is useful, because each tick wakes a thread. A thread
-//! that depends on the next tick therefore calls [`Ticker::demand`].
+//! The driver thread ticks only while that is useful, because each tick wakes a thread. A thread
+//! that depends on the next tick therefore calls [`Ticker::want_ticks`].
 
 use std::cell::Cell;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32};
 use crossbeam_utils::CachePadded;
 use crossbeam_utils::sync::Unparker;
 
-/// The lowest bit of a reading: the monitor thread ticks, or was woken to do so.
+/// The lowest bit of a reading: the driver thread ticks, or was woken to do so.
 const TICKING: u32 = 1;
 /// The other bits count the ticks.
 const ONE_TICK: u32 = 2;
@@ -30,19 +30,19 @@ pub(crate) fn expire_poll() {
 
 pub(crate) struct Ticker {
     reading: CachePadded<AtomicU32>,
-    /// The monitor thread sleeps without a timeout, or is about to.
+    /// The driver thread sleeps without a timeout, or is about to.
     asleep: AtomicBool,
-    /// None in a simulation, which has no monitor thread.
-    monitor: Option<Unparker>,
+    /// None in a simulation, which has no driver thread.
+    driver: Option<Unparker>,
 }
 
 impl Ticker {
-    /// Returns a ticker that `monitor` advances. Without one, no turn ever expires.
-    pub(crate) fn new(monitor: Option<Unparker>) -> Ticker {
+    /// Returns a ticker that `driver` advances. Without one, no turn ever expires.
+    pub(crate) fn new(driver: Option<Unparker>) -> Ticker {
         Ticker {
             reading: CachePadded::new(AtomicU32::new(TICKING)),
             asleep: AtomicBool::new(false),
-            monitor,
+            driver,
         }
     }
 
@@ -63,20 +63,20 @@ impl Ticker {
         POLL_BEGAN.set(self.reading.load(Relaxed) | TICKING);
     }
 
-    /// Returns true if the monitor thread ticks, and has not ticked during the current poll.
+    /// Returns true if the driver thread ticks, and has not ticked during the current poll.
     #[inline]
     pub(crate) fn poll_is_in_time(&self) -> bool {
         self.reading.load(Relaxed) == POLL_BEGAN.get()
     }
 
-    /// Returns true if the monitor thread has ticked during the current poll.
+    /// Returns true if the driver thread has ticked during the current poll.
     pub(crate) fn poll_has_expired(&self) -> bool {
         self.reading.load(Relaxed) | TICKING != POLL_BEGAN.get()
     }
 
-    /// Makes the monitor thread tick for as long as a thread runs tasks.
+    /// Makes the driver thread tick for as long as a thread runs tasks.
     #[inline]
-    pub(crate) fn demand(&self) {
+    pub(crate) fn want_ticks(&self) {
         if !self.is_ticking() {
             self.start();
         }
@@ -85,25 +85,25 @@ impl Ticker {
     #[cold]
     fn start(&self) {
         if self.reading.fetch_or(TICKING, SeqCst) & TICKING == 0 {
-            self.wake_monitor();
+            self.wake_driver();
         }
     }
 
-    /// Ends the monitor thread's sleep without a timeout, since a task may now block a thread.
+    /// Ends the driver thread's sleep without a timeout, since a task may now block a thread.
     #[inline]
     pub(crate) fn notice_task(&self) {
         if self.asleep.load(Relaxed) && self.asleep.swap(false, SeqCst) {
-            self.wake_monitor();
+            self.wake_driver();
         }
     }
 
-    pub(crate) fn wake_monitor(&self) {
-        if let Some(monitor) = &self.monitor {
-            monitor.unpark();
+    pub(crate) fn wake_driver(&self) {
+        if let Some(driver) = &self.driver {
+            driver.unpark();
         }
     }
 
-    /// Counts a tick. Only the monitor thread calls this and the functions below.
+    /// Counts a tick. Only the driver thread calls this and the functions below.
     pub(crate) fn tick(&self) {
         self.reading.fetch_add(ONE_TICK, Relaxed);
     }
@@ -115,7 +115,7 @@ impl Ticker {
         };
     }
 
-    /// Sets whether the next task has to wake the monitor thread.
+    /// Sets whether the next task has to wake the driver thread.
     pub(crate) fn set_asleep(&self, asleep: bool) {
         self.asleep.store(asleep, SeqCst);
     }
@@ -130,12 +130,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn poll_expires_by_a_tick_and_not_by_a_demand() {
+    fn poll_expires_by_a_tick_and_not_by_a_request() {
         let ticker = Ticker::new(None);
         ticker.set_ticking(false);
         ticker.begin_poll();
         assert!(!ticker.poll_is_in_time() && !ticker.poll_has_expired());
-        ticker.demand();
+        ticker.want_ticks();
         assert!(ticker.poll_is_in_time());
         ticker.tick();
         assert!(!ticker.poll_is_in_time() && ticker.poll_has_expired());

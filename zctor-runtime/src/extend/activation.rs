@@ -23,7 +23,7 @@ use crate::executor::deadline::Deadline;
 use crate::exit::{Exit, ExitReason, Place};
 use crate::extend::handler::{Custom, Handler};
 use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
-use crate::lifecycle::state::{End, MessageLoop};
+use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::mailbox::refused::Refused;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
@@ -122,7 +122,7 @@ fn keep(actor: Arc<dyn AnyActor>, time: Duration) {
 }
 
 /// Awaits the state, and then runs its message loop.
-async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
+async fn activation<A: Activator>(actor: OnDemand<A>) -> LoopEnd {
     let cell = &actor.cell;
     let own_depth = || actor.depth().saturating_add(1);
     let mut messages = {
@@ -136,8 +136,8 @@ async fn activation<A: Activator>(actor: OnDemand<A>) -> End {
         });
         match made.await {
             Some(Ok(Activation(messages))) => messages,
-            Some(Err(failure)) => return End::failed(Place::State, failure),
-            None => return End::Orderly,
+            Some(Err(failure)) => return LoopEnd::failed(Place::State, failure),
+            None => return LoopEnd::Orderly,
         }
     };
     cell.at_start();
@@ -167,7 +167,7 @@ impl<A: Activator, S> Activated<A, S> {
             || cell.collected() > 0
             || cell.open_replies() > 0
             || ctx.has_own_work()
-            || cell.is_on_hold()
+            || cell.is_halted()
             || cell.mailbox.is_closed();
         if !is_busy && !is_asked {
             // Before the call, in which the activator may look for an actor to stop.

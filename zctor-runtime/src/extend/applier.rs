@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use crate::actor::context::Context;
 use crate::actor::handler::{HandledBy, dispatch};
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::role::{EntryValues, Role};
 use crate::executor::message_hooks::{self, Replicated};
 use crate::extend::envelope::Envelope;
@@ -116,7 +116,7 @@ impl<P: Protocol> Applier<P> {
         // It also runs after a panic.
         let mut has_failed = scopeguard::guard(true, |has_failed| {
             if has_failed {
-                cell.count_end(Some(kind.name()), End::Failed);
+                cell.count_end(Some(kind.name()), MessageEnd::Failed);
             }
             cell.measure(ActorMeter::end);
         });

@@ -14,7 +14,7 @@ use crate::cell::{Cell, Core};
 use crate::exit::ExitReason;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
-use crate::lifecycle::state::{End, MessageLoop};
+use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
@@ -242,7 +242,7 @@ impl<A: Activator> OnDemand<A> {
     #[must_use]
     pub fn end_if_unneeded(&self) -> Option<Activation> {
         let ends = self.demand().close_if_unneeded(&*self.cell);
-        ends.then(|| Activation(Box::pin(async { End::Orderly })))
+        ends.then(|| Activation(Box::pin(async { LoopEnd::Orderly })))
     }
 }
 
@@ -331,7 +331,8 @@ impl Unused<'_> {
     pub fn end(&mut self) -> bool {
         let demand = self.core.demand();
         let executor = self.core.executor();
-        let is_unused = || !self.core.is_held() && demand.is_some_and(|demand| !demand.is_active());
+        let is_unused =
+            || !self.core.has_holders() && demand.is_some_and(|demand| !demand.is_active());
         if !self.has_ended && !self.core.system.is_shutting_down() && !executor.is_terminated() {
             let matters_for = self.core.guards_matter_for();
             if !matters_for.is_zero() {

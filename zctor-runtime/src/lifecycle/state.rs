@@ -11,11 +11,11 @@ use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// The message loop of one incarnation.
-pub(crate) type MessageLoop = Pin<Box<dyn Future<Output = End> + Send>>;
+pub(crate) type MessageLoop = Pin<Box<dyn Future<Output = LoopEnd> + Send>>;
 
 /// The result of an incarnation that ended by itself, and not by a panic or a kill. It is
 /// small, since each poll returns one.
-pub(crate) enum End {
+pub(crate) enum LoopEnd {
     Orderly,
     Shutdown(Box<ShutdownReason>),
     Failed(Box<(Place, Failure)>),
@@ -24,9 +24,9 @@ pub(crate) enum End {
     Remote(Box<ExitReason>),
 }
 
-impl End {
-    pub(crate) fn failed(place: Place, failure: Failure) -> End {
-        End::Failed(Box::new((place, failure)))
+impl LoopEnd {
+    pub(crate) fn failed(place: Place, failure: Failure) -> LoopEnd {
+        LoopEnd::Failed(Box::new((place, failure)))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The receiving end of a mailbox.
 
 use crate::mailbox::queue::{MailQueue, fill};
-use crate::mailbox::stash::Place;
+use crate::mailbox::stash::Position;
 use crate::mailbox::state::View;
 use crate::mailbox::taken::Taken;
 use crate::mailbox::{Lane, Mailbox};
@@ -329,9 +329,9 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     pub(crate) fn held_after<R>(
         &self,
         lane: Lane,
-        place: Option<Place>,
+        place: Option<Position>,
         look: impl FnOnce(&T) -> R,
-    ) -> Option<(Place, R)> {
+    ) -> Option<(Position, R)> {
         let mut held = self.mailbox.lock_held()?;
         let (place, item) = held.lane(lane).front_after(place)?;
         Some((place, look(item)))

@@ -4,12 +4,12 @@
 //! find it in one of the two, also while the user's hook runs or panics.
 
 use crate::mailbox::receiver::Next;
-use crate::mailbox::stash::Place;
+use crate::mailbox::stash::Position;
 
 /// A queue and a stash of messages. `K` is the kind of a message, which `ready` is asked for.
 pub(crate) trait Source<K, T> {
     /// Returns the first stashed message after `place` that is the first of its kind.
-    fn held_after(&self, place: Option<Place>) -> Option<(Place, K)>;
+    fn held_after(&self, place: Option<Position>) -> Option<(Position, K)>;
 
     /// Takes the first stashed message of a kind, for its handler.
     fn release(&mut self, kind: K) -> Option<T>;
@@ -53,11 +53,11 @@ pub(crate) fn offer<K: Copy, T>(
 /// again, as only a handler changes the state that decides.
 #[derive(Debug)]
 #[expect(clippy::box_collection, reason = "most actors have none")]
-pub(crate) struct Refusals<K>(Option<Box<Vec<K>>>);
+pub(crate) struct NotReady<K>(Option<Box<Vec<K>>>);
 
-impl<K: Copy + Eq> Refusals<K> {
-    pub(crate) const fn new() -> Refusals<K> {
-        Refusals(None)
+impl<K: Copy + Eq> NotReady<K> {
+    pub(crate) const fn new() -> NotReady<K> {
+        NotReady(None)
     }
 
     /// Returns whether messages of this kind are ready. Calls `ready` once for each kind.
@@ -95,7 +95,7 @@ mod tests {
     }
 
     impl Source<u32, u32> for Numbers {
-        fn held_after(&self, place: Option<Place>) -> Option<(Place, u32)> {
+        fn held_after(&self, place: Option<Position>) -> Option<(Position, u32)> {
             let (place, number) = self.held.front_after(place)?;
             Some((place, number % 10))
         }
@@ -118,7 +118,7 @@ mod tests {
     /// Takes messages until none is ready. Returns them, and the number of calls of `ready`.
     fn take_all(numbers: &mut Numbers, ready: impl Fn(u32, &[u32]) -> bool) -> (Vec<u32>, u32) {
         let (mut taken, mut asked) = (Vec::new(), 0);
-        let mut refusals = Refusals::new();
+        let mut refusals = NotReady::new();
         loop {
             let next = offer(numbers, |kind| {
                 refusals.ask(kind, || {

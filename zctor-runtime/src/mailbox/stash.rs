@@ -8,16 +8,16 @@ use std::collections::VecDeque;
 use crate::util::shrink;
 
 /// A place in the order of arrival. It can be negative for a message that was put before all others.
-pub(crate) type Place = i64;
+pub(crate) type Position = i64;
 
 #[derive(Debug)]
 pub(crate) struct Stash<T> {
-    next: Place,
+    next: Position,
     len: usize,
     /// The messages, by the index of their kind.
-    kinds: Vec<VecDeque<(Place, T)>>,
+    kinds: Vec<VecDeque<(Position, T)>>,
     /// The place of the first message of each kind, and the kind. Sorted by place.
-    fronts: Vec<(Place, usize)>,
+    fronts: Vec<(Position, usize)>,
 }
 
 impl<T> Stash<T> {
@@ -61,7 +61,7 @@ impl<T> Stash<T> {
     }
 
     /// Returns the first message after `place` that is the first of its kind.
-    pub(crate) fn front_after(&self, place: Option<Place>) -> Option<(Place, &T)> {
+    pub(crate) fn front_after(&self, place: Option<Position>) -> Option<(Position, &T)> {
         let at = match place {
             Some(place) => self.fronts.partition_point(|(other, _)| *other <= place),
             None => 0,
@@ -124,7 +124,7 @@ mod tests {
 
     /// Like [`Stash`], but in the simplest way: all messages in one list.
     #[derive(Default)]
-    struct Row(Vec<(Place, usize)>);
+    struct Row(Vec<(Position, usize)>);
 
     impl Row {
         fn is_front(&self, at: usize) -> bool {
@@ -132,19 +132,19 @@ mod tests {
             self.0[..at].iter().all(|(_, other)| *other != kind)
         }
 
-        fn front_after(&self, place: Option<Place>) -> Option<Place> {
+        fn front_after(&self, place: Option<Position>) -> Option<Position> {
             (0..self.0.len())
                 .filter(|at| self.is_front(*at))
                 .map(|at| self.0[at].0)
                 .find(|other| place.is_none_or(|place| *other > place))
         }
 
-        fn take(&mut self, kind: usize) -> Option<Place> {
+        fn take(&mut self, kind: usize) -> Option<Position> {
             let at = self.0.iter().position(|(_, other)| *other == kind)?;
             Some(self.0.remove(at).0)
         }
 
-        fn take_oldest(&mut self) -> Option<Place> {
+        fn take_oldest(&mut self) -> Option<Position> {
             (!self.0.is_empty()).then(|| self.0.remove(0).0)
         }
     }
@@ -184,7 +184,7 @@ mod tests {
                     6 => assert_eq!(stash.take_oldest(), row.take_oldest(), "{seed}/{step}"),
                     _ => {
                         let place = dice.roll(next as u64 + 2);
-                        let place = place.checked_sub(1).map(|it| it as Place);
+                        let place = place.checked_sub(1).map(|it| it as Position);
                         let seen = stash.front_after(place).map(|(at, item)| {
                             assert_eq!(at, *item);
                             at

@@ -32,11 +32,11 @@ pub(crate) struct Call {
     throttle: Option<Throttle>,
     /// Set while the ask waits to be queued.
     watch: Option<OpenWatch>,
-    stage: Stage,
+    stage: AskStep,
 }
 
 #[derive(Clone, Copy)]
-enum Stage {
+enum AskStep {
     Unpolled,
     /// The ask waits for its permit.
     Sent(Sent),
@@ -74,14 +74,14 @@ impl<E> Guard<E> {
             throttle: Throttle::new(&gate),
             judge,
             watch: None,
-            stage: Stage::Unpolled,
+            stage: AskStep::Unpolled,
         };
         Box::new(Guard { call, ignores })
     }
 
     /// Reports the result of the ask to the circuit breaker, unless the actor has done so.
     pub(crate) fn report<T>(&mut self, result: &mut Result<T, AskError<E>>) {
-        self.call.stage = Stage::Ended;
+        self.call.stage = AskStep::Ended;
         // A success needs no report: the actor has counted it when it sent the reply, and the message has freed its
         // slot at the rate limit.
         let Err(error) = result else { return };
@@ -136,17 +136,17 @@ impl Call {
         cx: Option<&Context<'_>>,
     ) -> Poll<Result<(), Refused>> {
         let admission = self.judge.as_deref().map(HasAdmission::admission);
-        if let Stage::Unpolled = self.stage {
+        if let AskStep::Unpolled = self.stage {
             // Only a call that is timed needs the count, whose cache line the actor writes.
             let breaker = admission.and_then(Admission::breaker);
             let breaker = breaker.filter(|it| timeout.is_some() || it.times_calls());
             let answers = breaker.map_or(0, |it| it.answers());
-            self.stage = Stage::Sent(Sent { timeout, answers });
+            self.stage = AskStep::Sent(Sent { timeout, answers });
         }
         if let Some((throttle, now)) = self.throttle.as_mut().zip(now) {
             ready!(throttle.poll(now, admission, delivery, cx))?;
         }
-        if let (Stage::Sent(sent), Some(admission)) = (self.stage, admission) {
+        if let (AskStep::Sent(sent), Some(admission)) = (self.stage, admission) {
             let now = now.filter(|_| {
                 timeout.is_some() || admission.breaker().is_some_and(|it| it.times_calls())
             });
@@ -157,7 +157,7 @@ impl Call {
                 return Poll::Ready(Err(Refused::CircuitOpen(open)));
             }
         }
-        self.stage = Stage::Admitted;
+        self.stage = AskStep::Admitted;
         if let Some(throttle) = &mut self.throttle {
             throttle.drop_if_full(admission, delivery);
         }
@@ -210,7 +210,7 @@ impl Call {
 impl Drop for Call {
     #[inline]
     fn drop(&mut self) {
-        if !matches!(self.stage, Stage::Ended) {
+        if !matches!(self.stage, AskStep::Ended) {
             self.end_waits().into_iter().for_each(caller_left);
         }
     }

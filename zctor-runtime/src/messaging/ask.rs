@@ -10,11 +10,11 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::deadlock::tracker;
 use crate::executor::background::spawn_detached;
 use crate::executor::block_on::wait;
-use crate::executor::budget::HeldError;
+use crate::executor::budget::DelayedError;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::Guard;
 use crate::messaging::ask_error::AskError;
@@ -27,7 +27,7 @@ use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::throttle::Throttle;
 use crate::protocol::{Kind, Overflow, Protocol};
 use crate::request::Request;
-use crate::system::forward_order::Route;
+use crate::system::forward_order::Parties;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
 
@@ -74,7 +74,7 @@ pub struct Ask<P: Protocol, T, E = Infallible> {
     delivery: Delivery<P>,
     /// Its circuit breaker and its rate limit.
     guard: ColdOption<Box<Guard<E>>>,
-    held: HeldError<AskError<E>>,
+    held: DelayedError<AskError<E>>,
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
 }
@@ -95,7 +95,7 @@ pub fn ask<P: Protocol, T, E>(
         delivery: Delivery::new(handle, envelope),
         answer: ManuallyDrop::new(answer),
         guard: ColdOption::NONE,
-        held: HeldError::NONE,
+        held: DelayedError::NONE,
     }
 }
 
@@ -245,8 +245,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         F: 'static,
     {
         let system = Arc::clone(&self.delivery.handle().cell().system);
-        let (route, caller) = (self.route(), reply.if_only_read());
-        let queued = if system.forwarded.is_free(route) {
+        let (parties, caller) = (self.parties(), reply.if_only_read());
+        let queued = if system.forwarded.is_free(parties) {
             self.hand_over()
         } else {
             self.answer
@@ -258,7 +258,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             Poll::Ready(Err(error)) => {
                 return self.end_forward(error.map_err(convert), reply, caller.is_none());
             }
-            Poll::Pending => Some((system.forwarded.enter(route), reply.forward_waits())),
+            Poll::Pending => Some((system.forwarded.enter(parties), reply.forward_waits())),
         };
         // The other node withdraws the ask if this one leaves first.
         let is_remote = self.delivery.actor().is_proxy();
@@ -354,18 +354,18 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             guard: ColdOption::new(self.guard.take().filter(|_| is_queued)),
             actor,
             refused,
-            held: HeldError::NONE,
+            held: DelayedError::NONE,
         }
     }
 
     /// Returns the line that this ask waits in if it is forwarded.
-    fn route(&self) -> Route {
+    fn parties(&self) -> Parties {
         let limited = self
             .guard
             .as_deref()
             .and_then(Guard::throttle)
             .is_some_and(Throttle::may_wait);
-        Route {
+        Parties {
             from: tracker::current_actor(),
             to: self.delivery.handle().cell().id,
             limited: limited.then_some(self.answer.message),
@@ -403,7 +403,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
 /// Returns true if the ask has no guard and no held error. It is not compiled for each protocol.
 #[inline]
-fn has_neither<E>(guard: &ColdOption<Box<Guard<E>>>, held: &HeldError<AskError<E>>) -> bool {
+fn has_neither<E>(guard: &ColdOption<Box<Guard<E>>>, held: &DelayedError<AskError<E>>) -> bool {
     guard.is_none() && held.is_none()
 }
 
@@ -411,7 +411,7 @@ fn has_neither<E>(guard: &ColdOption<Box<Guard<E>>>, held: &HeldError<AskError<E
 #[inline(never)]
 fn poll_with_options<T, E>(
     guard: &mut Option<Box<Guard<E>>>,
-    held: &mut HeldError<AskError<E>>,
+    held: &mut DelayedError<AskError<E>>,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
     cx: &mut Context<'_>,
@@ -440,7 +440,7 @@ fn poll_with_options<T, E>(
 fn end<T, E>(
     mut result: Result<T, AskError<E>>,
     guard: &mut Option<Box<Guard<E>>>,
-    held: &mut HeldError<AskError<E>>,
+    held: &mut DelayedError<AskError<E>>,
     cx: &mut Context<'_>,
 ) -> Poll<Result<T, AskError<E>>> {
     if let Some(guard) = guard {
@@ -584,7 +584,7 @@ fn abandon<T, E>(guard: Option<&Guard<E>>, delivery: &dyn AnyDelivery, answer: &
     if waits_for_permit && delivery.is_pending() {
         // The ask was counted as queued while it waited for its permit. It is now counted as returned, as after a
         // timeout, so that it does not vanish from the counts.
-        delivery.actor().count_end(None, End::Returned);
+        delivery.actor().count_end(None, MessageEnd::Returned);
     }
     let has_begun = delivery.has_begun() || waits_for_permit;
     answer.abandon(delivery.actor(), has_begun);
@@ -613,7 +613,7 @@ pub struct Sent<T, E = Infallible> {
     guard: ColdOption<Box<Guard<E>>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
-    held: HeldError<AskError<E>>,
+    held: DelayedError<AskError<E>>,
 }
 
 impl<T, E> Unpin for Sent<T, E> {}

@@ -83,12 +83,15 @@ struct Entry {
 }
 
 /// Cancels its timer when it is dropped. It does not keep a system alive from a thread's cache.
-struct Alarm(TimerId, Weak<dyn Executor>);
+struct Alarm {
+    timer: TimerId,
+    executor: Weak<dyn Executor>,
+}
 
 impl Drop for Alarm {
     fn drop(&mut self) {
-        if let Some(executor) = self.1.upgrade() {
-            executor.cancel_timer(self.0);
+        if let Some(executor) = self.executor.upgrade() {
+            executor.cancel_timer(self.timer);
         }
     }
 }
@@ -143,7 +146,10 @@ impl Listing {
         // Noted first, because the timer may fire immediately.
         spin_lock(&self.waker).alarm = Some(at);
         let id = executor.set_timer(at, TimerAction::Notify(Arc::clone(&self.waker) as _));
-        let alarm = Alarm(id, Arc::downgrade(executor));
+        let alarm = Alarm {
+            timer: id,
+            executor: Arc::downgrade(executor),
+        };
         if let Some(entry) = &mut *lock(&self.entry) {
             entry.alarm = Some(alarm);
         }

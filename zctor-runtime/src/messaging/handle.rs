@@ -78,7 +78,7 @@ pub struct Handle<P: Protocol> {
 impl<P: Protocol> Handle<P> {
     /// Returns another handle, and counts it.
     pub(crate) fn new(cell: &Arc<Cell<P>>) -> Handle<P> {
-        cell.hold();
+        cell.add_holder();
         Handle {
             cell: Arc::clone(cell),
         }
@@ -92,7 +92,7 @@ impl<P: Protocol> Handle<P> {
     /// Returns a handle, if another handle still keeps the actor alive.
     pub(crate) fn upgrade(cell: &Weak<Cell<P>>) -> Option<Handle<P>> {
         let cell = cell.upgrade()?;
-        cell.hold_if_held().then(|| Handle::first(cell))
+        cell.add_holder_if_any().then(|| Handle::first(cell))
     }
 
     pub(crate) fn cell(&self) -> &Arc<Cell<P>> {
@@ -369,7 +369,7 @@ impl<P: Protocol> Handle<P> {
 
     /// Keeps the actor alive without handles, until it is stopped or its system shuts down.
     pub fn detach(&self) {
-        self.cell.hold();
+        self.cell.add_holder();
     }
 
     /// Returns the circuit breaker of a variant with `#[breaker]`, or `None` for other variants.

@@ -205,7 +205,11 @@ impl<T, E> WithoutCaller for Port<T, E> {
 impl<T, E> WithoutCaller for DeferredPort<T, E> {
     #[inline]
     fn without_caller() -> Self {
-        DeferredPort(Port::without_caller(), None, None)
+        DeferredPort {
+            port: Port::without_caller(),
+            handed_over: None,
+            link: None,
+        }
     }
 }
 
@@ -284,22 +288,26 @@ impl<T: Send + 'static, E: Send + 'static> TypedPort for DeferredPort<T, E> {
     type Error = E;
 
     fn new(port: Port<T, E>) -> Self {
-        DeferredPort(port, None, None)
+        DeferredPort {
+            port,
+            handed_over: None,
+            link: None,
+        }
     }
 
     fn port(&self) -> &Port<T, E> {
-        &self.0
+        &self.port
     }
 
     fn into_port(self) -> Port<T, E> {
-        if let Some(handed_over) = &self.1 {
+        if let Some(handed_over) = &self.handed_over {
             handed_over.set();
         }
-        self.0
+        self.port
     }
 
     fn unclaimed(self) -> Port<T, E> {
-        self.0
+        self.port
     }
 }
 
@@ -383,7 +391,12 @@ pub fn open<T: 'static, E: 'static>() -> (Port<T, E>, AwaitedReply<T, E>) {
 pub fn open_deferred<T: 'static, E: 'static>() -> (DeferredPort<T, E>, AwaitedReply<T, E>) {
     let (port, mut awaited) = open();
     let handed_over = awaited.handed_over.insert(HandedOver::default());
-    (DeferredPort(port, Some(handed_over.clone()), None), awaited)
+    let port = DeferredPort {
+        port,
+        handed_over: Some(handed_over.clone()),
+        link: None,
+    };
+    (port, awaited)
 }
 
 impl<T, E> fmt::Debug for AwaitedReply<T, E> {
@@ -396,31 +409,35 @@ impl<T, E> fmt::Debug for AwaitedReply<T, E> {
 /// [`Reply`].
 #[doc(hidden)]
 #[derive(Debug)]
-pub struct DeferredPort<T, E = Infallible>(pub(crate) Port<T, E>, Option<HandedOver>, ReplyLink);
+pub struct DeferredPort<T, E = Infallible> {
+    pub(crate) port: Port<T, E>,
+    handed_over: Option<HandedOver>,
+    link: ReplyLink,
+}
 
 impl<T, E> DeferredPort<T, E> {
     /// Like [`Port::terms`].
     #[inline]
     pub fn terms(&self) -> Option<&Terms> {
-        self.0.terms()
+        self.port.terms()
     }
 
     #[inline]
     pub fn link(&mut self) -> &mut ReplyLink {
-        &mut self.2
+        &mut self.link
     }
 }
 
 impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
     /// Returns the reply for the handler of a batch, if the caller still waits.
     pub fn claim_reply(self) -> Option<Reply<T, E>> {
-        (!self.0.is_withdrawn()).then(|| self.defer())
+        (!self.port.is_withdrawn()).then(|| self.defer())
     }
 
     /// Returns the reply for the handler.
     pub fn defer(mut self) -> Reply<T, E> {
         let open = self
-            .2
+            .link
             .take()
             .and_then(|link| link.downcast::<OpenReply>().ok());
         let port = self.into_port();

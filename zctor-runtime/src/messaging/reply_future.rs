@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
@@ -537,7 +537,7 @@ fn take_back(delivery: &mut dyn AnyDelivery) -> bool {
     let is_pending = delivery.is_pending();
     if is_pending {
         delivery.withdraw();
-        delivery.actor().count_end(None, End::Returned);
+        delivery.actor().count_end(None, MessageEnd::Returned);
     }
     !is_pending
 }

@@ -22,7 +22,7 @@ pub(crate) struct Delivery<P: Protocol> {
     handle: Handle<P>,
     /// None once it was queued or taken back.
     envelope: ColdOption<P::Envelope>,
-    place: Place,
+    place: SlotWait,
 }
 
 /// Type-erased [`Delivery`]: code for replies is compiled for each reply type and not for each
@@ -58,7 +58,7 @@ impl<P: Protocol> Delivery<P> {
         Delivery {
             handle: handle.clone(),
             envelope: ColdOption::new(Some(envelope)),
-            place: Place::default(),
+            place: SlotWait::default(),
         }
     }
 
@@ -203,12 +203,12 @@ fn deliver<P: Protocol>(cell: &Cell<P>, slot: &mut Option<P::Envelope>) -> Resul
 
 /// A sender's place among those that wait for room.
 #[derive(Default)]
-struct Place {
+struct SlotWait {
     ticket: Option<Ticket>,
     note: Note,
 }
 
-impl Place {
+impl SlotWait {
     /// Returns true if the sender has not waited yet.
     fn is_new(&self) -> bool {
         self.ticket.is_none() && self.note.is_none()

@@ -9,7 +9,7 @@ use crate::cell::{Cell, Core};
 use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::{WaitInHandler, wait};
-use crate::executor::budget::HeldError;
+use crate::executor::budget::DelayedError;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
 use crate::protocol::Protocol;
@@ -94,11 +94,17 @@ impl<P: Protocol> Drop for Watch<P> {
 /// # system.shutdown().wait() }
 /// ```
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
-pub struct Started<P: Protocol>(Watch<P>, HeldError<StartError>);
+pub struct Started<P: Protocol> {
+    watch: Watch<P>,
+    delayed: DelayedError<StartError>,
+}
 
 impl<P: Protocol> Started<P> {
     pub(crate) fn new(cell: Arc<Cell<P>>) -> Started<P> {
-        Started(Watch::new(cell), HeldError::NONE)
+        Started {
+            watch: Watch::new(cell),
+            delayed: DelayedError::NONE,
+        }
     }
 
     /// Blocks this thread until the actor has started.
@@ -115,10 +121,12 @@ impl<P: Protocol> Future for Started<P> {
     type Output = Result<(), StartError>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.1.take().map_or(Ok(()), Err)?;
-        let cycle = self.0.note.verdict();
-        let started = self.0.poll_started(cx);
-        let Watch { cell, note, .. } = &mut self.0;
+        if let Some(error) = self.delayed.take() {
+            return Poll::Ready(Err(error));
+        }
+        let cycle = self.watch.note.verdict();
+        let started = self.watch.poll_started(cx);
+        let Watch { cell, note, .. } = &mut self.watch;
         let Poll::Ready(started) = started else {
             if let Some(cycle) = cycle {
                 note.clear();
@@ -136,13 +144,13 @@ impl<P: Protocol> Future for Started<P> {
             Err(ExitReason::Crashed(crash)) => Err(StartError::Crashed(crash)),
             Err(reason) => Err(StartError::ended(cell, reason)),
         };
-        self.1.pass(Poll::Ready(started), cx)
+        self.delayed.pass(Poll::Ready(started), cx)
     }
 }
 
 impl<P: Protocol> fmt::Debug for Started<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Started({})", self.0.cell.label())
+        write!(f, "Started({})", self.watch.cell.label())
     }
 }
 

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use crate::cell::Core;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::Caller;
 use crate::executor::block_on::wait;
-use crate::executor::budget::HeldError;
+use crate::executor::budget::DelayedError;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::{Handle, tell, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
@@ -59,20 +59,20 @@ use crate::util::cold_option::ColdOption;
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or tried with `.try_now()`"]
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
-    guards: ColdOption<Box<Guards>>,
-    held: HeldError<TellError<P>>,
+    guards: ColdOption<Box<TellGuards>>,
+    held: DelayedError<TellError<P>>,
     was_polled: bool,
 }
 
 /// The rate limit and the circuit breaker that a tell passes first.
-struct Guards {
+struct TellGuards {
     throttle: Option<Throttle>,
     admission: Option<Arc<Admission>>,
     watch: Option<OpenWatch>,
 }
 
-impl Guards {
-    /// Lets the message pass, which must then be queued or [bounced](Guards::bounce) in the same poll.
+impl TellGuards {
+    /// Lets the message pass, which must then be queued or [bounced](TellGuards::bounce) in the same poll.
     fn poll(
         &mut self,
         delivery: &mut dyn AnyDelivery,
@@ -136,7 +136,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
     Tell {
         delivery: Delivery::new(handle, envelope),
         guards: ColdOption::NONE,
-        held: HeldError::NONE,
+        held: DelayedError::NONE,
         was_polled: false,
     }
 }
@@ -152,7 +152,7 @@ pub fn limit<P: Protocol>(mut tell: Tell<P>, kind: P::Kind) -> Tell<P> {
         admission
     });
     let throttle = Throttle::new(&gate);
-    *tell.guards = Some(Box::new(Guards {
+    *tell.guards = Some(Box::new(TellGuards {
         throttle,
         admission,
         watch: None,
@@ -298,14 +298,14 @@ impl<P: Protocol> Drop for Tell<P> {
             .is_some_and(Throttle::is_waiting)
         {
             // The tell was counted as queued while it waited for its permit, so it must not vanish from the counts.
-            actor.count_end(Some(message), End::Lost);
+            actor.count_end(Some(message), MessageEnd::Lost);
         }
     }
 }
 
 #[cold]
 fn count_ignored(actor: &Core, message: &'static str) {
-    actor.count_end(Some(message), End::Lost);
+    actor.count_end(Some(message), MessageEnd::Lost);
     actor.system.report_ignored_tell(&actor.label(), message);
 }
 

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{ExitReason, HasExited};
 use crate::failure::note_undelivered;
@@ -229,7 +229,7 @@ impl Refusal {
         refused: Refused,
         message: Option<&'static str>,
     ) -> Refusal {
-        cell.core().count_end(message, End::Returned);
+        cell.core().count_end(message, MessageEnd::Returned);
         Refusal {
             actor: cell.core().label(),
             ended: match refused {

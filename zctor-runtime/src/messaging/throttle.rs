@@ -6,8 +6,8 @@
 use std::task::{Context, Poll, ready};
 use std::time::Instant;
 
-use crate::cell::options::flow::Waiting;
 use crate::cell::options::guards::{Gate, Limit};
+use crate::cell::options::traffic::Waiting;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::mailbox::refused::Refused;

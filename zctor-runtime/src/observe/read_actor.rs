@@ -8,7 +8,7 @@ use crate::cell::Core;
 use crate::cell::supervised::parent_link::ParentLink;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
-use crate::children::queue::Stage;
+use crate::children::queue::QueueState;
 use crate::children::record::Key;
 use crate::children::spec::Supervision;
 use crate::children::table::ChildTable;
@@ -92,7 +92,7 @@ pub(super) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
     #[cfg(feature = "extend")]
     if core.rest.load(std::sync::atomic::Ordering::Relaxed) == crate::cell::on_demand::demand::IDLE
     {
-        return !core.is_on_hold();
+        return !core.is_halted();
     }
     // An actor with a stream or a deferred reply never rests, but is idle between its messages.
     state(&**actor) == ActorState::Running
@@ -134,7 +134,7 @@ fn state(actor: &dyn AnyActor) -> ActorState {
     let between_states = core.is_paused()
         || link.is_some_and(ParentLink::is_between_states)
         || core.is_suspended()
-        || table.is_some_and(|table| table.stage() == Stage::Restarting);
+        || table.is_some_and(|table| table.stage() == QueueState::Restarting);
     if between_states && !core.is_final() {
         ActorState::Restarting
     } else if actor.mailbox_state().is_closed()
@@ -142,7 +142,7 @@ fn state(actor: &dyn AnyActor) -> ActorState {
         || started && core.place() == Place::Stop
     {
         ActorState::Stopping
-    } else if started && core.is_on_hold() {
+    } else if started && core.is_halted() {
         ActorState::Paused
     } else if started {
         ActorState::Running

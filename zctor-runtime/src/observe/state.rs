@@ -48,24 +48,24 @@ impl System {
     /// A pool is paused and resumed together with its current workers. A worker that starts later
     /// is not paused.
     pub fn pause_actor(&self, actor: ActorId) -> bool {
-        self.set_on_hold(actor, true)
+        self.set_halted(actor, true)
     }
 
     /// Lets a paused actor take messages again. Returns false if there is no such actor.
     pub fn resume_actor(&self, actor: ActorId) -> bool {
-        self.set_on_hold(actor, false)
+        self.set_halted(actor, false)
     }
 
-    fn set_on_hold(&self, actor: ActorId, on_hold: bool) -> bool {
+    fn set_halted(&self, actor: ActorId, is_halted: bool) -> bool {
         let Some(actor) = self.inner().registry.find(actor) else {
             return false;
         };
-        actor.set_on_hold(on_hold);
+        actor.set_halted(is_halted);
         if let Some(table) = actor.child_table()
             && table.supervision().is_of_a_pool()
         {
             for worker in table.actors() {
-                worker.set_on_hold(on_hold);
+                worker.set_halted(is_halted);
             }
         }
         true

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Wake, Waker};
 
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::holder::Holder;
 use crate::cell::monitored::watchers::{Monitor, Scope, Ticket, Watcher};
 use crate::lifecycle::event::EventKind;
@@ -205,7 +205,7 @@ impl<T: 'static> Subscriber<T> {
 
     fn count_dropped(&self) {
         if let Some(actor) = self.to.actor() {
-            actor.core().count_end(None, End::Lost);
+            actor.core().count_end(None, MessageEnd::Lost);
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::children::factory::{ChildSettings, Factories, State};
 use crate::children::info::ChildState;
 use crate::children::options::Restart;
 use crate::children::queue::{Cost, Request};
-use crate::children::record::{Key, Origin};
+use crate::children::record::{Key, StateOrigin};
 use crate::children::stop::{Next, StopChildren};
 use crate::executor::timer_queue::TimerId;
 use crate::exit::{Cause, Crash, ExitReason, Place, ShutdownReason};
@@ -23,13 +23,13 @@ use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
-use crate::lifecycle::state::End;
+use crate::lifecycle::state::LoopEnd;
 use crate::mailbox::state::MOST;
 use crate::resilience::backoff::delay;
 use crate::supervision::engine::{Engine, Input, Last, Step};
-use crate::supervision::plan::{Action, Down, Event, Refused};
+use crate::supervision::plan::{Action, CommandError, Down, Event};
 use crate::supervision::planner;
-use crate::system::registry::{AnyActor, Refusal};
+use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::catch_panic;
 
 impl Engine {
@@ -251,7 +251,7 @@ impl Engine {
         }
     }
 
-    fn answer(&mut self, result: Result<(), Refused>, supervisor: &Core) {
+    fn answer(&mut self, result: Result<(), CommandError>, supervisor: &Core) {
         let Some(command) = self.command.take() else {
             return;
         };
@@ -262,10 +262,10 @@ impl Engine {
                 Request::Start(key) => self.table.record(*key, |child| Arc::clone(&child.actor)),
                 _ => None,
             }),
-            Err(Refused::NotFound) => Err(ChildError::NotFound { supervisor, child }),
-            Err(Refused::Running) => Err(ChildError::Running { supervisor, child }),
-            Err(Refused::Restarting) => Err(ChildError::Restarting { supervisor, child }),
-            Err(Refused::StartFailed) => Err(self.not_started(supervisor)),
+            Err(CommandError::NotFound) => Err(ChildError::NotFound { supervisor, child }),
+            Err(CommandError::Running) => Err(ChildError::Running { supervisor, child }),
+            Err(CommandError::Restarting) => Err(ChildError::Restarting { supervisor, child }),
+            Err(CommandError::StartFailed) => Err(self.not_started(supervisor)),
         };
         command.answer(answer);
     }
@@ -289,17 +289,17 @@ impl Engine {
         }
     }
 
-    fn end_of(&self, down: Down, supervisor: &Core) -> End {
+    fn end_of(&self, down: Down, supervisor: &Core) -> LoopEnd {
         if let Down::GaveUp(_) = down {
             supervisor.set_gave_up();
         }
         let supervisor = supervisor.label();
         let last = self.last(&supervisor);
         let (child, last) = (last.name, Box::new(last.reason));
-        End::Shutdown(Box::new(match down {
+        LoopEnd::Shutdown(Box::new(match down {
             Down::StartFailed(_) => {
                 let error = Failure::from(self.not_started(supervisor));
-                return End::failed(Place::Children, error);
+                return LoopEnd::failed(Place::Children, error);
             }
             Down::AutoShutdown(_) => ShutdownReason::AutoShutdown { child, last },
             Down::GaveUp(_) => {
@@ -319,14 +319,16 @@ impl Engine {
 
 /// Makes the next state of a child, unless the child is left out. None if its only state is used up.
 fn make_state(
-    origin: &mut Origin,
+    origin: &mut StateOrigin,
     declaration: &'static str,
     factories: &mut dyn Factories,
 ) -> Option<(ChildSettings, Option<State>)> {
     let child = match origin {
-        Origin::Declared(index) => &mut factories.child(declaration, *index, None),
-        Origin::Dynamic(arguments) => &mut factories.child(declaration, 0, Some(arguments.give()?)),
-        Origin::Given(child) => child,
+        StateOrigin::Declared(index) => &mut factories.child(declaration, *index, None),
+        StateOrigin::Dynamic(arguments) => {
+            &mut factories.child(declaration, 0, Some(arguments.give()?))
+        }
+        StateOrigin::Given(child) => child,
     };
     let state = child.next_state();
     (state.is_some() || child.settings.is_ignored).then(|| (child.settings.clone(), state))
@@ -383,11 +385,13 @@ fn begin(
         catch_panic::dispose(first);
         actor.end_unstarted(ExitReason::Shutdown);
         let text = match refusal {
-            Refusal::Closed => return Err(ExitReason::Shutdown),
-            Refusal::Ended => return Err(ExitReason::Killed),
-            Refusal::NameTaken(holder) => format!("its name is taken by actor {holder}"),
-            Refusal::NoThread(error) => format!("it cannot have a thread of its own: {error}"),
-            Refusal::NoWorkers => "a pool has at least one worker".to_owned(),
+            NotRegistered::Closed => return Err(ExitReason::Shutdown),
+            NotRegistered::Ended => return Err(ExitReason::Killed),
+            NotRegistered::NameTaken(holder) => format!("its name is taken by actor {holder}"),
+            NotRegistered::NoThread(error) => {
+                format!("it cannot have a thread of its own: {error}")
+            }
+            NotRegistered::NoWorkers => "a pool has at least one worker".to_owned(),
         };
         return Err(crashed(Place::Start, text));
     }

@@ -19,11 +19,11 @@ use std::task::{Context, Poll};
 use std::vec;
 
 use crate::cell::Core;
-use crate::cell::supervised::parent_link::Phase;
+use crate::cell::supervised::parent_link::StartPhase;
 use crate::child_name::ChildName;
 use crate::children::factory::Factories;
 use crate::children::options::Strategy;
-use crate::children::queue::{Command, Cost, ExitReport, Queued, Request};
+use crate::children::queue::{ChildExit, Command, Cost, Queued, Request};
 use crate::children::record::{ALL_KEYS, ChildRecord, Key};
 use crate::children::stop::StopChildren;
 use crate::children::table::{AnyEngine, ChildTable};
@@ -38,7 +38,7 @@ use crate::exit::{ExitReason, Fate};
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
-use crate::lifecycle::state::End;
+use crate::lifecycle::state::LoopEnd;
 use crate::supervision::interruptions::Interrupted;
 use crate::supervision::node_losses::NodeLosses;
 use crate::supervision::plan::{Action, Event};
@@ -74,7 +74,7 @@ pub(crate) struct Engine {
     /// The child that ended last, or did not start.
     pub(crate) last: Option<Last>,
     /// The end of the supervisor, if the engine ends it.
-    pub(crate) end: Option<End>,
+    pub(crate) end: Option<LoopEnd>,
 }
 
 /// The action that is carried out.
@@ -218,7 +218,7 @@ impl Engine {
     }
 
     /// Removes the engine. Returns the end of the supervisor, if the engine has ended it.
-    pub(crate) fn end(supervisor: &Core) -> Option<End> {
+    pub(crate) fn end(supervisor: &Core) -> Option<LoopEnd> {
         Engine::take(supervisor)?.end.take()
     }
 
@@ -296,7 +296,7 @@ impl Engine {
                 &mut Step::Start { child, start } => {
                     let has_started = |child: &ChildRecord| {
                         let link = child.actor.parent_link();
-                        link.and_then(|link| link.phase(start)) == Some(Phase::Started)
+                        link.and_then(|link| link.phase(start)) == Some(StartPhase::Started)
                     };
                     !self.end_start(child, supervisor, has_started)
                 }
@@ -375,7 +375,7 @@ impl Engine {
         true
     }
 
-    pub(super) fn take_report(&mut self, report: ExitReport, supervisor: &Core) {
+    pub(super) fn take_report(&mut self, report: ChildExit, supervisor: &Core) {
         let Some(report) = self.unless_awaited(report) else {
             return;
         };

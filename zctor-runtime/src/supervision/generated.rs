@@ -9,7 +9,7 @@ use crate::children::arguments::Arguments;
 use crate::children::error::ChildError;
 use crate::children::options::Restart;
 use crate::children::queue::{Command, Request};
-use crate::children::record::Origin;
+use crate::children::record::StateOrigin;
 use crate::children::spec::{ChildFunctions, ChildRules, ChildSpec};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
@@ -96,7 +96,7 @@ where
             let child = ChildName::from(name);
             return Err(ChildError::NotFound { supervisor, child });
         };
-        table.admit(*spec, None, Origin::Dynamic(arguments), supervisor)
+        table.admit(*spec, None, StateOrigin::Dynamic(arguments), supervisor)
     }))
 }
 
@@ -116,7 +116,7 @@ where
 {
     let handle = ctx.cell().child_table().and_then(|table| {
         let spec = *table.spec(name)?;
-        let (key, name) = table.add(spec, None, Origin::Dynamic(arguments))?;
+        let (key, name) = table.add(spec, None, StateOrigin::Dynamic(arguments))?;
         let actor = table.record(key, |child| Arc::clone(&child.actor))?;
         let command = Command {
             request: Request::Start(key),

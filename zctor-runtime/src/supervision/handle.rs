@@ -7,7 +7,7 @@ use crate::children::factory::States;
 use crate::children::info::{ChildCounts, ChildInfo};
 use crate::children::options::{AutoShutdown, Restart};
 use crate::children::queue::Request;
-use crate::children::record::Origin;
+use crate::children::record::StateOrigin;
 use crate::children::spec::ChildSpec;
 use crate::children::table::ChildTable;
 use crate::children::tree::Tree;
@@ -182,7 +182,7 @@ impl<P: Supervisor> Handle<P> {
         let name = name.into();
         let begin = move |child_table: &ChildTable, supervisor: ActorLabel| {
             let spec = spec_of(&name, &child, child_table, &supervisor)?;
-            let origin = Origin::Given(Box::new(child.any));
+            let origin = StateOrigin::Given(Box::new(child.any));
             child_table.admit(spec, Some(name), origin, supervisor)
         };
         StartChild::new(self.call(begin))

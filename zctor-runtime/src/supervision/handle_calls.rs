@@ -15,7 +15,7 @@ use crate::children::wait_node::PlanNode;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::wait;
-use crate::executor::budget::HeldError;
+use crate::executor::budget::DelayedError;
 use crate::exit::is_refusal;
 use crate::id::ActorLabel;
 use crate::messaging::handle::Handle;
@@ -32,7 +32,7 @@ type Requested = Result<(Request, ChildName), ChildError>;
 type Begin = Box<dyn FnOnce(&ChildTable, ActorLabel) -> Requested + Send>;
 
 /// A command and its answer.
-pub(crate) struct Call {
+pub(crate) struct CommandCall {
     child_table: Option<Arc<ChildTable>>,
     /// The supervisor that has the command, and the text of the request.
     sent: Option<(Weak<dyn AnyActor>, &'static str)>,
@@ -43,15 +43,15 @@ pub(crate) struct Call {
     system: Arc<SystemInner>,
     begin: Option<Begin>,
     answer: Option<oneshot::AsyncReceiver<Answer>>,
-    held: HeldError<ChildError>,
+    held: DelayedError<ChildError>,
 }
 
 impl<P: Protocol> Handle<P> {
     pub(crate) fn call(
         &self,
         begin: impl FnOnce(&ChildTable, ActorLabel) -> Requested + Send + 'static,
-    ) -> Call {
-        Call {
+    ) -> CommandCall {
+        CommandCall {
             child_table: self.cell().child_table().cloned(),
             sent: None,
             child: None,
@@ -60,7 +60,7 @@ impl<P: Protocol> Handle<P> {
             system: Arc::clone(&self.cell().system),
             begin: Some(Box::new(begin)),
             answer: None,
-            held: HeldError::NONE,
+            held: DelayedError::NONE,
         }
     }
 }
@@ -75,7 +75,7 @@ fn count_refusal(child_table: Option<&ChildTable>, error: &ChildError) {
     }
 }
 
-impl Call {
+impl CommandCall {
     fn stopped(&self) -> ChildError {
         let supervisor = self.supervisor.clone();
         ChildError::Stopped { supervisor }
@@ -153,7 +153,7 @@ impl Call {
 /// command is still carried out.
 #[doc(alias = "SupervisorCommand")]
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
-pub struct Administer(pub(crate) Call);
+pub struct Administer(pub(crate) CommandCall);
 
 impl Administer {
     /// Blocks this thread until the command is carried out.
@@ -188,10 +188,10 @@ impl fmt::Debug for Administer {
 /// If the future is dropped before its first poll, nothing happens. If it is dropped later, the
 /// child is still started.
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
-pub struct StartChild<Q>(Call, PhantomData<fn() -> Q>);
+pub struct StartChild<Q>(CommandCall, PhantomData<fn() -> Q>);
 
 impl<Q: Protocol<Handle: From<Handle<Q>>>> StartChild<Q> {
-    pub(crate) fn new(call: Call) -> StartChild<Q> {
+    pub(crate) fn new(call: CommandCall) -> StartChild<Q> {
         StartChild(call, PhantomData)
     }
 

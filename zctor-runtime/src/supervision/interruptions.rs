@@ -9,7 +9,7 @@ use std::task::{Context, Poll};
 use std::vec;
 
 use crate::cell::Core;
-use crate::children::queue::{Command, ExitReport};
+use crate::children::queue::{ChildExit, Command};
 use crate::supervision::engine::{Engine, Input, Last, Step};
 use crate::supervision::plan::Action;
 use crate::supervision::planner::Unfinished;
@@ -22,7 +22,7 @@ pub(super) struct Interrupted {
     command: Option<Command>,
     last: Option<Last>,
     /// The exit of the child whose start the plan waits for.
-    report: Option<ExitReport>,
+    report: Option<ChildExit>,
 }
 
 impl Engine {
@@ -72,7 +72,7 @@ impl Engine {
     }
 
     /// Keeps a report for the interrupted plan, if that plan waits for the child's start. Otherwise returns it.
-    pub(super) fn unless_awaited(&mut self, report: ExitReport) -> Option<ExitReport> {
+    pub(super) fn unless_awaited(&mut self, report: ChildExit) -> Option<ChildExit> {
         match self.interrupted.as_deref_mut() {
             Some(Interrupted {
                 step: Step::Start { child, start },

@@ -75,13 +75,13 @@ pub(crate) enum Action {
     /// Reports that all children have started.
     Up,
     /// Answers the command that the plan is for.
-    Answer(Result<(), Refused>),
+    Answer(Result<(), CommandError>),
     /// Ends the supervisor with all its children.
     Down(Down),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Refused {
+pub(crate) enum CommandError {
     NotFound,
     Running,
     Restarting,

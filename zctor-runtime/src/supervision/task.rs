@@ -20,7 +20,7 @@ use crate::actor::spawning::child::Child;
 use crate::cell::Cell;
 use crate::exit::Place;
 use crate::failure::{Failure, Result};
-use crate::lifecycle::state::{End, MessageLoop};
+use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::handle::Handle;
 use crate::protocol::any_reply::{PortMaker, PortTaker};
 use crate::protocol::{Locked, Protocol, Variant};
@@ -101,8 +101,8 @@ fn run(cell: &Arc<Cell<Task>>, make: Contained<Make>) -> MessageLoop {
             cell.at_task();
             let failure = task::ready!(work.as_mut().poll(cx)).err();
             Poll::Ready(match failure.and_then(|it| unless_survived(&cell, it)) {
-                Some(failure) => End::failed(Place::Task, failure),
-                None => End::Orderly,
+                Some(failure) => LoopEnd::failed(Place::Task, failure),
+                None => LoopEnd::Orderly,
             })
         })
         .await;

@@ -16,7 +16,7 @@ use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
-/// The queues of a system: one for each [`Route`] with asks that wait.
+/// The queues of a system: one for each [`Parties`] with asks that wait.
 #[derive(Default)]
 pub(crate) struct ForwardQueues {
     /// The number of asks that wait, readable without the lock. Usually zero.
@@ -28,7 +28,7 @@ pub(crate) struct ForwardQueues {
 struct Inner {
     /// The number of the last place.
     last: u64,
-    queues: HashMap<Route, OrderedMap<u64, Option<Waker>>>,
+    queues: HashMap<Parties, OrderedMap<u64, Option<Waker>>>,
     /// The wakers of tasks whose turn has come, for the thread that calls `wake_due`.
     due: Vec<Waker>,
     waking: bool,
@@ -36,7 +36,7 @@ struct Inner {
 
 /// Sender and receiver of forwarded asks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Route {
+pub(crate) struct Parties {
     /// The address of the sending actor's task; 0 for all senders that are not actors.
     pub(crate) from: usize,
     pub(crate) to: ActorId,
@@ -45,30 +45,34 @@ pub(crate) struct Route {
 }
 
 impl ForwardQueues {
-    /// Returns true if no ask waits on this route.
-    pub(crate) fn is_free(&self, route: Route) -> bool {
-        self.waiting.load(Acquire) == 0 || !lock(&self.inner).queues.contains_key(&route)
+    /// Returns true if no ask waits between these parties.
+    pub(crate) fn is_free(&self, parties: Parties) -> bool {
+        self.waiting.load(Acquire) == 0 || !lock(&self.inner).queues.contains_key(&parties)
     }
 
     /// Adds a task at the end of the queue.
-    pub(crate) fn enter(self: &Arc<Self>, route: Route) -> Turn {
+    pub(crate) fn enter(self: &Arc<Self>, parties: Parties) -> InLine {
         let mut inner = lock(&self.inner);
         inner.last += 1;
         let number = inner.last;
-        inner.queues.entry(route).or_default().insert(number, None);
+        inner
+            .queues
+            .entry(parties)
+            .or_default()
+            .insert(number, None);
         self.waiting.fetch_add(1, Release);
         drop(inner);
         let queues = Arc::clone(self);
-        Turn {
+        InLine {
             queues,
-            route,
+            parties,
             number,
         }
     }
 
     /// Wakes the tasks whose turn has come, one after the other.
     ///
-    /// When the system has ended, to wake a task drops it, and its [`Turn`]. If that drop woke the
+    /// When the system has ended, to wake a task drops it, and its [`InLine`]. If that drop woke the
     /// next task itself, a long queue would overflow the stack.
     fn wake_due(&self) {
         loop {
@@ -84,18 +88,18 @@ impl ForwardQueues {
 }
 
 /// The place of a task in a queue. Its drop removes it.
-pub(crate) struct Turn {
+pub(crate) struct InLine {
     queues: Arc<ForwardQueues>,
-    route: Route,
+    parties: Parties,
     number: u64,
 }
 
-impl Turn {
+impl InLine {
     /// Ready when this is the first in its queue.
     pub(crate) fn poll(&self, cx: &Context<'_>) -> Poll<()> {
         let waker = cx.waker().clone();
         let mut inner = lock(&self.queues.inner);
-        let queue = inner.queues.get_mut(&self.route);
+        let queue = inner.queues.get_mut(&self.parties);
         let queue = queue.filter(|queue| queue.first_key() != Some(self.number));
         let Some(place) = queue.and_then(|queue| queue.get_mut(&self.number)) else {
             return Poll::Ready(());
@@ -107,10 +111,10 @@ impl Turn {
     }
 }
 
-impl Drop for Turn {
+impl Drop for InLine {
     fn drop(&mut self) {
         let mut inner = lock(&self.queues.inner);
-        let Some(queue) = inner.queues.get_mut(&self.route) else {
+        let Some(queue) = inner.queues.get_mut(&self.parties) else {
             return;
         };
         let left = queue.remove(&self.number);
@@ -118,7 +122,7 @@ impl Drop for Turn {
             .first_key()
             .and_then(|key| queue.get_mut(&key)?.take());
         if queue.is_empty() {
-            inner.queues.remove(&self.route);
+            inner.queues.remove(&self.parties);
         }
         self.queues.waiting.fetch_sub(1, Release);
         inner.due.extend(next);
@@ -138,24 +142,24 @@ mod tests {
     #[test]
     fn tasks_take_turns_in_order() {
         let queues = Arc::<ForwardQueues>::default();
-        let route = |from| Route {
+        let parties = |from| Parties {
             from,
             to: ActorId::new(1),
             limited: None,
         };
         let cx = Context::from_waker(Waker::noop());
-        assert!(queues.is_free(route(1)));
-        let [first, second, third] = [1, 1, 1].map(|from| queues.enter(route(from)));
-        assert!(!queues.is_free(route(1)) && queues.is_free(route(2)));
-        let ready = |turn: &Turn| turn.poll(&cx).is_ready();
+        assert!(queues.is_free(parties(1)));
+        let [first, second, third] = [1, 1, 1].map(|from| queues.enter(parties(from)));
+        assert!(!queues.is_free(parties(1)) && queues.is_free(parties(2)));
+        let ready = |turn: &InLine| turn.poll(&cx).is_ready();
         assert!(ready(&first) && !ready(&second) && !ready(&third));
-        assert!(ready(&queues.enter(route(2))));
+        assert!(ready(&queues.enter(parties(2))));
         drop(second);
         assert!(!ready(&third));
         drop(first);
         assert!(ready(&third));
         drop(third);
-        assert!(queues.is_free(route(1)));
+        assert!(queues.is_free(parties(1)));
         assert!(lock(&queues.inner).queues.is_empty());
     }
 }

@@ -44,7 +44,7 @@ pub(crate) trait AnyActor: Waiter {
 
 /// The reason why an actor was not spawned.
 #[derive(Debug)]
-pub(crate) enum Refusal {
+pub(crate) enum NotRegistered {
     Closed,
     NameTaken(ActorId),
     NoThread(io::Error),
@@ -167,16 +167,16 @@ type Piece = Vec<(u64, Arc<dyn AnyActor>)>;
 const MIN_CAPACITY: usize = 1024;
 
 impl Registry {
-    pub(crate) fn add(&self, actor: Arc<dyn AnyActor>) -> Result<(), Refusal> {
+    pub(crate) fn add(&self, actor: Arc<dyn AnyActor>) -> Result<(), NotRegistered> {
         let core = actor.core();
         let (id, name, is_on_demand) = (core.id, core.name(), core.is_on_demand());
         let mut members = lock(&self.0);
         if members.closed {
-            return Err(Refusal::Closed);
+            return Err(NotRegistered::Closed);
         }
         if let Some(name) = name {
             if let Some(&holder) = members.names.get(name) {
-                return Err(Refusal::NameTaken(ActorId::new(holder)));
+                return Err(NotRegistered::NameTaken(ActorId::new(holder)));
             }
             members.names.insert(Arc::clone(name), id.get());
         }

@@ -139,7 +139,7 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     let mut in_time = stop_actors(&system, limit).await;
     let was_orderly = in_time;
     // The killed actors are dropped on other threads. Meanwhile a paused clock would jump to their timers.
-    let _held = (!was_orderly).then(|| system.executor.hold_clock());
+    let _pinned = (!was_orderly).then(|| system.executor.pin_clock());
     if !was_orderly {
         // An actor that blocks a thread is given up after the grace. Only then do the actors
         // that waited for that thread get another, and their own grace.

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use crate::actor::behavior::{Behavior, FactoryCall, HookFuture};
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::children::factory::AnyChild;
 use crate::failure::Failure;
 use crate::id::ActorLabel;
@@ -226,7 +226,8 @@ impl<P: Protocol> ProbeBehavior<P> {
         let mut message = P::open_with(envelope, &mut port);
         // Every actor skips an ask whose caller has gone.
         if port.0.as_ref().is_some_and(|port| port.is_withdrawn()) {
-            ctx.cell().count_end(ctx.cell().place_name(), End::Skipped);
+            ctx.cell()
+                .count_end(ctx.cell().place_name(), MessageEnd::Skipped);
             return None;
         }
         let mut delivery = None;

@@ -43,21 +43,27 @@ impl<T: 'static> ThreadBound<T> {
     }
 }
 
-struct Key(ThreadId, u64);
+struct Key {
+    thread: ThreadId,
+    number: u64,
+}
 
 impl Key {
     fn add(value: Rc<dyn Any>) -> Key {
         TABLE.with_borrow_mut(|table| {
             table.added += 1;
             table.values.insert(table.added, value);
-            Key(table.thread, table.added)
+            Key {
+                thread: table.thread,
+                number: table.added,
+            }
         })
     }
 
     fn find(&self, get: fn(&mut Table, &u64) -> Option<Rc<dyn Any>>) -> Option<Rc<dyn Any>> {
         let found = TABLE.try_with(|table| {
             let table = &mut *table.borrow_mut();
-            (table.thread == self.0).then(|| get(table, &self.1))?
+            (table.thread == self.thread).then(|| get(table, &self.number))?
         });
         found.ok()?
     }

@@ -20,7 +20,7 @@ pub(super) const ALL: &[Scenario] = &[
     ("dropped_runtime", dropped_runtime),
 ];
 
-/// A handler blocks the only worker, perhaps as the monitor thread falls asleep. Others go on, and a kill ends its ask.
+/// A handler blocks the only worker, perhaps as the driver thread falls asleep. Others go on, and a kill ends its ask.
 fn blocked() {
     let stage = Stage::on_own_workers(1, System::builder().blocked_after(8 * MS).grace(8 * MS));
     let (blocker, other) = (agent(&stage), Plain::spawn(&stage, State::new(0)));

@@ -14,7 +14,7 @@ use crate::actor::events::pipes::Pipes;
 use crate::actor::events::stopping::StopWait;
 use crate::actor::events::timers::Timers;
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::monitored::watchers::Ticket;
 use crate::executor::message_hooks;
 use crate::exit::ShutdownReason;
@@ -155,14 +155,16 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                 }
             };
             match message {
-                Some(message) if is_unwanted => cell.discard_own(message.seal(), End::Unwanted),
-                Some(message) => cell.discard_own(message.seal(), End::Abandoned),
+                Some(message) if is_unwanted => {
+                    cell.discard_own(message.seal(), MessageEnd::Unwanted)
+                }
+                Some(message) => cell.discard_own(message.seal(), MessageEnd::Abandoned),
                 None => {}
             }
         }
         self.pipes.close(cell);
         while let Some((envelope, _)) = self.sent.next(&mut None) {
-            cell.discard_own(envelope, End::Abandoned);
+            cell.discard_own(envelope, MessageEnd::Abandoned);
         }
         cell.set_own_waiting(0);
         catch_panic::dispose(self);

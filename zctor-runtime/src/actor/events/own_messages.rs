@@ -8,7 +8,7 @@ use crate::deadlock::tracker;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::receiver::Next;
 use crate::mailbox::selective_receive::{Source, offer};
-use crate::mailbox::stash::{Place, Stash};
+use crate::mailbox::stash::{Position, Stash};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
 use crate::request::Request;
@@ -94,7 +94,7 @@ impl<P: Protocol> OwnMessages<P> {
 }
 
 impl<P: Protocol> Source<P::Kind, Own<P>> for OwnMessages<P> {
-    fn held_after(&self, place: Option<Place>) -> Option<(Place, P::Kind)> {
+    fn held_after(&self, place: Option<Position>) -> Option<(Position, P::Kind)> {
         let (place, (envelope, _)) = self.stash.front_after(place)?;
         Some((place, P::kind(envelope)))
     }

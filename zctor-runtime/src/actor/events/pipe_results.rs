@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Waker};
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
-use crate::cell::options::flow::Waiting;
+use crate::cell::ends::MessageEnd;
+use crate::cell::options::traffic::Waiting;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Protocol, with_kind};
@@ -173,7 +173,7 @@ impl<P: Protocol> Results<P> {
         if let Some(actor) = counted.and_then(|(_, actor)| actor.upgrade())
             && let Some((_, output)) = messages.pop_front()
         {
-            actor.discard_own(output.seal(), End::Unwanted);
+            actor.discard_own(output.seal(), MessageEnd::Unwanted);
         }
         catch_panic::drop_each(messages);
     }

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use crate::actor::events::timer_name::AnyTimerName;
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::deadlock::tracker;
 use crate::executor::timer_queue::{TimerId, never};
 use crate::protocol::{Protocol, with_kind};
@@ -304,7 +304,7 @@ impl<P: Protocol> Timers<P> {
             if timer.repeat.is_some()
                 && let Some(message) = timer.message.take()
             {
-                cell.discard_own(message.seal(), End::Abandoned);
+                cell.discard_own(message.seal(), MessageEnd::Abandoned);
             }
             catch_panic::dispose(timer);
         }

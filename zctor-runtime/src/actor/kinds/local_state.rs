@@ -74,7 +74,8 @@ impl<P: Protocol, S: 'static> LocalState<P, S> {
     }
 }
 
-type Call<P, S, T> = Box<dyn for<'a> FnOnce(&'a mut S, &'a mut Context<P>) -> LocalHandler<'a, T>>;
+type HandlerCall<P, S, T> =
+    Box<dyn for<'a> FnOnce(&'a mut S, &'a mut Context<P>) -> LocalHandler<'a, T>>;
 
 /// Runs a handler, and returns its reply with the context.
 #[expect(
@@ -84,7 +85,7 @@ type Call<P, S, T> = Box<dyn for<'a> FnOnce(&'a mut S, &'a mut Context<P>) -> Lo
 async fn run_owned<P: Protocol, S, T>(
     state: Option<Rc<RefCell<S>>>,
     mut ctx: Context<P>,
-    call: Call<P, S, T>,
+    call: HandlerCall<P, S, T>,
 ) -> Result<Returned<P, T>, Failure> {
     let state = state.ok_or_else(wrong_thread)?;
     let result = call(&mut state.borrow_mut(), &mut ctx).await;

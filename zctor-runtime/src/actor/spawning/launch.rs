@@ -14,7 +14,7 @@ use crate::lifecycle::state::MessageLoop;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
-use crate::system::registry::{AnyActor, Refusal};
+use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::catch_panic;
 
 /// Spawns an actor with any [`Behavior`]: see [`Spawn::spawn`](crate::Spawn::spawn).
@@ -53,9 +53,9 @@ pub(crate) fn start<P: Protocol>(
 }
 
 /// Ends an actor that could not be registered, or has no thread.
-pub(crate) fn end_refused(actor: &dyn AnyActor, refusal: Refusal) {
+pub(crate) fn end_refused(actor: &dyn AnyActor, refusal: NotRegistered) {
     let reason = match refusal {
-        Refusal::NoThread(error) => {
+        NotRegistered::NoThread(error) => {
             let cause = Cause::Error(Failure::from(error));
             let crash = Crash::new(actor.core().label(), Place::Thread, cause);
             actor.system.report_crash(&crash);

@@ -16,7 +16,7 @@ use crate::lifecycle::state::MessageLoop;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
-use crate::system::registry::{AnyActor, Refusal};
+use crate::system::registry::{AnyActor, NotRegistered};
 
 /// Functions that reserve actors of a protocol: `Node::reserve(&system)`. It is implemented for
 /// every protocol.
@@ -165,7 +165,7 @@ impl<P: Protocol> Seat<P> {
     {
         let cell = self.handle.cell();
         if !cell.claim() {
-            let refusal = Refusal::Ended;
+            let refusal = NotRegistered::Ended;
             return Err(SpawnError::new::<P>(
                 &cell.system,
                 cell.name().cloned(),

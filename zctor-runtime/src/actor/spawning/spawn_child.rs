@@ -133,7 +133,7 @@ impl<P: Protocol> Context<P> {
         actor.system.spawners.add(actor.id, self.cell().id);
         task::start(Arc::clone(&actor), first);
         if !ends_with_last_handle {
-            actor.hold();
+            actor.add_holder();
         }
         let entry = Entry {
             child: actor,

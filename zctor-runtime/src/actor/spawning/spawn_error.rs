@@ -8,19 +8,19 @@ use crate::failure::RefusedByStop;
 use crate::id::ActorId;
 use crate::protocol::Protocol;
 use crate::system::inner::SystemInner;
-use crate::system::registry::Refusal;
+use crate::system::registry::NotRegistered;
 
 /// The error of a failed spawn. It contains the actor's state.
 ///
 /// It implements `Error` for every state, even one that is neither `Debug` nor `Sync`.
 ///
 /// The example of [`ActorBuilder::spawn`](crate::ActorBuilder::spawn) recovers the state from this error.
-pub struct SpawnError<S>(Box<Refused<S>>);
+pub struct SpawnError<S>(Box<RefusedSpawn<S>>);
 
-struct Refused<S> {
+struct RefusedSpawn<S> {
     protocol: &'static str,
     name: Option<Arc<str>>,
-    refusal: Refusal,
+    refusal: NotRegistered,
     /// Never locked: a mutex makes the error `Sync` for every state.
     state: Mutex<S>,
 }
@@ -46,16 +46,16 @@ impl<S> SpawnError<S> {
     pub(crate) fn new<P: Protocol>(
         system: &SystemInner,
         name: Option<Arc<str>>,
-        refusal: Refusal,
+        refusal: NotRegistered,
         state: S,
     ) -> SpawnError<S> {
-        let error = SpawnError(Box::new(Refused {
+        let error = SpawnError(Box::new(RefusedSpawn {
             protocol: P::NAME,
             name,
             refusal,
             state: Mutex::new(state),
         }));
-        if let Refusal::Closed = error.0.refusal {
+        if let NotRegistered::Closed = error.0.refusal {
             system.note_refusal(&error);
         }
         error
@@ -74,11 +74,11 @@ impl<S> SpawnError<S> {
     #[must_use]
     pub fn reason(&self) -> NotSpawned {
         match &self.0.refusal {
-            Refusal::Closed => NotSpawned::ShuttingDown,
-            Refusal::NameTaken(holder) => NotSpawned::NameTaken(*holder),
-            Refusal::Ended => NotSpawned::Ended,
-            Refusal::NoWorkers => NotSpawned::NoWorkers,
-            Refusal::NoThread(error) => NotSpawned::NoThread(error.kind()),
+            NotRegistered::Closed => NotSpawned::ShuttingDown,
+            NotRegistered::NameTaken(holder) => NotSpawned::NameTaken(*holder),
+            NotRegistered::Ended => NotSpawned::Ended,
+            NotRegistered::NoWorkers => NotSpawned::NoWorkers,
+            NotRegistered::NoThread(error) => NotSpawned::NoThread(error.kind()),
         }
     }
 }
@@ -90,13 +90,13 @@ impl<S> fmt::Display for SpawnError<S> {
             write!(f, " {name:?}")?;
         }
         match &self.0.refusal {
-            Refusal::NameTaken(holder) => write!(f, ": the name is taken by actor {holder}"),
-            Refusal::Closed => write!(f, ": the system is shutting down"),
-            Refusal::NoThread(error) => {
+            NotRegistered::NameTaken(holder) => write!(f, ": the name is taken by actor {holder}"),
+            NotRegistered::Closed => write!(f, ": the system is shutting down"),
+            NotRegistered::NoThread(error) => {
                 write!(f, ": it cannot have a thread of its own: {error}")
             }
-            Refusal::Ended => write!(f, ": it has ended already"),
-            Refusal::NoWorkers => write!(f, ": it has no workers"),
+            NotRegistered::Ended => write!(f, ": it has ended already"),
+            NotRegistered::NoWorkers => write!(f, ": it has no workers"),
         }
     }
 }
@@ -114,8 +114,8 @@ impl<S> fmt::Debug for SpawnError<S> {
 impl<S> std::error::Error for SpawnError<S> {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match &self.0.refusal {
-            Refusal::NoThread(error) => Some(error),
-            Refusal::Closed | Refusal::Ended => Some(&RefusedByStop),
+            NotRegistered::NoThread(error) => Some(error),
+            NotRegistered::Closed | NotRegistered::Ended => Some(&RefusedByStop),
             _ => None,
         }
     }

@@ -13,7 +13,7 @@ use crate::actor::handler::{HandledBy, HandlerError};
 use crate::actor::message_loop::boxed;
 use crate::cell::Cell;
 use crate::exit::Place;
-use crate::lifecycle::state::{End, MessageLoop};
+use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::protocol::Protocol;
 use crate::util::catch_panic;
 
@@ -100,13 +100,13 @@ where
             catch_panic::dispose(making);
             match made {
                 Some(Ok(state)) => boxed(&cell, Plain(state)),
-                Some(Err(error)) => return End::failed(Place::State, error.into_failure()),
+                Some(Err(error)) => return LoopEnd::failed(Place::State, error.into_failure()),
                 None => {
                     // Reported as started: its supervisor would retry a start that fails.
                     if let Some(link) = cell.parent_link() {
                         link.set_started();
                     }
-                    return End::Orderly;
+                    return LoopEnd::Orderly;
                 }
             }
         };
@@ -127,7 +127,7 @@ fn is_unneeded<P: Protocol>(cell: &Cell<P>) -> bool {
     if cell.is_over() {
         return true;
     }
-    let to_end = cell.mailbox.is_closed() || !cell.is_held();
+    let to_end = cell.mailbox.is_closed() || !cell.has_holders();
     if !to_end || cell.queued() > 0 {
         return false;
     }

@@ -10,7 +10,7 @@ use crate::cell::remote::route_calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Source, offer};
-use crate::mailbox::stash::Place as At;
+use crate::mailbox::stash::Position as At;
 use crate::protocol::{Kind, Protocol, QueueOf, caller_waits};
 
 impl<P: Protocol> Turn<'_, P> {

@@ -26,7 +26,7 @@ use crate::deadlock::tracker;
 use crate::executor::ticker::Ticker;
 use crate::executor::{budget, message_hooks};
 use crate::mailbox::receiver::Inbox;
-use crate::mailbox::selective_receive::Refusals;
+use crate::mailbox::selective_receive::NotReady;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, QueueOf};
@@ -62,7 +62,7 @@ pub(super) struct Turn<'a, P: Protocol> {
     /// The batches that are being collected. Boxed twice, so that other actors pay one word.
     batches: Option<Box<Box<dyn Collects<P>>>>,
     /// The kinds that were not ready since the last message.
-    refusals: Refusals<P::Kind>,
+    refusals: NotReady<P::Kind>,
     /// Messages until other actors have a turn.
     left: u8,
     /// True while the actor is idle, or handles a single message.
@@ -84,7 +84,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
             inbox: Inbox::new(&cell.mailbox, &cell.taken),
             meter: cell.meter.as_deref(),
             ticker: &cell.system.ticker,
-            refusals: Refusals::new(),
+            refusals: NotReady::new(),
             batches: if const { collects::<P, S>() } {
                 Some(Box::new(Box::new(Collecting::new(cell))))
             } else {
@@ -193,7 +193,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
         let rests = (!message_hooks::EXIST || self.left > 0)
             && has_only_mail(ctx)
             && self.inbox.rest_after_single()
-            && ctx.cell().is_held();
+            && ctx.cell().has_holders();
         if !rests {
             self.rested = false;
         }
@@ -259,9 +259,9 @@ fn is_overdue(core: &Core, left: u8) -> bool {
         // No other actor waits for its thread.
         return false;
     }
-    // A single message is no backlog, and not worth waking the monitor thread for.
+    // A single message is no backlog, and not worth waking the driver thread for.
     if handled > 1 {
-        ticker.demand();
+        ticker.want_ticks();
     }
     handled > 0 && ticker.poll_has_expired()
 }
@@ -287,9 +287,9 @@ fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool
             Poll::Ready(true)
         };
     }
-    let on_hold = cell.serve_inspection(&|text| state.inspect(text));
-    // A pause ends with a stop or with the last handle, or the actor could never exit.
-    if on_hold && cell.is_held() && !cell.mailbox.is_closed() {
+    let is_halted = cell.serve_inspection(&|text| state.inspect(text));
+    // A halt ends with a stop or with the last handle, or the actor could never exit.
+    if is_halted && cell.has_holders() && !cell.mailbox.is_closed() {
         Poll::Pending
     } else {
         Poll::Ready(false)
@@ -298,7 +298,7 @@ fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool
 
 /// Asks the state whether messages of this kind are ready, if it was not asked
 /// since the last message.
-fn ask<P, S>(refusals: &mut Refusals<P::Kind>, kind: P::Kind, state: &S, cell: &Cell<P>) -> bool
+fn ask<P, S>(refusals: &mut NotReady<P::Kind>, kind: P::Kind, state: &S, cell: &Cell<P>) -> bool
 where
     P: Protocol,
     S: Behavior<P>,

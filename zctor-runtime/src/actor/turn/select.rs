@@ -63,7 +63,7 @@ impl<P: Protocol> Turn<'_, P> {
         {
             return Poll::Ready(());
         }
-        let mut was_held = true;
+        let mut had_holders = true;
         loop {
             match self.mail(state, ctx, message) {
                 Next::Item(()) => {
@@ -91,10 +91,10 @@ impl<P: Protocol> Turn<'_, P> {
             if ctx.has_own() && fill(message, self.own(state, ctx, true)) {
                 return Poll::Ready(());
             }
-            if !ctx.cell().is_held() {
+            if !ctx.cell().has_holders() {
                 // The last handle may have sent a message since the look above, whose handler may
                 // make a new one.
-                if std::mem::take(&mut was_held) {
+                if std::mem::take(&mut had_holders) {
                     continue;
                 }
                 if self.collecting {

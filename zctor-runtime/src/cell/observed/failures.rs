@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::executor::coarse_clock::nanos;
 use crate::exit::crash::truncate;
 use crate::exit::poll_errors::AnyError;
@@ -53,7 +53,7 @@ impl Core {
 
     /// Counts an ask of this variant as answered with its declared `error`.
     pub(crate) fn count_error_of(&self, variant: Option<&'static Variant>, error: &dyn Any) {
-        self.count_end(variant.map(Variant::name), End::Failed);
+        self.count_end(variant.map(Variant::name), MessageEnd::Failed);
         if let Some(variant) = variant
             && let Some(outcomes) = self.outcomes(Some(variant.name()))
         {
@@ -84,7 +84,7 @@ impl Core {
         let unfailed = self.unfailed_in_hand();
         self.fail_numbered_in_hand(unfailed);
         for _ in 0..unfailed {
-            self.count_end(self.place_name(), End::Failed);
+            self.count_end(self.place_name(), MessageEnd::Failed);
         }
         if let Some(tell) = self.variant_in_hand().filter(|variant| !variant.is_ask()) {
             let count = crash.batch().unwrap_or(1) as u64;

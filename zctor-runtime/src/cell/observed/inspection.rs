@@ -74,7 +74,7 @@ type Show<'a> = &'a dyn Fn(&mut dyn Write) -> Option<fmt::Result>;
 /// The open requests. The flag `INSPECTED` is set while there is one, under their lock.
 #[derive(Default)]
 pub(crate) struct Inspection {
-    on_hold: bool,
+    is_halted: bool,
     readers: Vec<oneshot::Sender<StateResult>>,
 }
 
@@ -83,7 +83,7 @@ impl Core {
         let mut slot = lock(&self.rare().inspection);
         let inspection = slot.get_or_insert_default();
         let changed = change(inspection);
-        if inspection.on_hold || !inspection.readers.is_empty() {
+        if inspection.is_halted || !inspection.readers.is_empty() {
             self.signal(INSPECTED);
         } else {
             self.signals.fetch_and(!INSPECTED, AcqRel);
@@ -94,12 +94,12 @@ impl Core {
 
     /// Returns true if the actor was told to take no more messages. (`is_paused` is for an actor
     /// between two incarnations.)
-    pub(crate) fn is_on_hold(&self) -> bool {
-        self.has_signal(INSPECTED) && self.change_inspection(|it| it.on_hold)
+    pub(crate) fn is_halted(&self) -> bool {
+        self.has_signal(INSPECTED) && self.change_inspection(|it| it.is_halted)
     }
 
-    pub(crate) fn set_on_hold(&self, on_hold: bool) {
-        self.change_inspection(|it| it.on_hold = on_hold);
+    pub(crate) fn set_halted(&self, is_halted: bool) {
+        self.change_inspection(|it| it.is_halted = is_halted);
         self.wake();
     }
 
@@ -118,15 +118,15 @@ impl Core {
         if !self.has_signal(INSPECTED) {
             return false;
         }
-        let take = |it: &mut Inspection| (std::mem::take(&mut it.readers), it.on_hold);
-        let (readers, on_hold) = self.change_inspection(take);
+        let take = |it: &mut Inspection| (std::mem::take(&mut it.readers), it.is_halted);
+        let (readers, is_halted) = self.change_inspection(take);
         if readers.iter().any(|reader| !reader.is_closed()) {
             let state = write_state(show);
             for reader in readers {
                 catch_panic::catch(|| reader.send(state.clone()).is_ok());
             }
         }
-        on_hold
+        is_halted
     }
 }
 

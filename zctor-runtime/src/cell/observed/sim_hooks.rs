@@ -7,12 +7,14 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route_calls::Mark;
 use crate::cell::{Cell, Core};
 use crate::executor::background::spawn_background;
 use crate::executor::deadline::Deadline;
-use crate::executor::message_hooks::{self, Addressed, Fate, Handling, MessageHooks, Origin};
+use crate::executor::message_hooks::{
+    self, Addressed, HandlerStart, MessageHooks, SendFate, SignalSource,
+};
 use crate::executor::task::TaskTag;
 use crate::lifecycle::signals::Signal;
 use crate::mailbox::refused::Refused;
@@ -71,16 +73,16 @@ impl<P: Protocol> Cell<P> {
 
     fn observe_sent(&self, message: &Addressed, mut envelope: P::Envelope) -> Option<P::Envelope> {
         match self.hooks().on_send(message) {
-            Fate::Queue => {
+            SendFate::Queue => {
                 self.hooks().on_queued(message);
                 return Some(envelope);
             }
-            Fate::Lose => {
+            SendFate::Lose => {
                 self.mark_numbered(&mut envelope, Mark::Dropped);
-                self.count_end(Some(message.message), End::Lost);
+                self.count_end(Some(message.message), MessageEnd::Lost);
                 catch_panic::dispose(envelope);
             }
-            Fate::Delay(by, sender) => self.deliver_later(envelope, by, sender),
+            SendFate::Delay(by, sender) => self.deliver_later(envelope, by, sender),
         }
         None
     }
@@ -116,7 +118,7 @@ impl<P: Protocol> Cell<P> {
     #[cold]
     pub(crate) fn observe_message(&self, envelope: &P::Envelope, own: bool) {
         let message = self.received(envelope);
-        let handling = Handling {
+        let handling = HandlerStart {
             incarnation: self.incarnation(),
             batch: 1,
             own,
@@ -148,7 +150,7 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn observe_batch(&self, kind: P::Kind, all: u64, skipped: u64) {
         let message = self.addressed_by(kind.index(), 0);
         if all > skipped {
-            let handling = Handling {
+            let handling = HandlerStart {
                 incarnation: self.incarnation(),
                 batch: all,
                 own: false,
@@ -184,13 +186,13 @@ impl Core {
     #[cold]
     pub(crate) fn observe_own(&self, what: &Signal) {
         self.hooks().on_signal(match what {
-            Signal::TimerFired(_) => Origin::Timer,
-            Signal::PipeDone(_) => Origin::Pipe,
+            Signal::TimerFired(_) => SignalSource::Timer,
+            Signal::PipeDone(_) => SignalSource::Pipe,
             Signal::StreamItem(..) | Signal::StreamEnded(_) | Signal::Panicked(..) => {
-                Origin::Stream
+                SignalSource::Stream
             }
-            Signal::ActorEnded(..) => Origin::Monitor,
-            Signal::LinkEnded(_) => Origin::Link,
+            Signal::ActorEnded(..) => SignalSource::Monitor,
+            Signal::LinkEnded(_) => SignalSource::Link,
         });
     }
 }
@@ -252,7 +254,7 @@ fn deliver_after(
     actor: Arc<dyn AnyActor>,
     message: Box<dyn AnyDelayed>,
 ) {
-    actor.hold();
+    actor.add_holder();
     let executor = Arc::clone(actor.executor());
     let deadline = Deadline::after(&executor, by);
     let mut delivery = DelayedDelivery {

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
 use crate::cell::deliver::{Counting, Retries, lane_of};
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::flags::SHUTDOWN;
 use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
 use crate::cell::options::deliver_latest::observed;
@@ -326,18 +326,21 @@ impl<P: Protocol> Cell<P> {
             }
         });
         if queued.is_none() {
-            self.count_end(Some(kind.name()), End::Lost);
+            self.count_end(Some(kind.name()), MessageEnd::Lost);
         }
     }
 
     /// Drops a queued message because its actor could not start. A caller gets the `reason`.
     fn fail_unstarted(&self, envelope: P::Envelope, reason: &ExitReason) {
-        struct Fail<'a>(&'a ExitReason, bool);
+        struct Fail<'a> {
+            reason: &'a ExitReason,
+            is_ask: bool,
+        }
 
         impl PortTaker for Fail<'_> {
             fn take<T: AnyPort>(&mut self, port: T) {
-                self.1 = true;
-                port.fail_start(self.0);
+                self.is_ask = true;
+                port.fail_start(self.reason);
             }
         }
 
@@ -345,11 +348,14 @@ impl<P: Protocol> Cell<P> {
         self.count_evicted(kind.index());
         let envelope = self.newest(envelope);
         self.observe_dropped(&envelope, Fault::Stopped);
-        self.count_end(Some(kind.name()), End::Outlived);
-        let mut fail = Fail(reason, false);
+        self.count_end(Some(kind.name()), MessageEnd::Outlived);
+        let mut fail = Fail {
+            reason,
+            is_ask: false,
+        };
         catch_panic::catch(|| drop(P::open_with(envelope, &mut fail)));
         // The caller of an ask counts its error itself.
-        if !fail.1 {
+        if !fail.is_ask {
             let (message, actor) = (kind.name(), self.label());
             self.count_failures(
                 Some(message),

@@ -49,7 +49,7 @@ use crate::lifecycle::state::MessageLoop;
 use crate::mailbox::refused::Refused;
 use crate::mailbox::route_error::RouteError;
 use crate::metrics::actor::ActorMeter;
-use crate::system::registry::{AnyActor, Refusal};
+use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::util::wait_queue::Ticket;
@@ -220,7 +220,7 @@ impl Demand {
                 admitted.map_err(RouteError::Unavailable)?;
                 let (actor, has_task) = (self.actor(), state.has_task);
                 register(&actor, has_task)?;
-                actor.hold();
+                actor.add_holder();
                 state.has_task = true;
                 self.begin(&mut state, &*actor);
                 state.is_due = has_task;
@@ -365,7 +365,7 @@ impl Demand {
     /// Ends an actor that has no holder. Returns true only once.
     pub(crate) fn end_unused(&self, core: &Core) -> bool {
         let mut state = self.state();
-        if state.phase == Phase::Active || state.is_released || core.is_held() {
+        if state.phase == Phase::Active || state.is_released || core.has_holders() {
             return false;
         }
         (state.phase, state.is_released) = (Phase::Ended, true);
@@ -479,7 +479,7 @@ fn register(actor: &Arc<dyn AnyActor>, has_task: bool) -> Result<(), Refused> {
         actor.register()
     };
     registered.map_err(|refusal| match refusal {
-        Refusal::NoThread(error) => {
+        NotRegistered::NoThread(error) => {
             RouteError::Unavailable(format!("its thread cannot be started: {error}")).into()
         }
         _ => Refused::Closed,

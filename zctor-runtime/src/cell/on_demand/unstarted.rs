@@ -1,7 +1,7 @@
 //! `Cell` methods for the asks that are queued for an on-demand actor without a state.
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::on_demand::demand::Demand;
 use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
@@ -49,7 +49,7 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         self.count_evicted(kind.index());
         self.observe_dropped(&envelope, Fault::Full);
-        self.count_end(Some(kind.name()), End::Overflowed);
+        self.count_end(Some(kind.name()), MessageEnd::Overflowed);
         catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(reason))));
     }
 }

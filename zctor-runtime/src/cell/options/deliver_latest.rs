@@ -9,7 +9,7 @@ use std::hash::Hash;
 
 use crate::cell::Cell;
 use crate::cell::deliver::Counting;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::observed::sim_hooks::hash;
 use crate::cell::remote::route_calls::Mark;
 use crate::executor::message_hooks;
@@ -109,13 +109,13 @@ impl<P: Protocol> Cell<P> {
         if let Some(key) = observed {
             self.observe_replaced(kind, key);
         }
-        self.count_end(Some(kind.name()), End::Replaced);
+        self.count_end(Some(kind.name()), MessageEnd::Replaced);
         catch_panic::dispose(older);
     }
 
     /// Like [`replaced`](Cell::replaced), for a message of `ctx.send` or of a stream.
     pub(crate) fn replaced_own(&self, kind: P::Kind, older: Option<P::Envelope>) {
-        self.count_end(Some(kind.name()), End::ReplacedOwn);
+        self.count_end(Some(kind.name()), MessageEnd::ReplacedOwn);
         catch_panic::dispose(older);
     }
 

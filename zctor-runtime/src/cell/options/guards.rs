@@ -61,7 +61,7 @@ impl Core {
     fn row(&self, kind: usize) -> Option<(&Guards, &'static Variant)> {
         let variants = self.profile.variants;
         let make = || variants.iter().map(|_| Guards::default()).collect();
-        let rows = self.flow().guards.get_or_init(make);
+        let rows = self.traffic().guards.get_or_init(make);
         Some((rows.get(kind)?, variants.get(kind)?))
     }
 
@@ -118,7 +118,9 @@ impl Core {
     /// Returns the guards of each variant, or none if no guard was used.
     #[inline]
     fn used_guards(&self) -> &[Guards] {
-        let guards = self.flow_if_any().and_then(|flow| flow.guards.get());
+        let guards = self
+            .traffic_if_any()
+            .and_then(|traffic| traffic.guards.get());
         guards.map_or(&[], |guards| guards)
     }
 

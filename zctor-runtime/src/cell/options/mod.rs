@@ -2,6 +2,6 @@
 
 pub(crate) mod batches;
 pub(crate) mod deliver_latest;
-pub(crate) mod flow;
 pub(crate) mod guards;
 pub(crate) mod open_reply;
+pub(crate) mod traffic;

@@ -89,8 +89,8 @@ impl OpenReply {
     /// Returns true if the actor has stopped after it had waited for this reply in vain.
     pub(crate) fn was_given_up(&self) -> bool {
         let actor = self.actor.upgrade();
-        let flow = actor.as_ref().and_then(|actor| actor.flow_if_any());
-        flow.is_some_and(|flow| flow.gave_up.load(Acquire) == self.incarnation)
+        let traffic = actor.as_ref().and_then(|actor| actor.traffic_if_any());
+        traffic.is_some_and(|traffic| traffic.gave_up.load(Acquire) == self.incarnation)
     }
 
     /// Returns true inside the handler that has got the reply, if it takes `&self`. That handler has changed
@@ -111,7 +111,7 @@ impl OpenReply {
     /// Notes that the ask which is to answer this reply is not queued yet, or is on another node.
     pub(crate) fn forward_waits(&self) -> Option<WaitingForward> {
         let actor = self.actor.upgrade()?;
-        actor.flow().waiting_forwards.fetch_add(1, AcqRel);
+        actor.traffic().waiting_forwards.fetch_add(1, AcqRel);
         Some(WaitingForward(Weak::clone(&self.actor)))
     }
 
@@ -133,7 +133,7 @@ pub(crate) struct WaitingForward(Weak<dyn AnyActor>);
 impl Drop for WaitingForward {
     fn drop(&mut self) {
         if let Some(actor) = self.0.upgrade()
-            && actor.flow().waiting_forwards.fetch_sub(1, AcqRel) == 1
+            && actor.traffic().waiting_forwards.fetch_sub(1, AcqRel) == 1
         {
             actor.core().wake();
         }
@@ -155,12 +155,12 @@ impl Core {
         if let Some(demand) = self.demand() {
             return &demand.open_replies;
         }
-        &self.flow().open_replies
+        &self.traffic().open_replies
     }
 
     /// Returns the number of deferred replies whose callers still wait.
     pub(crate) fn open_replies(&self) -> u32 {
-        match self.is_on_demand() || self.flow_if_any().is_some() {
+        match self.is_on_demand() || self.traffic_if_any().is_some() {
             true => self.reply_count().load(Acquire),
             false => 0,
         }
@@ -168,12 +168,12 @@ impl Core {
 
     /// Returns true if the actor has a [`WaitingForward`].
     pub(crate) fn has_waiting_forward(&self) -> bool {
-        self.flow_if_any()
-            .is_some_and(|flow| flow.waiting_forwards.load(Acquire) > 0)
+        self.traffic_if_any()
+            .is_some_and(|traffic| traffic.waiting_forwards.load(Acquire) > 0)
     }
 
     /// Lets the callers of this incarnation's open replies get `NoReply` when the replies are dropped.
     pub(crate) fn give_up_replies(&self) {
-        self.flow().gave_up.store(self.incarnation(), Release);
+        self.traffic().gave_up.store(self.incarnation(), Release);
     }
 }

@@ -4,7 +4,7 @@
 
 use crate::cell::Cell;
 use crate::cell::core::Core;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::flags::HOSTED;
 use crate::cell::remote::hosted::Hosted;
 use crate::cell::remote::journal::number_in;
@@ -102,7 +102,7 @@ impl<P: Protocol> Cell<P> {
     /// Leaves a message to its relay. One on another node has kept its own copy.
     #[cold]
     pub(crate) fn hand_back(&self, mut envelope: P::Envelope) {
-        self.count_end(Some(P::kind(&envelope).name()), End::HandedBack);
+        self.count_end(Some(P::kind(&envelope).name()), MessageEnd::HandedBack);
         if let Some((hosted, &mut field)) = self.numbered(&mut envelope)
             && let Some(all) = &mut *lock(&hosted.handed_back)
         {

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Poll, Waker, ready};
 
 use crate::cell::Core;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::feed::Feed;
 use crate::cell::remote::role::Role;
 pub(crate) use crate::cell::remote::route_calls::{Caller, Command};
@@ -57,11 +57,14 @@ pub(crate) struct Proxy {
 }
 
 /// An ask that a route has taken. Its drop cancels the ask, unless that is answered.
-pub(crate) struct Outstanding(Arc<dyn AnyRoute>, u64);
+pub(crate) struct Outstanding {
+    route: Arc<dyn AnyRoute>,
+    ask: u64,
+}
 
 impl Drop for Outstanding {
     fn drop(&mut self) {
-        self.0.command(Command::Cancel(self.1));
+        self.route.command(Command::Cancel(self.ask));
     }
 }
 
@@ -127,7 +130,10 @@ impl Core {
         let route = ready!(self.open_route(refused, caller, waker))?;
         let ask = route.send(slot, caller)?;
         let ask = ask.filter(|_| matches!(caller, Caller::Asks(_)));
-        let outstanding = |ask| Outstanding(Arc::clone(route), ask);
+        let outstanding = |ask| Outstanding {
+            route: Arc::clone(route),
+            ask,
+        };
         Poll::Ready(Ok(ask.map(outstanding)))
     }
 
@@ -208,7 +214,7 @@ impl Core {
             );
         }
         for _ in 0..count {
-            self.count_end(Some(message), End::Lost);
+            self.count_end(Some(message), MessageEnd::Lost);
         }
         self.record(EventKinds::DROPS, || EventKind::Dropped {
             message,

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::task::{Context, Poll};
 
 use crate::cell::flags::{FINAL, KILLED, KILLED_BELOW, PAUSED, SUSPENDED};
-use crate::cell::supervised::parent_link::Phase;
+use crate::cell::supervised::parent_link::StartPhase;
 use crate::cell::{Cell, Core};
 use crate::children::spec::Supervision;
 use crate::children::wait_node::{PlanNode, plan_key};
@@ -15,7 +15,7 @@ use crate::deadlock::Waiter;
 use crate::exit::ExitReason;
 use crate::protocol::Protocol;
 use crate::system::inner::SystemInner;
-use crate::system::registry::{AnyActor, Refusal};
+use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::wait_queue::Ticket;
 
 impl<P: Protocol> Cell<P> {
@@ -76,7 +76,7 @@ impl Core {
 /// that has spawned it.
 impl dyn AnyActor {
     /// Registers the actor before it begins, so that it can begin while its system shuts down.
-    pub(crate) fn register_early(self: &Arc<Self>) -> Result<(), Refusal> {
+    pub(crate) fn register_early(self: &Arc<Self>) -> Result<(), NotRegistered> {
         self.register()?;
         if let Some(link) = self.parent_link() {
             link.is_registered.store(true, Release);
@@ -87,7 +87,7 @@ impl dyn AnyActor {
     /// Registers the actor, if it is not registered yet, and makes it ready for its first
     /// incarnation. Other signals that came before still hold: a child that was stopped handles its
     /// mail and stops.
-    pub(crate) fn prepare(self: &Arc<Self>) -> Result<(), Refusal> {
+    pub(crate) fn prepare(self: &Arc<Self>) -> Result<(), NotRegistered> {
         if !self
             .parent_link()
             .is_some_and(|link| link.is_registered.load(Acquire))
@@ -112,7 +112,7 @@ impl dyn AnyActor {
     /// Returns the actor or plan that the start with this number waits for, unless that start
     /// is over.
     pub(crate) fn starting(self: Arc<Self>, start: u64) -> Option<Arc<dyn Waiter>> {
-        let starting = self.parent_link()?.phase(start) == Some(Phase::Starting);
+        let starting = self.parent_link()?.phase(start) == Some(StartPhase::Starting);
         starting.then(|| self.plan().unwrap_or(self))
     }
 

@@ -16,7 +16,7 @@ use crate::cell::flags::{
 use crate::cell::monitored::watchers::Scope;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
-use crate::children::queue::{Cost, ExitReport, Queued};
+use crate::children::queue::{ChildExit, Cost, Queued};
 use crate::children::record::Key;
 use crate::children::wait_node::PlanNode;
 use crate::deadlock::Wait;
@@ -54,7 +54,7 @@ pub(crate) struct ParentLink {
 #[derive(Default)]
 struct Current {
     start: u64,
-    phase: Phase,
+    phase: StartPhase,
     next: Option<MessageLoop>,
     /// The end of the last incarnation, for `on_restart`.
     previous: Option<Exit>,
@@ -64,7 +64,7 @@ struct Current {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(crate) enum StartPhase {
     /// `on_start` has not returned.
     Starting,
     Started,
@@ -148,7 +148,7 @@ impl Core {
         let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
         self.record(sets, || EventKind::Exited(reason.clone()));
         self.announce(Scope::Incarnation, &exit);
-        let report = link.end(Phase::Stateless, Some(exit), reason.clone());
+        let report = link.end(StartPhase::Stateless, Some(exit), reason.clone());
         // From here on the next incarnation may begin, also before the report is sent.
         self.signal(PAUSED);
         if let Some(report) = report {
@@ -214,13 +214,13 @@ impl ParentLink {
             actor.mailbox_state().reopen();
         }
         let mut current = lock(&self.current);
-        if current.phase == Phase::Ended {
+        if current.phase == StartPhase::Ended {
             drop(current);
             catch_panic::dispose(next);
         } else {
             self.incarnations.fetch_add(1, AcqRel);
             current.start = start;
-            current.phase = Phase::Starting;
+            current.phase = StartPhase::Starting;
             current.next = next;
             (current.starts_alone, current.cost) = (is_alone, Cost::Charged);
             drop(current);
@@ -233,29 +233,29 @@ impl ParentLink {
     }
 
     /// Returns the phase of the start with this number, unless a later one has begun.
-    pub(crate) fn phase(&self, start: u64) -> Option<Phase> {
+    pub(crate) fn phase(&self, start: u64) -> Option<StartPhase> {
         let current = lock(&self.current);
         (current.start == start).then_some(current.phase)
     }
 
     /// Returns true if the current incarnation has started and not ended.
     pub(crate) fn is_started(&self) -> bool {
-        lock(&self.current).phase == Phase::Started
+        lock(&self.current).phase == StartPhase::Started
     }
 
     /// Returns true if an incarnation has ended, and the next has not begun.
     pub(crate) fn is_between_states(&self) -> bool {
         let current = lock(&self.current);
-        current.phase == Phase::Stateless && current.previous.is_some()
+        current.phase == StartPhase::Stateless && current.previous.is_some()
     }
 
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
     pub(crate) fn set_started(&self) {
         self.is_restarting.store(false, Release);
         let mut current = lock(&self.current);
-        let is_starting = current.phase == Phase::Starting;
+        let is_starting = current.phase == StartPhase::Starting;
         if is_starting {
-            current.phase = Phase::Started;
+            current.phase = StartPhase::Started;
         }
         let (child, start, is_reported) =
             (self.key, current.start, is_starting && current.starts_alone);
@@ -269,7 +269,7 @@ impl ParentLink {
     /// Returns the number of the current start, if it is not over and no plan waits for it.
     pub(crate) fn lone_start(&self) -> Option<u64> {
         let current = lock(&self.current);
-        (current.starts_alone && current.phase == Phase::Starting).then_some(current.start)
+        (current.starts_alone && current.phase == StartPhase::Starting).then_some(current.start)
     }
 
     /// Sets the cost of the restart after the current incarnation.
@@ -287,7 +287,7 @@ impl ParentLink {
 
     /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
     pub(crate) fn report_end(&self, reason: &ExitReason, by_itself: bool) {
-        let Some(report) = self.end(Phase::Ended, None, reason.clone()) else {
+        let Some(report) = self.end(StartPhase::Ended, None, reason.clone()) else {
             return;
         };
         if by_itself
@@ -300,10 +300,10 @@ impl ParentLink {
     }
 
     /// Returns the report of the end, unless it was reported already.
-    fn end(&self, phase: Phase, exit: Option<Exit>, reason: ExitReason) -> Option<ExitReport> {
+    fn end(&self, phase: StartPhase, exit: Option<Exit>, reason: ExitReason) -> Option<ChildExit> {
         let mut current = lock(&self.current);
         let before = current.phase;
-        if before != Phase::Ended {
+        if before != StartPhase::Ended {
             current.phase = phase;
         }
         let next = current.next.take();
@@ -312,10 +312,10 @@ impl ParentLink {
         drop(current);
         catch_panic::dispose(previous);
         catch_panic::dispose(next);
-        matches!(before, Phase::Starting | Phase::Started).then_some(ExitReport {
+        matches!(before, StartPhase::Starting | StartPhase::Started).then_some(ChildExit {
             child: self.key,
             start,
-            started: before == Phase::Started,
+            started: before == StartPhase::Started,
             cost,
             reason,
         })

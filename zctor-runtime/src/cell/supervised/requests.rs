@@ -19,7 +19,7 @@ impl Core {
     /// Notes that the next or the current handler works for `request`. Called by the actor's task.
     pub(crate) fn begin_request(&self, request: Option<Request>) {
         if request.is_some() {
-            lock(&self.flow().request).clone_from(&request);
+            lock(&self.traffic().request).clone_from(&request);
             self.signal(IN_REQUEST);
             tracker::set_request(request);
         }
@@ -28,7 +28,7 @@ impl Core {
     /// Gives the request to this thread, at the start of a poll.
     pub(crate) fn resume_request(&self) {
         if self.has_signal(IN_REQUEST) {
-            let request = lock(&self.flow().request).clone();
+            let request = lock(&self.traffic().request).clone();
             tracker::set_request(request);
         }
     }
@@ -40,6 +40,6 @@ impl Core {
         }
         self.signals.fetch_and(!IN_REQUEST, AcqRel);
         tracker::set_request(None);
-        lock(&self.flow().request).take()
+        lock(&self.traffic().request).take()
     }
 }

@@ -1,7 +1,7 @@
 //! The clock and the timers of actors on a current-thread runtime, whose clock a test can pause.
 //!
 //! Two alarms watch the first timer. A `Sleep` of tokio lets a paused clock jump to it. A timer of
-//! our monitor thread fires it even if a handler blocks the runtime's only thread.
+//! our driver thread fires it even if a handler blocks the runtime's only thread.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -42,7 +42,7 @@ struct State {
     timers: TimerQueue,
     /// The task with tokio's `Sleep`.
     task: Option<Waker>,
-    /// The real times for which our monitor thread has a timer, the earliest one last.
+    /// The real times for which our driver thread has a timer, the earliest one last.
     alarms: Vec<Instant>,
 }
 
@@ -143,7 +143,7 @@ impl TokioClock {
         }
     }
 
-    /// Makes sure that our monitor thread looks at the timers when the first one is due. If the
+    /// Makes sure that our driver thread looks at the timers when the first one is due. If the
     /// system has ended, fires all: their futures then see that the clock has stopped.
     pub(super) fn set_alarm(self: &Arc<Self>) {
         if self.own.is_terminated() {
@@ -199,7 +199,7 @@ fn now_in(runtime: &Handle) -> Instant {
     within(runtime, || tokio::time::Instant::now().into_std()).unwrap_or_else(Instant::now)
 }
 
-/// A timer of our monitor thread.
+/// A timer of our driver thread.
 struct Alarm(Arc<TokioClock>);
 
 impl TimerTarget for Alarm {

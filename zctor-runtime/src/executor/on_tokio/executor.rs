@@ -124,7 +124,7 @@ impl Executor for TokioExecutor {
     }
 
     fn run_blocking(&self, job: Job) {
-        let Some(held) = self.hold_clock() else {
+        let Some(held) = self.pin_clock() else {
             return self.own().run_blocking(job);
         };
         self.own().run_blocking(Box::new(move || {
@@ -228,7 +228,7 @@ impl Executor for TokioExecutor {
         self.clock.as_ref().is_some_and(|clock| clock.is_paused())
     }
 
-    fn hold_clock(&self) -> Option<Box<dyn Send>> {
+    fn pin_clock(&self) -> Option<Box<dyn Send>> {
         self.clock_jumps().then(|| {
             // A paused clock stands still while the runtime has a blocking task of its own.
             let (held, released) = mpsc::channel::<()>();

@@ -69,9 +69,9 @@ impl Host {
             if let Some(earlier) = local.seat.slot.swap(Some(task)) {
                 self.set_aside(&local, earlier);
             }
-            // The current task may block this thread, and then only the monitor thread can help.
+            // The current task may block this thread, and then only the driver thread can help.
             if !self.seats.has_one_thread {
-                self.ticker.demand();
+                self.ticker.want_ticks();
             }
         }
     }
@@ -108,7 +108,7 @@ impl Host {
         let keeps = self.sharing.is_paused(&self.seats, local);
         let had_backlog = local.has_backlog.replace(keeps);
         if keeps {
-            self.ticker.demand();
+            self.ticker.want_ticks();
         } else if had_backlog {
             for task in local.seat.backlog.take() {
                 self.hand_over(local, task);
@@ -294,7 +294,7 @@ impl RunnerTask {
         if std::mem::take(&mut self.has_backlog) {
             runner.backlog.move_to(&local.seat.backlog);
             local.has_backlog.set(true);
-            host.ticker.demand();
+            host.ticker.want_ticks();
             host.keep_or_share(&local);
         }
         let outer = worker_index();
@@ -311,7 +311,7 @@ impl RunnerTask {
             host.put(runner, next);
             local.seat.kept.yielded(runner.number);
             if self.has_backlog {
-                host.ticker.demand();
+                host.ticker.want_ticks();
             }
             // Unlike a plain wake, this lets tokio poll its sockets and timers first.
             let _ = pin!(tokio::task::yield_now()).poll(cx);

@@ -28,7 +28,7 @@ thread_local! {
     static LOCALS: RefCell<Vec<Rc<Local>>> = const { RefCell::new(Vec::new()) };
 }
 
-/// A thread of the host, as the monitor thread sees it.
+/// A thread of the host, as the driver thread sees it.
 #[derive(Default)]
 pub(super) struct Seat {
     pub(super) progress: Progress,
@@ -39,7 +39,7 @@ pub(super) struct Seat {
     pub(super) rate: MessageRate,
     /// The runners that tokio may keep for this thread, where no other worker can steal them.
     pub(super) kept: KeptRunners,
-    /// The turn of `progress` in which the monitor thread has last woken another worker.
+    /// The turn of `progress` in which the driver thread has last woken another worker.
     pub(super) nudged_at: AtomicUsize,
     has_thread_ended: AtomicBool,
     /// The row of this thread in the counters of the metrics, or `usize::MAX`.

@@ -113,7 +113,7 @@ fn run_tasks(tasks: &Receiver<Option<Runnable>>, progress: &Progress, run_queue:
         match next {
             Some(Some(task)) => {
                 progress.count_turn();
-                // The monitor thread must find the task when the notice wakes it.
+                // The driver thread must find the task when the notice wakes it.
                 progress.begin(*task.metadata());
                 run_queue.ticker.notice_task();
                 run(task, run_queue);

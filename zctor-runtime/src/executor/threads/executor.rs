@@ -14,8 +14,8 @@ use crate::executor::load::{Measuring, WorkerMetrics};
 use crate::executor::task::Runnable;
 use crate::executor::threads::blocking_pool::BlockingPool;
 use crate::executor::threads::dedicated::DedicatedThreads;
+use crate::executor::threads::driver::Driver;
 use crate::executor::threads::manual_clock::{ManualClock, SystemClock};
-use crate::executor::threads::monitor::Monitor;
 use crate::executor::threads::run_queue::RunQueue;
 use crate::executor::threads::stall_detector::StallLimits;
 use crate::executor::threads::standby::Standby;
@@ -40,13 +40,13 @@ pub(crate) struct ThreadExecutor {
     service_pool: Arc<BlockingPool>,
     /// This is the executor [for services](Executor::for_services).
     serves: bool,
-    monitor: Arc<Monitor>,
+    driver: Arc<Driver>,
     grace: Duration,
     /// The clock of a test, if the system has one.
     clock: Option<SystemClock>,
 }
 
-/// Starts the monitor thread and `workers` worker threads.
+/// Starts the driver thread and `workers` worker threads.
 pub(crate) fn start(
     name: &str,
     workers: usize,
@@ -65,7 +65,7 @@ pub(crate) fn start(
         RunQueue::new(workers, unparker, Arc::clone(&threads), activity, measuring);
     let dedicated = Arc::new(DedicatedThreads::default());
     let checks = ThreadChecks::new(&queue, &dedicated, limits);
-    let monitor = Arc::new(Monitor::new(&queue, checks));
+    let driver = Arc::new(Driver::new(&queue, checks));
     let service_pool = Arc::new(BlockingPool::new("service", IDLE_LIMIT));
     let standby = Standby::new(Arc::clone(&service_pool));
     let executor = ThreadExecutor {
@@ -74,11 +74,11 @@ pub(crate) fn start(
         blocking: Arc::new(BlockingPool::new("blocking", IDLE_LIMIT)),
         service_pool,
         serves: false,
-        monitor: Arc::clone(&monitor),
+        driver: Arc::clone(&driver),
         grace: limits.grace,
         clock,
     };
-    let mut started = threads.start("driver", Box::new(move || monitor.run(&parker, standby)));
+    let mut started = threads.start("driver", Box::new(move || driver.run(&parker, standby)));
     for local in locals {
         started = started.and_then(|()| start_worker(local));
     }
@@ -91,11 +91,11 @@ pub(crate) fn start(
 }
 
 impl ThreadExecutor {
-    /// Has the monitor thread check these threads as well.
+    /// Has the driver thread check these threads as well.
     #[cfg(feature = "tokio")]
     pub(crate) fn watch(&self, threads: Weak<dyn super::BorrowedThreads>) {
         // It is set once.
-        let _ = self.monitor.checks.borrowed.set(threads);
+        let _ = self.driver.checks.borrowed.set(threads);
     }
 
     /// Schedules a task of a service, of a dedicated thread, or of a system with the clock of a test.
@@ -146,7 +146,7 @@ impl Executor for ThreadExecutor {
 
     fn set_timer(&self, at: Instant, action: TimerAction) -> TimerId {
         let Some(clock) = &self.clock else {
-            return self.monitor.set_timer(at, action);
+            return self.driver.set_timer(at, action);
         };
         let (id, due) = clock.set_timer(at, action);
         if let Some(action) = due {
@@ -167,7 +167,7 @@ impl Executor for ThreadExecutor {
         match &self.clock {
             // Dropped without the lock, since it may own anything.
             Some(clock) => drop(clock.cancel_timer(id)),
-            None => self.monitor.cancel_timer(id),
+            None => self.driver.cancel_timer(id),
         }
     }
 
@@ -229,7 +229,7 @@ impl Executor for ThreadExecutor {
     }
 
     fn check_killed(&self) {
-        self.monitor.check_killed();
+        self.driver.check_killed();
     }
 
     fn set_stall_handler(&self, stall_handler: Weak<dyn StallHandler>) {
@@ -237,7 +237,7 @@ impl Executor for ThreadExecutor {
             activity.set_stall_handler(Weak::clone(&stall_handler));
         }
         // It is set once.
-        let _ = self.monitor.checks.stall_handler.set(stall_handler);
+        let _ = self.driver.checks.stall_handler.set(stall_handler);
     }
 
     fn back_off(&self) {

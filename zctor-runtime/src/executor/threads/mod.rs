@@ -1,15 +1,15 @@
 //! The [`Executor`](crate::executor::Executor) with real threads: workers that steal tasks from one
-//! another, a monitor thread, dedicated threads of actors, and a pool for blocking work.
+//! another, a driver thread, dedicated threads of actors, and a pool for blocking work.
 //!
 //! Begin with `run_queue` and `worker`: what happens from the wake of a task until it is polled.
 
 mod blocking_pool;
 mod cpu_time;
 mod dedicated;
+mod driver;
 mod executor;
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
 mod manual_clock;
-mod monitor;
 mod outlet;
 mod pace;
 mod quiescence;

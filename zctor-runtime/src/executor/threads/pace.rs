@@ -1,22 +1,22 @@
-//! Decides how long the monitor thread sleeps between two checks.
+//! Decides how long the driver thread sleeps between two checks.
 //!
 //! A busy system needs a check at each tick: to end long turns, and to rescue tasks from a thread
 //! that is blocked. In a system that handles ten messages a second, those checks would be most of
-//! its wake-ups. So the monitor thread ticks only while there are at least as many tasks as ticks,
+//! its wake-ups. So the driver thread ticks only while there are at least as many tasks as ticks,
 //! or while it finds a thread in the middle of a task.
 
 use std::time::Duration;
 
-/// The monitor thread goes on ticking for so long after a kill: the killed actor may get a thread
+/// The driver thread goes on ticking for so long after a kill: the killed actor may get a thread
 /// only a moment later, and then block it in the drop of its state.
 const AFTER_KILL: Duration = Duration::from_millis(100);
 
-/// The way in which the monitor thread sleeps until its next check.
+/// The way in which the driver thread sleeps until its next check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sleep {
     /// For one tick.
     Tick,
-    /// For long, and only a demand for ticks wakes it. This is enough to find a blocked thread.
+    /// For long, and only a request for ticks wakes it. This is enough to find a blocked thread.
     Doze,
     /// For one tick, while any task wakes it. A task that began just before is seen in the next
     /// check, so tasks need no fence to announce themselves.
@@ -30,7 +30,7 @@ pub(super) enum Sleep {
 pub(super) struct Findings {
     /// A thread is in the middle of a task, or a task waits to be rescued.
     pub(super) busy: bool,
-    /// The tasks and the demands for ticks since the last check.
+    /// The tasks and the requests for ticks since the last check.
     pub(super) tasks: usize,
     /// An actor was killed since the last check.
     pub(super) kill: bool,

@@ -25,7 +25,7 @@ pub(crate) struct Quiescence {
 #[derive(Default)]
 struct State {
     systems: OrderedMap<u64, System>,
-    turns: OrderedMap<u64, Turn>,
+    turns: OrderedMap<u64, TaskRun>,
     /// The last number that a system or a turn was given.
     number: u64,
     /// The number of threads that wait in [`Quiescence::settle`].
@@ -41,7 +41,7 @@ struct System {
 }
 
 /// A task or a job that a thread runs.
-struct Turn {
+struct TaskRun {
     system: u64,
     /// None for a job.
     task: Option<TaskTag>,
@@ -125,7 +125,7 @@ impl State {
         self.systems.iter().map(|(_, system)| system.queued).sum()
     }
 
-    fn is_active(&self, turn: &Turn, now: Instant) -> bool {
+    fn is_active(&self, turn: &TaskRun, now: Instant) -> bool {
         // None: the system has ended.
         let left = self.until_blocked(turn, now);
         match &turn.pause {
@@ -136,7 +136,7 @@ impl State {
     }
 
     /// Returns the time after which a turn counts as idle. None if its system has ended.
-    fn until_blocked(&self, turn: &Turn, now: Instant) -> Option<Duration> {
+    fn until_blocked(&self, turn: &TaskRun, now: Instant) -> Option<Duration> {
         let system = self.systems.get(&turn.system)?;
         let taken = now.saturating_duration_since(turn.since);
         Some(system.blocked_after.saturating_sub(taken))
@@ -149,7 +149,7 @@ impl State {
         left.min().unwrap_or(Duration::MAX)
     }
 
-    fn active_turns(&self, now: Instant) -> Vec<ActiveTurn> {
+    fn active_turns(&self, now: Instant) -> Vec<ActiveRun> {
         self.turns.pick(|turn| {
             let system = self.systems.get(&turn.system)?;
             let active = (turn.task, system.stall_handler.clone());
@@ -158,10 +158,10 @@ impl State {
     }
 }
 
-type ActiveTurn = (Option<TaskTag>, Option<Weak<dyn StallHandler>>);
+type ActiveRun = (Option<TaskTag>, Option<Weak<dyn StallHandler>>);
 
 /// Describes what is active. Called without the lock, since it asks the system for names.
-fn describe(turns: Vec<ActiveTurn>, queued: usize) -> String {
+fn describe(turns: Vec<ActiveRun>, queued: usize) -> String {
     let mut text = String::new();
     for (task, stall_handler) in turns {
         let Some(task) = task else {
@@ -208,7 +208,7 @@ impl Activity {
             system.queued = system.queued.saturating_sub(1);
         }
         let number = state.next_number();
-        let turn = Turn {
+        let turn = TaskRun {
             system: self.system,
             task,
             since: Instant::now(),
@@ -216,7 +216,7 @@ impl Activity {
         };
         state.turns.insert(number, turn);
         drop(state);
-        let turn = Arc::new(CurrentTurn(Arc::clone(&self.all), number));
+        let turn = Arc::new(CurrentRun(Arc::clone(&self.all), number));
         let outer = observe_waits(Some(Arc::clone(&turn) as Arc<dyn WaitObserver>));
         Running { turn, outer }
     }
@@ -236,7 +236,7 @@ impl Activity {
 
 /// A turn that runs until this is dropped.
 pub(crate) struct Running {
-    turn: Arc<CurrentTurn>,
+    turn: Arc<CurrentRun>,
     /// The observer of the turn that this one is a part of.
     outer: Option<Arc<dyn WaitObserver>>,
 }
@@ -244,23 +244,23 @@ pub(crate) struct Running {
 impl Drop for Running {
     fn drop(&mut self) {
         drop(observe_waits(self.outer.take()));
-        let CurrentTurn(all, number) = &*self.turn;
+        let CurrentRun(all, number) = &*self.turn;
         let ended = all.update(|state| state.turns.remove(number));
         drop(ended);
     }
 }
 
 /// A turn, as it observes the waits on its thread.
-struct CurrentTurn(Arc<Quiescence>, u64);
+struct CurrentRun(Arc<Quiescence>, u64);
 
-impl CurrentTurn {
-    fn update(&self, change: impl FnOnce(&mut Turn)) {
+impl CurrentRun {
+    fn update(&self, change: impl FnOnce(&mut TaskRun)) {
         self.0
             .update(|state| state.turns.get_mut(&self.1).map(change));
     }
 }
 
-impl WaitObserver for CurrentTurn {
+impl WaitObserver for CurrentRun {
     fn waits(&self, pause: Pause) {
         self.update(|turn| turn.pause = Some(pause));
     }
@@ -331,7 +331,7 @@ mod tests {
         // It has blocked its thread for longer than the limit.
         assert_eq!(all.settle(LONG), Ok(()));
         let number = lock(&all.state).turns.first_key().unwrap();
-        CurrentTurn(Arc::clone(&all), number).goes_on();
+        CurrentRun(Arc::clone(&all), number).goes_on();
         assert!(!all.is_idle(), "its time begins anew");
         drop(turn);
         assert!(all.is_idle());

@@ -18,9 +18,9 @@
 //! While steals do not pay (`../steal_backoff.rs`) a thief *pauses*: it sleeps for a limited time, and
 //! searches after it. Meanwhile the tasks of a worker with a high message rate wake no other.
 //!
-//! Other workers do not steal from a slot. If the worker is blocked, the monitor thread gives them
+//! Other workers do not steal from a slot. If the worker is blocked, the driver thread gives them
 //! the task in its slot. It checks at each tick, so a worker that keeps a task from the others
-//! demands ticks (`ticker.rs`).
+//! requests ticks (`ticker.rs`).
 //!
 //! The tasks of services have a queue of their own, which goes first (`service_queue.rs`).
 
@@ -77,7 +77,7 @@ pub(crate) struct RunQueue {
 impl RunQueue {
     pub(crate) fn new(
         workers: usize,
-        monitor: Unparker,
+        driver: Unparker,
         threads: Arc<ThreadSet>,
         activity: Option<Activity>,
         measuring: Measuring,
@@ -93,7 +93,7 @@ impl RunQueue {
             paused: AtomicBool::new(false),
             steal_backoff: Mutex::new(StealBackoff::new(Instant::now(), HIGH_RATE)).into(),
             closed: AtomicBool::new(false),
-            ticker: Arc::new(Ticker::new(Some(monitor))),
+            ticker: Arc::new(Ticker::new(Some(driver))),
             threads,
             activity,
             measures_load: measuring.load,
@@ -131,7 +131,7 @@ impl RunQueue {
             self.wake_worker();
         }
         if stays_here || self.idle.load(SeqCst) == 0 {
-            self.ticker.demand();
+            self.ticker.want_ticks();
         }
         if self.closed.load(SeqCst) {
             self.drop_tasks();
@@ -293,7 +293,7 @@ impl RunQueue {
     pub(crate) fn close(&self) {
         self.closed.store(true, SeqCst);
         self.workers.for_each(|worker| worker.unparker.unpark());
-        self.ticker.wake_monitor();
+        self.ticker.wake_driver();
     }
 
     /// Drops the queued tasks, also those of blocked workers.
@@ -371,7 +371,7 @@ impl LocalQueue {
         if let Some(task) = queued {
             self.push_back(task, yielded);
         }
-        self.queue.ticker.demand();
+        self.queue.ticker.want_ticks();
     }
 
     #[inline(never)]
@@ -384,7 +384,7 @@ impl LocalQueue {
         let others_wait = !yielded || !self.deque.is_empty();
         self.deque.push(task);
         // A single task stays here: to wake another worker for it costs more than it takes.
-        // A pause that ends just now may be missed; the next push or the monitor makes up for that.
+        // A pause that ends just now may be missed; the next push or the driver makes up for that.
         if others_wait && !self.queue.keeps_its_tasks(&self.worker) {
             self.queue.wake_worker();
         }

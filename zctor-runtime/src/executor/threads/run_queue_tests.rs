@@ -28,8 +28,8 @@ fn queue<const WORKERS: usize>() -> (Arc<RunQueue>, [LocalQueue; WORKERS]) {
         load: false,
         coarse_clock: false,
     };
-    let monitor = Parker::new().unparker().clone();
-    let (queue, locals) = RunQueue::new(WORKERS, monitor, threads, None, measuring);
+    let driver = Parker::new().unparker().clone();
+    let (queue, locals) = RunQueue::new(WORKERS, driver, threads, None, measuring);
     (queue, locals.try_into().ok().unwrap())
 }
 
@@ -135,7 +135,7 @@ fn pauses_that_end_during_wakes_lose_no_task_and_no_worker() {
             blocked.push_back(task(1), false);
             queue.schedule(task(2), false);
             blocked.push_back(task(3), false);
-            // As the monitor does, but only once.
+            // As the driver does, but only once.
             queue.rescue(&blocked.worker);
             wait_until(|| taken.load(SeqCst) == 3 * round);
         }

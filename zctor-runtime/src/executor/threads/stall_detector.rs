@@ -29,7 +29,7 @@ impl StallLimits {
     }
 }
 
-/// The progress of a thread, written by the thread and read by the monitor thread.
+/// The progress of a thread, written by the thread and read by the driver thread.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
     /// The number of times that the thread looked for a task.
@@ -65,7 +65,7 @@ impl Progress {
         TaskTag::from_number(self.task.load(Relaxed))
     }
 
-    /// Returns true if the monitor thread has found the thread blocked by its current task.
+    /// Returns true if the driver thread has found the thread blocked by its current task.
     #[cfg(feature = "tokio")]
     pub(crate) fn is_blocked(&self) -> bool {
         let detector = crate::util::lock::lock(&self.detector);

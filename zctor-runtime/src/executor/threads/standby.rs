@@ -13,7 +13,7 @@ use crate::executor::threads::worker::run;
 /// turn that begins then lasts until the next tick.
 const PATIENCE: u32 = 3;
 
-/// The monitor thread's watch over the queue of the services.
+/// The driver thread's watch over the queue of the services.
 pub(super) struct Standby {
     pool: Arc<BlockingPool>,
     /// A thread was asked for, and has not begun yet.

@@ -1,4 +1,4 @@
-//! The monitor thread's checks of the threads that run tasks: it rescues the tasks of a thread that
+//! The driver thread's checks of the threads that run tasks: it rescues the tasks of a thread that
 //! makes no progress, replaces a blocked worker, and abandons a killed actor that blocks its thread.
 
 use std::sync::{Arc, OnceLock, Weak};

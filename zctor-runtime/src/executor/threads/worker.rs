@@ -36,7 +36,7 @@ fn work(local: &LocalQueue) {
             break;
         };
         // This comes before the announcement. If the thread lost its processor between the two in
-        // the other order, the monitor thread could find no task and fall asleep, and would then
+        // the other order, the driver thread could find no task and fall asleep, and would then
         // never replace this worker.
         progress.begin(*task.metadata());
         if !queue.ticker.is_ticking() {
@@ -49,7 +49,7 @@ fn work(local: &LocalQueue) {
         }
     }
     local.set_busy(false);
-    // The monitor may have replaced it after its last task, and does not look at it any more.
+    // The driver may have replaced it after its last task, and does not look at it any more.
     if progress.end() {
         queue.worker_back();
     }
@@ -58,13 +58,13 @@ fn work(local: &LocalQueue) {
     }
 }
 
-/// Tells a monitor thread that does not tick of a task, which may block this worker.
+/// Tells a driver thread that does not tick of a task, which may block this worker.
 #[cold]
 fn announce_task(local: &LocalQueue) {
     let queue = &local.queue;
     queue.ticker.notice_task();
     if !local.deque.is_empty() || queue.services.has_tasks() {
-        queue.ticker.demand();
+        queue.ticker.want_ticks();
     }
 }
 

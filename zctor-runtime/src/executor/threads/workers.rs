@@ -32,7 +32,7 @@ pub(crate) struct Worker {
     /// Steals from the worker's own queue.
     pub(crate) stealer: Stealer<Runnable>,
     /// The task that the worker's current task scheduled last. It runs next, while its data is in
-    /// the cache. Other workers do not steal it, but the monitor thread takes it from a worker
+    /// the cache. Other workers do not steal it, but the driver thread takes it from a worker
     /// that makes no progress.
     pub(crate) slot: AtomicCell<Option<Runnable>>,
     pub(crate) progress: Progress,

@@ -48,13 +48,13 @@ impl Actor {
 
     /// Returns a reference that counts as a handle.
     pub fn hold(&self) -> StrongActor {
-        self.0.hold();
+        self.0.add_holder();
         StrongActor(self.clone())
     }
 
     /// Returns true if the actor has a handle or a [`StrongActor`].
-    pub fn is_held(&self) -> bool {
-        self.0.is_held()
+    pub fn has_holders(&self) -> bool {
+        self.0.has_holders()
     }
 
     /// Returns true if the actor has begun to exit permanently, or has exited.

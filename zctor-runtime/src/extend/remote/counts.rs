@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::time::Instant;
 
 use crate::cell::Core;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::feed::News;
 use crate::cell::remote::route_calls::{Intake, Progress};
 use crate::extend::remote::pace::Pace;
@@ -64,7 +64,7 @@ impl Counts {
         let now = relay.executor().now();
         let ends = self.update(news.progress, |it| variants[it].is_ask(), now);
         relay.count_remote_ends(ends.handled, ends.failed, ends.skipped, ends.dropped);
-        (0..ends.refused_asks).for_each(|_| relay.count_end(None, End::Returned));
+        (0..ends.refused_asks).for_each(|_| relay.count_end(None, MessageEnd::Returned));
         relay.set_own_waiting(self.len as usize);
     }
 

@@ -7,7 +7,7 @@ use std::task::Waker;
 use std::time::{Duration, Instant};
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::flags::SHUTDOWN;
 use crate::cell::remote::hosted::Relay;
 use crate::cell::remote::route::{Caller, Command};
@@ -57,7 +57,7 @@ impl<P: Protocol> Inlet<P> {
         let Err(refused) = self.0.send_remote_now(refused, &mut slot, caller) else {
             return Ok(());
         };
-        self.0.count_end(None, End::Returned);
+        self.0.count_end(None, MessageEnd::Returned);
         let why = Unanswered::refused(refused, &self.0);
         refuse::<P>(slot, &why);
         Err(why)
@@ -197,18 +197,24 @@ impl<P: Protocol> fmt::Debug for Inlet<P> {
 
 /// Drops a message, and answers it if it is an ask. Returns true if it has or had a caller.
 pub(super) fn refuse<P: Protocol>(envelope: Option<P::Envelope>, why: &Unanswered) -> bool {
-    struct Refuse<'a>(&'a Unanswered, bool);
+    struct Refuse<'a> {
+        why: &'a Unanswered,
+        had_caller: bool,
+    }
 
     impl PortTaker for Refuse<'_> {
         fn take<T: AnyPort>(&mut self, port: T) {
-            self.1 = port.is_awaited() || port.is_withdrawn();
-            port.refuse_remote(self.0.clone());
+            self.had_caller = port.is_awaited() || port.is_withdrawn();
+            port.refuse_remote(self.why.clone());
         }
     }
 
-    let mut taker = Refuse(why, false);
+    let mut taker = Refuse {
+        why,
+        had_caller: false,
+    };
     if let Some(envelope) = envelope {
         catch_panic::catch(|| drop(P::open_with(envelope, &mut taker)));
     }
-    taker.1
+    taker.had_caller
 }

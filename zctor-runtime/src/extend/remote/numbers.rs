@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::cell::Cell;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::feed::News;
 use crate::cell::remote::hosted::Hosted;
 use crate::cell::remote::route_calls::{Intake, Mark, Progress, Recall};
@@ -145,7 +145,7 @@ impl<P: Protocol> Numbers<P> {
                 }
                 Mark::Recalled => match take_back(target, entry) {
                     Some(envelope) => return refuse_recalled(relay, envelope),
-                    None => relay.count_end(Some(name), End::Returned),
+                    None => relay.count_end(Some(name), MessageEnd::Returned),
                 },
             }
             release(entry);

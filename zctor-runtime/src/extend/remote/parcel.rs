@@ -4,7 +4,7 @@ use std::future::poll_fn;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::{Caller, Command};
 use crate::extend::remote::inlet::refuse;
 use crate::extend::remote::kept::Kept;
@@ -103,7 +103,7 @@ impl<P: Protocol> Drop for Parcel<'_, P> {
         }
         let relay = self.pacing.relay();
         if refuse::<P>(envelope, &self.why) {
-            return relay.count_end(Some(message), End::Returned);
+            return relay.count_end(Some(message), MessageEnd::Returned);
         }
         let target = self.delivery.handle().cell();
         let kind = match &self.why {

@@ -1,7 +1,7 @@
 //! Queues a message again that the target of a relay has not begun, or counts it as lost.
 
 use crate::cell::deliver::lane_of;
-use crate::cell::ends::End;
+use crate::cell::ends::MessageEnd;
 use crate::cell::{Cell, Core};
 use crate::metrics::failures::FailureKind;
 use crate::protocol::{Kind, Protocol};
@@ -41,7 +41,9 @@ impl Core {
         let variant = &self.variants()[variant];
         match variant.is_ask() {
             // Their callers get an error, and count the failure.
-            true => (0..count).for_each(|_| self.count_end(Some(variant.name()), End::Returned)),
+            true => {
+                (0..count).for_each(|_| self.count_end(Some(variant.name()), MessageEnd::Returned))
+            }
             false => self.record_lost(variant.name(), count, kind, Some(reason)),
         }
     }

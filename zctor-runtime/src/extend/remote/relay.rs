@@ -36,7 +36,7 @@ use crate::extend::remote::pacing::{OtherNode, Pacing};
 use crate::extend::remote::parcel::Parcel;
 use crate::extend::remote::predecessors::Predecessors;
 use crate::failure::Failure;
-use crate::lifecycle::state::{End, MessageLoop};
+use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::handle::Handle;
 use crate::protocol::terms::Terms;
 use crate::protocol::variant::used_options;
@@ -179,8 +179,10 @@ where
         loop {
             let (target, site) = match start(this.clone()).await {
                 Ok(started) => started,
-                Err(_) if this.needs_no_target() && cell.is_told_to_end() => return End::Orderly,
-                Err(NoTarget::Failed(failure)) => return End::failed(Place::State, failure),
+                Err(_) if this.needs_no_target() && cell.is_told_to_end() => {
+                    return LoopEnd::Orderly;
+                }
+                Err(NoTarget::Failed(failure)) => return LoopEnd::failed(Place::State, failure),
                 Err(NoTarget::ChooseAgain(node)) => {
                     // The relay reports a successful start before it exits, because a failed start would count
                     // against the restart budget.
@@ -238,7 +240,7 @@ async fn forward<P: Protocol>(
     other_node: OtherNode,
     killed: Predecessors,
     requests: Requests,
-) -> Result<ExitReason, End> {
+) -> Result<ExitReason, LoopEnd> {
     let mut relay = Relay {
         pacing: scopeguard::guard(Pacing::new(cell, target, other_node), end_pacing),
         batches: BatchOrders::default(),
@@ -293,13 +295,13 @@ fn report_lost_queue<P: Protocol>(relay: &Cell<P>, reason: &ExitReason) {
 }
 
 /// Returns the end of a relay whose target has exited.
-fn end_with(relay: &Core, cost: Cost, reason: ExitReason) -> End {
+fn end_with(relay: &Core, cost: Cost, reason: ExitReason) -> LoopEnd {
     if let Some(link) = relay.parent_link() {
         link.set_cost(cost);
     }
     match reason {
-        ExitReason::Normal => End::Orderly,
-        reason => End::Remote(Box::new(reason)),
+        ExitReason::Normal => LoopEnd::Orderly,
+        reason => LoopEnd::Remote(Box::new(reason)),
     }
 }
 

@@ -54,11 +54,11 @@ pub(crate) type Queue = NonZeroUsize;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Trial {
     since: Instant,
-    stage: Stage,
+    stage: TrialStep,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Stage {
+enum TrialStep {
     /// It takes the slot only from the other calls in this queue, so a stalled actor does not keep a shared breaker
     /// from trying the service through another.
     Queued(Queue),
@@ -175,7 +175,7 @@ impl BreakerMachine {
         }
         let mut call = Admitted::new(self.term, Some(now));
         if let State::HalfOpen { trying, .. } = &mut self.state {
-            let stage = queue.map_or(Stage::Running, Stage::Queued);
+            let stage = queue.map_or(TrialStep::Running, TrialStep::Queued);
             call.trial = Some(Trial { since: now, stage });
             trying.retain(|it| now.saturating_duration_since(it.since) < self.settings.recovery);
             trying.extend(call.trial);
@@ -222,12 +222,12 @@ impl BreakerMachine {
             && call.term == self.term
             && trying
                 .iter()
-                .filter(|it| it.stage == Stage::Abandoned)
+                .filter(|it| it.stage == TrialStep::Abandoned)
                 .count()
                 < self.settings.trials as usize
             && let Some(trial) = trying.iter_mut().find(|it| Some(**it) == call.trial)
         {
-            trial.stage = Stage::Abandoned;
+            trial.stage = TrialStep::Abandoned;
             call.trial = Some(*trial);
         }
         call
@@ -260,7 +260,8 @@ impl BreakerMachine {
             State::Open(until) => until.is_some_and(|until| until <= now),
             State::HalfOpen { trying, succeeded } => {
                 let is_in_the_way = |trial: &&Trial| {
-                    (trial.stage == Stage::Running || Some(trial.stage) == queue.map(Stage::Queued))
+                    (trial.stage == TrialStep::Running
+                        || Some(trial.stage) == queue.map(TrialStep::Queued))
                         && now.saturating_duration_since(trial.since) < self.settings.recovery
                 };
                 trying.iter().filter(is_in_the_way).count() < self.trial_slots(*succeeded)

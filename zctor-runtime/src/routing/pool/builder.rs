@@ -21,7 +21,7 @@ use crate::protocol::{Mailbox, Protocol};
 use crate::routing::pool::supervisor::PoolState;
 use crate::routing::pool::{ActorPool, PoolOf};
 use crate::system::System;
-use crate::system::registry::{AnyActor, Refusal};
+use crate::system::registry::{AnyActor, NotRegistered};
 
 /// Functions that spawn pools of actors: `Counter::pool(&system, n, factory)`. This trait is
 /// implemented for every protocol.
@@ -320,7 +320,7 @@ where
         let error =
             |refusal, factory| SpawnError::new::<PoolOf<P>>(system.inner(), name, refusal, factory);
         if self.pool.size == 0 {
-            return Err(error(Refusal::NoWorkers, self.pool.factory));
+            return Err(error(NotRegistered::NoWorkers, self.pool.factory));
         }
         let cell = self.cell(system);
         let Err((refusal, state)) = start(&cell, self.pool) else {
@@ -364,7 +364,7 @@ where
 }
 
 /// Registers a pool and its workers, and starts the supervisor.
-fn start<P, S>(cell: &Arc<Cell<P>>, state: S) -> Result<(), (Refusal, S)>
+fn start<P, S>(cell: &Arc<Cell<P>>, state: S) -> Result<(), (NotRegistered, S)>
 where
     P: HandledBy<S>,
     S: Send + 'static,

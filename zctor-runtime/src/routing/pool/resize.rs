@@ -14,7 +14,7 @@ use crate::exit::ExitReason;
 use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::routing::pool::ActorPool;
-use crate::supervision::handle_calls::Call;
+use crate::supervision::handle_calls::CommandCall;
 
 impl<P: Spawn> ActorPool<P> {
     /// Changes the number of workers while the pool runs. The resize starts when you await it or
@@ -76,7 +76,7 @@ impl<P: Spawn> ActorPool<P> {
 pub struct Resize {
     pool: ActorLabel,
     /// None if the new number is zero.
-    call: Option<Call>,
+    call: Option<CommandCall>,
 }
 
 impl Resize {

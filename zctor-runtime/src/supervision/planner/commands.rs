@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use crate::children::options::Restart;
 use crate::children::record::Key;
-use crate::supervision::plan::{Action, ChildRules, Part, Refused};
+use crate::supervision::plan::{Action, ChildRules, CommandError, Part};
 use crate::supervision::planner::{Planner, Purpose, State};
 
 impl Planner {
@@ -57,18 +57,18 @@ impl Planner {
     }
 
     /// Returns an error unless the child is there and stopped.
-    fn check_stopped(&self, key: Key) -> Result<(), Refused> {
+    fn check_stopped(&self, key: Key) -> Result<(), CommandError> {
         match self.state(key) {
-            None => Err(Refused::NotFound),
-            Some(State::Running) => Err(Refused::Running),
-            Some(State::Restarting { .. }) => Err(Refused::Restarting),
+            None => Err(CommandError::NotFound),
+            Some(State::Running) => Err(CommandError::Running),
+            Some(State::Restarting { .. }) => Err(CommandError::Restarting),
             Some(State::Stopped) => Ok(()),
         }
     }
 
     pub(crate) fn command_terminate(&mut self, key: Key) {
         let Some(child) = self.children.get_mut(&key) else {
-            self.push(Action::Answer(Err(Refused::NotFound)));
+            self.push(Action::Answer(Err(CommandError::NotFound)));
             return;
         };
         let rules = child.rules;

@@ -26,7 +26,7 @@ use crate::children::record::{ALL_KEYS, Key};
 use crate::children::turns::TURN;
 use crate::exit::ExitKind;
 use crate::resilience::backoff::Backoff;
-use crate::supervision::plan::{Action, ChildRules, Cost, Down, Event, Part, Refused, Rules};
+use crate::supervision::plan::{Action, ChildRules, CommandError, Cost, Down, Event, Part, Rules};
 use crate::util::ordered_map::OrderedMap;
 
 pub(crate) struct Planner {
@@ -361,11 +361,11 @@ impl Planner {
             Purpose::First => self.push(Action::Down(Down::StartFailed(key))),
             Purpose::Add { to } => {
                 self.parts.push_back(Part::Forget(key..to));
-                self.push(Action::Answer(Err(Refused::StartFailed)));
+                self.push(Action::Answer(Err(CommandError::StartFailed)));
             }
             Purpose::Command => {
                 self.push(Action::Release(key));
-                self.push(Action::Answer(Err(Refused::StartFailed)));
+                self.push(Action::Answer(Err(CommandError::StartFailed)));
             }
             Purpose::Restarts => match self.backoff_of(key) {
                 Some(_) => self.restart(key, Cost::Charged),

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::children::{options::*, record::Key};
 use crate::exit::ExitKind;
-use crate::supervision::plan::{Action, ChildRules, Down, Event, Refused, Rules};
+use crate::supervision::plan::{Action, ChildRules, CommandError, Down, Event, Rules};
 use crate::supervision::planner::Planner;
 
 #[derive(Clone, Debug)]
@@ -276,13 +276,13 @@ impl World<'_> {
     }
 }
 
-fn said(answer: Result<(), Refused>) -> &'static str {
+fn said(answer: Result<(), CommandError>) -> &'static str {
     match answer {
         Ok(()) => "ok",
-        Err(Refused::NotFound) => "not_found",
-        Err(Refused::Running) => "running",
-        Err(Refused::Restarting) => "restarting",
-        Err(Refused::StartFailed) => "failed",
+        Err(CommandError::NotFound) => "not_found",
+        Err(CommandError::Running) => "running",
+        Err(CommandError::Restarting) => "restarting",
+        Err(CommandError::StartFailed) => "failed",
     }
 }
 

@@ -183,7 +183,7 @@ fn pool_grows_by_the_workers_that_start() {
         [
             Action::Forget(4),
             Action::Forget(3),
-            Action::Answer(Err(Refused::StartFailed))
+            Action::Answer(Err(CommandError::StartFailed))
         ]
     );
     assert_eq!(crash(&mut planner, 2, 1), [start(2, 2)]);
@@ -270,23 +270,23 @@ fn commands_follow_the_state_of_the_child() {
     let mut planner = up(rules(Strategy::OneForOne), &[PERMANENT, TEMPORARY]);
     assert_eq!(
         planner.handle(Event::Restart(0), now),
-        answer(Refused::Running)
+        answer(CommandError::Running)
     );
     assert_eq!(
         planner.handle(Event::Delete(0), now),
-        answer(Refused::Running)
+        answer(CommandError::Running)
     );
     assert_eq!(
         planner.handle(Event::Restart(9), now),
-        answer(Refused::NotFound)
+        answer(CommandError::NotFound)
     );
     assert_eq!(
         planner.handle(Event::Terminate(9), now),
-        answer(Refused::NotFound)
+        answer(CommandError::NotFound)
     );
     assert_eq!(
         planner.handle(Event::Delete(9), now),
-        answer(Refused::NotFound)
+        answer(CommandError::NotFound)
     );
     let stop = |child| Action::Stop {
         children: vec![child],
@@ -314,7 +314,7 @@ fn commands_follow_the_state_of_the_child() {
         planner.handle(Event::StartFailed(0), now),
         [
             Action::Release(0),
-            Action::Answer(Err(Refused::StartFailed))
+            Action::Answer(Err(CommandError::StartFailed))
         ],
         "neither retried nor charged"
     );
@@ -326,11 +326,14 @@ fn commands_follow_the_state_of_the_child() {
     let _ = planner.handle(Event::Add { child: 5, rules }, now);
     assert_eq!(
         planner.handle(Event::StartFailed(5), now),
-        [Action::Forget(5), Action::Answer(Err(Refused::StartFailed))]
+        [
+            Action::Forget(5),
+            Action::Answer(Err(CommandError::StartFailed))
+        ]
     );
     assert_eq!(
         planner.handle(Event::Restart(5), now),
-        answer(Refused::NotFound)
+        answer(CommandError::NotFound)
     );
 }
 
@@ -342,7 +345,7 @@ fn retry_of_a_terminated_child_is_ignored() {
     let _ = planner.handle(Event::StartFailed(0), now);
     assert_eq!(
         planner.handle(Event::Restart(0), now),
-        [Action::Answer(Err(Refused::Restarting))]
+        [Action::Answer(Err(CommandError::Restarting))]
     );
     assert_eq!(
         planner.handle(Event::Terminate(0), now),
@@ -401,7 +404,7 @@ fn failed_start_forgets_the_new_children_of_later_pieces() {
         piece = planner.next_piece();
     }
     let mut expected = Vec::from_iter((500..to).rev().map(Action::Forget));
-    expected.push(Action::Answer(Err(Refused::StartFailed)));
+    expected.push(Action::Answer(Err(CommandError::StartFailed)));
     assert_eq!(whole_plan(&mut planner, Event::StartFailed(500)), expected);
     assert_eq!(planner.children.len(), 500);
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::task::Poll;
 
 use crate::executor::message_hooks::{
-    Addressed, Fate, Handling, MessageHooks, Origin, Parcel, Replicated, Shown,
+    Addressed, HandlerStart, MessageHooks, Parcel, Replicated, SendFate, Shown, SignalSource,
 };
 use crate::executor::task::TaskTag;
 use crate::id::{ActorId, ActorLabel};
@@ -106,7 +106,7 @@ impl SimExecutor {
 }
 
 impl MessageHooks for SimExecutor {
-    fn on_send(&self, message: &Addressed) -> Fate {
+    fn on_send(&self, message: &Addressed) -> SendFate {
         self.state().on_send(message)
     }
 
@@ -135,7 +135,7 @@ impl MessageHooks for SimExecutor {
         self.state().remove_actor(actor);
     }
 
-    fn on_signal(&self, origin: Origin) {
+    fn on_signal(&self, origin: SignalSource) {
         self.change_trace(|all| all.origin = Some(origin));
     }
 
@@ -203,7 +203,7 @@ impl MessageHooks for SimExecutor {
         self.state().trace.is_some()
     }
 
-    fn on_handle(&self, message: &Addressed, handling: Handling) {
+    fn on_handle(&self, message: &Addressed, handling: HandlerStart) {
         // Events from before the message come first.
         self.trace_events();
         let label = self.is_traced().then(|| self.label(message.to)).flatten();

@@ -4,7 +4,7 @@
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
 
-use crate::executor::message_hooks::{Addressed, Fate};
+use crate::executor::message_hooks::{Addressed, SendFate};
 use crate::executor::task::{Runnable, TaskTag};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue, never};
 use crate::id::{ActorId, ActorLabel};
@@ -344,12 +344,12 @@ impl SimState {
     }
 
     /// Counts a message that is sent, and decides its fate.
-    pub(crate) fn on_send(&mut self, message: &Addressed) -> Fate {
+    pub(crate) fn on_send(&mut self, message: &Addressed) -> SendFate {
         let counts = self.actor(message.to);
         counts.sent += 1;
         let number = counts.sent;
         if message.ask {
-            return Fate::Queue;
+            return SendFate::Queue;
         }
         let kinds = [FaultKind::Lose, FaultKind::Delay];
         let given = self.take_fault(message.to, &kinds, number..=number);
@@ -358,12 +358,12 @@ impl SimState {
             Some(Fault::new(kind, message.to, number, time))
         });
         let Some(fault) = fault else {
-            return Fate::Queue;
+            return SendFate::Queue;
         };
         self.record_fault(&fault);
         match fault.kind {
-            FaultKind::Delay => Fate::Delay(fault.time, self.background_tag()),
-            _ => Fate::Lose,
+            FaultKind::Delay => SendFate::Delay(fault.time, self.background_tag()),
+            _ => SendFate::Lose,
         }
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::children::tree_format::{self, Entities};
-use crate::executor::message_hooks::Origin;
+use crate::executor::message_hooks::SignalSource;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::event::EventKind;
 use crate::testing::sim::fault::Fault;
@@ -107,7 +107,7 @@ pub(crate) enum Sender {
     Outside,
     Itself,
     /// A timer, pipe, stream, monitor or link of the actor itself.
-    Local(Origin),
+    Local(SignalSource),
     Actor(ActorLabel),
     /// Another node of a cluster, with the actor unless a task has sent the message.
     Remote(Arc<str>, Option<ActorLabel>),
@@ -413,11 +413,11 @@ impl fmt::Display for EntryKind {
                 match from {
                     Sender::Outside => f.write_str("outside"),
                     Sender::Itself => f.write_str("itself"),
-                    Sender::Local(Origin::Timer) => f.write_str("its timer"),
-                    Sender::Local(Origin::Pipe) => f.write_str("its pipe"),
-                    Sender::Local(Origin::Stream) => f.write_str("its stream"),
-                    Sender::Local(Origin::Monitor) => f.write_str("its monitor"),
-                    Sender::Local(Origin::Link) => f.write_str("its link"),
+                    Sender::Local(SignalSource::Timer) => f.write_str("its timer"),
+                    Sender::Local(SignalSource::Pipe) => f.write_str("its pipe"),
+                    Sender::Local(SignalSource::Stream) => f.write_str("its stream"),
+                    Sender::Local(SignalSource::Monitor) => f.write_str("its monitor"),
+                    Sender::Local(SignalSource::Link) => f.write_str("its link"),
                     Sender::Actor(from) => write!(f, "{from}"),
                     Sender::Remote(node, Some(from)) => {
                         write!(f, "{from} on {}", node.escape_debug())

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::executor::message_hooks::{Addressed, Handling, Origin, Parcel};
+use crate::executor::message_hooks::{Addressed, HandlerStart, Parcel, SignalSource};
 use crate::id::ActorId;
 use crate::lifecycle::event_log::ReaderId;
 use crate::testing::sim::trace::{Sender, Trace};
@@ -15,7 +15,7 @@ pub(crate) struct TraceRecorder {
     /// Reads the events of the system.
     pub(crate) reader: Option<ReaderId>,
     /// The source of the next message, if that does not come from the mailbox.
-    pub(crate) origin: Option<Origin>,
+    pub(crate) origin: Option<SignalSource>,
     /// The fields of the messages in the next batch.
     pub(crate) items: Vec<String>,
     /// The actors of the library's services.
@@ -67,7 +67,7 @@ impl TraceRecorder {
     pub(crate) fn on_handle(
         &mut self,
         message: &Addressed,
-        handling: Handling,
+        handling: HandlerStart,
     ) -> Vec<(Sender, Vec<String>)> {
         let origin = self.origin.take();
         if handling.own {

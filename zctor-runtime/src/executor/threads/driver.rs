@@ -1,4 +1,4 @@
-//! The monitor thread: it fires timers, ticks, and has the other threads checked.
+//! The driver thread: it fires timers, ticks, and has the other threads checked.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
@@ -24,7 +24,7 @@ const DOZE: Duration = Duration::from_millis(250);
 /// while, its actors did not block their threads.
 const MAX_INTERVAL: Duration = Duration::from_millis(50);
 
-pub(crate) struct Monitor {
+pub(crate) struct Driver {
     queue: Arc<RunQueue>,
     pub(super) checks: ThreadChecks,
     /// An actor was killed since the last check.
@@ -35,14 +35,14 @@ pub(crate) struct Monitor {
 #[derive(Default)]
 struct Timers {
     queue: TimerQueue,
-    /// The monitor thread sleeps until `wakes_at`, or if there is none until it is woken.
+    /// The driver thread sleeps until `wakes_at`, or if there is none until it is woken.
     asleep: bool,
     wakes_at: Option<Instant>,
 }
 
-impl Monitor {
-    pub(super) fn new(queue: &Arc<RunQueue>, checks: ThreadChecks) -> Monitor {
-        Monitor {
+impl Driver {
+    pub(super) fn new(queue: &Arc<RunQueue>, checks: ThreadChecks) -> Driver {
+        Driver {
             queue: Arc::clone(queue),
             checks,
             has_kill: AtomicBool::new(false),
@@ -53,7 +53,7 @@ impl Monitor {
     /// Has the threads checked soon, since an actor was killed and may block one.
     pub(crate) fn check_killed(&self) {
         self.has_kill.store(true, SeqCst);
-        self.queue.ticker.demand();
+        self.queue.ticker.want_ticks();
     }
 
     pub(crate) fn set_timer(&self, at: Instant, action: TimerAction) -> TimerId {
@@ -62,10 +62,10 @@ impl Monitor {
         let too_late = timers.asleep && timers.wakes_at.is_none_or(|wakes_at| at < wakes_at);
         drop(timers);
         if too_late {
-            self.queue.ticker.wake_monitor();
+            self.queue.ticker.wake_driver();
         }
         if self.queue.is_closed() {
-            // The monitor thread may have fired the last timers already.
+            // The driver thread may have fired the last timers already.
             let action = lock(&self.timers).queue.cancel(id);
             if let Some(action) = action {
                 action.fire(id);
@@ -80,7 +80,7 @@ impl Monitor {
         drop(cancelled);
     }
 
-    /// Runs the monitor thread.
+    /// Runs the driver thread.
     pub(super) fn run(&self, parker: &Parker, mut standby: Standby) {
         // A timer may drop anything, also a system, and that must not block this thread.
         mark_worker_thread();
@@ -94,7 +94,7 @@ impl Monitor {
         while !self.queue.is_closed() {
             let now = Instant::now();
             // Timers wake this thread more often than it ticks. After a doze the first tick is a
-            // whole one, so that the turn which has demanded it is not cut short.
+            // whole one, so that the turn which has requested it is not cut short.
             if pace.sleep() != Sleep::Tick {
                 last_tick = now;
             } else if now.saturating_duration_since(last_tick) >= tick {
@@ -152,7 +152,7 @@ impl Monitor {
         pace.update(found, passed);
         if was_ticking && pace.sleep() != Sleep::Tick {
             // A thread that needs ticks is either seen in this second look, or sees that they have
-            // stopped and demands them.
+            // stopped and requests them.
             ticker.set_ticking(false);
             let Findings { busy, kill, .. } = look(Duration::ZERO);
             if busy || kill {

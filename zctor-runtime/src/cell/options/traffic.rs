@@ -1,4 +1,4 @@
-//! [`Flow`]: what an actor knows of messages that are outside its mailbox, because they wait elsewhere or
+//! [`Traffic`]: what an actor knows of messages that are outside its mailbox, because they wait elsewhere or
 //! are still being answered. It is made when an actor first needs it.
 
 use std::sync::atomic::Ordering::Relaxed;
@@ -14,7 +14,7 @@ use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
 #[derive(Default)]
-pub(crate) struct Flow {
+pub(crate) struct Traffic {
     /// The circuit breaker and the rate limit of each variant.
     pub(super) guards: OnceLock<Box<[Guards]>>,
     outside: Mutex<Outside>,
@@ -43,31 +43,37 @@ struct Outside {
 }
 
 /// Counts one message as waiting outside the mailbox, until this is dropped.
-pub(crate) struct Waiting(Arc<Flow>, u64);
+pub(crate) struct Waiting {
+    traffic: Arc<Traffic>,
+    arrival: u64,
+}
 
 impl Drop for Waiting {
     fn drop(&mut self) {
-        lock(&self.0.outside).since.remove(&self.1);
+        lock(&self.traffic.outside).since.remove(&self.arrival);
     }
 }
 
 impl Core {
-    pub(crate) fn flow(&self) -> &Arc<Flow> {
-        self.rare().flow.get_or_init(Arc::default)
+    pub(crate) fn traffic(&self) -> &Arc<Traffic> {
+        self.rare().traffic.get_or_init(Arc::default)
     }
 
     #[inline]
-    pub(crate) fn flow_if_any(&self) -> Option<&Flow> {
-        Some(self.rare.get()?.flow.get()?)
+    pub(crate) fn traffic_if_any(&self) -> Option<&Traffic> {
+        Some(self.rare.get()?.traffic.get()?)
     }
 
     pub(crate) fn wait_outside(&self) -> Waiting {
-        let (flow, now) = (self.flow(), self.system.events.since_start());
-        let mut outside = lock(&flow.outside);
+        let (traffic, now) = (self.traffic(), self.system.events.since_start());
+        let mut outside = lock(&traffic.outside);
         outside.arrived += 1;
         let number = outside.arrived;
         outside.since.insert(number, now);
-        Waiting(Arc::clone(flow), number)
+        Waiting {
+            traffic: Arc::clone(traffic),
+            arrival: number,
+        }
     }
 
     /// Stores the number of unfinished messages that the actor has sent to itself, or as a relay to its target.
@@ -83,13 +89,13 @@ impl Core {
             .get()
             .map_or(0, |rare| rare.own_waiting.load(Relaxed));
         own + self
-            .flow_if_any()
-            .map_or(0, |flow| lock(&flow.outside).since.len())
+            .traffic_if_any()
+            .map_or(0, |traffic| lock(&traffic.outside).since.len())
     }
 
     /// Returns how long the oldest of them has waited.
     pub(crate) fn oldest_outside(&self) -> Option<Duration> {
-        let outside = lock(&self.flow_if_any()?.outside);
+        let outside = lock(&self.traffic_if_any()?.outside);
         let since = *outside.since.get(&outside.since.first_key()?)?;
         Some(self.system.events.since_start().saturating_sub(since))
     }
@@ -97,22 +103,22 @@ impl Core {
     /// Keeps the remainder of a relay's incarnation. It refers to this cell, so each path must drop it again.
     #[cfg(feature = "extend")]
     pub(crate) fn keep_remainder(&self, remainder: Box<dyn Send>) {
-        let earlier = lock(&self.flow().remainder).replace(remainder);
+        let earlier = lock(&self.traffic().remainder).replace(remainder);
         drop(earlier);
     }
 
     /// Drops the remainder, which puts its messages back into the mailbox.
     pub(crate) fn drop_remainder(&self) {
-        let flow = self.flow_if_any();
-        drop(flow.and_then(|flow| lock(&flow.remainder).take()));
+        let traffic = self.traffic_if_any();
+        drop(traffic.and_then(|traffic| lock(&traffic.remainder).take()));
     }
 
     pub(crate) fn set_aborted_work(&self, all_dropped: oneshot::AsyncReceiver<()>) {
-        *lock(&self.flow().aborted_work) = Some(all_dropped);
+        *lock(&self.traffic().aborted_work) = Some(all_dropped);
     }
 
     #[inline]
     pub(crate) fn take_aborted_work(&self) -> Option<oneshot::AsyncReceiver<()>> {
-        lock(&self.flow_if_any()?.aborted_work).take()
+        lock(&self.traffic_if_any()?.aborted_work).take()
     }
 }
