@@ -40,8 +40,6 @@ mod cell;
 mod child_name;
 mod children;
 mod deadlock;
-// Simulations look at more of it than threads do.
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
 mod executor;
 mod exit;
 #[cfg(feature = "extend")]

@@ -14,6 +14,7 @@ use crate::cell::ends::MessageEnd;
 #[cfg(feature = "extend")]
 use crate::cell::on_demand::demand::Entry;
 use crate::cell::remote::route_calls::Mark;
+#[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
@@ -118,7 +119,8 @@ impl<P: Protocol> Cell<P> {
     #[cold]
     #[inline(never)]
     fn deliver_measured(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        if message_hooks::EXIST && message_hooks::is_on() {
+        #[cfg(feature = "test")]
+        if message_hooks::is_on() {
             return self.deliver_observed(envelope);
         }
         self.deliver_unobserved(envelope)
@@ -293,13 +295,15 @@ impl<P: Protocol> Cell<P> {
         };
         // `make` and the keys of messages are the user's code, and may panic.
         let queue = || {
-            let mut envelope = make(value);
-            if message_hooks::EXIST && message_hooks::is_on() {
-                envelope = match self.observe_made(envelope) {
+            let envelope = make(value);
+            #[cfg(feature = "test")]
+            let envelope = match message_hooks::is_on() {
+                true => match self.observe_made(envelope) {
                     Some(envelope) => envelope,
                     None => return self.mailbox.withdraw(),
-                };
-            }
+                },
+                false => envelope,
+            };
             if const { used_options(P::VARIANTS).latest }
                 && let Some(key) = P::latest(&envelope)
             {
@@ -354,12 +358,14 @@ impl<P: Protocol> Cell<P> {
         if const { P::ZCTOR_NUMBERED } && self.outlives(&mut envelope) {
             return self.hand_back(envelope);
         }
+        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, fault);
         self.discard_unobserved(envelope, fault);
     }
 
     /// Like [`discard`](Cell::discard), for a message that has not come through the mailbox.
     pub(crate) fn discard_own(&self, envelope: P::Envelope, end: MessageEnd) {
+        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, Fault::Stopped);
         self.count_end(Some(P::kind(&envelope).name()), end);
         catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));

@@ -114,6 +114,7 @@ impl<P: Protocol> Cell<P> {
             meter.end();
         });
         self.count_end(Some(kind.name()), MessageEnd::Skipped);
+        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, Fault::Stopped);
         catch_panic::dispose(envelope);
     }

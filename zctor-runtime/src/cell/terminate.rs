@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering::AcqRel;
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
 use crate::cell::monitored::watchers::Scope;
+#[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, HasExited, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
@@ -125,6 +126,7 @@ impl Core {
         }
         self.stage.set_ended(reason);
         drop(ending);
+        #[cfg(feature = "test")]
         if message_hooks::is_on() {
             self.hooks().on_actor_end(self.id);
         }

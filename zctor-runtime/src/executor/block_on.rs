@@ -1,9 +1,8 @@
 //! Waiting on a plain thread: `.wait()`, which other libraries call `block_on`.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::fmt;
 use std::pin::pin;
-use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
@@ -12,6 +11,8 @@ use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
 use crate::deadlock::tracker;
+#[cfg(feature = "test")]
+use crate::executor::test_waits;
 
 /// How often a thread reads the flag of its waker before it parks.
 const SPINS: u32 = 200;
@@ -20,8 +21,6 @@ thread_local! {
     static ROLE: Cell<Role> = const { Cell::new(Role::Other) };
     /// The waker of the last wait, kept so that the next one allocates nothing.
     static WAKER: Cell<Option<Arc<ThreadWaker>>> = const { Cell::new(None) };
-    static OBSERVER: RefCell<Option<Arc<dyn WaitObserver>>> = const { RefCell::new(None) };
-    static SIMULATIONS: RefCell<Vec<Rc<dyn Simulation>>> = const { RefCell::new(Vec::new()) };
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -60,76 +59,16 @@ pub(crate) fn as_worker<T>(work: impl FnOnce() -> T) -> T {
     work()
 }
 
-/// A simulation on this thread. A wait runs its tasks, as no other thread would.
-pub(crate) trait Simulation {
-    /// Runs a task or moves the clock. Returns false if nothing is left to do.
-    fn step(&self) -> bool;
-
-    /// Describes why nothing is left to do.
-    fn stalled(&self) -> String;
-}
-
-/// Has the waits on this thread run a simulation, until it is dropped.
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-pub(crate) struct ActiveSimulation(Rc<dyn Simulation>);
-
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-impl ActiveSimulation {
-    pub(crate) fn on_this_thread(simulation: Rc<dyn Simulation>) -> ActiveSimulation {
-        SIMULATIONS.with_borrow_mut(|all| all.push(Rc::clone(&simulation)));
-        ActiveSimulation(simulation)
-    }
-}
-
-impl Drop for ActiveSimulation {
-    fn drop(&mut self) {
-        // At the very end of a thread its storage is gone already.
-        let _ = SIMULATIONS.try_with(|all| {
-            all.borrow_mut().retain(|one| !Rc::ptr_eq(one, &self.0));
-        });
-    }
-}
-
-/// Returns the simulations of this thread. Most threads have none.
-fn simulations() -> Vec<Rc<dyn Simulation>> {
-    let simulations = SIMULATIONS.try_with(|all| all.borrow().clone());
-    simulations.unwrap_or_default()
-}
-
-/// Observes the waits in a task or a job, which does not run meanwhile.
-pub(crate) trait WaitObserver: Send + Sync {
-    fn waits(&self, pause: Pause);
-    fn goes_on(&self);
-}
-
-/// Sets the observer of the waits on this thread, and returns the one before.
-pub(crate) fn observe_waits(
-    observer: Option<Arc<dyn WaitObserver>>,
-) -> Option<Arc<dyn WaitObserver>> {
-    // At the very end of a thread its storage is gone already.
-    OBSERVER.try_with(|before| before.replace(observer)).ok()?
-}
-
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-pub(crate) fn waits_are_observed() -> bool {
-    OBSERVER.with_borrow(Option::is_some)
-}
-
-/// A wait that a thread is in.
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-pub(crate) struct Pause(Arc<ThreadWaker>);
-
-impl Pause {
-    /// Returns true if the thread was woken.
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
-    pub(crate) fn is_over(&self) -> bool {
-        self.0.woken.load(Acquire)
-    }
-}
-
 struct ThreadWaker {
     thread: Thread,
     woken: AtomicBool,
+}
+
+#[cfg(feature = "test")]
+impl AsRef<AtomicBool> for ThreadWaker {
+    fn as_ref(&self) -> &AtomicBool {
+        &self.woken
+    }
 }
 
 impl Wake for ThreadWaker {
@@ -201,20 +140,22 @@ pub fn wait<F: Future>(future: F) -> Result<F::Output, WaitInHandler> {
 /// Returns the reason why this thread must not block, if a system needs it for a tokio runtime.
 #[cfg(feature = "tokio")]
 fn refusal_by_tokio() -> Option<CannotWait> {
+    #[cfg(feature = "test")]
+    if test_waits::has_simulation() {
+        return None;
+    }
     if !crate::executor::tokio_context::on_needed_thread() {
         let stalls = crate::executor::on_tokio::would_stall_a_host();
-        return (stalls && simulations().is_empty()).then_some(CannotWait::Undriven);
+        return stalls.then_some(CannotWait::Undriven);
     }
     let workers = tokio::runtime::Handle::try_current()
         .ok()?
         .metrics()
         .num_workers();
-    let refusal = if workers == 1 {
-        CannotWait::Runtime
-    } else {
-        CannotWait::TokioWorker
-    };
-    simulations().is_empty().then_some(refusal)
+    Some(match workers {
+        1 => CannotWait::Runtime,
+        _ => CannotWait::TokioWorker,
+    })
 }
 
 /// Like [`wait`], but not refused on the only thread of a tokio runtime. Returns None on a worker
@@ -262,9 +203,9 @@ fn wait_until(is_ready: &mut dyn FnMut(&mut Context<'_>) -> bool) {
 }
 
 fn sleep_until_woken(waker: &Arc<ThreadWaker>) {
-    let simulations = simulations();
-    if !simulations.is_empty() {
-        return simulate_until_woken(waker, &simulations);
+    #[cfg(feature = "test")]
+    if test_waits::has_simulation() {
+        return test_waits::simulate_until(&waker.woken);
     }
     for _ in 0..SPINS {
         if waker.woken.load(Acquire) {
@@ -272,29 +213,17 @@ fn sleep_until_woken(waker: &Arc<ThreadWaker>) {
         }
         std::hint::spin_loop();
     }
-    let observer = OBSERVER.try_with(|observer| observer.borrow().clone());
-    let observer = observer.ok().flatten();
-    if let Some(observer) = &observer {
-        observer.waits(Pause(Arc::clone(waker)));
-    }
+    #[cfg(feature = "test")]
+    let observer = test_waits::begin_pause(Arc::clone(waker) as _);
     while !waker.woken.load(Acquire) {
         thread::park();
     }
     // Called before the flag is cleared: observers read it by `Pause`.
+    #[cfg(feature = "test")]
     if let Some(observer) = &observer {
         observer.goes_on();
     }
     waker.woken.swap(false, AcqRel);
-}
-
-fn simulate_until_woken(waker: &ThreadWaker, simulations: &[Rc<dyn Simulation>]) {
-    while !waker.woken.swap(false, AcqRel) {
-        // The newest first.
-        if !simulations.iter().rev().any(|simulation| simulation.step()) {
-            let stalled: Vec<_> = simulations.iter().rev().map(|it| it.stalled()).collect();
-            panic!("this wait would never end: {}", stalled.join("; "));
-        }
-    }
 }
 
 /// The error of `.wait()` on a thread that must not block. Use `.await` there instead. The error is

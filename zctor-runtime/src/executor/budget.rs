@@ -15,6 +15,7 @@ use crate::util::cold_option::ColdOption;
 #[cfg(feature = "tokio")]
 pub(crate) fn must_yield(cx: &mut Context<'_>) -> bool {
     // A simulation in a test of tokio must not depend on the budget of that test.
+    #[cfg(feature = "test")]
     if crate::executor::message_hooks::is_on() {
         return false;
     }

@@ -15,21 +15,15 @@ thread_local! {
     static ENABLED: Cell<u32> = const { Cell::new(0) };
 }
 
-/// Generic code tests this constant before [`is_on`], because a debug build omits only the branches
-/// that a constant rules out.
-pub(crate) const EXIST: bool = cfg!(feature = "test");
-
 #[inline]
 pub(crate) fn is_on() -> bool {
-    EXIST && ENABLED.get() != 0
+    ENABLED.get() != 0
 }
 
 /// Enables the hooks on this thread until it is dropped.
 #[derive(Debug)]
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
 pub(crate) struct EnabledHooks(());
 
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
 impl EnabledHooks {
     pub(crate) fn on_this_thread() -> EnabledHooks {
         ENABLED.set(ENABLED.get() + 1);
@@ -116,7 +110,6 @@ pub(crate) struct HandlerStart {
     /// The message does not come from the mailbox.
     pub(crate) own: bool,
     /// The fields of a single message, if they are traced.
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
     pub(crate) content: String,
 }
 
@@ -131,7 +124,7 @@ pub(crate) struct Parcel {
 }
 
 /// A message of a replicated actor, which passes no mailbox.
-#[cfg_attr(not(all(feature = "test", feature = "extend")), allow(dead_code))]
+#[cfg_attr(not(feature = "extend"), allow(dead_code))]
 pub(crate) struct Shown {
     pub(crate) actor: ActorLabel,
     pub(crate) message: &'static str,
@@ -142,7 +135,7 @@ pub(crate) struct Shown {
 
 /// The point that a message of a replicated actor has reached.
 #[derive(Clone, Copy)]
-#[cfg_attr(not(all(feature = "test", feature = "extend")), allow(dead_code))]
+#[cfg_attr(not(feature = "extend"), allow(dead_code))]
 pub(crate) enum Replicated {
     Sent,
     /// With the index of its log entry.

@@ -26,11 +26,14 @@ pub(crate) mod budget;
 pub(crate) mod coarse_clock;
 pub(crate) mod deadline;
 pub(crate) mod load;
+#[cfg(feature = "test")]
 pub(crate) mod message_hooks;
 #[cfg(feature = "tokio")]
 pub(crate) mod on_tokio;
 mod steal_backoff;
 pub(crate) mod task;
+#[cfg(feature = "test")]
+pub(crate) mod test_waits;
 pub(crate) mod threads;
 pub(crate) mod ticker;
 pub(crate) mod timer_queue;
@@ -42,6 +45,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::WorkerMetrics;
+#[cfg(feature = "test")]
 use crate::executor::message_hooks::{MessageHooks, NoHooks};
 use crate::executor::task::{Runnable, TaskTag};
 use crate::executor::ticker::Ticker;
@@ -71,6 +75,7 @@ pub(crate) trait Executor: Send + Sync {
     fn cancel_timer(&self, id: TimerId);
 
     /// Returns the hooks that are shown each message. Only a simulation has any.
+    #[cfg(feature = "test")]
     fn hooks(&self) -> &dyn MessageHooks {
         &NoHooks
     }
@@ -133,6 +138,7 @@ pub(crate) trait Executor: Send + Sync {
     }
 
     /// Returns the names of its threads that have not ended.
+    #[cfg(feature = "test")]
     fn live_threads(&self) -> Vec<String> {
         Vec::new()
     }
@@ -193,6 +199,7 @@ pub(crate) trait Executor: Send + Sync {
 }
 
 /// Returns the time of day on a virtual clock, which starts on 1 January 2000, 00:00 UTC.
+#[cfg(feature = "test")]
 pub(crate) fn virtual_time(elapsed: Duration) -> SystemTime {
     let start = SystemTime::UNIX_EPOCH + Duration::from_secs(946_684_800);
     start.checked_add(elapsed).unwrap_or(start)
@@ -209,6 +216,7 @@ pub(crate) trait StallHandler: Send + Sync {
     fn abandon(&self, actor: ActorId);
 
     /// Returns the name of an actor and what it is doing, for an error message.
+    #[cfg(feature = "test")]
     fn describe(&self, actor: ActorId) -> Option<String>;
 
     /// Reports that a task has blocked its worker thread for `so_long`.

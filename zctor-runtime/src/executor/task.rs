@@ -26,6 +26,7 @@ impl TaskTag {
     }
 
     /// Returns all tags that tasks of an actor can have.
+    #[cfg(feature = "test")]
     pub(crate) fn all_of(actor: ActorId) -> [TaskTag; 3] {
         [
             TaskTag::of(actor, false),
@@ -40,6 +41,7 @@ impl TaskTag {
     }
 
     /// Returns the actor that this task runs or works for.
+    #[cfg(feature = "test")]
     pub(crate) fn owner(self) -> Option<ActorId> {
         let flags = TaskTag::DEDICATED | TaskTag::OTHER;
         (self != TaskTag::BACKGROUND).then(|| ActorId::new(self.0 & !flags))

@@ -148,15 +148,17 @@ impl PortTaker for Option<Fault> {
 
 /// Keeps the port of a message that is taken out of its envelope, and puts it back later.
 #[derive(Default)]
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
+#[cfg(feature = "test")]
 pub(crate) struct PortSlot(pub(crate) Option<Box<dyn AnyPort>>);
 
+#[cfg(feature = "test")]
 impl PortTaker for PortSlot {
     fn take<T: AnyPort>(&mut self, port: T) {
         self.0 = Some(Box::new(port));
     }
 }
 
+#[cfg(feature = "test")]
 impl PortMaker for PortSlot {
     fn make<T: AnyPort + WithoutCaller>(&mut self) -> T {
         let port = self.0.take().map(|port| port as Box<dyn Any>);
@@ -169,9 +171,10 @@ impl PortMaker for PortSlot {
 
 /// Opens the reply channel of a message, and keeps its receiving end.
 #[derive(Default)]
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
+#[cfg(feature = "test")]
 pub(crate) struct AnswerSlot(pub(crate) Option<Box<dyn AnyAnswer>>);
 
+#[cfg(feature = "test")]
 impl PortMaker for AnswerSlot {
     fn make<T: AnyPort + WithoutCaller>(&mut self) -> T {
         let (port, answer) = T::open();

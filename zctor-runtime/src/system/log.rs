@@ -88,7 +88,7 @@ impl Log {
         })
     }
 
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
+    #[cfg(feature = "test")]
     pub(crate) fn is_quiet(&self) -> bool {
         self.stderr.is_none()
     }

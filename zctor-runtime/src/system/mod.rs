@@ -166,7 +166,7 @@ impl System {
     }
 
     /// Returns the number of clones, this one included.
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
+    #[cfg(feature = "test")]
     pub(crate) fn owners(&self) -> usize {
         self.owner.as_ref().map_or(0, Arc::strong_count)
     }

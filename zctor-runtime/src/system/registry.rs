@@ -271,7 +271,7 @@ impl Registry {
 
     /// Returns the live actors and, if all are remembered, the others whose memory is not free;
     /// in the order of their numbers.
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
+    #[cfg(feature = "test")]
     pub(crate) fn census(&self) -> Vec<Weak<dyn AnyActor>> {
         let remembered = lock(&self.0).census.clone();
         remembered.unwrap_or_else(|| self.all().iter().map(Arc::downgrade).collect())

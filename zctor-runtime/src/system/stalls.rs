@@ -36,6 +36,7 @@ impl StallHandler for SystemInner {
         spawn_detached(Arc::clone(&self.services), async move { actor.give_up() });
     }
 
+    #[cfg(feature = "test")]
     fn describe(&self, actor: ActorId) -> Option<String> {
         Some(describe(&*self.registry.find(actor)?))
     }

@@ -4,7 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::executor::block_on::{on_actor_thread, waits_are_observed};
+use crate::executor::block_on::on_actor_thread;
+use crate::executor::test_waits::waits_are_observed;
 use crate::executor::threads::{FURTHEST, ManualClock, SETTLE_LIMIT};
 use crate::system::builder::SystemBuilder;
 

@@ -16,6 +16,7 @@ use crate::actor::events::timers::Timers;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::monitored::watchers::Ticket;
+#[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::exit::ShutdownReason;
 use crate::exit::{Exit, Place};
@@ -359,6 +360,7 @@ impl<P: Protocol> LocalEvents<P> {
 
     /// Returns the message of a signal. None if its timer, pipe or monitor was removed.
     fn message_of(&mut self, cell: &Arc<Cell<P>>, signal: Signal) -> Option<P> {
+        #[cfg(feature = "test")]
         if message_hooks::is_on() {
             cell.observe_own(&signal);
         }

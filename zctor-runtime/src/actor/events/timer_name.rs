@@ -51,7 +51,7 @@ pub struct AnyTimerName {
 
 impl AnyTimerName {
     /// Returns the name for a test to compare. The text of a `String` is leaked.
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
+    #[cfg(feature = "test")]
     pub(crate) fn leak(self) -> TimerName {
         let text = match self.text {
             Cow::Borrowed(text) => text,

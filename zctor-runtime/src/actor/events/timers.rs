@@ -276,7 +276,7 @@ impl<P: Protocol> Timers<P> {
 
     /// Cancels all timers, and returns them for a test: `make` gets the time, period, name and
     /// message of each, in the order of their times.
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
+    #[cfg(feature = "test")]
     pub(crate) fn take_all<T>(
         &mut self,
         cell: &Cell<P>,

@@ -31,6 +31,7 @@ use crate::cell::observed::traces::BatchCauses;
 use crate::cell::remote::route_calls::Mark;
 use crate::cell::start::{Start, needs_start};
 use crate::executor::deadline::Deadline;
+#[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::batch_settings::{Due, reduced_capacity};
@@ -356,7 +357,8 @@ impl<P: Protocol> Collecting<P> {
         );
         let all = self.items.len();
         let slot = self.cell.batches().slot(open.kind.index())?;
-        if message_hooks::EXIST && message_hooks::is_on() {
+        #[cfg(feature = "test")]
+        if message_hooks::is_on() {
             self.cell.observe_items(&self.items);
         }
         #[cfg(feature = "tracing")]

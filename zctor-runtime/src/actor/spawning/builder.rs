@@ -79,7 +79,7 @@ where
         self
     }
 
-    #[cfg_attr(not(feature = "test"), allow(dead_code))]
+    #[cfg(feature = "test")]
     pub(crate) fn begun_by(mut self, begin: Begin<P, S>) -> Self {
         self.begin = begin;
         self

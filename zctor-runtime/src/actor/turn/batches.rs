@@ -9,6 +9,7 @@ use super::{Turn, ask, must_end};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::options::batching::{Collecting, Origin, Work};
+#[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::protocol::{Kind, Protocol};
 use crate::supervision::engine::Engine;
@@ -45,7 +46,8 @@ impl<P: Protocol> Turn<'_, P> {
             if let Some(counts) = batches.handed_over() {
                 ctx.count_mail(counts.mail);
                 ctx.cell().at_batch(counts.kind, counts.all, counts.skipped);
-                if message_hooks::EXIST && message_hooks::is_on() {
+                #[cfg(feature = "test")]
+                if message_hooks::is_on() {
                     let (all, skipped) = (counts.all, counts.skipped);
                     ctx.cell().observe_batch(counts.kind, all, skipped);
                 }

@@ -23,8 +23,10 @@ use crate::actor::options::batching::{Batched, Collecting, Collects, Origin, Wor
 use crate::cell::start::{Start, needs_start};
 use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;
+use crate::executor::budget;
+#[cfg(feature = "test")]
+use crate::executor::message_hooks;
 use crate::executor::ticker::Ticker;
-use crate::executor::{budget, message_hooks};
 use crate::mailbox::receiver::Inbox;
 use crate::mailbox::selective_receive::NotReady;
 use crate::metrics::actor::ActorMeter;
@@ -169,6 +171,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
             match ready!(next) {
                 Some(Work::One(envelope)) => *message = Some(envelope),
                 Some(Work::Batch(batch)) => {
+                    #[cfg(feature = "test")]
                     if message_hooks::is_on() {
                         self.left = 0;
                     }
@@ -190,7 +193,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
         // If any check fails, the loop calls `next`, whose slow path yields, acts on the flags, or
         // stops an actor without handles.
         // Only a simulation ends the turn in a single message.
-        let rests = (!message_hooks::EXIST || self.left > 0)
+        let rests = (!cfg!(feature = "test") || self.left > 0)
             && has_only_mail(ctx)
             && self.inbox.rest_after_single()
             && ctx.cell().has_holders();
@@ -217,7 +220,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
             if const { !S::RELAYS } {
                 meter.begin(kind.index(), !own && !const { collects::<P, S>() });
             }
-            if message_hooks::EXIST && message_hooks::is_on() {
+            #[cfg(feature = "test")]
+            if message_hooks::is_on() {
                 // In a simulation each message ends the turn, so that other actors can run between any two
                 // messages.
                 self.left = 0;

@@ -101,7 +101,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Shows the simulation, if there is one, that a queued message is dropped.
     pub(crate) fn observe_dropped(&self, envelope: &P::Envelope, fault: Fault) {
-        if message_hooks::EXIST && message_hooks::is_on() {
+        if message_hooks::is_on() {
             let newest = fault == Fault::Full && self.overflow == Overflow::DropNewest;
             self.hooks().on_dropped(&self.received(envelope), newest);
         }
@@ -127,10 +127,9 @@ impl<P: Protocol> Cell<P> {
         self.hooks().on_handle(&message, handling);
     }
 
-    fn content(&self, _envelope: &P::Envelope) -> String {
-        #[cfg(feature = "test")]
+    fn content(&self, envelope: &P::Envelope) -> String {
         if self.hooks().is_traced() {
-            return crate::protocol::content::text::<P>(_envelope);
+            return crate::protocol::content::text::<P>(envelope);
         }
         String::new()
     }

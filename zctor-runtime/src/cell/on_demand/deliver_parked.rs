@@ -12,7 +12,9 @@ use crate::cell::ends::MessageEnd;
 use crate::cell::flags::SHUTDOWN;
 use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
 use crate::cell::options::deliver_latest::observed;
-use crate::executor::{ask_depth, message_hooks};
+use crate::executor::ask_depth;
+#[cfg(feature = "test")]
+use crate::executor::message_hooks;
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
@@ -202,7 +204,8 @@ impl<P: Protocol> Cell<P> {
     ) {
         let make = || {
             let envelope = make(value);
-            if message_hooks::EXIST && message_hooks::is_on() {
+            #[cfg(feature = "test")]
+            if message_hooks::is_on() {
                 return self.observe_made(envelope);
             }
             Some(envelope)
@@ -347,6 +350,7 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         self.count_evicted(kind.index());
         let envelope = self.newest(envelope);
+        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, Fault::Stopped);
         self.count_end(Some(kind.name()), MessageEnd::Outlived);
         let mut fail = Fail {

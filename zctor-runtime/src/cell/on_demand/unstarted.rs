@@ -7,7 +7,7 @@ use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
-use crate::protocol::{Fault, Kind, Protocol, caller_waits};
+use crate::protocol::{Kind, Protocol, caller_waits};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
@@ -48,7 +48,8 @@ impl<P: Protocol> Cell<P> {
 
         let kind = P::kind(&envelope);
         self.count_evicted(kind.index());
-        self.observe_dropped(&envelope, Fault::Full);
+        #[cfg(feature = "test")]
+        self.observe_dropped(&envelope, crate::protocol::Fault::Full);
         self.count_end(Some(kind.name()), MessageEnd::Overflowed);
         catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(reason))));
     }

@@ -10,8 +10,10 @@ use std::hash::Hash;
 use crate::cell::Cell;
 use crate::cell::deliver::Counting;
 use crate::cell::ends::MessageEnd;
+#[cfg(feature = "test")]
 use crate::cell::observed::sim_hooks::hash;
 use crate::cell::remote::route_calls::Mark;
+#[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
@@ -100,13 +102,14 @@ impl<P: Protocol> Cell<P> {
         &self,
         kind: P::Kind,
         mut older: Option<P::Envelope>,
-        observed: Option<u64>,
+        _observed: Option<u64>,
     ) {
         if const { P::ZCTOR_NUMBERED } {
             let field = older.as_mut().and_then(P::number);
             self.replace_numbered(field.map_or(0, |it| *it));
         }
-        if let Some(key) = observed {
+        #[cfg(feature = "test")]
+        if let Some(key) = _observed {
             self.observe_replaced(kind, key);
         }
         self.count_end(Some(kind.name()), MessageEnd::Replaced);
@@ -143,6 +146,10 @@ impl<P: Protocol> Cell<P> {
 
 /// Returns the hash of the key if a simulation sees each message.
 #[inline]
-pub(crate) fn observed(key: &impl Hash) -> Option<u64> {
-    message_hooks::is_on().then(|| hash(key))
+pub(crate) fn observed(_key: &impl Hash) -> Option<u64> {
+    #[cfg(feature = "test")]
+    if message_hooks::is_on() {
+        return Some(hash(_key));
+    }
+    None
 }

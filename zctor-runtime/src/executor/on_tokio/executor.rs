@@ -198,6 +198,7 @@ impl Executor for TokioExecutor {
         blocked.count() + self.own().blocked_workers()
     }
 
+    #[cfg(feature = "test")]
     fn live_threads(&self) -> Vec<String> {
         self.own().live_threads()
     }

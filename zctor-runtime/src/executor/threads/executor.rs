@@ -15,10 +15,10 @@ use crate::executor::task::Runnable;
 use crate::executor::threads::blocking_pool::BlockingPool;
 use crate::executor::threads::dedicated::DedicatedThreads;
 use crate::executor::threads::driver::Driver;
-use crate::executor::threads::manual_clock::{ManualClock, SystemClock};
 use crate::executor::threads::run_queue::RunQueue;
 use crate::executor::threads::stall_detector::StallLimits;
 use crate::executor::threads::standby::Standby;
+use crate::executor::threads::test_clock::{ManualClock, SystemClock};
 use crate::executor::threads::thread_checks::ThreadChecks;
 use crate::executor::threads::thread_set::ThreadSet;
 use crate::executor::threads::worker::start_worker;
@@ -281,6 +281,7 @@ impl Executor for ThreadExecutor {
         self.queue.workers.blocked()
     }
 
+    #[cfg(feature = "test")]
     fn live_threads(&self) -> Vec<String> {
         self.queue.threads.live()
     }

@@ -8,28 +8,27 @@ mod cpu_time;
 mod dedicated;
 mod driver;
 mod executor;
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-mod manual_clock;
 mod outlet;
 mod pace;
-mod quiescence;
 mod run_queue;
 mod search;
 mod search_budget;
 mod service_queue;
 mod stall_detector;
 mod standby;
+#[cfg_attr(not(feature = "test"), path = "test_clock_off.rs")]
+mod test_clock;
 mod thread_checks;
 mod thread_set;
 mod worker;
 mod workers;
 
 pub(crate) use self::executor::start;
-pub(crate) use self::manual_clock::ManualClock;
-#[cfg(feature = "test")]
-pub(crate) use self::manual_clock::{FURTHEST, SETTLE_LIMIT};
 pub(crate) use self::outlet::Outlet;
 pub(crate) use self::stall_detector::StallLimits;
+pub(crate) use self::test_clock::ManualClock;
+#[cfg(feature = "test")]
+pub(crate) use self::test_clock::{FURTHEST, SETTLE_LIMIT};
 #[cfg(feature = "tokio")]
 pub(crate) use self::{
     executor::ThreadExecutor, stall_detector::Progress, thread_checks::BorrowedThreads,

@@ -117,6 +117,7 @@ impl ThreadSet {
     }
 
     /// Returns the names of the threads that have not ended.
+    #[cfg(feature = "test")]
     pub(crate) fn live(&self) -> Vec<String> {
         lock(&self.state).live.pick(|name| Some(name.clone()))
     }

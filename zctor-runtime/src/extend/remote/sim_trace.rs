@@ -1,13 +1,19 @@
 //! Calls by which the trace of a simulation follows a message to another node. Outside of a
-//! simulation each one only reads a thread-local flag.
+//! simulation each one only reads a thread-local flag, and without the feature `test` it does nothing.
+
+#![cfg_attr(not(feature = "test"), allow(unused_variables))]
 
 use std::fmt;
 
+#[cfg(feature = "test")]
 use crate::cell::Core;
+#[cfg(feature = "test")]
 use crate::executor::message_hooks::{self, MessageHooks, Parcel, Replicated, Shown};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::WeakActor;
-use crate::protocol::{Kind, Protocol};
+use crate::protocol::Protocol;
+#[cfg(feature = "test")]
+use crate::protocol::{Kind, content};
 use crate::system::System;
 
 /// The identity of a message within its session, which both nodes know.
@@ -20,11 +26,12 @@ pub enum Serial {
 }
 
 /// The guard that [`trace_arrival`] returns. Dropping it ends the arrival.
-pub struct Arriving<'a>(&'a dyn MessageHooks);
+pub struct Arriving<'a>(#[cfg_attr(not(feature = "test"), expect(dead_code))] &'a System);
 
 impl Drop for Arriving<'_> {
     fn drop(&mut self) {
-        self.0.on_arrival(None);
+        #[cfg(feature = "test")]
+        self.0.inner().executor.hooks().on_arrival(None);
     }
 }
 
@@ -34,6 +41,7 @@ impl fmt::Debug for Arriving<'_> {
     }
 }
 
+#[cfg(feature = "test")]
 fn parcel(node: &str, to: u64, serial: Serial) -> Parcel {
     let (is_ask, number) = match serial {
         Serial::Tell(number) => (false, number),
@@ -47,6 +55,7 @@ fn parcel(node: &str, to: u64, serial: Serial) -> Parcel {
     }
 }
 
+#[cfg(feature = "test")]
 #[inline]
 fn tracer(system: &System) -> Option<&dyn MessageHooks> {
     let hooks = message_hooks::is_on().then(|| system.inner().executor.hooks());
@@ -57,6 +66,7 @@ fn tracer(system: &System) -> Option<&dyn MessageHooks> {
 /// remote actor with the number `to`.
 #[inline]
 pub fn trace_departure(system: &System, node: &str, to: u64, serial: Serial) {
+    #[cfg(feature = "test")]
     if let Some(hooks) = tracer(system) {
         hooks.on_departure(parcel(node, to, serial));
     }
@@ -71,15 +81,19 @@ pub fn trace_arrival<'a>(
     to: u64,
     serial: Serial,
 ) -> Option<Arriving<'a>> {
-    let hooks = tracer(system)?;
-    hooks.on_arrival(Some(parcel(node, to, serial)));
-    Some(Arriving(hooks))
+    #[cfg(feature = "test")]
+    if let Some(hooks) = tracer(system) {
+        hooks.on_arrival(Some(parcel(node, to, serial)));
+        return Some(Arriving(system));
+    }
+    None
 }
 
 /// Records in the trace of a simulation that a message is sent to a replicated actor, through the
 /// proxy `to`.
 #[inline]
 pub fn trace_request<P: Protocol>(to: &WeakActor, envelope: &Envelope<P>) {
+    #[cfg(feature = "test")]
     if message_hooks::is_on()
         && let Some(to) = to.upgrade()
     {
@@ -92,6 +106,7 @@ pub(in crate::extend) fn is_internal<P>() -> bool {
     std::any::type_name::<P>().starts_with("zctor_raft::")
 }
 
+#[cfg(feature = "test")]
 #[cold]
 pub(in crate::extend) fn trace_replicated<P: Protocol>(
     actor: &Core,
@@ -102,17 +117,9 @@ pub(in crate::extend) fn trace_replicated<P: Protocol>(
         let message = Shown {
             actor: actor.label(),
             message: P::kind(envelope).name(),
-            content: content::<P>(envelope),
+            content: content::text::<P>(envelope),
             is_internal: is_internal::<P>(),
         };
         actor.hooks().on_replicated(message, at);
     }
-}
-
-#[cfg(feature = "test")]
-use crate::protocol::content::text as content;
-
-#[cfg(not(feature = "test"))]
-fn content<P: Protocol>(_: &P::Envelope) -> String {
-    String::new()
 }

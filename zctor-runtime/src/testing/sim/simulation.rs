@@ -8,8 +8,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use crate::executor::block_on::{ActiveSimulation, Simulation, wait};
+use crate::executor::block_on::wait;
 use crate::executor::message_hooks::EnabledHooks;
+use crate::executor::test_waits::{ActiveSimulation, Simulation};
 use crate::metrics::Metrics;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::shut_down;

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::executor::coarse_clock::nanos;
-use crate::executor::threads::quiescence::{Activity, Quiescence};
+use crate::executor::threads::test_clock::quiescence::{Activity, Quiescence};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue};
 use crate::executor::virtual_time;
 use crate::util::lock::lock;

@@ -11,8 +11,8 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use crate::executor::StallHandler;
-use crate::executor::block_on::{Pause, WaitObserver, observe_waits};
 use crate::executor::task::TaskTag;
+use crate::executor::test_waits::{Pause, WaitObserver, observe_waits};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
