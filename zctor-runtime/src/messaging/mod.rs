@@ -12,7 +12,6 @@
 pub(crate) mod admission;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
-pub(crate) mod callers;
 mod configure;
 pub(crate) mod error_text;
 pub(crate) mod flush;

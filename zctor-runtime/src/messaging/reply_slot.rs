@@ -9,8 +9,8 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll, Waker};
 
 use crate::deadlock::{Waiter, tracker};
-use crate::messaging::callers::{Callers, Listing};
 use crate::protocol::terms::{CLOSED, HOOKED, OPEN, PASSED_ON, SENT, Terms};
+use crate::system::callers::{Callers, Listing};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, SpinMutexGuard, spin_lock};
 

@@ -11,7 +11,7 @@ use std::time::Instant;
 
 use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
-use crate::messaging::callers::Listing;
+use crate::system::callers::Listing;
 
 pub(crate) struct Timeout {
     pub(crate) at: Instant,

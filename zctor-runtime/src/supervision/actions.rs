@@ -26,9 +26,10 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::LoopEnd;
 use crate::mailbox::state::MOST;
 use crate::resilience::backoff::delay;
-use crate::supervision::engine::{Engine, Input, Last, Step};
+use crate::supervision::engine::Engine;
 use crate::supervision::plan::{Action, CommandError, Down, Event};
 use crate::supervision::planner;
+use crate::supervision::steps::{Input, Last, Step};
 use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::catch_panic;
 

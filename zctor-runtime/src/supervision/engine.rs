@@ -20,12 +20,10 @@ use std::vec;
 
 use crate::cell::Core;
 use crate::cell::supervised::parent_link::StartPhase;
-use crate::child_name::ChildName;
 use crate::children::factory::Factories;
 use crate::children::options::Strategy;
 use crate::children::queue::{ChildExit, Command, Cost, Queued, Request};
 use crate::children::record::{ALL_KEYS, ChildRecord, Key};
-use crate::children::stop::StopChildren;
 use crate::children::table::{AnyEngine, ChildTable};
 use crate::children::turns::{TURN, drop_in_turns};
 use crate::children::wait_node::{PlanNode, plan_key};
@@ -35,15 +33,14 @@ use crate::deadlock::{Wait, Waiter};
 use crate::executor::deadline::Deadline;
 use crate::executor::timer_queue::TimerId;
 use crate::exit::{ExitReason, Fate};
-use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::LoopEnd;
-use crate::supervision::interruptions::Interrupted;
 use crate::supervision::node_losses::NodeLosses;
 use crate::supervision::plan::{Action, Event};
 use crate::supervision::planner::Planner;
 use crate::supervision::preparation::Preparation;
+use crate::supervision::steps::{Input, Interrupted, Last, Step};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
@@ -75,53 +72,6 @@ pub(crate) struct Engine {
     pub(crate) last: Option<Last>,
     /// The end of the supervisor, if the engine ends it.
     pub(crate) end: Option<LoopEnd>,
-}
-
-/// The action that is carried out.
-pub(crate) enum Step {
-    Next,
-    Prepare(Preparation),
-    Start { child: Key, start: u64 },
-    Stop(StopChildren),
-}
-
-pub(crate) enum Input {
-    Exited {
-        child: Key,
-        start: u64,
-        last: Last,
-        cost: Cost,
-    },
-    LoneStartFailed {
-        child: Key,
-        start: u64,
-        last: Last,
-    },
-    /// A retry. If the pool gives up at it, `last` is the failed start that the reason names.
-    Due {
-        child: Key,
-        token: u64,
-        last: Option<Last>,
-    },
-    Command(Command),
-}
-
-/// A child that has ended, by name: it may be forgotten before its end is reported.
-#[derive(Clone)]
-pub(crate) struct Last {
-    pub(crate) name: ChildName,
-    pub(crate) actor: ActorLabel,
-    pub(crate) reason: ExitReason,
-}
-
-impl Last {
-    pub(crate) fn new(child: &ChildRecord, reason: ExitReason) -> Last {
-        Last {
-            name: child.name.clone(),
-            actor: child.actor.label(),
-            reason,
-        }
-    }
 }
 
 impl AnyEngine for Engine {

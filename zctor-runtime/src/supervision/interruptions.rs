@@ -6,24 +6,11 @@
 
 use std::mem::{replace, take};
 use std::task::{Context, Poll};
-use std::vec;
 
 use crate::cell::Core;
-use crate::children::queue::{ChildExit, Command};
-use crate::supervision::engine::{Engine, Input, Last, Step};
-use crate::supervision::plan::Action;
-use crate::supervision::planner::Unfinished;
-
-/// The plan of a command, while another plan is carried out.
-pub(super) struct Interrupted {
-    step: Step,
-    plan: vec::IntoIter<Action>,
-    unfinished: Unfinished,
-    command: Option<Command>,
-    last: Option<Last>,
-    /// The exit of the child whose start the plan waits for.
-    report: Option<ChildExit>,
-}
+use crate::children::queue::ChildExit;
+use crate::supervision::engine::Engine;
+use crate::supervision::steps::{Input, Interrupted, Step};
 
 impl Engine {
     /// Begins the next plan that need not wait for the current one. Returns false if there is none.

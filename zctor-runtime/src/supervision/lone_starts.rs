@@ -13,8 +13,9 @@ use crate::children::info::ChildState;
 use crate::children::queue::Command;
 use crate::children::record::{ChildRecord, Key};
 use crate::exit::ExitReason;
-use crate::supervision::engine::{Engine, Last};
+use crate::supervision::engine::Engine;
 use crate::supervision::plan::Event;
+use crate::supervision::steps::Last;
 
 impl Engine {
     /// Leaves a child to start alone. It takes the command along that has added the child.

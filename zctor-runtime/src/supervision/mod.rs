@@ -19,5 +19,6 @@ pub(crate) mod preparation;
 #[cfg(feature = "signals")]
 mod signals;
 pub(crate) mod starting;
+mod steps;
 pub(crate) mod supervisor;
 pub(crate) mod task;

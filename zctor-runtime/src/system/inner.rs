@@ -14,13 +14,13 @@ use crate::executor::Executor;
 use crate::executor::ticker::Ticker;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
-use crate::messaging::callers::Callers;
 use crate::metrics::Metrics;
 use crate::metrics::clock::MeterClock;
 use crate::metrics::system::SystemMeter;
 use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::group::Groups;
 use crate::resilience::rate_limiter::RateLimiter;
+use crate::system::callers::Callers;
 use crate::system::forward_order::ForwardQueues;
 use crate::system::log::Log;
 #[cfg(feature = "extend")]

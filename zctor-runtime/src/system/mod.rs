@@ -6,6 +6,7 @@
 pub(crate) mod actor_list;
 pub(crate) mod blocking;
 pub(crate) mod builder;
+pub(crate) mod callers;
 pub(crate) mod clock;
 pub(crate) mod events;
 pub(crate) mod forward_order;

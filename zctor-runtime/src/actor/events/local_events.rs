@@ -11,7 +11,7 @@ use std::sync::{Arc, Weak};
 use crate::actor::events::own_messages::{OwnMessages, Ready};
 use crate::actor::events::pipe_results::PIPED;
 use crate::actor::events::pipes::Pipes;
-use crate::actor::events::stopping::StopWait;
+use crate::actor::events::stop_wait::StopWait;
 use crate::actor::events::timers::Timers;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
