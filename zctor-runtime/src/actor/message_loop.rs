@@ -10,20 +10,18 @@ use pin_project_lite::pin_project;
 
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
-use crate::actor::events::stopping::report_held;
+use crate::actor::extras::Extras;
 use crate::actor::failed_handler::unless_survived;
 use crate::actor::handler::Counters;
 use crate::actor::turn::Turn;
 use crate::cell::ending::Ended;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
-use crate::children::queue::QueueState;
-use crate::exit::{ExitKind, Place, ShutdownReason};
+use crate::exit::{Exit, ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::reply_channel;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::Protocol;
-use crate::supervision::engine::Engine;
 use crate::util::catch_panic;
 
 fn kind(end: &LoopEnd, core: &Core) -> ExitKind {
@@ -62,7 +60,8 @@ where
 
 /// Runs `state` until the actor is told to stop and has handled its mail.
 ///
-/// A block and not an `async fn`: what a block captures is stored once.
+/// Start, serve and stop are one `async` block, because each `async fn` would store its arguments a second time in the
+/// future of every actor. What only some kinds of actors do is behind [`Extras`].
 pub(crate) fn run<P, S>(state: S, cell: Arc<Cell<P>>) -> impl Future<Output = LoopEnd> + Send
 where
     P: Protocol,
@@ -71,44 +70,29 @@ where
     let mut state = catch_panic::contain(state);
     async move {
         let end = 'life: {
+            // Start.
             let mut ctx = Context::new(Arc::clone(&cell));
-            if let Some(previous) = cell.previous() {
-                cell.at_restart();
-                cell.measure(ActorMeter::restarted);
+            if let Some(previous) = begin_restart(&cell) {
                 if let Err(failure) = state.on_restart(previous, &mut ctx).await {
                     break 'life LoopEnd::failed(Place::Restart, failure);
                 }
                 cell.at_start();
             }
-            if let Err(failure) = state.on_start(&mut ctx).await {
-                break 'life LoopEnd::failed(Place::Start, failure);
-            }
-            if let Some(failure) = ctx.take_failure() {
-                break 'life LoopEnd::failed(Place::Start, failure);
-            }
-            if const { !S::WHOLE && !P::EVERY.is_empty() } {
-                ctx.start_ticks();
+            let started = state.on_start(&mut ctx).await;
+            if let Some(end) = failed_start(started, ctx.take_failure()) {
+                break 'life end;
             }
             let mut turn = Turn::new::<S>(&cell);
-            if const { P::SUPERVISES.is_some() && S::SUPERVISES } {
-                Engine::install(&cell);
-            } else {
-                if const { P::SUPERVISES.is_some() }
-                    && let Some(child_table) = cell.child_table()
-                {
-                    child_table.close(QueueState::Childless);
-                }
-                cell.set_started();
-            }
-            'messages: loop {
-                'idle: {
-                    // The handler is awaited after this block. If `message` were still in scope at the `await`, it
-                    // would enlarge the future of every actor.
+            Extras::<P, S>::after_start(&mut ctx, &cell);
+
+            // Serve: handle messages until there is none, and then wait.
+            'serve: loop {
+                loop {
                     let handled = {
                         let mut message = None;
-                        let batch = match turn.next(&mut *state, &mut ctx, &mut message) {
-                            Poll::Ready(batch) => batch,
-                            Poll::Pending => break 'idle,
+                        let Poll::Ready(batch) = turn.next(&mut *state, &mut ctx, &mut message)
+                        else {
+                            break;
                         };
                         if let Some(envelope) = &message {
                             turn.begin::<S>(envelope, &cell);
@@ -120,53 +104,60 @@ where
                             let batch = state.dispatch_batch(batch, &mut ctx);
                             Handling::Batch { batch }
                         } else {
-                            break 'messages;
+                            break 'serve;
                         }
                     }
-                    .await;
+                    .await; // Inside the block, `message` would enlarge the future of every actor.
                     turn.end();
                     if let Err(failure) = handled
                         && let Some(failure) = unless_survived(&cell, failure)
                     {
                         break 'life LoopEnd::failed(cell.place(), failure);
                     }
-                    if const { P::ZCTOR_NUMBERED } {
-                        cell.finish_numbered();
-                    }
-                    if !turn.rest_after_single::<S>(&ctx) {
-                        continue 'messages;
+                    Extras::<P, S>::after_message(&cell);
+                    if turn.rest_after_single::<S>(&ctx) {
+                        break;
                     }
                 }
-                if const { S::ON_DEMAND } && state.stops_before_wait(turn.take_mails(), &mut ctx) {
-                    // The mailbox is closed, which the next turn finds.
-                    continue 'messages;
-                }
-                woken().await;
-                if const { S::ON_DEMAND } {
-                    state.after_wait(&mut ctx);
+                if Extras::may_wait(&mut *state, &mut turn.mails, &mut ctx) {
+                    woken().await;
+                    Extras::after_wait(&mut *state, &mut ctx);
                 }
             }
-            if const { S::HOLDS && !S::RELAYS && !S::ON_DEMAND } {
-                report_held(&cell, turn.held());
+
+            // Stop.
+            let end = Extras::<P, S>::before_stop(turn.finish::<S>(), &mut ctx);
+            if let Some(end) = begin_stop(&cell, end, ctx.take_failure()) {
+                break 'life end;
             }
-            drop(turn);
-            if const { P::SUPERVISES.is_some() } {
-                match Engine::end(&cell) {
-                    Some(LoopEnd::Shutdown(why)) => ctx.parts().1.shutdown_reason = Some(why),
-                    Some(end) => break 'life end,
-                    None => {}
-                }
-            }
-            if let Some(failure) = ctx.take_failure() {
-                break 'life LoopEnd::failed(cell.place(), failure);
-            }
-            cell.at_stop();
             let stopped = at_end(&cell, state.on_stop(&mut ctx)).await;
             after_stop(&cell, stopped, ctx.take_failure(), ctx.take_leaving())
         };
         drop_state(&cell, &end, state);
         end
     }
+}
+
+/// Returns the exit of the last incarnation, if `on_restart` is to be called.
+fn begin_restart(core: &Core) -> Option<Exit> {
+    let previous = core.restarter()?.previous(core)?;
+    core.at_restart();
+    core.measure(ActorMeter::restarted);
+    Some(previous)
+}
+
+/// Returns the end of an incarnation whose `on_start` has returned an error, or has called `ctx.fail`.
+fn failed_start(started: Result<(), Failure>, failure: Option<Failure>) -> Option<LoopEnd> {
+    Some(LoopEnd::failed(Place::Start, started.err().or(failure)?))
+}
+
+/// Returns the end of an incarnation that skips `on_stop`, because it has `ended` or has called `ctx.fail`.
+fn begin_stop(core: &Core, ended: Option<LoopEnd>, failure: Option<Failure>) -> Option<LoopEnd> {
+    let end = ended.or_else(|| Some(LoopEnd::failed(core.place(), failure?)));
+    if end.is_none() {
+        core.at_stop();
+    }
+    end
 }
 
 /// Returns the end of an incarnation whose `on_stop` has returned.

@@ -9,6 +9,7 @@ pub(crate) mod answer;
 pub(crate) mod behavior;
 pub(crate) mod context;
 pub(crate) mod events;
+mod extras;
 pub(crate) mod failed_handler;
 pub(crate) mod handler;
 pub(crate) mod kinds;

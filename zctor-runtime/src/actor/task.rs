@@ -11,8 +11,8 @@
 //!
 //! **Running**: an incarnation handles messages, until it is stopped or its last handle is dropped,
 //! or until it fails, panics or is killed. **StoppingChildren**: its state is dropped; its children end, and its
-//! background work is dropped. **Paused**: an actor whose supervisor may restart it waits for its next state. It
-//! keeps its mail, and its mailbox is open. **Ended**: the actor has ended for good.
+//! background work is dropped. **Paused**: it waits until its restarter (`cell/restarter.rs`) has its next state, and
+//! keeps its mail. **Ended**: the actor has ended for good.
 //!
 //! The end of an actor has one order, whatever its reason: the handler in progress and the state
 //! are dropped, callers whose asks it has crashed with get the reason, the mailbox is closed and
@@ -65,6 +65,7 @@ struct ActorTask {
 enum State {
     Running(MessageLoop),
     StoppingChildren(Box<Stopping>),
+    /// With the reason for which the actor exits if no incarnation follows.
     Paused(ExitReason),
     Ended,
 }
@@ -169,10 +170,9 @@ impl ActorTask {
                 }
             }
             State::Paused(reason) => {
-                // A restart that has begun before the stop is completed, so that the new state handles the queue.
                 let is_final = core.is_final();
-                let may_begin = !(is_final && core.is_on_demand());
-                let Some(next) = may_begin.then(|| core.take_next()).flatten() else {
+                let next = core.restarter().and_then(|it| it.take_next(core, is_final));
+                let Some(next) = next else {
                     if !is_final {
                         return Poll::Pending;
                     }
@@ -222,14 +222,11 @@ impl ActorTask {
     /// Waits for the next state, after the last one and its children are gone.
     #[cold]
     fn pause(&mut self, reason: ExitReason) {
-        if self.actor.pause(&reason) {
-            // The reason in `Paused` becomes the exit reason if no incarnation follows. An on-demand actor may be
-            // released long after a crash, and must not report that crash again.
-            let is_over = self.actor.is_on_demand();
-            self.state = State::Paused(if is_over { ExitReason::Normal } else { reason });
-        } else {
+        let core = self.actor.core();
+        match core.restarter_after(reason.kind()) {
+            Some(restarter) => self.state = State::Paused(restarter.pause(core, reason)),
             // The actor was told to end meanwhile, and may have kept children for its next state.
-            self.end_incarnation(reason);
+            None => self.end_incarnation(reason),
         }
     }
 }

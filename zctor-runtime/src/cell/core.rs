@@ -226,15 +226,6 @@ impl Core {
         now.saturating_sub(Duration::from_nanos(self.spawned))
     }
 
-    /// Returns the number of the current incarnation, from 1.
-    pub(crate) fn incarnation(&self) -> u64 {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
-            return demand.activations().max(1);
-        }
-        self.parent_link().map_or(1, ParentLink::incarnation)
-    }
-
     /// Makes this the actor of a service. Called before it is registered.
     #[cfg(feature = "extend")]
     pub(crate) fn set_service(&self) {

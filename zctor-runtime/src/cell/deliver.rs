@@ -11,6 +11,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
+#[cfg(feature = "tracing")]
+use crate::cell::observed::traces::take_trace;
 #[cfg(feature = "extend")]
 use crate::cell::on_demand::demand::Entry;
 use crate::cell::remote::route_calls::Mark;
@@ -22,9 +24,9 @@ use crate::mailbox::refused::Refused;
 use crate::metrics::sent::Run;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Overflow, Protocol, is_high};
-use crate::util::catch_panic;
 #[cfg(feature = "tracing")]
-use crate::{cell::observed::traces::take_trace, trace::scope::Sender};
+use crate::trace::scope::Sender;
+use crate::util::catch_panic;
 
 /// Limits how often a sender looks for the oldest message of a full mailbox.
 ///

@@ -21,6 +21,7 @@ pub(crate) mod observed;
 pub(crate) mod on_demand;
 pub(crate) mod options;
 pub(crate) mod remote;
+pub(crate) mod restarter;
 pub(crate) mod start;
 pub(crate) mod supervised;
 pub(crate) mod terminate;

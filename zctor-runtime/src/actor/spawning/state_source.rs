@@ -104,7 +104,7 @@ where
                 None => {
                     // Reported as started: its supervisor would retry a start that fails.
                     if let Some(link) = cell.parent_link() {
-                        link.set_started();
+                        link.report_start();
                     }
                     return LoopEnd::Orderly;
                 }

@@ -8,11 +8,11 @@ use std::task::{Poll, ready};
 use super::{Turn, ask, must_end};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::extras::Extras;
 use crate::actor::options::batching::{Collecting, Origin, Work};
 #[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::protocol::{Kind, Protocol};
-use crate::supervision::engine::Engine;
 
 impl<P: Protocol> Turn<'_, P> {
     /// Returns the next batch, or the next message that is not batched. Ready with `None` if the
@@ -29,10 +29,7 @@ impl<P: Protocol> Turn<'_, P> {
         batches.time_has_passed();
         loop {
             // Before anything else, as in `next_message`.
-            if const { P::SUPERVISES.is_some() }
-                && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell()), &mut self.left)
-                    .is_ready()
-            {
+            if const { P::SUPERVISES.is_some() } && Extras::supervise(state, ctx, &mut self.left) {
                 return Poll::Ready(None);
             }
             if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {

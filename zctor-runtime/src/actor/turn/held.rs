@@ -51,7 +51,7 @@ impl<P: Protocol> Turn<'_, P> {
     }
 
     /// Returns the number of messages that are held.
-    pub(in crate::actor) fn held(&self) -> usize {
+    pub(super) fn held(&self) -> usize {
         self.inbox.ahead()
     }
 

@@ -76,7 +76,7 @@ pub(super) struct Turn<'a, P: Protocol> {
     /// All handles are dropped; only the collected batch is left to handle.
     alone: bool,
     /// The mails that an on-demand actor has taken since its activator was last told.
-    mails: u8,
+    pub(super) mails: u8,
 }
 
 impl<'a, P: Protocol> Turn<'a, P> {
@@ -238,9 +238,10 @@ impl<'a, P: Protocol> Turn<'a, P> {
         }
     }
 
-    /// Returns the number of mails that an on-demand actor has taken since the last call.
-    pub(super) fn take_mails(&mut self) -> u8 {
-        std::mem::take(&mut self.mails)
+    /// Puts back the messages that were taken and not handled. Returns the number that `ready` holds.
+    #[inline]
+    pub(super) fn finish<S: Behavior<P>>(self) -> usize {
+        if const { S::HOLDS } { self.held() } else { 0 }
     }
 
     /// Schedules the task behind all others.

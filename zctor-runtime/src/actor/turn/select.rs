@@ -8,6 +8,7 @@ use super::{TURN, Turn, ask, collects, must_end, takes_mail_in_order};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::events::local_events::Signals;
+use crate::actor::extras::Extras;
 use crate::actor::options::batching::Origin;
 use crate::cell::Cell;
 use crate::mailbox::Lane;
@@ -15,7 +16,6 @@ use crate::mailbox::queue::fill;
 use crate::mailbox::receiver::Next;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Protocol, caller_waits};
-use crate::supervision::engine::Engine;
 use crate::util::backports::cold_path;
 
 impl<P: Protocol> Turn<'_, P> {
@@ -31,9 +31,7 @@ impl<P: Protocol> Turn<'_, P> {
     where
         S: Behavior<P>,
     {
-        if const { P::SUPERVISES.is_some() }
-            && Engine::run(ctx.cell(), &mut (&mut *state, ctx.cell()), &mut self.left).is_ready()
-        {
+        if const { P::SUPERVISES.is_some() } && Extras::supervise(state, ctx, &mut self.left) {
             return Poll::Ready(());
         }
         if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
@@ -134,7 +132,7 @@ impl<P: Protocol> Turn<'_, P> {
         if ctx.cell().is_killed() {
             // The kill has closed the mailbox since the actor looked at its flags.
             Poll::Pending
-        } else if const { P::SUPERVISES.is_some() } && Engine::restarts_in_order(ctx.cell()) {
+        } else if const { P::SUPERVISES.is_some() } && Extras::<P, S>::delays_stop(ctx.cell()) {
             Poll::Pending
         } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
             state.poll_stalled(ctx.cell())

@@ -41,8 +41,9 @@ use std::task::{Context, Poll};
 use crate::cell::Core;
 use crate::cell::flags::{FAILED, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::monitored::watchers::Scope;
+use crate::cell::restarter::Restarter;
 use crate::executor::ask_depth;
-use crate::exit::{Exit, ExitReason, Place, ShutdownReason};
+use crate::exit::{Exit, ExitKind, ExitReason, Place, ShutdownReason};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
@@ -172,6 +173,58 @@ impl Core {
     }
 }
 
+impl Restarter for Demand {
+    fn incarnation(&self) -> u64 {
+        self.activations().max(1)
+    }
+
+    /// An activation that has ended in order is no reason to call `on_restart`.
+    fn previous(&self, core: &Core) -> Option<Exit> {
+        let last = self.activations().checked_sub(1).filter(|last| *last > 0)?;
+        let reason = self.state().last_reason.clone()?;
+        (!reason.is_orderly()).then(|| Exit::new(core.label(), last, reason))
+    }
+
+    fn set_started(&self, core: &Core) {
+        self.state().started = self.activations();
+        core.stage.set_started();
+    }
+
+    fn restarts_after(&self, _: &Core, _: ExitKind) -> bool {
+        true
+    }
+
+    fn pause(&self, core: &Core, reason: ExitReason) -> ExitReason {
+        core.rest.store(AWAKE, Release);
+        let sets = EventKinds::STOPS | EventKinds::of_reason(&reason);
+        core.record(sets, || EventKind::Stopped(reason.clone()));
+        if core.is_watched() {
+            let exit = Exit::new(core.label(), self.activations(), reason.clone());
+            core.announce(Scope::Incarnation, &exit);
+        }
+        core.stage.reset_started();
+        let has_worked = self.state().handled != core.handled.load(Relaxed);
+        self.activator.deactivate(self.actor(), &reason, has_worked);
+        // The actor may be released long after a crash, and must not report that crash again.
+        ExitReason::Normal
+    }
+
+    fn take_next(&self, core: &Core, is_final: bool) -> Option<MessageLoop> {
+        if is_final {
+            return None;
+        }
+        let mut state = self.state();
+        if std::mem::take(&mut state.must_yield) {
+            drop(state);
+            core.wake();
+            return None;
+        }
+        let is_due = std::mem::take(&mut state.is_due);
+        drop(state);
+        is_due.then(|| self.activator.activation(self.actor()))
+    }
+}
+
 impl Demand {
     pub(crate) fn new(actor: Weak<dyn AnyActor>, activator: Box<dyn AnyActivator>) -> Demand {
         Demand {
@@ -250,30 +303,6 @@ impl Demand {
         }
     }
 
-    /// Returns the activation that the paused task is to run next.
-    pub(crate) fn take_next(&self, core: &Core) -> Option<MessageLoop> {
-        let mut state = self.state();
-        if std::mem::take(&mut state.must_yield) {
-            drop(state);
-            core.wake();
-            return None;
-        }
-        let is_due = std::mem::take(&mut state.is_due);
-        drop(state);
-        is_due.then(|| self.activator.activation(self.actor()))
-    }
-
-    /// Returns the exit of the last activation if that was not orderly, for `on_restart`.
-    pub(crate) fn previous(&self, core: &Core) -> Option<Exit> {
-        let last = self.activations().checked_sub(1).filter(|last| *last > 0)?;
-        let reason = self.state().last_reason.clone()?;
-        (!reason.is_orderly()).then(|| Exit::new(core.label(), last, reason))
-    }
-
-    pub(crate) fn set_started(&self) {
-        self.state().started = self.activations();
-    }
-
     /// Called by a future that waits for this actor's reply or start.
     #[inline(never)]
     pub(crate) fn note_waiting_caller(&self, core: &Core) {
@@ -301,20 +330,6 @@ impl Demand {
             state.given_up = self.activations();
         }
         closes
-    }
-
-    /// Ends an activation whose state and children are gone. Called by the task.
-    pub(crate) fn deactivate(&self, core: &Core, reason: &ExitReason) {
-        core.rest.store(AWAKE, Release);
-        let sets = EventKinds::STOPS | EventKinds::of_reason(reason);
-        core.record(sets, || EventKind::Stopped(reason.clone()));
-        if core.is_watched() {
-            let exit = Exit::new(core.label(), self.activations(), reason.clone());
-            core.announce(Scope::Incarnation, &exit);
-        }
-        core.stage.reset_started();
-        let has_worked = self.state().handled != core.handled.load(Relaxed);
-        self.activator.deactivate(self.actor(), reason, has_worked);
     }
 
     /// Begins the next activation if there is mail, and else makes the actor inactive. The mailbox

@@ -10,10 +10,9 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use crate::cell::core::Core;
-use crate::cell::flags::{
-    ENDING, FAILED, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, PAUSED, SUSPENDED,
-};
+use crate::cell::flags::{ENDING, FAILED, KILLED, KILLED_BELOW, PAUSED, SUSPENDED};
 use crate::cell::monitored::watchers::Scope;
+use crate::cell::restarter::Restarter;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::children::queue::{ChildExit, Cost, Queued};
@@ -101,81 +100,6 @@ impl Core {
         let _ = self.rare().parent_link.set(Box::new(link));
     }
 
-    /// Reports that `on_start` has returned, and all children have started.
-    pub(crate) fn set_started(&self) {
-        self.record(EventKinds::STARTS, || EventKind::Started);
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
-            demand.set_started();
-        }
-        self.stage.set_started();
-        if let Some(link) = self.parent_link() {
-            link.set_started();
-        }
-    }
-
-    /// Returns true if an actor whose incarnation ends in this way may have another one. Every end
-    /// of an incarnation is decided here.
-    #[inline]
-    pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
-        if self.is_on_demand() {
-            return !self.has_signal(FINAL | GIVEN_UP);
-        }
-        !self.has_signal(FINAL | GIVEN_UP)
-            && self.parent_link().is_some_and(|link| {
-                link.is_supervised() && (self.is_suspended() || link.restart.is_after(kind))
-            })
-    }
-
-    /// Returns true if an actor that has stopped may have another incarnation: false once it is
-    /// known to end for good.
-    pub(crate) fn may_be_back(&self) -> bool {
-        self.stage.reason().is_none() && self.may_go_on(ExitKind::Killed)
-    }
-
-    /// Ends an incarnation, after its state and its children are gone, and waits for the
-    /// supervisor. Returns false if the actor may not have another one.
-    pub(crate) fn pause(&self, reason: &ExitReason) -> bool {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand().filter(|_| self.may_go_on(reason.kind())) {
-            demand.deactivate(self, reason);
-            return true;
-        }
-        let Some(link) = self.parent_link().filter(|_| self.may_go_on(reason.kind())) else {
-            return false;
-        };
-        let exit = Exit::new(self.label(), link.incarnation(), reason.clone());
-        let sets = EventKinds::RESTARTS | EventKinds::of_reason(reason);
-        self.record(sets, || EventKind::Exited(reason.clone()));
-        self.announce(Scope::Incarnation, &exit);
-        let report = link.end(StartPhase::Stateless, Some(exit), reason.clone());
-        // From here on the next incarnation may begin, also before the report is sent.
-        self.signal(PAUSED);
-        if let Some(report) = report {
-            Queued::Exited(report).send(&link.supervisor);
-        }
-        true
-    }
-
-    /// Returns the incarnation that a paused task is to run, if there is one yet.
-    pub(crate) fn take_next(&self) -> Option<MessageLoop> {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
-            return demand.take_next(self);
-        }
-        lock(&self.parent_link()?.current).next.take()
-    }
-
-    /// Returns the end of the last incarnation, for `on_restart`.
-    #[inline]
-    pub(crate) fn previous(&self) -> Option<Exit> {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
-            return demand.previous(self);
-        }
-        self.parent_link()?.previous()
-    }
-
     /// Returns the wait of a child for its supervisor to give it a state, if it has none.
     pub(crate) fn wait_for_state(&self) -> Option<Wait> {
         let link = self.parent_link()?;
@@ -187,12 +111,45 @@ impl Core {
     }
 }
 
-impl ParentLink {
-    /// Returns the number of the incarnation that runs, from 1. Before the first it is 1, too.
-    pub(crate) fn incarnation(&self) -> u64 {
+impl Restarter for ParentLink {
+    fn incarnation(&self) -> u64 {
         self.incarnations.load(Acquire).max(1)
     }
 
+    fn previous(&self, _: &Core) -> Option<Exit> {
+        lock(&self.current).previous.clone()
+    }
+
+    fn set_started(&self, actor: &Core) {
+        actor.stage.set_started();
+        self.report_start();
+    }
+
+    fn restarts_after(&self, actor: &Core, kind: ExitKind) -> bool {
+        self.is_supervised() && (actor.is_suspended() || self.restart.is_after(kind))
+    }
+
+    fn pause(&self, actor: &Core, reason: ExitReason) -> ExitReason {
+        let exit = Exit::new(actor.label(), self.incarnation(), reason.clone());
+        let sets = EventKinds::RESTARTS | EventKinds::of_reason(&reason);
+        actor.record(sets, || EventKind::Exited(reason.clone()));
+        actor.announce(Scope::Incarnation, &exit);
+        let report = self.end(StartPhase::Stateless, Some(exit), reason.clone());
+        // From here on the next incarnation may begin, also before the report is sent.
+        actor.signal(PAUSED);
+        if let Some(report) = report {
+            Queued::Exited(report).send(&self.supervisor);
+        }
+        reason
+    }
+
+    /// A restart that has begun before a stop is completed, so that the new state handles the queue.
+    fn take_next(&self, _: &Core, _is_final: bool) -> Option<MessageLoop> {
+        lock(&self.current).next.take()
+    }
+}
+
+impl ParentLink {
     /// Returns the name of the child among its siblings.
     pub(crate) fn name(&self) -> Option<&Arc<str>> {
         self.name.as_ref().map(ChildName::shared)
@@ -228,10 +185,6 @@ impl ParentLink {
         actor.core().wake();
     }
 
-    pub(crate) fn previous(&self) -> Option<Exit> {
-        lock(&self.current).previous.clone()
-    }
-
     /// Returns the phase of the start with this number, unless a later one has begun.
     pub(crate) fn phase(&self, start: u64) -> Option<StartPhase> {
         let current = lock(&self.current);
@@ -250,7 +203,7 @@ impl ParentLink {
     }
 
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
-    pub(crate) fn set_started(&self) {
+    pub(crate) fn report_start(&self) {
         self.is_restarting.store(false, Release);
         let mut current = lock(&self.current);
         let is_starting = current.phase == StartPhase::Starting;

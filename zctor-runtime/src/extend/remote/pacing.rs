@@ -27,7 +27,8 @@ pub(super) struct Pacing<P: Protocol> {
     relay: Arc<Cell<P>>,
     target: Handle<P>,
     by: Source<P>,
-    /// The target takes no more messages, so they stay for the relay's next incarnation.
+    /// The target takes no more messages, so they stay for the relay's next incarnation. A pool reads the copy in
+    /// the relay's `ParentLink`; this one is read for each message, and a relay need not have a supervisor.
     is_draining: bool,
     /// The relay has stopped the target, because the target's node shuts down.
     is_moving: bool,

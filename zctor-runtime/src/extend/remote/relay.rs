@@ -25,6 +25,7 @@ use crate::actor::spawning::spawn::Spawn;
 #[cfg(feature = "tracing")]
 use crate::cell::observed::traces::take_trace;
 use crate::cell::remote::route_calls::Recall;
+use crate::cell::restarter::Restarter;
 use crate::cell::supervised::parent_link::ParentLink;
 use crate::cell::{Cell, Core};
 use crate::children::queue::Cost;
@@ -188,7 +189,7 @@ where
                     // against the restart budget.
                     cell.parent_link()
                         .into_iter()
-                        .for_each(ParentLink::set_started);
+                        .for_each(ParentLink::report_start);
                     let departure = Departure::new(node, "it is absent".to_owned());
                     return end_with(&cell, Cost::Repeated, ExitReason::NodeLeft(departure));
                 }
