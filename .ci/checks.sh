@@ -40,6 +40,22 @@ only_the_executors_use_threads() {
   [ "$found" = 0 ]
 }
 
+runtime_imports_run_one_way() {
+  local module file allowed lower='' status=0
+  for module in $(sed -n '/^| module of the runtime /,/^$/p' ARCHITECTURE.md | cut -d '|' -f 2 | grep -oP '`\K\w+'); do
+    lower+="${lower:+|}$module"
+    for file in $(git ls-files "zctor-runtime/src/$module.rs" "zctor-runtime/src/$module/" ':!*tests.rs'); do
+      allowed=$(sed -n "s#^| \`$file\` | \`\([a-z_:]*\)\` |.*#|\1#p" ARCHITECTURE.md)
+      # Comments and unit tests may look upwards. A group, or a name from the crate's root, would hide its module.
+      sed '/^mod tests {/,$d' "$file" |
+        grep -nHP --label="$file" "^(?!\s*//).*(?<!\\$)\bcrate::(?!($lower$allowed)\b)" && status=1
+    done
+  done
+  # The modules that the table lacks.
+  grep -P "^(pub )?mod (?!($lower|private);)\w+;" zctor-runtime/src/lib.rs && status=1
+  return "$status"
+}
+
 durable_imports_run_one_way() {
   local module lower='[A-Z_]\w*' status=0
   for module in $(sed -n '/^| module of zctor-durable /,/^$/p' ARCHITECTURE.md | cut -d '|' -f 2 | grep -oP '`\K\w+'); do
