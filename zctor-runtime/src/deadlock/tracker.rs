@@ -245,8 +245,12 @@ pub(crate) fn poll_work<T>(request: Option<&Request>, poll: impl FnOnce() -> T) 
 
 /// Returns true if a caller waits for the reason of a crash, which only the end of the poll settles.
 pub(crate) fn has_callers() -> bool {
+    may_have_callers() && with_records(|records| records.errors.has_callers()) == Some(true)
+}
+
+#[inline]
+pub(crate) fn may_have_callers() -> bool {
     RECORDED.get() & OTHERS != 0
-        && with_records(|records| records.errors.has_callers()) == Some(true)
 }
 
 #[inline]

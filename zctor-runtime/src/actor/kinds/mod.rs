@@ -1,4 +1,4 @@
-//! What only local, durable and replicated actors need.
+//! The parts of local, durable and replicated actors.
 
 pub(crate) mod durable;
 #[cfg(feature = "extend")]

@@ -1,4 +1,4 @@
-//! What only actors with batches or arenas need.
+//! The parts of actors with batches or arenas.
 
 #[cfg(feature = "arena")]
 pub(crate) mod arena;

@@ -256,6 +256,13 @@ impl<'a, P: Protocol> Turn<'a, P> {
 /// Returns true if a tick or a dropped reply has ended the turn of an actor that has `left` messages to go.
 #[cold]
 fn is_overdue(core: &Core, left: u8) -> bool {
+    // While the driver thread does not tick, each message comes here. So the usual case needs no stack frame.
+    let is_short = left >= TURN - 1 && !core.system.ticker.poll_has_expired();
+    (!is_short || tracker::may_have_callers()) && is_really_overdue(core, left)
+}
+
+#[inline(never)]
+fn is_really_overdue(core: &Core, left: u8) -> bool {
     let (ticker, handled) = (&core.system.ticker, TURN.saturating_sub(left));
     if tracker::has_callers() {
         return true;

@@ -1,4 +1,4 @@
-//! What tools see of an actor: its events, metrics, traces and state, and in a simulation each message.
+//! An actor as tools see it: its events, metrics, traces and state, and in a simulation each message.
 
 pub(crate) mod events;
 mod failures;
