@@ -41,18 +41,21 @@ only_the_executors_use_threads() {
 }
 
 runtime_imports_run_one_way() {
-  local module file allowed lower='' status=0
-  for module in $(sed -n '/^| module of the runtime /,/^$/p' ARCHITECTURE.md | cut -d '|' -f 2 | grep -oP '`\K\w+'); do
+  local modules module file allowed lower='' status=0
+  modules=$(sed -n '/^| module of the runtime /,/^$/p' ARCHITECTURE.md | cut -d '|' -f 2 | grep -oP '`\K\w+' | paste -sd '|')
+  for module in ${modules//|/ }; do
     lower+="${lower:+|}$module"
     for file in $(git ls-files "zctor-runtime/src/$module.rs" "zctor-runtime/src/$module/" ':!*tests.rs'); do
-      allowed=$(sed -n "s#^| \`$file\` | \`\([a-z_:]*\)\` |.*#|\1#p" ARCHITECTURE.md)
-      # Comments and unit tests may look upwards. A group, or a name from the crate's root, would hide its module.
+      allowed=$(sed -n "s#^| \`$file\` | \`\([a-z_]*\)/\` |.*#|\1#p" ARCHITECTURE.md)
+      # Comments and unit tests may look upwards. A group, a name from the crate's root, or a path that leaves the folder
+      # by `super` would hide its module. `$crate` is in macros, which expand in the user's crate.
       sed '/^mod tests {/,$d' "$file" |
-        grep -nHP --label="$file" "^(?!\s*//).*(?<!\\$)\bcrate::(?!($lower$allowed)\b)" && status=1
+        grep -nHP --label="$file" "^(?!\s*//).*(?<!\\$)\bcrate::(?!($lower$allowed)\b)|^(?!\s*//).*\bsuper::(super|$modules)::" &&
+        status=1
     done
   done
   # The modules that the table lacks.
-  grep -P "^(pub )?mod (?!($lower|private);)\w+;" zctor-runtime/src/lib.rs && status=1
+  grep -P "^(pub\S* )?mod (?!($lower|private);)\w+;" zctor-runtime/src/lib.rs && status=1
   return "$status"
 }
 

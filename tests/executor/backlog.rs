@@ -69,7 +69,7 @@ fn threads() -> impl Iterator<Item = String> {
 
 /// Returns the number of times that the driver thread has gone to sleep.
 #[cfg(target_os = "linux")]
-fn sleeps_of_the_monitor() -> u128 {
+fn sleeps_of_the_driver() -> u128 {
     let status = threads().find(|it| it.contains("zctor-driver")).unwrap();
     let count = status
         .lines()
@@ -79,7 +79,7 @@ fn sleeps_of_the_monitor() -> u128 {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn monitor_thread_does_not_tick_for_ten_messages_a_second() {
+fn driver_thread_does_not_tick_for_ten_messages_a_second() {
     alone(30, || {
         let system = executors::system();
         let worker = Worker::spawn(&system, WorkerState::default());
@@ -89,11 +89,11 @@ fn monitor_thread_does_not_tick_for_ten_messages_a_second() {
             crate::support::eventually("only this thread is awake", || {
                 threads().filter(|it| !it.contains("(sleeping)")).count() == 1
             });
-            let before = sleeps_of_the_monitor();
+            let before = sleeps_of_the_driver();
             std::thread::sleep(Duration::from_millis(100));
             // Ticks would be 50. However long this thread sleeps, the driver thread only finishes
             // its tick and takes the four steps to its deep sleep. `pace.rs` tests the exact counts.
-            let sleeps = sleeps_of_the_monitor() - before;
+            let sleeps = sleeps_of_the_driver() - before;
             assert!(sleeps <= 5, "{sleeps}");
         }
     });

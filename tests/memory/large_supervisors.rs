@@ -248,7 +248,7 @@ impl NeighbourActor for Crowd {
 }
 
 /// Returns a simulation whose tasks take turns. A real worker has no fixed order: if a busy machine
-/// delays it, the monitor thread moves its next task to another queue.
+/// delays it, the driver thread moves its next task to another queue.
 pub(crate) fn in_fixed_order() -> Sim {
     let builder = Sim::builder(0).schedule(Schedule::RoundRobin);
     builder.trace(false).quiet().build()

@@ -43,7 +43,7 @@ pub fn crash(system: &System, times: usize) {
     }
 }
 
-/// Makes reports on a worker and on the monitor thread, and checks that both still work.
+/// Makes reports on a worker and on the driver thread, and checks that both still work.
 pub fn report_and_continue() {
     let moment = Duration::from_millis(20);
     let system = System::builder()

@@ -1,7 +1,7 @@
 //! A supervisor that ends between two turns of a plan leaves no actor and no half-changed pool.
 //!
 //! Each test runs in a handler, and counts the turns of the supervisor. That needs a simulation: if a busy machine
-//! delays a real worker, the monitor thread takes its next task, and the order of the turns changes.
+//! delays a real worker, the driver thread takes its next task, and the order of the turns changes.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};

@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 /// Returns the instructions of the busiest thread, which is the only worker. The other threads are
-/// left out, because the monitor thread ticks by the clock, and so more often on a slow machine.
+/// left out, because the driver thread ticks by the clock, and so more often on a slow machine.
 pub fn instructions(row: &str, messages: u64) -> zctor::Result<u64> {
     let program = std::env::current_exe()?;
     let folder = program.with_file_name(format!("callgrind-{}", std::process::id()));

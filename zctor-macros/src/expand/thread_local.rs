@@ -1,7 +1,7 @@
 //! The functions that start an actor with `thread = local`.
 //!
 //! They are inherent, and so hide the functions of the same names in `Spawn`, `SpawnPool` and `SpawnKeyed`, which
-//! require a state that is `Send`. `actor/local_source.rs` in the runtime converts their arguments.
+//! require a state that is `Send`. `actor/kinds/local_source.rs` in the runtime converts their arguments.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;

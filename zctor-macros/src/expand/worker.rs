@@ -1,6 +1,6 @@
 //! `impl DurableWorker for Payments`, and the calls of its handlers through a shared reference.
 //!
-//! `actor/shared_call.rs` in the runtime explains why those calls go through one hidden method.
+//! `actor/kinds/shared_call.rs` in the runtime explains why those calls go through one hidden method.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;

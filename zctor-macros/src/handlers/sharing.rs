@@ -1,6 +1,6 @@
 //! The hidden method through which a worker calls its handlers with `&self`.
 //!
-//! Each handler is there a second time, with its own attributes and receiver. `actor/shared_call.rs` in
+//! Each handler is there a second time, with its own attributes and receiver. `actor/kinds/shared_call.rs` in
 //! the runtime has the reason.
 
 use proc_macro2::TokenStream;

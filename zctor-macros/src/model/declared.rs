@@ -250,6 +250,16 @@ pub(crate) enum Overflow {
     DropOldest,
 }
 
+impl Overflow {
+    /// Returns true if the policy loses messages, which durable and replicated actors must not.
+    pub(crate) fn drops(self) -> bool {
+        match self {
+            Overflow::Wait | Overflow::Reject => false,
+            Overflow::DropNewest | Overflow::DropOldest => true,
+        }
+    }
+}
+
 /// The effect of an error that a handler's message does not declare.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OnError {

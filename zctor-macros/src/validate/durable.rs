@@ -63,7 +63,7 @@ fn check_options(options: &mut Options, at: Span, report: &mut Report) {
         report.at(evolvable.at, say::evolvable());
     }
     if let Some(policy) = &options.overflow
-        && let Some(Overflow::DropNewest | Overflow::DropOldest) = policy.value
+        && policy.value.is_some_and(Overflow::drops)
     {
         report.at(policy.at, say::dropping());
     }

@@ -16,7 +16,7 @@ pub(super) fn check(item: &ItemEnum, options: &Options, marks: &[Marks], report:
         report.at(thread.at, say::thread());
     }
     if let Some(policy) = &options.overflow
-        && let Some(Overflow::DropNewest | Overflow::DropOldest) = policy.value
+        && policy.value.is_some_and(Overflow::drops)
     {
         report.at(policy.at, say::dropping());
     }

@@ -1,6 +1,6 @@
 //! Error messages about the methods of the context that some kinds of actors refuse.
 //!
-//! `actor/durable.rs` and `actor/replicated.rs` in the runtime have the messages for the calls that the
+//! `actor/kinds/durable.rs` and `actor/kinds/replicated.rs` in the runtime have the messages for the calls that the
 //! macro does not see.
 
 use crate::diag::Message;

@@ -1,4 +1,4 @@
-//! [`Extras`]: the one seam between the message loop and what only some kinds of actors do.
+//! [`Extras`]: the seam between `message_loop.rs` and what only some kinds of actors do.
 //!
 //! | kind of actor | its extras |
 //! |---|---|
@@ -8,8 +8,8 @@
 //! | started on demand | may stop when it is idle |
 //! | remote | records each message that a relay has numbered |
 //!
-//! Each condition is a constant, so the compiler leaves the code out for all other actors. This is the only file of
-//! `actor/` that imports `supervision/`.
+//! Each condition is a constant, so the compiler leaves the code out for all other actors. The rules that change
+//! which message comes next are in `turn/`. This is the only file of `actor/` that imports `supervision/`.
 
 use std::marker::PhantomData;
 

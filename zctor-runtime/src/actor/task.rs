@@ -11,7 +11,8 @@
 //!
 //! **Running**: an incarnation handles messages, until it is stopped or its last handle is dropped,
 //! or until it fails, panics or is killed. **StoppingChildren**: its state is dropped; its children end, and its
-//! background work is dropped. **Paused**: it waits until its restarter (`cell/restarter.rs`) has its next state, and
+//! background work is dropped. An actor with neither skips this step.
+//! **Paused**: it waits until its restarter (`cell/restarter.rs`) has its next state, and
 //! keeps its mail. **Ended**: the actor has ended for good.
 //!
 //! The end of an actor has one order, whatever its reason: the handler in progress and the state

@@ -150,8 +150,7 @@ impl Core {
         let meter = system.meter.as_ref().map(|meter| {
             let messages = &mut profile.variants.iter().map(Variant::name);
             let protocol = meter.protocol(profile.id(), profile.name, messages);
-            let evicts = overflow == Overflow::DropOldest;
-            Arc::new(ActorMeter::new(protocol, id.get(), evicts))
+            Arc::new(ActorMeter::new(protocol, id.get(), overflow.evicts()))
         });
         Core {
             id,

@@ -23,7 +23,7 @@ use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::metrics::sent::Run;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Overflow, Protocol, is_high};
+use crate::protocol::{Fault, Kind, Protocol, is_high};
 #[cfg(feature = "tracing")]
 use crate::trace::scope::Sender;
 use crate::util::catch_panic;
@@ -193,7 +193,8 @@ impl<P: Protocol> Cell<P> {
         pushed.or_else(|refusal| self.apply_policy(refusal))
     }
 
-    /// Applies the overflow policy to a message that a full mailbox has refused.
+    /// Applies the overflow policy to a message that a full mailbox has refused. A closed mailbox starts an actor that is
+    /// started on demand.
     #[cold]
     #[inline(never)]
     pub(super) fn apply_policy(
@@ -207,9 +208,7 @@ impl<P: Protocol> Cell<P> {
             }
         }
         let mut retries = Retries::default();
-        while let (Refused::Full, Overflow::DropNewest | Overflow::DropOldest) =
-            (&refusal.0, self.overflow)
-        {
+        while matches!(refusal.0, Refused::Full) && self.overflow.drops() {
             if !self.make_room(&mut retries) {
                 self.discard(refusal.1, Fault::Full);
                 return Ok(());
@@ -233,7 +232,7 @@ impl<P: Protocol> Cell<P> {
     /// Drops the oldest message of a full mailbox if that is the policy. Returns false if the
     /// sender is not to try again.
     pub(super) fn make_room(&self, retries: &mut Retries) -> bool {
-        if self.overflow != Overflow::DropOldest {
+        if !self.overflow.evicts() {
             return false;
         }
         match self.mailbox.evict_oldest() {
@@ -264,7 +263,7 @@ impl<P: Protocol> Cell<P> {
             match (entered, self.overflow) {
                 (Ok(was_idle), _) => break was_idle,
                 (Err(Refused::Full), _) if self.make_room(&mut retries) => {}
-                (Err(Refused::Full), Overflow::DropNewest | Overflow::DropOldest) => {
+                (Err(Refused::Full), policy) if policy.drops() => {
                     self.count_end(None, MessageEnd::Lost);
                     catch_panic::dispose(value);
                     return Ok(());

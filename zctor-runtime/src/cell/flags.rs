@@ -1,4 +1,4 @@
-//! The flags of an actor, which its task checks at each poll.
+//! The flags of an actor. Its task checks some of them at each poll, and others before each message.
 
 use std::sync::atomic::Ordering::{AcqRel, Acquire, SeqCst};
 

@@ -79,7 +79,7 @@ impl ChildRecord {
             limit: self.spec.patience(),
             setting: self.spec.shutdown.is_none().then_some(setting),
             keep,
-            held: false,
+            is_holder: false,
             concurrent: false,
         }
     }

@@ -30,7 +30,7 @@ pub(crate) struct Entry {
     /// The child keeps its mail for its next incarnation.
     pub(crate) keep: bool,
     /// The entry counts as a handle, so the child lives without others.
-    pub(crate) held: bool,
+    pub(crate) is_holder: bool,
     /// The child was spawned with `stops_concurrently`. Supervised children have
     /// [`ChildRules::kind`](crate::children::spec::ChildRules::kind) for that.
     pub(crate) concurrent: bool,
@@ -41,7 +41,7 @@ impl Drop for Entry {
         if self.child.parent_link().is_none() {
             self.child.system.spawners.remove(self.child.id);
         }
-        if self.held {
+        if self.is_holder {
             self.child.release();
         }
     }

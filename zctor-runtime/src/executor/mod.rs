@@ -7,8 +7,8 @@
 //! A simulation reproduces a run only if everything that could differ
 //! between two runs goes through this trait. So outside of these three and of `block_on` no code
 //! reads a clock, draws a random number, or starts, parks or blocks a thread, and no code iterates
-//! a `HashMap` where the order could be observed. (One exception: an actor that ends yields its
-//! thread while a sender is between counting its message and pushing it.)
+//! a `HashMap` where the order could be observed. (One exception: while a sender is between
+//! counting its message and pushing it, an actor that ends or a sender that evicts yields its thread.)
 //!
 //! Actors have no priorities; their messages have one, `#[priority(high)]`. The tasks that keep a
 //! system alive go before all actors: see [`Executor::for_services`].

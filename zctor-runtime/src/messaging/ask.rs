@@ -74,7 +74,7 @@ pub struct Ask<P: Protocol, T, E = Infallible> {
     delivery: Delivery<P>,
     /// Its circuit breaker and its rate limit.
     guard: ColdOption<Box<Guard<E>>>,
-    held: DelayedError<AskError<E>>,
+    delayed: DelayedError<AskError<E>>,
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
 }
@@ -95,7 +95,7 @@ pub fn ask<P: Protocol, T, E>(
         delivery: Delivery::new(handle, envelope),
         answer: ManuallyDrop::new(answer),
         guard: ColdOption::NONE,
-        held: DelayedError::NONE,
+        delayed: DelayedError::NONE,
     }
 }
 
@@ -345,7 +345,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 Poll::Pending => Some(self.answer.refused(Refused::Full, &mut self.delivery)),
             }
         };
-        let refused = self.held.take().or_else(queue);
+        let refused = self.delayed.take().or_else(queue);
         let is_queued = refused.is_none();
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
@@ -354,7 +354,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             guard: ColdOption::new(self.guard.take().filter(|_| is_queued)),
             actor,
             refused,
-            held: DelayedError::NONE,
+            delayed: DelayedError::NONE,
         }
     }
 
@@ -387,36 +387,36 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     #[inline(never)]
     fn poll_slowly(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
         let (delivery, answer) = (&mut self.delivery, &mut *self.answer);
-        let mut is_simple = has_neither(&self.guard, &self.held);
+        let mut is_simple = has_neither(&self.guard, &self.delayed);
         if is_simple && delivery.is_pending() {
             // Most actors have no bounded mailbox.
             is_simple = answer.try_begin(delivery) && delivery.queue_unbounded();
         }
         if !is_simple {
-            return poll_with_options(&mut self.guard, &mut self.held, delivery, answer, cx);
+            return poll_with_options(&mut self.guard, &mut self.delayed, delivery, answer, cx);
         }
         let cell = delivery.handle().cell();
         let polled = answer.poll(&**cell, &|| Arc::clone(cell) as _, cx);
-        self.held.pass(polled, cx)
+        self.delayed.pass(polled, cx)
     }
 }
 
 /// Returns true if the ask has no guard and no held error. It is not compiled for each protocol.
 #[inline]
-fn has_neither<E>(guard: &ColdOption<Box<Guard<E>>>, held: &DelayedError<AskError<E>>) -> bool {
-    guard.is_none() && held.is_none()
+fn has_neither<E>(guard: &ColdOption<Box<Guard<E>>>, delayed: &DelayedError<AskError<E>>) -> bool {
+    guard.is_none() && delayed.is_none()
 }
 
 /// Polls any ask. It is compiled once for each type of reply, and not for each protocol as well.
 #[inline(never)]
 fn poll_with_options<T, E>(
     guard: &mut Option<Box<Guard<E>>>,
-    held: &mut DelayedError<AskError<E>>,
+    delayed: &mut DelayedError<AskError<E>>,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
     cx: &mut Context<'_>,
 ) -> Poll<Result<T, AskError<E>>> {
-    if let Some(error) = held.take() {
+    if let Some(error) = delayed.take() {
         return Poll::Ready(Err(error));
     }
     if delivery.is_pending() {
@@ -425,14 +425,14 @@ fn poll_with_options<T, E>(
             None => answer.queue(delivery, cx),
         };
         if let Err(error) = ready!(queued) {
-            return end(Err(error), guard, held, cx);
+            return end(Err(error), guard, delayed, cx);
         }
     }
     if let Some(value) = answer.take_value() {
-        return end(Ok(value), guard, held, cx);
+        return end(Ok(value), guard, delayed, cx);
     }
     let result = ready!(answer.poll(delivery.actor(), &|| delivery.waiter(), cx));
-    end(result, guard, held, cx)
+    end(result, guard, delayed, cx)
 }
 
 /// Reports the result of an ask to its guard, and returns it.
@@ -440,13 +440,13 @@ fn poll_with_options<T, E>(
 fn end<T, E>(
     mut result: Result<T, AskError<E>>,
     guard: &mut Option<Box<Guard<E>>>,
-    held: &mut DelayedError<AskError<E>>,
+    delayed: &mut DelayedError<AskError<E>>,
     cx: &mut Context<'_>,
 ) -> Poll<Result<T, AskError<E>>> {
     if let Some(guard) = guard {
         guard.report(&mut result);
     }
-    held.pass(Poll::Ready(result), cx)
+    delayed.pass(Poll::Ready(result), cx)
 }
 
 /// The ways in which an ask is sent.
@@ -613,7 +613,7 @@ pub struct Sent<T, E = Infallible> {
     guard: ColdOption<Box<Guard<E>>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
-    held: DelayedError<AskError<E>>,
+    delayed: DelayedError<AskError<E>>,
 }
 
 impl<T, E> Unpin for Sent<T, E> {}
@@ -641,18 +641,18 @@ impl<T, E> Future for Sent<T, E> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
-        if let Some(error) = this.held.take() {
+        if let Some(error) = this.delayed.take() {
             return Poll::Ready(Err(error));
         }
         if let Some(error) = this.refused.take() {
-            return this.held.pass(Poll::Ready(Err(error)), cx);
+            return this.delayed.pass(Poll::Ready(Err(error)), cx);
         }
         let actor = &this.actor;
         let result = match this.answer.take_value() {
             Some(value) => Ok(value),
             None => ready!(this.answer.poll(&**actor, &|| Arc::clone(actor) as _, cx)),
         };
-        end(result, &mut this.guard, &mut this.held, cx)
+        end(result, &mut this.guard, &mut this.delayed, cx)
     }
 }
 

@@ -3,7 +3,7 @@
 //! Begin with `handle.rs`: a tell goes from there to `Cell::deliver`, and to the mailbox. A message
 //! that may wait for room is in a `Delivery` (`send.rs`), as is every ask. The answer to an ask comes
 //! through `reply_slot.rs`: `reply_channel.rs` has the sending end, `reply_future.rs` the other.
-//! `callers.rs` lists the callers that are not actors.
+//! `system/callers.rs` lists the callers that are not actors.
 //!
 //! This folder uses `cell` and the folders below it, but not `actor`. The code for a message and the
 //! code for its reply are apart, and meet by the trait `AnyDelivery`, so that neither is compiled for

@@ -60,7 +60,7 @@ use crate::util::cold_option::ColdOption;
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
     guards: ColdOption<Box<TellGuards>>,
-    held: DelayedError<TellError<P>>,
+    delayed: DelayedError<TellError<P>>,
     was_polled: bool,
 }
 
@@ -136,7 +136,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
     Tell {
         delivery: Delivery::new(handle, envelope),
         guards: ColdOption::NONE,
-        held: DelayedError::NONE,
+        delayed: DelayedError::NONE,
         was_polled: false,
     }
 }
@@ -236,7 +236,7 @@ impl<P: Protocol> Tell<P> {
     /// If the actor has exited or is stopping, or this is called in a handler on a shared worker
     /// thread. The error contains the message.
     pub fn wait(mut self) -> Result<(), TellError<P>> {
-        self.held.take().map_or(Ok(()), Err)?;
+        self.delayed.take().map_or(Ok(()), Err)?;
         match wait(&mut self) {
             Ok(told) => told,
             Err(refused) => self.refused(Refused::WaitInHandler(refused)),
@@ -249,7 +249,7 @@ impl<P: Protocol> Tell<P> {
     /// If the mailbox is full, a rate limit has no permit, or the actor has exited or is stopping.
     /// The error contains the message.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
-        self.held.take().map_or(Ok(()), Err)?;
+        self.delayed.take().map_or(Ok(()), Err)?;
         let told = if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(None)
         } else {
@@ -272,14 +272,14 @@ impl<P: Protocol> Future for Tell<P> {
     type Output = Result<(), TellError<P>>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.held.take().map_or(Ok(()), Err)?;
+        self.delayed.take().map_or(Ok(()), Err)?;
         self.was_polled = true;
         let told = if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(Some(cx))
         } else {
             self.poll_queue(Some(cx))
         };
-        self.held.pass(told, cx)
+        self.delayed.pass(told, cx)
     }
 }
 

@@ -1,7 +1,7 @@
 //! The timeout of one ask.
 //!
 //! Nearly all asks are answered in time, and a separate timer would cost more than the rest of the ask. So a
-//! caller that waits for its reply uses the alarm of its reply slot (`callers.rs`), which an earlier ask has
+//! caller that waits for its reply uses the alarm of its reply slot (`system/callers.rs`), which an earlier ask has
 //! usually set. It gets a separate timer only while it waits for capacity or a permit, and under a virtual
 //! clock, which would jump to an alarm that no ask needs any more.
 

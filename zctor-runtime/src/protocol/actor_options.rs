@@ -38,6 +38,26 @@ pub enum Overflow {
     DropOldest,
 }
 
+impl Overflow {
+    /// Returns true if a full mailbox drops a message, so that its sender neither waits nor gets an error.
+    #[inline]
+    pub(crate) const fn drops(self) -> bool {
+        match self {
+            Overflow::Wait | Overflow::Reject => false,
+            Overflow::DropNewest | Overflow::DropOldest => true,
+        }
+    }
+
+    /// Returns true if senders take queued messages out of a full mailbox.
+    #[inline]
+    pub(crate) const fn evicts(self) -> bool {
+        match self {
+            Overflow::Wait | Overflow::Reject | Overflow::DropNewest => false,
+            Overflow::DropOldest => true,
+        }
+    }
+}
+
 impl Mailbox {
     #[doc(hidden)]
     pub const fn unbounded() -> Mailbox {

@@ -137,7 +137,7 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// # let system = System::new()?;
     /// let rates = Topic::new();
     /// let chart = Chart::spawn(&system, ChartState);
-    /// chart.add_holder()?;
+    /// chart.hold()?;
     /// let subscription = rates.subscribe_with(chart.recipient(Chart::Draw), Slow::Unsubscribe);
     /// while rates.publish(1.5).unsubscribed() == 0 {}
     /// assert!(!subscription.is_active());

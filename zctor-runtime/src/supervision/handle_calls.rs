@@ -43,7 +43,7 @@ pub(crate) struct CommandCall {
     system: Arc<SystemInner>,
     begin: Option<Begin>,
     answer: Option<oneshot::AsyncReceiver<Answer>>,
-    held: DelayedError<ChildError>,
+    delayed: DelayedError<ChildError>,
 }
 
 impl<P: Protocol> Handle<P> {
@@ -60,7 +60,7 @@ impl<P: Protocol> Handle<P> {
             system: Arc::clone(&self.cell().system),
             begin: Some(Box::new(begin)),
             answer: None,
-            held: DelayedError::NONE,
+            delayed: DelayedError::NONE,
         }
     }
 }
@@ -106,14 +106,14 @@ impl CommandCall {
     }
 
     pub(crate) fn poll(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
-        self.held.take().map_or(Ok(()), Err)?;
+        self.delayed.take().map_or(Ok(()), Err)?;
         let polled = self.poll_answer(cx);
         if let Poll::Ready(Err(error)) = &polled
             && is_refusal(error)
         {
             self.system.note_refusal(error);
         }
-        self.held.pass(polled, cx)
+        self.delayed.pass(polled, cx)
     }
 
     fn poll_answer(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {

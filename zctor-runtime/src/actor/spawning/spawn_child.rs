@@ -140,7 +140,7 @@ impl<P: Protocol> Context<P> {
             limit: settings.limit.unwrap_or(LIMIT),
             setting: settings.limit.is_none().then_some(ON_THE_CHILD),
             keep: false,
-            held: !ends_with_last_handle,
+            is_holder: !ends_with_last_handle,
             concurrent: settings.stops_concurrently,
         };
         let ended = lock(&self.cell().links().children).add(entry);

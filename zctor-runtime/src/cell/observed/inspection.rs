@@ -112,7 +112,7 @@ impl Core {
         self.wake();
     }
 
-    /// Answers the requests for the state. Returns true if the actor is on hold.
+    /// Answers the requests for the state. Returns true if the actor is halted.
     #[cold]
     pub(crate) fn serve_inspection(&self, show: Show<'_>) -> bool {
         if !self.has_signal(INSPECTED) {

@@ -22,7 +22,7 @@ use crate::mailbox::refused::Refused;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Overflow, Protocol};
+use crate::protocol::{Fault, Kind, Protocol};
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 
@@ -149,7 +149,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     pub(crate) fn drops(&self) -> bool {
-        matches!(self.overflow, Overflow::DropNewest | Overflow::DropOldest)
+        self.overflow.drops()
     }
 
     /// Parks a message, or gives it back if there is no free slot.
@@ -171,7 +171,7 @@ impl<P: Protocol> Cell<P> {
         let mut oldest = None;
         if lane_of::<P>(&envelope) == Lane::Ordinary && !self.has_room_beside(queue) {
             // Messages in the mailbox are older, and `make_room` drops those.
-            if self.overflow == Overflow::DropOldest && self.mailbox.state.ordinary() == 0 {
+            if self.overflow.evicts() && self.mailbox.state.ordinary() == 0 {
                 oldest = queue.take_oldest();
             }
             if oldest.is_none() {

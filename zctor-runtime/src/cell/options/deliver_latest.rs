@@ -18,7 +18,7 @@ use crate::executor::message_hooks;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Overflow, Protocol};
+use crate::protocol::{Fault, Kind, Protocol};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
@@ -48,7 +48,7 @@ impl<P: Protocol> Cell<P> {
         // Room is made under the lock of the keys: of two senders with the same key, the second only
         // replaces the message of the first, and needs no room.
         let push_or_evict = |envelope| match push(envelope) {
-            Err((Refused::Full, envelope)) if self.overflow == Overflow::DropOldest => {
+            Err((Refused::Full, envelope)) if self.overflow.evicts() => {
                 oldest = self.mailbox.evict_oldest();
                 push(envelope)
             }

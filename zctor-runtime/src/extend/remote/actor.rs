@@ -53,7 +53,7 @@ impl Actor {
     }
 
     /// Returns true if the actor has a handle or a [`StrongActor`].
-    pub fn has_holders(&self) -> bool {
+    pub fn is_held(&self) -> bool {
         self.0.has_holders()
     }
 
