@@ -25,7 +25,7 @@
 //   impls of a trait for one type.
 //
 // The runtime itself is compiled once by each user, and much of that is generic code of the standard
-// library. So a loop is preferred to a chain of iterators that reads no better, all ordered maps
+// library. So a loop is preferred to a chain of iterators that reads no better, most ordered maps
 // share `util::ordered_map`, and what is taken whole or from the end is in a `Vec`, not in a deque.
 // Without the feature `test` the runtime has 369,000 lines of LLVM IR.
 

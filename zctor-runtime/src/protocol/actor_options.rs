@@ -100,7 +100,7 @@ impl Mailbox {
         self.capacity
     }
 
-    /// Returns true for `mailbox = lock_free`: the queue has no lock.
+    /// Returns true for `mailbox = lock_free`: no sender waits for a lock.
     ///
     /// ```
     /// use zctor::prelude::*;
