@@ -237,10 +237,13 @@ mod tests {
     #[test]
     fn runtime_refuses_the_same_methods() {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../zctor-runtime/src/actor");
-        let files = fs::read_dir(folder).unwrap();
-        let source: String = files
-            .filter_map(|file| fs::read_to_string(file.unwrap().path()).ok())
-            .collect();
+        let (mut paths, mut source) = (vec![folder], String::new());
+        while let Some(path) = paths.pop() {
+            match fs::read_dir(&path) {
+                Ok(entries) => paths.extend(entries.map(|entry| entry.unwrap().path())),
+                Err(_) => source += &fs::read_to_string(path).unwrap(),
+            }
+        }
         for &(method, group) in METHODS {
             for (check, message) in [
                 ("not_durable", say::durable(method, group)),

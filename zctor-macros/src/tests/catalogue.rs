@@ -302,15 +302,17 @@ const OF_THE_COMPILER: &[&str] = &[
     "expected ",
     "lifetime may not live long enough",
     "unused ",
+    "use of deprecated function `_::skipped_field",
 ];
 
 /// Each line that the guide's page of mistakes quotes occurs in the expected output of a program,
-/// except for the frame around the source.
+/// except for the frame around the source. A program denies a lint whose warning the page quotes.
 #[test]
 fn every_quote_of_the_guide_occurs_in_ui_tests() {
     let expected: Vec<String> = files(&workspace().join("ui-tests/fail"), "stderr")
-        .iter()
-        .map(|path| text(path).replace("evaluation panicked: ", ""))
+        .into_iter()
+        .chain(files(&workspace().join("ui-tests/remote/fail"), "stderr"))
+        .map(|path| text(&path).replace("evaluation panicked: ", ""))
         .collect();
     let page = text(&workspace().join("docs/common-mistakes.md"));
     let quotes = page.split("```text\n").skip(1);
@@ -319,6 +321,7 @@ fn every_quote_of_the_guide_occurs_in_ui_tests() {
     let mut missing = Vec::new();
     for line in &lines {
         let bare = line.trim().trim_start_matches(['|', '=']).trim_start();
+        let bare = bare.trim_start_matches("warning");
         let is_frame = bare.is_empty() || bare == "..." || bare.starts_with("-->");
         if !is_frame && !expected.iter().any(|expected| expected.contains(bare)) {
             missing.push(*line);

@@ -302,7 +302,12 @@ fn all_valid_words_are_completed() {
     assert_eq!(names(ACTOR), of(&wording::options::names()));
     assert_eq!(
         names(MARKS),
-        of(&[wording::marks::MARKS, &["tag", "query", "view"]].concat())
+        of(&[
+            wording::marks::MARKS,
+            wording::handling::MARKS,
+            &["tag", "query", "view"]
+        ]
+        .concat())
     );
     let mut options = of(wording::supervisor::OPTIONS);
     options.extend(of(wording::options::OPTIONS));

@@ -1,0 +1,16 @@
+use zctor::prelude::*;
+
+#[actor]
+enum Network {
+    #[part(Peers)]
+    Connect(String),
+}
+
+struct NetworkState;
+
+#[handlers]
+impl NetworkActor for NetworkState {
+    fn connect(&mut self, _peer: String) {}
+}
+
+fn main() {}
