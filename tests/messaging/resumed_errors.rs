@@ -67,7 +67,7 @@ impl MeterActor for MeterState {
         panic!("ouch");
     }
     fn fail(&mut self, ctx: &mut Context<Meter>) -> zctor::Result<()> {
-        ctx.fail("for good");
+        ctx.fail("fatal");
         Err("and an error".into())
     }
 }

@@ -105,7 +105,7 @@ pub(super) fn handled_by(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream 
     }
 }
 
-/// Returns the call that adds the facts of each part's `impl` to those of the main one.
+/// Returns the call that adds the handlers of each part to the `Holds` of the main `impl`.
 fn facts_of_parts(actor: &Actor) -> Option<TokenStream> {
     let (arguments, holds) = (actor.generics.arguments(), holds());
     let parts = tokens::with_commas(&actor.parts, |part| {

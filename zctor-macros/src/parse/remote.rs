@@ -66,7 +66,7 @@ fn derives_serde(attr: &Attribute) -> bool {
     tokens::contain_any(attr.meta.to_token_stream(), &names)
 }
 
-/// Warns of a field that serde's derive skips, because zctor encodes it anyway. `attrs` are those of the enum, the
+/// Warns about a field that serde's derive skips, because zctor encodes it anyway. `attrs` are those of the enum, the
 /// variant and the field.
 fn warn_of_skip(attrs: [&Vec<Attribute>; 3], is_stored: bool, report: &mut Report) {
     let metas = attrs[2].iter().map(|attr| attr.meta.to_token_stream());

@@ -1,6 +1,6 @@
 //! Decides whether the error of a handler or of `on_stop` crashes its actor.
 //!
-//! Two kinds of error are no crash: that of a handler with `on_error = resume`, and the refusal by a stop while this
+//! Two kinds of error do not crash: that of a handler with `on_error = resume`, and the refusal by a stop while this
 //! actor stops too. In a shutdown many actors stop together, so the first `?` would otherwise drop the rest of the
 //! queue, and skip `on_stop`.
 

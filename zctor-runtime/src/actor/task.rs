@@ -13,7 +13,7 @@
 //! or until it fails, panics or is killed. **StoppingChildren**: its state is dropped; its children end, and its
 //! background work is dropped. An actor with neither skips this step.
 //! **Paused**: it waits until its restarter (`cell/restarter.rs`) has its next state, and
-//! keeps its mail. **Ended**: the actor has ended for good.
+//! keeps its queued messages. **Ended**: the actor has exited permanently.
 //!
 //! The end of an actor has one order, whatever its reason: the handler in progress and the state
 //! are dropped, callers whose asks it has crashed with get the reason, the mailbox is closed and
