@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime};
 
-use crate::actor::events::local_events::Signals;
+use crate::actor::events::local_events::SignalFilter;
 use crate::actor::events::local_events::{AnyLocalEvents, LocalEvents};
 use crate::actor::events::own_messages::Ready;
 use crate::actor::kinds::durable::not_durable;
@@ -366,7 +366,7 @@ impl<P: Protocol> Context<P> {
     /// Returns the next message that does not come from the mailbox: see [`AnyLocalEvents::next`].
     pub(crate) fn next_own(
         &mut self,
-        signals: Signals,
+        signals: SignalFilter,
         no_mail: bool,
         ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {

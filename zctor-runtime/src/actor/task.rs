@@ -240,9 +240,9 @@ fn poll_incarnation(
     cx: &mut Context<'_>,
 ) -> Poll<ExitReason> {
     let core = actor.core();
-    // Signals are looked at in every poll, so a kill reaches a handler that waits for ever.
+    // Flags are checked in every poll, so a kill reaches a handler that waits for ever.
     if !core.is_plain() {
-        return poll_signalled(actor, incarnation, cx);
+        return poll_flagged(actor, incarnation, cx);
     }
     tracker::set_plain_poll(core.system_address());
     poll_message_loop(actor, core, incarnation, cx)
@@ -250,7 +250,7 @@ fn poll_incarnation(
 
 /// Polls an actor that is killed, is stopped for a restart, has a dedicated thread, is hosted, or works for a request.
 #[cold]
-fn poll_signalled(
+fn poll_flagged(
     actor: &Arc<dyn AnyActor>,
     incarnation: &mut MessageLoop,
     cx: &mut Context<'_>,
@@ -273,7 +273,7 @@ fn poll_signalled(
     tracker::set_leaving(false);
     #[cfg(feature = "extend")]
     if let Some(hosted) = core.hosted().filter(|_| polled.is_pending()) {
-        hosted.signal_news();
+        hosted.announce_news();
     }
     polled
 }
@@ -359,7 +359,7 @@ fn take_state(core: &Core, state: &mut State) -> State {
     if core.is_halted() {
         core.set_halted(false);
     }
-    if core.has_signal(WAITED) {
+    if core.has_flag(WAITED) {
         drop(core.waits().take_all());
     }
     std::mem::replace(state, State::Ended)

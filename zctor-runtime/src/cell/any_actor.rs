@@ -180,7 +180,7 @@ impl dyn AnyActor + '_ {
         if let Some(hosted) = core.hosted() {
             return hosted.shut_down(core);
         }
-        core.signal(SHUTDOWN);
+        core.set_flags(SHUTDOWN);
         self.stop();
         self.end_if_reserved(ExitReason::Shutdown);
     }
@@ -198,7 +198,7 @@ impl dyn AnyActor + '_ {
     pub(crate) fn kill_late(&self) {
         if self.is_on_demand() {
             // Otherwise its next activation would begin.
-            self.signal(FINAL);
+            self.set_flags(FINAL);
         }
         self.kill();
     }
@@ -211,7 +211,7 @@ impl dyn AnyActor + '_ {
 
     fn kill_with(&self, flags: u16) {
         let core = self.core();
-        core.signal(flags);
+        core.set_flags(flags);
         if core.parent_link().is_some_and(ParentLink::is_supervised) || core.is_on_demand() {
             // The mail waits for the next incarnation, if there is one.
             core.wake();
@@ -230,7 +230,7 @@ impl dyn AnyActor + '_ {
         let core = self.core();
         let reason = core.kill_reason();
         core.stage.set_exit_reason(&reason);
-        let first = core.signals.fetch_or(GIVEN_UP | ENDING, AcqRel) & GIVEN_UP == 0;
+        let first = core.flags.fetch_or(GIVEN_UP | ENDING, AcqRel) & GIVEN_UP == 0;
         self.close();
         self.drop_mail();
         // The actor's task is blocked, and cannot stop its children or wait for them. So they are told to stop

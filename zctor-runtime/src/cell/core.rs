@@ -48,7 +48,7 @@ impl Profile {
 /// may be on different cores. Fields that are seldom used keep the groups a cache line apart:
 ///
 /// 1. Each ask writes `holders`, and the `Arc`'s count before it.
-/// 2. The actor reads and writes the fields from `signals` to `handled`.
+/// 2. The actor reads and writes the fields from `flags` to `handled`.
 /// 3. Senders read the fields from `system` on, and write the mailbox behind them.
 #[repr(C)]
 pub(crate) struct Core {
@@ -61,7 +61,7 @@ pub(crate) struct Core {
     pub(crate) spawned: u64,
     pub(crate) stage: Stage,
     /// See `flags.rs`.
-    pub(crate) signals: AtomicU16,
+    pub(crate) flags: AtomicU16,
     /// The actor rests in a handler that waits for other actors. Used by its task alone.
     waits: AtomicBool,
     pub(crate) overflow: Overflow,
@@ -160,7 +160,7 @@ impl Core {
             system,
             profile,
             overflow,
-            signals: AtomicU16::new(0),
+            flags: AtomicU16::new(0),
             waits: AtomicBool::new(false),
             place: AtomicU16::new(0),
             taken: Taken::default(),
@@ -287,9 +287,9 @@ impl Core {
     #[inline]
     pub(crate) fn wake(&self) {
         if let Some(waker) = self.waker.get() {
-            // Prefetches the cache line of `signals`, which the task reads first. So this cache miss overlaps with
+            // Prefetches the cache line of `flags`, which the task reads first. So this cache miss overlaps with
             // the cache miss in the waker.
-            std::hint::black_box(self.signals.load(Relaxed));
+            std::hint::black_box(self.flags.load(Relaxed));
             waker.wake_by_ref();
         }
     }
@@ -348,7 +348,7 @@ mod tests {
         let are_apart = |last: usize, first: usize| first / 16 - last / 16 >= 4;
         assert!(are_apart(
             offset_of!(Core, holders),
-            offset_of!(Core, signals)
+            offset_of!(Core, flags)
         ));
         assert!(are_apart(
             offset_of!(Core, handled),

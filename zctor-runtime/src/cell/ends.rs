@@ -105,7 +105,7 @@ impl Core {
             }
             // A hosted actor gets its messages from a relay, usually on another node, which counts this loss in its
             // metrics.
-            MessageEnd::Outlived if self.has_signal(HOSTED) => {}
+            MessageEnd::Outlived if self.has_flag(HOSTED) => {}
             MessageEnd::Outlived | MessageEnd::Abandoned | MessageEnd::Lost => {
                 meter.dropped(message)
             }

@@ -40,36 +40,36 @@ pub(crate) const PAUSED: u16 = 1 << 14;
 pub(crate) const INSPECTED: u16 = 1 << 15;
 
 impl Core {
-    pub(crate) fn signal(&self, flags: u16) {
-        self.signals.fetch_or(flags, AcqRel);
+    pub(crate) fn set_flags(&self, flags: u16) {
+        self.flags.fetch_or(flags, AcqRel);
     }
 
-    pub(crate) fn has_signal(&self, flags: u16) -> bool {
-        self.signals.load(Acquire) & flags != 0
+    pub(crate) fn has_flag(&self, flags: u16) -> bool {
+        self.flags.load(Acquire) & flags != 0
     }
 
     /// Returns true if the task has no flag to check before it polls the handler.
     #[inline]
     pub(crate) fn is_plain(&self) -> bool {
-        !self.has_signal(KILLED | DEDICATED | SUSPENDED | HOSTED | IN_REQUEST)
+        !self.has_flag(KILLED | DEDICATED | SUSPENDED | HOSTED | IN_REQUEST)
     }
 
     pub(crate) fn is_killed(&self) -> bool {
-        self.has_signal(KILLED)
+        self.has_flag(KILLED)
     }
 
     /// Returns whether its children are killed with it, and not stopped.
     pub(crate) fn kills_below(&self) -> bool {
-        self.has_signal(KILLED_BELOW)
+        self.has_flag(KILLED_BELOW)
     }
 
     /// Gives the actor a thread of its own. Called before it is spawned.
     pub(crate) fn set_dedicated(&self) {
-        self.signal(DEDICATED);
+        self.set_flags(DEDICATED);
     }
 
     pub(crate) fn is_dedicated(&self) -> bool {
-        self.has_signal(DEDICATED)
+        self.has_flag(DEDICATED)
     }
 
     /// Starts the thread of its own, if it is to have one. If that fails, removes the actor from
@@ -94,67 +94,67 @@ impl Core {
 
     /// Announces that no more asks are answered, before the reply channels are dropped.
     pub(crate) fn set_ending(&self) {
-        if !self.has_signal(ENDING) {
-            self.signal(ENDING);
+        if !self.has_flag(ENDING) {
+            self.set_flags(ENDING);
         }
     }
 
     #[inline]
     pub(crate) fn has_waited(&self) -> bool {
-        self.signals.load(SeqCst) & WAITED != 0
+        self.flags.load(SeqCst) & WAITED != 0
     }
 
     /// Returns the actor's waits, and makes [`has_waited`](Core::has_waited) true.
     #[inline]
     pub(crate) fn mark_waiting(&self) -> &Waits {
         if !self.has_waited() {
-            self.signals.fetch_or(WAITED, SeqCst);
+            self.flags.fetch_or(WAITED, SeqCst);
         }
         self.waits()
     }
 
     /// Ends the actor after the current handler, as by a crash.
     pub(crate) fn set_failed(&self) {
-        self.signal(FAILED);
+        self.set_flags(FAILED);
     }
 
     pub(crate) fn has_failed(&self) -> bool {
-        self.has_signal(FAILED)
+        self.has_flag(FAILED)
     }
 
     /// Returns whether it must not take another message: it was killed, has failed, or
     /// leaves the rest to its next incarnation.
     #[inline]
     pub(crate) fn is_over(&self) -> bool {
-        self.has_signal(KILLED | FAILED | SUSPENDED)
+        self.has_flag(KILLED | FAILED | SUSPENDED)
     }
 
     /// Returns true if [`is_over`](Core::is_over) does, or if the actor is inspected or has a request to end. So one check
     /// before each message suffices.
     #[inline]
     pub(crate) fn is_interrupted(&self) -> bool {
-        self.has_signal(KILLED | FAILED | SUSPENDED | INSPECTED | IN_REQUEST)
+        self.has_flag(KILLED | FAILED | SUSPENDED | INSPECTED | IN_REQUEST)
     }
 
     /// Returns whether its supervisor or its system has told it to end.
     pub(crate) fn is_told_to_end(&self) -> bool {
-        self.has_signal(SHUTDOWN | SUSPENDED | FINAL)
+        self.has_flag(SHUTDOWN | SUSPENDED | FINAL)
     }
 
     /// Returns whether it has ended, or will not finish the current message.
     pub(crate) fn is_ending(&self) -> bool {
-        self.has_signal(KILLED | ENDING)
+        self.has_flag(KILLED | ENDING)
     }
 
     pub(crate) fn is_given_up(&self) -> bool {
-        self.has_signal(GIVEN_UP)
+        self.has_flag(GIVEN_UP)
     }
 
     pub(crate) fn is_suspended(&self) -> bool {
-        self.has_signal(SUSPENDED)
+        self.has_flag(SUSPENDED)
     }
 
     pub(crate) fn is_final(&self) -> bool {
-        self.has_signal(FINAL)
+        self.has_flag(FINAL)
     }
 }

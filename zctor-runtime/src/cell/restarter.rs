@@ -63,7 +63,7 @@ impl Core {
     #[inline]
     pub(crate) fn restarter_after(&self, kind: ExitKind) -> Option<&dyn Restarter> {
         let restarter = self.restarter()?;
-        let goes_on = !self.has_signal(FINAL | GIVEN_UP) && restarter.restarts_after(self, kind);
+        let goes_on = !self.has_flag(FINAL | GIVEN_UP) && restarter.restarts_after(self, kind);
         goes_on.then_some(restarter)
     }
 

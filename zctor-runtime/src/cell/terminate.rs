@@ -16,17 +16,17 @@ use crate::util::lock::lock;
 impl Core {
     /// Marks the actor as one that gets its task later.
     pub(crate) fn reserve(&self) {
-        self.signal(RESERVED);
+        self.set_flags(RESERVED);
     }
 
     /// Returns true if the actor was reserved. The caller then starts its task, or ends it.
     pub(crate) fn claim(&self) -> bool {
-        self.has_signal(RESERVED) && self.signals.fetch_and(!RESERVED, AcqRel) & RESERVED != 0
+        self.has_flag(RESERVED) && self.flags.fetch_and(!RESERVED, AcqRel) & RESERVED != 0
     }
 
     /// Returns true if the actor has no task yet.
     pub(crate) fn is_reserved(&self) -> bool {
-        self.has_signal(RESERVED)
+        self.has_flag(RESERVED)
     }
 
     pub(crate) fn has_ended(&self) -> bool {

@@ -21,7 +21,7 @@ use crate::exit::ExitKind;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
-/// The place of a child among those of its supervisor, in the order in which they start.
+/// The position of a child among those of its supervisor, in the order in which they start.
 pub(crate) type Key = u64;
 
 pub(crate) const ALL_KEYS: Range<Key> = 0..Key::MAX;
@@ -34,7 +34,7 @@ pub(crate) struct ChildRecord {
     /// None while the user's factory makes the next state, and when there will be no other.
     pub(crate) origin: Option<StateOrigin>,
     pub(crate) actor: Arc<dyn AnyActor>,
-    /// The number of the last start. It grows as long as the child has its place, also when the
+    /// The number of the last start. It grows as long as the child has its position, also when the
     /// supervisor is restarted.
     pub(crate) start: u64,
     pub(crate) restarts: u64,

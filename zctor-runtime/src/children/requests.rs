@@ -102,7 +102,7 @@ impl ChildTable {
         }
     }
 
-    /// Forgets a child, and returns its start arguments. A child that has begun keeps its place,
+    /// Forgets a child, and returns its start arguments. A child that has begun keeps its position,
     /// and ends with the others.
     pub(crate) fn take_back(&self, key: Key) -> Option<Box<dyn Any + Send>> {
         let (origin, spec, actor) = self.record(key, |child| {

@@ -63,7 +63,7 @@ pub(crate) struct StopChildren {
     order: Peekable<Box<dyn Iterator<Item = Next> + Send>>,
     /// The children that were told to stop. None for one that is not waited for any more.
     stopping: Vec<Option<Stopping>>,
-    /// The places in `stopping` that are still to be checked after a deadline or a kill.
+    /// The positions in `stopping` that are still to be checked after a deadline or a kill.
     unchecked: Range<usize>,
     /// The time at which the first child is killed or given up.
     deadline: Deadline,
@@ -135,8 +135,8 @@ impl StopChildren {
     pub(crate) fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
         let is_free = self.brutal || self.stopping.is_empty();
         let is_due = |next: &Next| is_free || !matches!(next, Next::Afterwards(_));
-        if let Some(place) = self.unchecked.next() {
-            self.enforce_limit(place, cx);
+        if let Some(position) = self.unchecked.next() {
+            self.enforce_limit(position, cx);
         } else if let Some(next) = self.order.next_if(is_due) {
             if let Next::Afterwards(entry) | Next::Together(entry) = next {
                 self.stop(entry);
@@ -196,8 +196,8 @@ impl StopChildren {
 
     /// Kills a child whose time is over, or whose parent was killed. Forgets one that was killed and
     /// has not ended in time: it blocks its thread, and cannot be waited for.
-    fn enforce_limit(&mut self, place: usize, cx: &mut Context<'_>) {
-        let Some(mut stopping) = self.stopping[place].take() else {
+    fn enforce_limit(&mut self, position: usize, cx: &mut Context<'_>) {
+        let Some(mut stopping) = self.stopping[position].take() else {
             return;
         };
         // A terminated executor has no clock, so no time is left.
@@ -225,7 +225,7 @@ impl StopChildren {
             stopping.kill(now.checked_add(self.grace));
         }
         self.wake_by(stopping.limit);
-        self.stopping[place] = Some(stopping);
+        self.stopping[position] = Some(stopping);
     }
 
     /// Moves the deadline to `limit`, if that is earlier.

@@ -2,7 +2,7 @@
 //!
 //! Handles read lists of children here, and do not ask the supervisor: so they wait for nothing.
 //!
-//! Children are sorted by the place of their declaration, then by the number of their start. So a
+//! Children are sorted by the position of their declaration, then by the number of their start. So a
 //! group restarts, and a tree stops, in the order of the enum, whatever was started later.
 
 use std::any::Any;

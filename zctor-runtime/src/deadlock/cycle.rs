@@ -101,9 +101,9 @@ impl WaitCycle {
 
 impl fmt::Display for WaitCycle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (place, step) in self.0.iter().enumerate() {
-            let next = &self.0[(place + 1) % self.0.len()];
-            f.write_str(if place == 0 { "" } else { ", " })?;
+        for (position, step) in self.0.iter().enumerate() {
+            let next = &self.0[(position + 1) % self.0.len()];
+            f.write_str(if position == 0 { "" } else { ", " })?;
             step.write(&next.who, f)?;
         }
         Ok(())
@@ -137,13 +137,13 @@ pub(crate) fn knot<N: Clone, E: Clone>(
     let home = key(&start);
     let mut seen = OrderedMap::new();
     seen.insert(home, ());
-    // Each with the place of the node that waits for it, and that wait.
+    // Each with the position of the node that waits for it, and that wait.
     let mut found: Vec<(N, Option<(usize, E)>)> = vec![(start, None)];
     let mut members = Vec::new();
     let mut closing = None;
     while members.len() < found.len() {
-        let place = members.len();
-        let node = found[place].0.clone();
+        let position = members.len();
+        let node = found[position].0.clone();
         let waits = waits(&node);
         if waits.is_empty() {
             return None;
@@ -152,17 +152,17 @@ pub(crate) fn knot<N: Clone, E: Clone>(
         for (wait, next) in waits {
             own.push(wait.clone());
             if key(&next) == home {
-                closing.get_or_insert((place, wait));
+                closing.get_or_insert((position, wait));
             } else if seen.insert(key(&next), ()).is_none() {
-                found.push((next, Some((place, wait))));
+                found.push((next, Some((position, wait))));
             }
         }
         members.push((node, own));
     }
     let mut edge = Some(closing?);
     let mut path = Vec::new();
-    while let Some((place, wait)) = edge {
-        let (node, from) = &found[place];
+    while let Some((position, wait)) = edge {
+        let (node, from) = &found[position];
         path.push((node.clone(), wait));
         edge = from.clone();
     }

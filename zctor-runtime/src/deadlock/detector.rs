@@ -207,7 +207,7 @@ fn report(suspicion: &Suspicion) {
     let first = path.iter().position(|(_, wait)| wait.can_fail());
     // If a stop timeout will kill an actor of the cycle, that frees the others. So only that actor, the first of
     // the path, gets the error.
-    let Some(first) = permit.or(first.filter(|place| *place == 0 || !by_kill)) else {
+    let Some(first) = permit.or(first.filter(|position| *position == 0 || !by_kill)) else {
         return;
     };
     let mut steps = Vec::new();
@@ -225,8 +225,8 @@ fn report(suspicion: &Suspicion) {
     if permit.is_none() && is_first_report(path) {
         path[first].0.record_deadlock(&cycle);
     }
-    for (place, (waiter, wait)) in path.iter().enumerate() {
-        if place != first && (by_kill || permit.is_some() || wait.what != Awaited::Capacity) {
+    for (position, (waiter, wait)) in path.iter().enumerate() {
+        if position != first && (by_kill || permit.is_some() || wait.what != Awaited::Capacity) {
             continue;
         }
         let verdict = Verdict {

@@ -198,8 +198,8 @@ fn add_subtask(mut wait: Wait, cx: &Context<'_>) {
 #[cold]
 fn remove(id: u64) {
     let removed = update(|records| {
-        if let Some(place) = records.waits.iter().position(|wait| wait.id == id) {
-            return Some(records.waits.swap_remove(place));
+        if let Some(position) = records.waits.iter().position(|wait| wait.id == id) {
+            return Some(records.waits.swap_remove(position));
         }
         let subtasks = records.subtasks.as_mut()?;
         let removed = subtasks.remove(&id);

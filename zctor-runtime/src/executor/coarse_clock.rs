@@ -63,8 +63,8 @@ impl CoarseClock {
     pub(crate) fn time_of(&self, reading: u64) -> Option<Instant> {
         let ticks = lock(&self.ticks);
         let time = match ticks.binary_search(&reading) {
-            Ok(place) => {
-                let next = *ticks.get(place + 1)?;
+            Ok(position) => {
+                let next = *ticks.get(position + 1)?;
                 next - (next - reading).min(nanos(TICK)) / 2
             }
             Err(_) => reading,

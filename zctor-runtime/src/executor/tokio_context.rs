@@ -240,8 +240,8 @@ mod with_tokio {
     impl Drop for NeededThreads {
         fn drop(&mut self) {
             let mut all = lock(&IN_USE);
-            if let Some(place) = all.iter().position(|&id| id == self.0) {
-                all.swap_remove(place);
+            if let Some(position) = all.iter().position(|&id| id == self.0) {
+                all.swap_remove(position);
             }
         }
     }

@@ -1,7 +1,7 @@
 //! The event log of a system: all events in one order, with a queue for each set of kinds that is
 //! read.
 //!
-//! One lock makes the order: an event gets its number and its places in the queues in one step. An
+//! One lock makes the order: an event gets its number and its positions in the queues in one step. An
 //! event that no reader wants is not recorded, and to see that is one relaxed load.
 
 use std::sync::atomic::AtomicU16;
@@ -94,12 +94,12 @@ impl EventLog {
         let mut log = lock(&self.log);
         log.readers_made += 1;
         let id = log.readers_made;
-        let place = log.queues.iter().position(|queue| queue.kinds == kinds);
-        let place = place.unwrap_or_else(|| {
+        let position = log.queues.iter().position(|queue| queue.kinds == kinds);
+        let position = position.unwrap_or_else(|| {
             log.queues.push(EventQueue::new(kinds));
             log.queues.len() - 1
         });
-        log.queues[place].add_reader(id, capacity);
+        log.queues[position].add_reader(id, capacity);
         self.publish_wanted(&log);
         id
     }

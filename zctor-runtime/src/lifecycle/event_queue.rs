@@ -63,17 +63,19 @@ impl EventQueue {
         let missed = forgotten.max(self.last.saturating_sub(reader.capacity as u64));
         if let Some(count) = missed.checked_sub(reader.read).filter(|&count| count > 0) {
             reader.read = missed;
-            let place = usize::try_from(missed - forgotten).ok()?;
-            let before = place.checked_sub(1).and_then(|place| self.kept.get(place));
+            let position = usize::try_from(missed - forgotten).ok()?;
+            let before = position
+                .checked_sub(1)
+                .and_then(|position| self.kept.get(position));
             return Some(Event {
                 number: before.map_or(self.number_before, Event::number),
                 source: None,
                 kind: EventKind::Missed(count),
-                ..*self.kept.get(place)?
+                ..*self.kept.get(position)?
             });
         }
-        let place = usize::try_from(reader.read - forgotten).ok()?;
-        let event = self.kept.get(place)?.clone();
+        let position = usize::try_from(reader.read - forgotten).ok()?;
+        let event = self.kept.get(position)?.clone();
         reader.read += 1;
         Some(event)
     }

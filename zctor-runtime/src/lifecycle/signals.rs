@@ -22,7 +22,7 @@ impl Key for Tag {
     }
 }
 
-/// A notification of an actor. It takes no place in the mailbox, and no overflow policy drops it.
+/// A notification of an actor. It takes no slot in the mailbox, and no overflow policy drops it.
 ///
 /// Signals of timers and pipes carry no message: the actor keeps it, so that it can be cancelled.
 #[derive(Debug)]

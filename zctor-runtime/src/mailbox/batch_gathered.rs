@@ -16,19 +16,19 @@ pub type NoBatch = Infallible;
 
 /// The [`BatchMemory`] of one variant, without its type. None before the first batch, and after a
 /// large one when the actor is idle.
-pub(crate) type Slot = Mutex<Option<Arc<dyn Any + Send + Sync>>>;
+pub(crate) type BatchSlot = Mutex<Option<Arc<dyn Any + Send + Sync>>>;
 
 /// Collected envelopes of one variant.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct Gathered<'a, M> {
     items: &'a mut VecDeque<M>,
-    slot: &'a Slot,
+    slot: &'a BatchSlot,
     skipped: u64,
 }
 
 impl<'a, M> Gathered<'a, M> {
-    pub(crate) fn new(items: &'a mut VecDeque<M>, slot: &'a Slot) -> Gathered<'a, M> {
+    pub(crate) fn new(items: &'a mut VecDeque<M>, slot: &'a BatchSlot) -> Gathered<'a, M> {
         Gathered {
             items,
             slot,

@@ -1,10 +1,10 @@
 //! The state of an actor's batches that its handles and its incarnations share.
 //!
 //! A flush is not a message but a request, with the number of messages that were queued when the
-//! actor saw it. So it needs no place in a bounded mailbox, and no policy drops it. It may hand
+//! actor saw it. So it needs no slot in a bounded mailbox, and no policy drops it. It may hand
 //! over a few more messages than were sent before it.
 //!
-//! Collected messages take no place in a bounded mailbox, so a batch may be larger than the
+//! Collected messages take no slot in a bounded mailbox, so a batch may be larger than the
 //! mailbox. At most a full mailbox and a batch are in memory.
 
 use std::collections::VecDeque;
@@ -13,7 +13,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use std::time::{Duration, Instant};
 
-use crate::mailbox::batch_gathered::Slot;
+use crate::mailbox::batch_gathered::BatchSlot;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::util::lock::lock;
 
@@ -30,7 +30,7 @@ pub(crate) struct SharedBatches<M, K> {
 
 struct Variant {
     plan: Mutex<BatchPlan>,
-    slot: Slot,
+    slot: BatchSlot,
 }
 
 /// Messages from the mailbox that an incarnation has taken and not handled: the batch, and those
@@ -54,7 +54,7 @@ impl<M, K> SharedBatches<M, K> {
     pub(crate) fn new(plans: impl Iterator<Item = Option<BatchPlan>>) -> Self {
         let variant = |plan: Option<BatchPlan>| Variant {
             plan: Mutex::new(plan.unwrap_or(BatchPlan::new(1, Duration::MAX))),
-            slot: Slot::default(),
+            slot: BatchSlot::default(),
         };
         SharedBatches {
             variants: plans.map(variant).collect(),
@@ -68,7 +68,7 @@ impl<M, K> SharedBatches<M, K> {
         Some(*lock(&self.variants.get(kind)?.plan))
     }
 
-    pub(crate) fn slot(&self, kind: usize) -> Option<&Slot> {
+    pub(crate) fn slot(&self, kind: usize) -> Option<&BatchSlot> {
         Some(&self.variants.get(kind)?.slot)
     }
 

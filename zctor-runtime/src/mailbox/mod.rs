@@ -1,7 +1,7 @@
 //! The mailbox of an actor: a [`MailQueue`] with the messages, and a [`MailboxState`] that counts
 //! them and decides which sender wakes the actor.
 //!
-//! `send_waiters` has the senders that wait for a place, `stash` the messages that are not ready,
+//! `send_waiters` has the senders that wait for a slot, `stash` the messages that are not ready,
 //! `conflate` those of which only the latest counts, and `batch` those that are handled together.
 //! Begin with `state.rs`, then read `receiver.rs`, the actor's end.
 
@@ -85,7 +85,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         self.offer_room();
     }
 
-    /// Takes the oldest queued message out, and with that its place. `None` if the
+    /// Takes the oldest queued message out, and with that its slot. `None` if the
     /// queue was empty for a moment.
     pub(crate) fn evict_oldest(&self) -> Option<T> {
         // A held message was received before all that are queued.

@@ -40,10 +40,10 @@ pub trait MailQueue<T>: Drains<T> + Send + Sync {
 
     fn pop(&self) -> Option<T>;
 
-    /// Like [`pop`](MailQueue::pop), with the result in an empty `place`.
+    /// Like [`pop`](MailQueue::pop), with the result in an empty `slot`.
     #[inline]
-    fn pop_into(&self, place: &mut Option<T>) {
-        fill(place, self.pop());
+    fn pop_into(&self, slot: &mut Option<T>) {
+        fill(slot, self.pop());
     }
 
     fn len(&self) -> usize;
@@ -59,17 +59,17 @@ pub trait Drains<T> {
     type Drained<'a>: ExactSizeIterator<Item = T> + Send;
 }
 
-/// Writes to an empty place, without the code to drop a value there. Returns true if it is full now.
+/// Writes to an empty slot, without the code to drop a value there. Returns true if it is full now.
 #[cfg_attr(not(debug_assertions), inline(always))]
-pub(crate) fn fill<T>(place: &mut Option<T>, item: Option<T>) -> bool {
-    debug_assert!(place.is_none());
-    std::mem::forget(std::mem::replace(place, item));
-    place.is_some()
+pub(crate) fn fill<T>(slot: &mut Option<T>, item: Option<T>) -> bool {
+    debug_assert!(slot.is_none());
+    std::mem::forget(std::mem::replace(slot, item));
+    slot.is_some()
 }
 
-/// An unbounded flume channel, with a place for one message before it.
+/// An unbounded flume channel, with a slot for one message before it.
 ///
-/// Most messages between actors find their receiver idle. They go through that place, which is
+/// Most messages between actors find their receiver idle. They go through that slot, which is
 /// beside the mailbox's counter, and so touch three fewer cache lines.
 #[repr(C)]
 pub struct FlumeQueue<T> {
@@ -101,7 +101,7 @@ impl<T: Send> MailQueue<T> for FlumeQueue<T> {
     // Not inlined, so that the functions around it are: they would be too large with it.
     #[inline(never)]
     fn push(&self, item: T) {
-        // It fails only without a receiver. Unlike `send` it has no code to wait for a place, which
+        // It fails only without a receiver. Unlike `send` it has no code to wait for a slot, which
         // an unbounded channel always has.
         let _ = self.channel.get_or_init(flume::unbounded).0.try_send(item);
     }
@@ -124,12 +124,12 @@ impl<T: Send> MailQueue<T> for FlumeQueue<T> {
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn pop_into(&self, place: &mut Option<T>) {
+    fn pop_into(&self, slot: &mut Option<T>) {
         let mut first = spin_lock(&self.first);
         if first.is_some() {
-            fill(place, first.take());
+            fill(slot, first.take());
         } else if let Some((_, receiver)) = self.channel.get() {
-            fill(place, receiver.try_recv().ok());
+            fill(slot, receiver.try_recv().ok());
         }
     }
 

@@ -95,12 +95,12 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         next.and_then(|()| item.map_or(Next::Behind, Next::Item))
     }
 
-    /// Like [`next`](Inbox::next), with the message in an empty `place`. Each enum that a message is
+    /// Like [`next`](Inbox::next), with the message in an empty `slot`. Each enum that a message is
     /// returned in costs a copy, which waits for the one before.
     #[inline]
-    pub(crate) fn next_into(&mut self, place: &mut Option<T>) -> Next<()> {
+    pub(crate) fn next_into(&mut self, slot: &mut Option<T>) -> Next<()> {
         if let Some(room) = &self.mailbox.room {
-            return match self.pop_bounded(place) {
+            return match self.pop_bounded(slot) {
                 true => {
                     let counted = self.mailbox.state.take();
                     self.longest = self.longest.max(counted);
@@ -117,7 +117,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             };
         }
         if let Some(drained) = &mut self.drained {
-            if fill(place, drained.next()) {
+            if fill(slot, drained.next()) {
                 self.count_taken();
                 return Next::Item(());
             }
@@ -138,7 +138,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                 }
                 if shrink::is_large::<T>(view.counted) {
                     match self.mailbox.drain() {
-                        Some(drained) => return self.receive_all(drained, place),
+                        Some(drained) => return self.receive_all(drained, slot),
                         // The queue is drained after the messages that stand before it.
                         None => in_sight = self.mailbox.returned(),
                     }
@@ -146,7 +146,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             }
             self.in_sight = in_sight.min(SIGHT.into()) as u8;
         }
-        match self.mailbox.pop_into(place) {
+        match self.mailbox.pop_into(slot) {
             true => {
                 self.count_taken();
                 Next::Item(())
@@ -162,13 +162,13 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// Like [`next_into`](Inbox::next_into) right after a rest, but only takes a message that is
     /// alone in an unbounded mailbox.
     #[inline]
-    pub(crate) fn next_single(&mut self, place: &mut Option<T>) -> bool {
+    pub(crate) fn next_single(&mut self, slot: &mut Option<T>) -> bool {
         let mailbox = self.mailbox;
         let is_single = mailbox.room.is_none() && mailbox.state.has_one();
-        if is_single && mailbox.pop_into(place) {
+        if is_single && mailbox.pop_into(slot) {
             self.taken.add_first();
         }
-        place.is_some()
+        slot.is_some()
     }
 
     /// Goes idle after [`next_single`](Inbox::next_single). Returns false, and has no effect, if a
@@ -241,8 +241,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         yields
     }
 
-    fn receive_all(&mut self, drained: Q::Drained<'a>, place: &mut Option<T>) -> Next<()> {
-        match fill(place, self.drained.insert(Box::new(drained)).next()) {
+    fn receive_all(&mut self, drained: Q::Drained<'a>, slot: &mut Option<T>) -> Next<()> {
+        match fill(slot, self.drained.insert(Box::new(drained)).next()) {
             true => {
                 self.count_taken();
                 Next::Item(())
@@ -253,8 +253,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
 
     /// Takes a message out of the queue of a bounded mailbox, if there is one. It is still counted.
     #[inline]
-    fn pop_bounded(&mut self, place: &mut Option<T>) -> bool {
-        let popped = self.mailbox.pop_into(place);
+    fn pop_bounded(&mut self, slot: &mut Option<T>) -> bool {
+        let popped = self.mailbox.pop_into(slot);
         if !popped && shrink::is_large::<T>(self.longest) {
             self.free_memory(0);
         }
@@ -262,7 +262,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     }
 
     /// Frees the memory of a bounded queue that was long, and has `left` messages now. They go back
-    /// to their place.
+    /// to their position.
     #[cold]
     fn free_memory(&mut self, left: usize) {
         let longest = std::mem::replace(&mut self.longest, left);
@@ -301,7 +301,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                         self.longest = self.longest.max(self.mailbox.state.len_of_both());
                         Next::Item(item)
                     }
-                    // A sender that takes the place of a held message does it under
+                    // A sender that takes the slot of a held message does it under
                     // the same lock, before it pushes its own.
                     None => {
                         let held = self.mailbox.lock_held();
@@ -324,17 +324,17 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         self.mailbox.hold(lane, kind, item, has_left);
     }
 
-    /// Finds the first held message that came after `place` and is the first of its kind. Returns
-    /// its place, and the result of `look`.
+    /// Finds the first held message that came after `position` and is the first of its kind. Returns
+    /// its position, and the result of `look`.
     pub(crate) fn held_after<R>(
         &self,
         lane: Lane,
-        place: Option<Position>,
+        position: Option<Position>,
         look: impl FnOnce(&T) -> R,
     ) -> Option<(Position, R)> {
         let mut held = self.mailbox.lock_held()?;
-        let (place, item) = held.lane(lane).front_after(place)?;
-        Some((place, look(item)))
+        let (position, item) = held.lane(lane).front_after(position)?;
+        Some((position, look(item)))
     }
 
     /// Returns the first held message of a kind, for a handler.
@@ -372,17 +372,17 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         item
     }
 
-    /// Like [`pop`](Mailbox::pop). Returns true if `place` has a message now.
+    /// Like [`pop`](Mailbox::pop). Returns true if `slot` has a message now.
     // Each message passes here, and the compiler would not inline it by itself.
     #[inline(always)]
-    fn pop_into(&self, place: &mut Option<T>) -> bool {
+    fn pop_into(&self, slot: &mut Option<T>) -> bool {
         if let Some(rare) = self.rare.get()
-            && fill(place, rare.returned.pop())
+            && fill(slot, rare.returned.pop())
         {
             return true;
         }
-        self.queue.pop_into(place);
-        place.is_some()
+        self.queue.pop_into(slot);
+        slot.is_some()
     }
 
     /// Takes many messages out of the queue, with their memory. `None` if they have to

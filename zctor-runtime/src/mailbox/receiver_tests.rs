@@ -32,7 +32,7 @@ with_both_queues! {
     held_messages_stay_for_the_next_inbox,
     actor_with_held_messages_goes_idle,
     high_priority_messages_are_counted,
-    taken_message_frees_its_place,
+    taken_message_frees_its_slot,
     single_message_is_counted_out_by_its_rest,
     message_behind_a_single_one_prevents_the_rest,
 }
@@ -141,10 +141,10 @@ fn single_message_is_counted_out_by_its_rest<Q: MailQueue<usize>>() {
     let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     for n in 0..3 {
-        let mut place = None;
-        assert!(!inbox.next_single(&mut place));
+        let mut slot = None;
+        assert!(!inbox.next_single(&mut slot));
         assert!(matches!(mailbox.push(n), Ok(true)), "it was idle");
-        assert!(inbox.next_single(&mut place) && place == Some(n));
+        assert!(inbox.next_single(&mut slot) && slot == Some(n));
         assert!(inbox.rest_after_single());
     }
     drop(inbox);
@@ -310,7 +310,7 @@ fn high_priority_messages_are_counted<Q: MailQueue<usize>>() {
     }
 }
 
-fn taken_message_frees_its_place<Q: MailQueue<usize>>() {
+fn taken_message_frees_its_slot<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(Some(2));
     let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);

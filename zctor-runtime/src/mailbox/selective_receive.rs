@@ -8,8 +8,8 @@ use crate::mailbox::stash::Position;
 
 /// A queue and a stash of messages. `K` is the kind of a message, which `ready` is asked for.
 pub(crate) trait Source<K, T> {
-    /// Returns the first stashed message after `place` that is the first of its kind.
-    fn held_after(&self, place: Option<Position>) -> Option<(Position, K)>;
+    /// Returns the first stashed message after `position` that is the first of its kind.
+    fn held_after(&self, position: Option<Position>) -> Option<(Position, K)>;
 
     /// Takes the first stashed message of a kind, for its handler.
     fn release(&mut self, kind: K) -> Option<T>;
@@ -23,14 +23,14 @@ pub(crate) fn offer<K: Copy, T>(
     source: &mut impl Source<K, T>,
     mut ready: impl FnMut(K) -> bool,
 ) -> Next<T> {
-    let mut place = None;
-    while let Some((at, kind)) = source.held_after(place) {
+    let mut position = None;
+    while let Some((at, kind)) = source.held_after(position) {
         if ready(kind)
             && let Some(item) = source.release(kind)
         {
             return Next::Item(item);
         }
-        place = Some(at);
+        position = Some(at);
     }
     loop {
         match source.fetch() {
@@ -95,9 +95,9 @@ mod tests {
     }
 
     impl Source<u32, u32> for Numbers {
-        fn held_after(&self, place: Option<Position>) -> Option<(Position, u32)> {
-            let (place, number) = self.held.front_after(place)?;
-            Some((place, number % 10))
+        fn held_after(&self, position: Option<Position>) -> Option<(Position, u32)> {
+            let (position, number) = self.held.front_after(position)?;
+            Some((position, number % 10))
         }
 
         fn release(&mut self, kind: u32) -> Option<u32> {

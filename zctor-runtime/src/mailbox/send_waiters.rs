@@ -16,7 +16,7 @@ use crate::util::wait_queue::{Ticket, WaitQueue};
 pub(crate) struct SendWaiters {
     waiters: Mutex<WaitQueue>,
     /// `waiters.len()`, readable without the lock. A sender is counted here before its last
-    /// attempt, and the actor frees a place before it reads this. So either the attempt succeeds,
+    /// attempt, and the actor frees a slot before it reads this. So either the attempt succeeds,
     /// or the actor wakes the sender.
     count: AtomicU32,
     /// The slots that are taken by messages which the target of a relay holds.
@@ -93,7 +93,7 @@ impl SendWaiters {
         }
     }
 
-    /// Wakes the first sender, since a place is free.
+    /// Wakes the first sender, since a slot is free.
     #[inline]
     pub(crate) fn offer(&self) {
         if self.count.load(SeqCst) > 0 {

@@ -1,13 +1,13 @@
 //! The stash: messages that were not ready when the hook `ready` was asked for them.
 //!
-//! There is one queue for each kind of message, and each message has its place in the order of
+//! There is one queue for each kind of message, and each message has its position in the order of
 //! arrival. So only the first message of each kind has to be examined, however many wait behind it.
 
 use std::collections::VecDeque;
 
 use crate::util::shrink;
 
-/// A place in the order of arrival. It can be negative for a message that was put before all others.
+/// A position in the order of arrival. It can be negative for a message that was put before all others.
 pub(crate) type Position = i64;
 
 #[derive(Debug)]
@@ -16,7 +16,7 @@ pub(crate) struct Stash<T> {
     len: usize,
     /// The messages, by the index of their kind.
     kinds: Vec<VecDeque<(Position, T)>>,
-    /// The place of the first message of each kind, and the kind. Sorted by place.
+    /// The position of the first message of each kind, and the kind. Sorted by position.
     fronts: Vec<(Position, usize)>,
 }
 
@@ -39,13 +39,13 @@ impl<T> Stash<T> {
         while self.kinds.len() <= kind {
             self.kinds.push(VecDeque::new());
         }
-        let place = self.next;
+        let position = self.next;
         self.next += 1;
         self.len += 1;
         if self.kinds[kind].is_empty() {
-            self.fronts.push((place, kind));
+            self.fronts.push((position, kind));
         }
-        self.kinds[kind].push_back((place, item));
+        self.kinds[kind].push_back((position, item));
     }
 
     /// Adds a message before all others.
@@ -53,30 +53,30 @@ impl<T> Stash<T> {
     pub(crate) fn put_first(&mut self, kind: usize, item: T) {
         self.kinds
             .resize_with(self.kinds.len().max(kind + 1), VecDeque::new);
-        let place = self.fronts.first().map_or(self.next, |(first, _)| *first) - 1;
+        let position = self.fronts.first().map_or(self.next, |(first, _)| *first) - 1;
         self.len += 1;
         self.fronts.retain(|(_, other)| *other != kind);
-        self.fronts.insert(0, (place, kind));
-        self.kinds[kind].push_front((place, item));
+        self.fronts.insert(0, (position, kind));
+        self.kinds[kind].push_front((position, item));
     }
 
-    /// Returns the first message after `place` that is the first of its kind.
-    pub(crate) fn front_after(&self, place: Option<Position>) -> Option<(Position, &T)> {
-        let at = match place {
-            Some(place) => self.fronts.partition_point(|(other, _)| *other <= place),
+    /// Returns the first message after `position` that is the first of its kind.
+    pub(crate) fn front_after(&self, position: Option<Position>) -> Option<(Position, &T)> {
+        let at = match position {
+            Some(position) => self.fronts.partition_point(|(other, _)| *other <= position),
             None => 0,
         };
-        let (place, kind) = self.fronts.get(at)?;
+        let (position, kind) = self.fronts.get(at)?;
         let (_, item) = self.kinds[*kind].front()?;
-        Some((*place, item))
+        Some((*position, item))
     }
 
     /// Takes the first message of a kind.
     pub(crate) fn take(&mut self, kind: usize) -> Option<T> {
         let queue = self.kinds.get_mut(kind)?;
-        let (place, item) = shrink::pop(queue)?;
+        let (position, item) = shrink::pop(queue)?;
         self.len -= 1;
-        let at = self.fronts.partition_point(|(other, _)| *other < place);
+        let at = self.fronts.partition_point(|(other, _)| *other < position);
         self.fronts.remove(at);
         if let Some((next, _)) = queue.front() {
             let next = (*next, kind);
@@ -96,15 +96,15 @@ impl<T> Stash<T> {
         let mut taken = Vec::new();
         self.fronts.clear();
         for (kind, queue) in self.kinds.iter_mut().enumerate() {
-            for (place, item) in std::mem::take(queue) {
+            for (position, item) in std::mem::take(queue) {
                 match is(&item) {
                     true => taken.push(item),
-                    false => queue.push_back((place, item)),
+                    false => queue.push_back((position, item)),
                 }
             }
-            if let Some((place, _)) = queue.front() {
-                let at = self.fronts.partition_point(|(other, _)| other < place);
-                self.fronts.insert(at, (*place, kind));
+            if let Some((position, _)) = queue.front() {
+                let at = self.fronts.partition_point(|(other, _)| other < position);
+                self.fronts.insert(at, (*position, kind));
             }
         }
         self.len -= taken.len();
@@ -132,11 +132,11 @@ mod tests {
             self.0[..at].iter().all(|(_, other)| *other != kind)
         }
 
-        fn front_after(&self, place: Option<Position>) -> Option<Position> {
+        fn front_after(&self, position: Option<Position>) -> Option<Position> {
             (0..self.0.len())
                 .filter(|at| self.is_front(*at))
                 .map(|at| self.0[at].0)
-                .find(|other| place.is_none_or(|place| *other > place))
+                .find(|other| position.is_none_or(|position| *other > position))
         }
 
         fn take(&mut self, kind: usize) -> Option<Position> {
@@ -171,9 +171,9 @@ mod tests {
                 let kind = dice.roll(kinds) as usize;
                 match dice.roll(8) {
                     0 if step % 3 == 0 => {
-                        let place = row.0.first().map_or(next, |it| it.0) - 1;
-                        stash.put_first(kind, place);
-                        row.0.insert(0, (place, kind));
+                        let position = row.0.first().map_or(next, |it| it.0) - 1;
+                        stash.put_first(kind, position);
+                        row.0.insert(0, (position, kind));
                     }
                     0..=3 => {
                         stash.put(kind, next);
@@ -183,13 +183,13 @@ mod tests {
                     4..=5 => assert_eq!(stash.take(kind), row.take(kind), "{seed}/{step}"),
                     6 => assert_eq!(stash.take_oldest(), row.take_oldest(), "{seed}/{step}"),
                     _ => {
-                        let place = dice.roll(next as u64 + 2);
-                        let place = place.checked_sub(1).map(|it| it as Position);
-                        let seen = stash.front_after(place).map(|(at, item)| {
+                        let position = dice.roll(next as u64 + 2);
+                        let position = position.checked_sub(1).map(|it| it as Position);
+                        let seen = stash.front_after(position).map(|(at, item)| {
                             assert_eq!(at, *item);
                             at
                         });
-                        assert_eq!(seen, row.front_after(place), "{seed}/{step}");
+                        assert_eq!(seen, row.front_after(position), "{seed}/{step}");
                     }
                 }
                 assert_eq!(stash.len(), row.0.len(), "{seed}/{step}");

@@ -27,14 +27,14 @@
 //!   schedules the actor, which counts messages out (`Taken::settle`) only
 //!   after they were handled;
 //! - a bounded one counts a message out when a handler takes it
-//!   ([`MailboxState::take`]), since that is what frees a place. So there `BUSY` says
+//!   ([`MailboxState::take`]), since that is what frees a slot. So there `BUSY` says
 //!   whether the actor is at work: a sender that counts a message in sets it in the
 //!   same step, and schedules the actor if it was not set; [`MailboxState::rest`]
 //!   lowers it.
 //!
 //! **Held messages** were received, and wait until they are ready. An
 //! unbounded mailbox counts them out like handled ones. In a bounded one they
-//! keep their places, so its actor goes idle when nothing but those is counted.
+//! keep their slots, so its actor goes idle when nothing but those is counted.
 //!
 //! Races, and why they are harmless:
 //!
@@ -303,7 +303,7 @@ impl MailboxState {
         both(self.0.load(Relaxed))
     }
 
-    /// Returns the number of occupied places of a bounded mailbox.
+    /// Returns the number of occupied slots of a bounded mailbox.
     pub(crate) fn ordinary(&self) -> usize {
         number(self.0.load(SeqCst) & ORDINARY)
     }

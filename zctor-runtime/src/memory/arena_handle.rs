@@ -50,7 +50,7 @@ impl<T: ?Sized> Stored<T> {
         }
     }
 
-    fn place(&self) -> (Key, usize, usize) {
+    fn position(&self) -> (Key, usize, usize) {
         (self.key, self.start, self.end)
     }
 }
@@ -66,7 +66,7 @@ impl<T: ?Sized> Copy for Stored<T> {}
 /// Handles are equal if they name the same position in the same arena.
 impl<T: ?Sized> PartialEq for Stored<T> {
     fn eq(&self, other: &Self) -> bool {
-        self.place() == other.place()
+        self.position() == other.position()
     }
 }
 
@@ -74,7 +74,7 @@ impl<T: ?Sized> Eq for Stored<T> {}
 
 impl<T: ?Sized> Hash for Stored<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.place().hash(state);
+        self.position().hash(state);
     }
 }
 

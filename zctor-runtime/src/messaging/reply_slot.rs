@@ -132,8 +132,8 @@ fn with_cached<V: 'static, R>(change: impl FnOnce(&mut EmptySlots<V>) -> R) -> O
 /// Returns the list for a type, and makes it the first one.
 #[inline(never)]
 fn find(cache: &mut Cache, value: TypeId) -> Option<&mut dyn Any> {
-    let place = cache.iter().position(|(cached, _)| *cached == value)?;
-    cache.swap(0, place);
+    let position = cache.iter().position(|(cached, _)| *cached == value)?;
+    cache.swap(0, position);
     Some(&mut *cache[0].1)
 }
 

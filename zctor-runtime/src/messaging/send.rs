@@ -22,7 +22,7 @@ pub(crate) struct Delivery<P: Protocol> {
     handle: Handle<P>,
     /// None once it was queued or taken back.
     envelope: ColdOption<P::Envelope>,
-    place: SlotWait,
+    wait: SlotWait,
 }
 
 /// Type-erased [`Delivery`]: code for replies is compiled for each reply type and not for each
@@ -58,7 +58,7 @@ impl<P: Protocol> Delivery<P> {
         Delivery {
             handle: handle.clone(),
             envelope: ColdOption::new(Some(envelope)),
-            place: SlotWait::default(),
+            wait: SlotWait::default(),
         }
     }
 
@@ -109,7 +109,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     }
 
     fn has_begun(&self) -> bool {
-        self.envelope.is_none() || self.place.ticket.is_some()
+        self.envelope.is_none() || self.wait.ticket.is_some()
     }
 
     fn parts(&mut self) -> (&Core, &mut dyn Any) {
@@ -138,7 +138,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     }
 
     fn stop_waiting(&mut self) {
-        self.place.leave(&**self.handle.cell());
+        self.wait.leave(&**self.handle.cell());
     }
 
     fn queue_now(&mut self) -> Result<(), Refused> {
@@ -148,7 +148,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn queue(&mut self, cx: &Context<'_>) -> Poll<Result<(), Refused>> {
         let mut first = None;
-        if self.place.is_new() {
+        if self.wait.is_new() {
             // Most messages are queued by this first attempt, and never wait.
             match deliver(self.handle.cell(), &mut self.envelope) {
                 Ok(()) => return Poll::Ready(Ok(())),
@@ -170,21 +170,21 @@ impl<P: Protocol> Delivery<P> {
         let Delivery {
             handle,
             envelope,
-            place,
+            wait,
         } = self;
         let cell = handle.cell();
         let message = envelope.as_ref().map(|envelope| P::kind(envelope).name());
         let whom = || Arc::clone(cell) as Arc<dyn Waiter>;
         let attempt = &mut || first.take().unwrap_or_else(|| deliver(cell, envelope));
-        place.poll(&**cell, message.unwrap_or_default(), &whom, attempt, cx)
+        wait.poll(&**cell, message.unwrap_or_default(), &whom, attempt, cx)
     }
 }
 
 impl<P: Protocol> Drop for Delivery<P> {
     #[inline]
     fn drop(&mut self) {
-        if self.place.ticket.is_some() {
-            self.place.leave(&**self.handle.cell());
+        if self.wait.ticket.is_some() {
+            self.wait.leave(&**self.handle.cell());
         }
     }
 }
@@ -201,7 +201,7 @@ fn deliver<P: Protocol>(cell: &Cell<P>, slot: &mut Option<P::Envelope>) -> Resul
     })
 }
 
-/// A sender's place among those that wait for room.
+/// A sender's position among those that wait for room.
 #[derive(Default)]
 struct SlotWait {
     ticket: Option<Ticket>,

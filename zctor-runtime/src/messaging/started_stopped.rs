@@ -15,7 +15,7 @@ use crate::id::ActorLabel;
 use crate::protocol::Protocol;
 use crate::util::wait_queue::Ticket;
 
-/// A place among the tasks that wait for an actor's start or end.
+/// A position among the tasks that wait for an actor's start or end.
 struct Watch<P: Protocol> {
     cell: Arc<Cell<P>>,
     ticket: Option<Ticket>,

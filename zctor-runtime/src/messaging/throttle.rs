@@ -13,7 +13,7 @@ use crate::deadlock::tracker::Note;
 use crate::mailbox::refused::Refused;
 use crate::messaging::send::AnyDelivery;
 use crate::resilience::pass::Admission;
-use crate::resilience::rate_limiter::{Limited, Slot, Waiter};
+use crate::resilience::rate_limiter::{LimitSlot, Limited, Waiter};
 use crate::system::registry::AnyActor;
 
 /// The rate limit of one message.
@@ -48,7 +48,7 @@ impl Wait {
         delivery: &dyn AnyDelivery,
         variant: usize,
         cx: &Context<'_>,
-    ) -> Poll<Result<Option<Slot>, Limited>> {
+    ) -> Poll<Result<Option<LimitSlot>, Limited>> {
         let actor = delivery.actor();
         // The actor can start no message while it waits for this sender, so only the rate applies.
         if actor.is_current() || self.note.verdict().is_some() {

@@ -31,10 +31,10 @@ pub(super) struct ReadAhead(SpinMutex<Vec<(usize, std::vec::IntoIter<Stamp>)>>);
 impl ReadAhead {
     fn take(&self, variant: usize, number: u32) -> Option<Stamp> {
         let mut all = spin_lock(&self.0);
-        let place = all.iter().position(|it| it.0 == variant)?;
-        let next = all[place].1.next().filter(|it| it.number == number);
+        let position = all.iter().position(|it| it.0 == variant)?;
+        let next = all[position].1.next().filter(|it| it.number == number);
         if next.is_none() {
-            all.swap_remove(place);
+            all.swap_remove(position);
         }
         next
     }
@@ -97,8 +97,8 @@ fn is_before(number: u32, other: u32) -> bool {
 }
 
 fn queue_of(queues: &mut Vec<Queue>, variant: usize) -> &mut Queue {
-    let place = queues.iter().position(|queue| queue.variant == variant);
-    let place = place.unwrap_or_else(|| {
+    let position = queues.iter().position(|queue| queue.variant == variant);
+    let position = position.unwrap_or_else(|| {
         queues.reserve_exact(1);
         queues.push(Queue {
             variant,
@@ -106,7 +106,7 @@ fn queue_of(queues: &mut Vec<Queue>, variant: usize) -> &mut Queue {
         });
         queues.len() - 1
     });
-    &mut queues[place]
+    &mut queues[position]
 }
 
 impl Stamps {
@@ -174,12 +174,12 @@ impl Stamps {
     fn insert(&self, stamps: &mut VecDeque<Stamp>, variant: usize, stamp: Stamp) {
         // Later senders may have come first to the lock.
         let earlier = |other: &Stamp| is_before(other.number, stamp.number);
-        let place = stamps.iter().rposition(earlier).map_or(0, |it| it + 1);
-        match place == stamps.len() {
+        let position = stamps.iter().rposition(earlier).map_or(0, |it| it + 1);
+        match position == stamps.len() {
             true => stamps.push_back(stamp),
-            false => stamps.insert(place, stamp),
+            false => stamps.insert(position, stamp),
         }
-        if place == 0 {
+        if position == 0 {
             self.taken(variant).stamped.store(stamp.number, Relaxed);
         }
     }

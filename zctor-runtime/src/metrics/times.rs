@@ -76,11 +76,11 @@ impl Times {
             counts.extend_from_slice(&self.counts);
             (self.first, self.counts) = (bucket, counts);
         }
-        let place = bucket - self.first;
-        if place >= self.counts.len() {
-            self.counts.resize(place + 1, 0);
+        let position = bucket - self.first;
+        if position >= self.counts.len() {
+            self.counts.resize(position + 1, 0);
         }
-        self.counts[place] += count;
+        self.counts[position] += count;
         self.count += count;
     }
 

@@ -81,8 +81,8 @@ mod text {
         }
         let most = (LENGTH / values.len()).max(LEAST);
         let mut fields = Vec::new();
-        for (place, value) in values.iter().enumerate() {
-            let name = names.get(place).map(|name| format!("{name}: "));
+        for (position, value) in values.iter().enumerate() {
+            let name = names.get(position).map(|name| format!("{name}: "));
             let (name, value) = (name.unwrap_or_default(), value.as_deref().unwrap_or("_"));
             fields.push(match value.char_indices().nth(most) {
                 Some((end, _)) => format!("{name}{}…", &value[..end]),

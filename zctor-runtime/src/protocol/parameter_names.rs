@@ -26,20 +26,20 @@ const MOST_NAMES: usize = 16;
 /// is not in the table. `words` has the method, the context and the parameters, each before a NUL.
 #[doc(hidden)]
 #[track_caller]
-pub const fn check_names<P: Table>(place: usize, fingerprint: u64, words: &str) -> usize {
+pub const fn check_names<P: Table>(position: usize, fingerprint: u64, words: &str) -> usize {
     let all = P::FINGERPRINTS;
-    if place < all.len() && all[place] == fingerprint {
+    if position < all.len() && all[position] == fingerprint {
         return 0;
     }
-    search_names::<P>(place, fingerprint, words)
+    search_names::<P>(position, fingerprint, words)
 }
 
 #[track_caller]
-const fn search_names<P: Table>(place: usize, fingerprint: u64, words: &str) -> usize {
+const fn search_names<P: Table>(position: usize, fingerprint: u64, words: &str) -> usize {
     let all = P::FINGERPRINTS;
     let rows = all.len();
-    let mut row = place;
-    while row < place + rows {
+    let mut row = position;
+    while row < position + rows {
         let expected = all[row % rows];
         if expected == fingerprint || expected == fingerprint | ANY_NAMES {
             return 0;
@@ -56,24 +56,24 @@ const fn search_names<P: Table>(place: usize, fingerprint: u64, words: &str) -> 
         (names[count], words) = split_at_nul(words);
         count += 1;
     }
-    compare_names::<P>(place, method, context, names.split_at(count).0)
+    compare_names::<P>(position, method, context, names.split_at(count).0)
 }
 
 /// Panics if the parameters of a handler have other names than the fields. Returns 0 if they are
 /// right, and for mistakes that the compiler reports itself: another number of parameters, an unknown
 /// method, a variant without field names.
 ///
-/// `place` is the index of the handler in its impl. `context` is the name of its context parameter, or
+/// `position` is the index of the handler in its impl. `context` is the name of its context parameter, or
 /// empty.
 #[doc(hidden)]
 #[track_caller]
 pub const fn compare_names<P: Table>(
-    place: usize,
+    position: usize,
     method: &str,
     context: &str,
     parameters: &[&str],
 ) -> usize {
-    if let Some(fields) = fields_of(P::ROWS, place, method, parameters)
+    if let Some(fields) = fields_of(P::ROWS, position, method, parameters)
         && !same_names(fields, parameters)
     {
         refuse(Misnamed::new(method, context, fields, parameters).text());
@@ -107,16 +107,16 @@ impl<T, const N: usize> Known for [T; N] {
 }
 
 /// Returns the error message for a handler whose last parameter is a `Reply` although its variant is not
-/// deferred: `of_an_ask` or `of_a_tell`. `place` is the index of the handler in its impl.
+/// deferred: `of_an_ask` or `of_a_tell`. `position` is the index of the handler in its impl.
 #[doc(hidden)]
 pub const fn replies_itself<P: Table>(
-    place: usize,
+    position: usize,
     method: &str,
     parameters: usize,
     of_an_ask: &'static str,
     of_a_tell: &'static str,
 ) -> Option<&'static str> {
-    let Some(variant) = variant_of(P::ROWS, place, method) else {
+    let Some(variant) = variant_of(P::ROWS, position, method) else {
         return None;
     };
     let one_too_many = variant.batch().is_none()
@@ -129,11 +129,11 @@ pub const fn replies_itself<P: Table>(
     }
 }
 
-/// Panics with `message` if the handler is that of a query. `place` is its index in its impl.
+/// Panics with `message` if the handler is that of a query. `position` is its index in its impl.
 #[doc(hidden)]
 #[track_caller]
-pub const fn refuse_query<P: Table>(place: usize, method: &str, message: &str) {
-    if matches!(variant_of(P::ROWS, place, method), Some(variant) if variant.is_query()) {
+pub const fn refuse_query<P: Table>(position: usize, method: &str, message: &str) {
+    if matches!(variant_of(P::ROWS, position, method), Some(variant) if variant.is_query()) {
         refuse(message);
     }
 }
@@ -142,12 +142,12 @@ pub const fn refuse_query<P: Table>(place: usize, method: &str, message: &str) {
 #[doc(hidden)]
 #[track_caller]
 pub const fn refuse_view<P: Table>(
-    place: usize,
+    position: usize,
     method: &str,
     of_a_query: Option<&str>,
     of_a_view: &str,
 ) {
-    match (variant_of(P::ROWS, place, method), of_a_query) {
+    match (variant_of(P::ROWS, position, method), of_a_query) {
         (Some(variant), _) if variant.view => refuse(of_a_view),
         (Some(variant), Some(message)) if variant.is_query() => refuse(message),
         _ => {}
@@ -178,11 +178,11 @@ pub const fn refuse(message: &str) {
 /// begins at the handler's own index.
 const fn variant_of(
     variants: &'static [Variant],
-    place: usize,
+    position: usize,
     method: &str,
 ) -> Option<&'static Variant> {
     let mut left = variants.len();
-    let mut row = place;
+    let mut row = position;
     while left > 0 {
         if row >= variants.len() {
             row = 0;
@@ -199,11 +199,11 @@ const fn variant_of(
 /// Returns the names of the fields that the parameters stand for, if they have names.
 const fn fields_of(
     variants: &'static [Variant],
-    place: usize,
+    position: usize,
     method: &str,
     parameters: &[&str],
 ) -> Option<&'static [&'static str]> {
-    let Some(variant) = variant_of(variants, place, method) else {
+    let Some(variant) = variant_of(variants, position, method) else {
         return None;
     };
     // The fields of a batch are in the items of one parameter.
@@ -249,17 +249,17 @@ impl Misnamed {
 
     /// Lists the fields, and after them the parameters that stand for none, such as the deferred reply.
     const fn list(&mut self, fields: &[&str], parameters: &[&str]) {
-        let mut place = 0;
-        while place < fields.len() || place < parameters.len() {
-            if place > 0 {
+        let mut position = 0;
+        while position < fields.len() || position < parameters.len() {
+            if position > 0 {
                 self.push(", ");
             }
-            self.push(match place < fields.len() {
-                true => fields[place],
-                false => parameters[place],
+            self.push(match position < fields.len() {
+                true => fields[position],
+                false => parameters[position],
             });
             self.push(": …");
-            place += 1;
+            position += 1;
         }
     }
 
@@ -267,8 +267,8 @@ impl Misnamed {
     const fn push(&mut self, text: &str) {
         let text = text.as_bytes();
         let (_, left) = self.bytes.split_at_mut(self.length);
-        if let Some((place, _)) = left.split_at_mut_checked(text.len()) {
-            place.copy_from_slice(text);
+        if let Some((position, _)) = left.split_at_mut_checked(text.len()) {
+            position.copy_from_slice(text);
             self.length += text.len();
         }
     }
@@ -284,12 +284,12 @@ impl Misnamed {
 }
 
 const fn same_names(fields: &[&str], parameters: &[&str]) -> bool {
-    let mut place = 0;
-    while place < fields.len() {
-        if !same_name(fields[place].as_bytes(), parameters[place].as_bytes()) {
+    let mut position = 0;
+    while position < fields.len() {
+        if !same_name(fields[position].as_bytes(), parameters[position].as_bytes()) {
             return false;
         }
-        place += 1;
+        position += 1;
     }
     true
 }
@@ -298,13 +298,13 @@ const fn same_names(fields: &[&str], parameters: &[&str]) -> bool {
 const fn all_among(fields: &[&str], parameters: &[&str]) -> bool {
     let mut field = 0;
     while field < fields.len() {
-        let mut place = 0;
-        while place < parameters.len()
-            && !same_name(fields[field].as_bytes(), parameters[place].as_bytes())
+        let mut position = 0;
+        while position < parameters.len()
+            && !same_name(fields[field].as_bytes(), parameters[position].as_bytes())
         {
-            place += 1;
+            position += 1;
         }
-        if place == parameters.len() {
+        if position == parameters.len() {
             return false;
         }
         field += 1;

@@ -18,7 +18,7 @@ use crate::resilience::breaker::machine::{Admitted, LastRuns, Outcome, Queue};
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::breaker::{CircuitBreaker, OpenWatch};
 use crate::resilience::group::Member;
-use crate::resilience::rate_limiter::Slot;
+use crate::resilience::rate_limiter::LimitSlot;
 use crate::util::lock::{SpinMutex, spin_lock};
 
 /// The hidden field of a message with `#[breaker]`, or with a `#[limit]` that waits. It is empty
@@ -107,7 +107,7 @@ struct State {
     refusal: Option<CircuitOpen>,
     /// The timer that judges a running call whose caller no longer waits.
     alarm: Option<(TimerId, Arc<dyn Executor>)>,
-    slot: Option<Slot>,
+    slot: Option<LimitSlot>,
 }
 
 /// The facts about an ask before it was queued.
@@ -179,7 +179,7 @@ impl Admission {
         Ok(())
     }
 
-    pub(crate) fn enter_backlog(&self, slot: Slot) {
+    pub(crate) fn enter_backlog(&self, slot: LimitSlot) {
         spin_lock(&self.state).slot = Some(slot);
     }
 

@@ -116,7 +116,7 @@ impl RateLimiter {
         lane: Option<&Arc<Lane>>,
         takes_slot: bool,
         now: Instant,
-    ) -> Result<Option<Slot>, Limited> {
+    ) -> Result<Option<LimitSlot>, Limited> {
         let (now, lane_with_slot) = (self.0.nanos(now), lane.filter(|_| takes_slot));
         let mut state = spin_lock(&self.0.state);
         if state.has_ended {
@@ -132,7 +132,7 @@ impl RateLimiter {
             .take(index_of(lane), lane_with_slot.is_some(), now);
         drop(state);
         match taken {
-            Ok(()) => Ok(lane_with_slot.cloned().map(Slot)),
+            Ok(()) => Ok(lane_with_slot.cloned().map(LimitSlot)),
             Err(wait) => Err(Limited {
                 retry_after: Duration::from_nanos(wait),
             }),
@@ -284,9 +284,9 @@ impl Drop for Lane {
 }
 
 /// A slot in a lane, which an admitted message has until its handler starts.
-pub(crate) struct Slot(Arc<Lane>);
+pub(crate) struct LimitSlot(Arc<Lane>);
 
-impl Drop for Slot {
+impl Drop for LimitSlot {
     fn drop(&mut self) {
         let Lane { limiter, index } = &*self.0;
         let mut state = spin_lock(&limiter.0.state);
@@ -325,7 +325,7 @@ impl Waiter {
         takes_slot: bool,
         now: Instant,
         cx: &Context<'_>,
-    ) -> Poll<Result<Option<Slot>, Limited>> {
+    ) -> Poll<Result<Option<LimitSlot>, Limited>> {
         if self.ticket.is_none()
             && let Ok(slot) = self.limiter.take(self.lane.as_ref(), takes_slot, now)
         {
@@ -356,7 +356,7 @@ impl Waiter {
                 Some(ticket) => {
                     *has_joined = false;
                     if state.line.collect(index, ticket, lane.is_some(), now) {
-                        polled = Some(Poll::Ready(lane.cloned().map(Slot)));
+                        polled = Some(Poll::Ready(lane.cloned().map(LimitSlot)));
                     }
                 }
             });

@@ -516,9 +516,9 @@ impl Drop for Engine {
     fn drop(&mut self) {
         let mut commands = Vec::new();
         // The other inputs stay, in any order, to be dropped in turns.
-        for place in (0..self.inputs.len()).rev() {
-            if matches!(self.inputs[place], Input::Command(_))
-                && let Some(Input::Command(command)) = self.inputs.swap_remove_back(place)
+        for position in (0..self.inputs.len()).rev() {
+            if matches!(self.inputs[position], Input::Command(_))
+                && let Some(Input::Command(command)) = self.inputs.swap_remove_back(position)
             {
                 commands.push(command);
             }

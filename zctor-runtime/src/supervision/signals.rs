@@ -50,7 +50,7 @@ impl System {
     pub fn shutdown_on_signal<P: Protocol>(&self, root: &Handle<P>) -> Shutdown {
         let (system, root) = (Arc::clone(self.inner()), root.clone());
         // Tokio panics in a runtime without its I/O driver.
-        let install = || system.executor.context().enter(Signals::install);
+        let install = || system.executor.context().enter(OsSignals::install);
         let signals = catch_panic::catch(install)
             .unwrap_or_else(|| Err(io::Error::other("the tokio runtime needs `enable_io()`")));
         Shutdown::by(self.inner(), stop_at_signal(system, root, signals))
@@ -60,7 +60,7 @@ impl System {
 async fn stop_at_signal<P: Protocol>(
     system: Arc<SystemInner>,
     root: Handle<P>,
-    signals: io::Result<Signals>,
+    signals: io::Result<OsSignals>,
 ) -> Result<()> {
     let (mut exit, mut reason) = (root.stopped(), None);
     let mut has_exited =
@@ -95,23 +95,23 @@ fn either(first: Poll<()>, second: impl FnOnce() -> Poll<()>) -> Poll<()> {
 }
 
 #[cfg(unix)]
-struct Signals([tokio::signal::unix::Signal; 2]);
+struct OsSignals([tokio::signal::unix::Signal; 2]);
 
 #[cfg(windows)]
-struct Signals([tokio::signal::windows::CtrlC; 1]);
+struct OsSignals([tokio::signal::windows::CtrlC; 1]);
 
-impl Signals {
+impl OsSignals {
     #[cfg(unix)]
-    fn install() -> io::Result<Signals> {
+    fn install() -> io::Result<OsSignals> {
         use tokio::signal::unix::{SignalKind, signal};
 
         let terminate = signal(SignalKind::terminate())?;
-        Ok(Signals([terminate, signal(SignalKind::interrupt())?]))
+        Ok(OsSignals([terminate, signal(SignalKind::interrupt())?]))
     }
 
     #[cfg(windows)]
-    fn install() -> io::Result<Signals> {
-        Ok(Signals([tokio::signal::windows::ctrl_c()?]))
+    fn install() -> io::Result<OsSignals> {
+        Ok(OsSignals([tokio::signal::windows::ctrl_c()?]))
     }
 
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {

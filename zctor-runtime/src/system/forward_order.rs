@@ -26,7 +26,7 @@ pub(crate) struct ForwardQueues {
 
 #[derive(Default)]
 struct Inner {
-    /// The number of the last place.
+    /// The number of the last position.
     last: u64,
     queues: HashMap<Parties, OrderedMap<u64, Option<Waker>>>,
     /// The wakers of tasks whose turn has come, for the thread that calls `wake_due`.
@@ -87,7 +87,7 @@ impl ForwardQueues {
     }
 }
 
-/// The place of a task in a queue. Its drop removes it.
+/// The position of a task in a queue. Its drop removes it.
 pub(crate) struct InLine {
     queues: Arc<ForwardQueues>,
     parties: Parties,
@@ -101,10 +101,10 @@ impl InLine {
         let mut inner = lock(&self.queues.inner);
         let queue = inner.queues.get_mut(&self.parties);
         let queue = queue.filter(|queue| queue.first_key() != Some(self.number));
-        let Some(place) = queue.and_then(|queue| queue.get_mut(&self.number)) else {
+        let Some(position) = queue.and_then(|queue| queue.get_mut(&self.number)) else {
             return Poll::Ready(());
         };
-        let before = place.replace(waker);
+        let before = position.replace(waker);
         drop(inner);
         drop(before);
         Poll::Pending

@@ -52,9 +52,9 @@ impl<V: Clone> IdMap<V> {
         self.newest.highest
     }
 
-    /// Returns the place of the segment for a number; that of the newest is behind the others.
+    /// Returns the position of the segment for a number; that of the newest is behind the others.
     #[inline]
-    fn place(&self, number: u64) -> usize {
+    fn position(&self, number: u64) -> usize {
         match self.older.last() {
             Some(last) if number <= last.highest => self
                 .older
@@ -64,7 +64,10 @@ impl<V: Clone> IdMap<V> {
     }
 
     pub(crate) fn get(&self, id: ActorId) -> Option<&V> {
-        let segment = self.older.get(self.place(id.get())).unwrap_or(&self.newest);
+        let segment = self
+            .older
+            .get(self.position(id.get()))
+            .unwrap_or(&self.newest);
         segment.table.get(&id.get())
     }
 
@@ -82,36 +85,40 @@ impl<V: Clone> IdMap<V> {
     #[cold]
     fn insert_anywhere(&mut self, number: u64, value: V) {
         loop {
-            let place = self.place(number);
-            let segment = self.older.get_mut(place).unwrap_or(&mut self.newest);
+            let position = self.position(number);
+            let segment = self.older.get_mut(position).unwrap_or(&mut self.newest);
             if segment.table.len() < SEGMENT {
                 segment.highest = segment.highest.max(number);
                 self.len += usize::from(segment.table.insert(number, value).is_none());
                 return;
             }
             let lower = segment.split_for(number);
-            self.older.insert(place, lower);
+            self.older.insert(position, lower);
         }
     }
 
     pub(crate) fn remove(&mut self, id: ActorId) -> Option<V> {
-        let place = self.place(id.get());
-        let is_older = place < self.older.len();
-        let table = &mut self.older.get_mut(place).unwrap_or(&mut self.newest).table;
+        let position = self.position(id.get());
+        let is_older = position < self.older.len();
+        let table = &mut self
+            .older
+            .get_mut(position)
+            .unwrap_or(&mut self.newest)
+            .table;
         let value = table.remove(&id.get())?;
         self.len -= 1;
         if is_older && table.len() <= table.capacity() / 16 {
-            self.shrink(place);
+            self.shrink(position);
         }
         Some(value)
     }
 
     #[cold]
-    fn shrink(&mut self, place: usize) {
-        let table = &mut self.older[place].table;
+    fn shrink(&mut self, position: usize) {
+        let table = &mut self.older[position].table;
         table.shrink_to_fit();
         if table.is_empty() {
-            self.older.remove(place);
+            self.older.remove(position);
             self.older.shrink_to(4 * self.older.len());
         }
     }
@@ -129,7 +136,7 @@ impl<V: Clone> IdMap<V> {
         range: RangeInclusive<u64>,
         piece: &mut Vec<(u64, V)>,
     ) -> Option<u64> {
-        let older = self.older.get(self.place(*range.start()));
+        let older = self.older.get(self.position(*range.start()));
         for (number, value) in &older.unwrap_or(&self.newest).table {
             if range.contains(number) {
                 piece.push((*number, value.clone()));

@@ -114,8 +114,8 @@ impl Members {
     /// Returns the index of a protocol, which is made if there is none.
     fn index(&mut self, protocol: TypeId) -> &mut ProtocolIndex {
         let mut indexes = self.protocols.iter();
-        let place = indexes.position(|index| index.protocol == protocol);
-        let place = place.unwrap_or_else(|| {
+        let position = indexes.position(|index| index.protocol == protocol);
+        let position = position.unwrap_or_else(|| {
             let mut index = ProtocolIndex::new(protocol);
             for actor in self.values() {
                 if actor.profile.id() == protocol {
@@ -125,7 +125,7 @@ impl Members {
             self.protocols.push(index);
             self.protocols.len() - 1
         });
-        &mut self.protocols[place]
+        &mut self.protocols[position]
     }
 }
 

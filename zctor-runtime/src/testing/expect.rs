@@ -51,8 +51,8 @@ pub struct Expect<P: Protocol> {
     pub(crate) wanted: Wanted<P::Kind>,
     pub(crate) probe: ActorLabel,
     pub(crate) wait: TimedWait<Log<P>>,
-    /// The place in the test, for a panic of the future.
-    pub(crate) place: &'static Location<'static>,
+    /// The location in the test, for a panic of the future.
+    pub(crate) location: &'static Location<'static>,
 }
 
 impl<P: Protocol> Expect<P> {
@@ -92,9 +92,9 @@ impl<P: Protocol> Expect<P> {
         format!("the probe {} expected {text}\n{messages}", self.probe)
     }
 
-    /// Panics in the future: the test's place is not in the panic itself.
+    /// Panics in the future: the test's location is not in the panic itself.
     fn fail(&self, error: &str) -> ! {
-        panic!("{error}\nexpected at {}", self.place)
+        panic!("{error}\nexpected at {}", self.location)
     }
 }
 

@@ -390,8 +390,8 @@ impl<P: Protocol + Debug> fmt::Display for Disagreement<P> {
             P::NAME,
             self.why
         )?;
-        for (place, (message, pause)) in self.messages.iter().zip(&self.pauses).enumerate() {
-            write!(f, "  {}. ", place + 1)?;
+        for (position, (message, pause)) in self.messages.iter().zip(&self.pauses).enumerate() {
+            write!(f, "  {}. ", position + 1)?;
             if !pause.is_zero() {
                 write!(f, "after {pause:?}, ")?;
             }

@@ -357,7 +357,7 @@ impl<P: Protocol> Probe<P> {
             wanted,
             probe: self.actor.handle.label(),
             wait: TimedWait::new(&self.actor.log, self.limit, executor),
-            place: Location::caller(),
+            location: Location::caller(),
         }
     }
 }

@@ -85,12 +85,12 @@ impl<P: Protocol> Log<P> {
     /// The name of the next message, if that must be of another kind.
     pub(crate) fn take(&mut self, wanted: Wanted<P::Kind>) -> Option<Result<Got<P>, &'static str>> {
         let next = self.next()?;
-        let place = match wanted {
+        let position = match wanted {
             Wanted::Next(kind) if kind != next => return Some(Err(next.name())),
             Wanted::Any | Wanted::Next(_) => 0,
             Wanted::First(kind) => self.waiting.iter().position(|(_, got)| got.kind == kind)?,
         };
-        let (index, got) = self.waiting.remove(place)?;
+        let (index, got) = self.waiting.remove(position)?;
         self.seen[index].status = "taken";
         Some(Ok(got))
     }

@@ -24,22 +24,22 @@ pub(crate) struct FlowTables {
 
 #[derive(Default)]
 struct Table {
-    places: HashMap<Key, usize, BuildHasherDefault<DefaultHasher>>,
+    positions: HashMap<Key, usize, BuildHasherDefault<DefaultHasher>>,
     counts: FlowCounts,
 }
 
 impl Table {
     fn wants(&self, key: &Key) -> bool {
-        self.places.len() < FlowCounts::MAX_FLOWS && !self.places.contains_key(key)
+        self.positions.len() < FlowCounts::MAX_FLOWS && !self.positions.contains_key(key)
     }
 
     fn add(&mut self, key: Key, count: u64, new: Option<&Flow>) {
         if let Some(flow) = new.filter(|_| self.wants(&key)) {
-            self.places.insert(key, self.counts.flows.len());
+            self.positions.insert(key, self.counts.flows.len());
             self.counts.flows.push(flow.clone());
         }
-        match self.places.get(&key) {
-            Some(place) => self.counts.flows[*place].count += count,
+        match self.positions.get(&key) {
+            Some(position) => self.counts.flows[*position].count += count,
             None => self.counts.left_out += count,
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! Each thread counts its sends by *edge*: the two protocols and the variant. The first sends of an
 //! edge in a period are all chosen, so a rare edge is exact beside a busy one. After them, one send
-//! of each block stands for the block. Its place changes from block to block, since a fixed stride
+//! of each block stands for the block. Its position changes from block to block, since a fixed stride
 //! would always meet the same worker of a round robin.
 
 use std::cell::Cell;
@@ -16,20 +16,20 @@ const BUSY: u64 = 16_384;
 const SMALL_BLOCK: u64 = 64;
 const LARGE_BLOCK: u64 = 512;
 
-const SLOTS: usize = 128;
-/// The number of slots that an edge may use. If all are taken, it shares the first one.
+const ENTRIES: usize = 128;
+/// The number of entries that an edge may use. If all are taken, it shares the first one.
 const PROBES: usize = 4;
 
 #[derive(Clone, Copy)]
-struct Slot {
+struct Entry {
     period: u64,
     edge: u64,
     sent: u64,
 }
 
 thread_local! {
-    static COUNTS: [Cell<Slot>; SLOTS] =
-        const { [const { Cell::new(Slot { period: 0, edge: 0, sent: 0 }) }; SLOTS] };
+    static COUNTS: [Cell<Entry>; ENTRIES] =
+        const { [const { Cell::new(Entry { period: 0, edge: 0, sent: 0 }) }; ENTRIES] };
 }
 
 /// Returns a number above zero that no other period has, in any system: a thread may send to the
@@ -52,18 +52,18 @@ pub(crate) struct Sample {
 #[inline]
 pub(crate) fn sample(period: u64, from: usize, to: usize, kind: usize) -> Option<Sample> {
     let edge = (from as u64).rotate_left(24) ^ to as u64 ^ (kind as u64).rotate_left(48);
-    COUNTS.with(|slots| {
+    COUNTS.with(|entries| {
         let first = mix(edge) as usize;
-        let mut probed = (0..PROBES).map(|probe| &slots[first.wrapping_add(probe) % SLOTS]);
-        let place = probed.find(|slot| slot.get().period != period || slot.get().edge == edge);
-        let place = place.unwrap_or(&slots[first % SLOTS]);
-        let mut slot = place.get();
-        if slot.period != period {
-            (slot.period, slot.edge, slot.sent) = (period, edge, 0);
+        let mut probed = (0..PROBES).map(|probe| &entries[first.wrapping_add(probe) % ENTRIES]);
+        let cell = probed.find(|entry| entry.get().period != period || entry.get().edge == edge);
+        let cell = cell.unwrap_or(&entries[first % ENTRIES]);
+        let mut entry = cell.get();
+        if entry.period != period {
+            (entry.period, entry.edge, entry.sent) = (period, edge, 0);
         }
-        let before = slot.sent;
-        slot.sent += 1;
-        place.set(slot);
+        let before = entry.sent;
+        entry.sent += 1;
+        cell.set(entry);
         decide(before)
     })
 }

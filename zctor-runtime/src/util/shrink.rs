@@ -1,6 +1,6 @@
 //! Frees the memory of queues that were long and are nearly empty now.
 //!
-//! A queue is checked when an item is taken out of it, and moves to less memory when one place in 32 is
+//! A queue is checked when an item is taken out of it, and moves to less memory when one slot in 32 is
 //! used. To become sparse again it must first grow to many times that length, so the items of a burst
 //! share the cost. There is no timer, and a message of a quiet actor costs nothing.
 
@@ -14,13 +14,13 @@ const SMALL: usize = 2 * 1024;
 /// A queue with room for so few items keeps its memory, for items of any size.
 const FEW: usize = 4;
 
-/// A larger queue is sparse when one place in so many is used.
+/// A larger queue is sparse when one slot in so many is used.
 pub(crate) const SPARSE: usize = 32;
 
 /// Returns the most items that a queue may have room for without being large.
 const fn small<T>() -> usize {
     match SMALL.checked_div(size_of::<T>()) {
-        Some(places) if places > FEW => places,
+        Some(slots) if slots > FEW => slots,
         Some(_) => FEW,
         // Items without a size take no memory.
         None => usize::MAX,

@@ -70,15 +70,15 @@ impl WaitQueue {
             entries.waiting.push_front(first);
         }
         match entries.find(ticket) {
-            Ok(place) => {
-                let (_, old) = entries.waiting.get_mut(place)?;
+            Ok(position) => {
+                let (_, old) = entries.waiting.get_mut(position)?;
                 Some(std::mem::replace(old, waker))
             }
-            Err(place) => {
-                if place == entries.waiting.len() {
+            Err(position) => {
+                if position == entries.waiting.len() {
                     entries.waiting.push_back((ticket, waker));
                 } else {
-                    entries.waiting.insert(place, (ticket, waker));
+                    entries.waiting.insert(position, (ticket, waker));
                 }
                 None
             }
@@ -120,8 +120,8 @@ impl WaitQueue {
         if let Some((_, waker)) = entries.first.take_if(|first| first.0 == ticket) {
             return Some(waker);
         }
-        let place = entries.find(ticket).ok()?;
-        let left = entries.waiting.remove(place);
+        let position = entries.find(ticket).ok()?;
+        let left = entries.waiting.remove(position);
         shrink::trim(&mut entries.waiting);
         left.map(|(_, waker)| waker)
     }

@@ -1,7 +1,7 @@
 //! The events of an incarnation that do not come through its mailbox: messages to itself, timers,
 //! pipes, and the ends of monitored and linked actors.
 //!
-//! They take no place in the mailbox, so they count against no capacity, and no overflow policy
+//! They take no slot in the mailbox, so they count against no capacity, and no overflow policy
 //! drops them. The message loop takes them in turns with the mail.
 
 use std::collections::VecDeque;
@@ -32,7 +32,7 @@ use crate::util::shrink;
 
 /// The signals that an actor makes messages of. Messages to itself are handled in any case.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Signals {
+pub(crate) enum SignalFilter {
     All,
     /// The actor stops, but a caller waits. Timers, streams and monitors are ignored.
     OfFutures,
@@ -86,7 +86,7 @@ pub(crate) trait AnyLocalEvents<P: Protocol>: Send {
     fn next(
         &mut self,
         cell: &Arc<Cell<P>>,
-        signals: Signals,
+        signals: SignalFilter,
         no_mail: bool,
         ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope>;
@@ -103,7 +103,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
     fn next(
         &mut self,
         cell: &Arc<Cell<P>>,
-        signals: Signals,
+        signals: SignalFilter,
         no_mail: bool,
         mut ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {
@@ -115,10 +115,11 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             next = self.next_sent(cell, &mut ready);
         }
         let may_wait = !matches!(self.stop_wait, StopWait::Expired);
-        if next.is_none() && (signals == Signals::All || signals == Signals::OfFutures && may_wait)
+        if next.is_none()
+            && (signals == SignalFilter::All || signals == SignalFilter::OfFutures && may_wait)
         {
             let message = match &mut ready {
-                ready if signals == Signals::OfFutures => self.next_of_futures(cell, ready),
+                ready if signals == SignalFilter::OfFutures => self.next_of_futures(cell, ready),
                 Some(ready) => self.next_ready_signal(cell, no_mail, ready),
                 None => self.next_signal(cell, no_mail),
             };
@@ -295,7 +296,7 @@ impl<P: Protocol> LocalEvents<P> {
         None
     }
 
-    /// Returns true if the message of a signal, which was at this place, is not ready.
+    /// Returns true if the message of a signal, which was at this position, is not ready.
     fn must_wait(
         &mut self,
         cell: &Arc<Cell<P>>,

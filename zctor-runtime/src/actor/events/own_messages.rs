@@ -94,9 +94,9 @@ impl<P: Protocol> OwnMessages<P> {
 }
 
 impl<P: Protocol> Source<P::Kind, Own<P>> for OwnMessages<P> {
-    fn held_after(&self, place: Option<Position>) -> Option<(Position, P::Kind)> {
-        let (place, (envelope, _)) = self.stash.front_after(place)?;
-        Some((place, P::kind(envelope)))
+    fn held_after(&self, position: Option<Position>) -> Option<(Position, P::Kind)> {
+        let (position, (envelope, _)) = self.stash.front_after(position)?;
+        Some((position, P::kind(envelope)))
     }
 
     fn release(&mut self, kind: P::Kind) -> Option<Own<P>> {

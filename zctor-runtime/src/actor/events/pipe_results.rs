@@ -138,8 +138,8 @@ impl<P: Protocol> Results<P> {
 
     pub(super) fn take(&self, number: u64) -> Option<P> {
         let mut queue = lock(&self.queue);
-        let place = queue.place(number)?;
-        let (_, message) = queue.messages.remove(place)?;
+        let position = queue.position(number)?;
+        let (_, message) = queue.messages.remove(position)?;
         let left = queue.messages.len();
         let resumed = queue.resumes_at.take_if(|most| left <= *most);
         let (waker, counted) = (
@@ -158,10 +158,10 @@ impl<P: Protocol> Results<P> {
 
     pub(super) fn kind_of(&self, number: u64) -> Option<P::Kind> {
         let mut queue = lock(&self.queue);
-        let place = queue.place(number)?;
-        let (number, message) = queue.messages.remove(place)?;
+        let position = queue.position(number)?;
+        let (number, message) = queue.messages.remove(position)?;
         let (message, kind) = with_kind(message);
-        queue.messages.insert(place, (number, message));
+        queue.messages.insert(position, (number, message));
         Some(kind)
     }
 
@@ -180,7 +180,7 @@ impl<P: Protocol> Results<P> {
 }
 
 impl<P: Protocol> Queue<P> {
-    fn place(&self, number: u64) -> Option<usize> {
+    fn position(&self, number: u64) -> Option<usize> {
         self.messages.iter().position(|(other, _)| *other == number)
     }
 }

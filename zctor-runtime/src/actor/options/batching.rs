@@ -82,7 +82,7 @@ pub(crate) struct Collecting<P: Protocol> {
     cell: Arc<Cell<P>>,
     open: Option<Open<P::Kind>>,
     items: VecDeque<P::Envelope>,
-    /// The places of the items that the actor has sent to itself.
+    /// The positions of the items that the actor has sent to itself.
     own: Vec<usize>,
     /// The requests for which it has sent them.
     requests: Vec<Request>,
@@ -309,7 +309,7 @@ impl<P: Protocol> Collecting<P> {
                 let executor = &self.cell.system.executor;
                 let deadline = match &mut self.deadline {
                     Some(deadline) if deadline.at() == Some(at) => deadline,
-                    place => place.insert(Deadline::new(Arc::clone(executor), Some(at))),
+                    unset => unset.insert(Deadline::new(Arc::clone(executor), Some(at))),
                 };
                 ready!(deadline.poll_passed(cx));
             }

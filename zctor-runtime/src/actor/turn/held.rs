@@ -80,8 +80,8 @@ struct Mail<'a, 'b, P: Protocol> {
 }
 
 impl<P: Protocol> Source<P::Kind, P::Envelope> for Mail<'_, '_, P> {
-    fn held_after(&self, place: Option<At>) -> Option<(At, P::Kind)> {
-        self.inbox.held_after(self.lane, place, P::kind)
+    fn held_after(&self, position: Option<At>) -> Option<(At, P::Kind)> {
+        self.inbox.held_after(self.lane, position, P::kind)
     }
 
     fn release(&mut self, kind: P::Kind) -> Option<P::Envelope> {

@@ -7,7 +7,7 @@ use std::task::{Poll, ready};
 use super::{TURN, Turn, ask, collects, must_end, takes_mail_in_order};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
-use crate::actor::events::local_events::Signals;
+use crate::actor::events::local_events::SignalFilter;
 use crate::actor::extras::Extras;
 use crate::actor::options::batching::Origin;
 use crate::cell::Cell;
@@ -180,9 +180,9 @@ impl<P: Protocol> Turn<'_, P> {
         S: Behavior<P>,
     {
         let outside = match ctx.cell().mailbox.is_closed() {
-            false => Signals::All,
-            true if Self::is_awaited::<S>(ctx.cell()) => Signals::OfFutures,
-            true => Signals::None,
+            false => SignalFilter::All,
+            true if Self::is_awaited::<S>(ctx.cell()) => SignalFilter::OfFutures,
+            true => SignalFilter::None,
         };
         let envelope = if S::HOLDS {
             let cell = Arc::clone(ctx.cell());

@@ -55,7 +55,7 @@ impl Core {
             let link = lock(&actor.links().watchers).links.remove(&self.peer());
             // None if it was unlinked meanwhile.
             if link.is_some() {
-                actor.exit_signal(exit);
+                actor.link_ended(exit);
             }
         }
         // After the links, so that another node applies those while it has the proxy.
@@ -82,7 +82,7 @@ impl Core {
     pub(crate) fn arrive(&self, signal: Signal) {
         match self.links().arrivals.push(signal) {
             Ok(()) => {
-                self.signal(ARRIVED);
+                self.set_flags(ARRIVED);
                 self.wake();
             }
             Err(unwanted) => catch_panic::dispose(unwanted),
@@ -91,10 +91,10 @@ impl Core {
 
     /// Takes the signals that have arrived since the last call.
     pub(crate) fn take_arrived(&self) -> Option<Vec<Signal>> {
-        if !self.has_signal(ARRIVED) {
+        if !self.has_flag(ARRIVED) {
             return None;
         }
-        self.signals.fetch_and(!ARRIVED, AcqRel);
+        self.flags.fetch_and(!ARRIVED, AcqRel);
         Some(self.links().arrivals.take())
     }
 
@@ -128,7 +128,7 @@ impl Core {
 impl dyn AnyActor + '_ {
     /// Applies the end of a linked actor: a signal if this actor traps exits, else a kill
     /// unless the end was orderly.
-    pub(crate) fn exit_signal(&self, exit: &Exit) {
+    pub(crate) fn link_ended(&self, exit: &Exit) {
         if self.command_remote(Command::LinkEnded(exit)) {
             return;
         }
@@ -157,7 +157,7 @@ pub(crate) fn link(me: &Arc<dyn AnyActor>, other: &Arc<dyn AnyActor>) {
         ended
     });
     if let Some(exit) = ended {
-        me.exit_signal(&exit);
+        me.link_ended(&exit);
     } else if other.is_proxy() {
         other.command_remote(Command::Link(&me.core().label()));
     }

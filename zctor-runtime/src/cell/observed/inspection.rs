@@ -84,9 +84,9 @@ impl Core {
         let inspection = slot.get_or_insert_default();
         let changed = change(inspection);
         if inspection.is_halted || !inspection.readers.is_empty() {
-            self.signal(INSPECTED);
+            self.set_flags(INSPECTED);
         } else {
-            self.signals.fetch_and(!INSPECTED, AcqRel);
+            self.flags.fetch_and(!INSPECTED, AcqRel);
             *slot = None;
         }
         changed
@@ -95,7 +95,7 @@ impl Core {
     /// Returns true if the actor was told to take no more messages. (`is_paused` is for an actor
     /// between two incarnations.)
     pub(crate) fn is_halted(&self) -> bool {
-        self.has_signal(INSPECTED) && self.change_inspection(|it| it.is_halted)
+        self.has_flag(INSPECTED) && self.change_inspection(|it| it.is_halted)
     }
 
     pub(crate) fn set_halted(&self, is_halted: bool) {
@@ -115,7 +115,7 @@ impl Core {
     /// Answers the requests for the state. Returns true if the actor is halted.
     #[cold]
     pub(crate) fn serve_inspection(&self, show: Show<'_>) -> bool {
-        if !self.has_signal(INSPECTED) {
+        if !self.has_flag(INSPECTED) {
             return false;
         }
         let take = |it: &mut Inspection| (std::mem::take(&mut it.readers), it.is_halted);

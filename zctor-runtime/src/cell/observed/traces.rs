@@ -23,8 +23,8 @@ pub(crate) fn take_trace<P: Protocol>(envelope: &mut P::Envelope) -> Trace {
 
 #[inline]
 pub(crate) fn put_trace<P: Protocol>(envelope: &mut P::Envelope, trace: Trace) {
-    if let Some(place) = P::trace(envelope) {
-        *place = trace;
+    if let Some(slot) = P::trace(envelope) {
+        *slot = trace;
     }
 }
 

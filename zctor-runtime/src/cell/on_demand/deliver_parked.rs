@@ -276,7 +276,7 @@ impl<P: Protocol> Cell<P> {
             self.discard_batches();
             let fail = &mut |envelope| self.fail_unstarted(envelope, reason);
             self.mailbox.empty(fail);
-        } else if reason.is_orderly() && self.has_signal(SHUTDOWN) {
+        } else if reason.is_orderly() && self.has_flag(SHUTDOWN) {
             // The hook `ready` has held these back, and would do so in every further activation.
             self.any().drop_all_mail();
         }

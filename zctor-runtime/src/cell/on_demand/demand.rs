@@ -264,7 +264,7 @@ impl Demand {
         let mut state = self.state();
         match state.phase {
             Phase::Active if !actor.mailbox_state().is_closed() => Ok(Entry::Open(None)),
-            Phase::Active if !actor.has_signal(SHUTDOWN) => Ok(Entry::Park(state)),
+            Phase::Active if !actor.has_flag(SHUTDOWN) => Ok(Entry::Park(state)),
             Phase::Active | Phase::Ended => Err(Refused::Closed),
             Phase::Inactive if actor.system.is_shutting_down() => Err(Refused::Closed),
             Phase::Inactive => {
@@ -289,8 +289,8 @@ impl Demand {
     fn begin(&self, state: &mut State, actor: &dyn AnyActor) {
         // A kill or a failure from before this activation must not end it, so their flags are cleared.
         let over = KILLED | KILLED_BELOW | FAILED;
-        if actor.has_signal(over) && !actor.is_final() {
-            actor.signals.fetch_and(!over, AcqRel);
+        if actor.has_flag(over) && !actor.is_final() {
+            actor.flags.fetch_and(!over, AcqRel);
             *lock(&actor.links().kill_reason) = None;
         }
         state.handled = actor.handled.load(Relaxed);
@@ -298,7 +298,7 @@ impl Demand {
         (state.phase, state.is_due) = (Phase::Active, true);
         state.is_awaited = std::mem::take(&mut state.is_wanted);
         // During a shutdown the activation handles the mail that was accepted, and stops.
-        if !actor.has_signal(SHUTDOWN) {
+        if !actor.has_flag(SHUTDOWN) {
             actor.mailbox_state().reopen();
         }
     }
@@ -374,7 +374,7 @@ impl Demand {
     /// the shutdown has closed it.
     pub(crate) fn shut_down(&self, core: &Core) {
         let _state = self.state();
-        core.signal(SHUTDOWN);
+        core.set_flags(SHUTDOWN);
     }
 
     /// Ends an actor that has no holder. Returns true only once.
@@ -391,7 +391,7 @@ impl Demand {
     pub(crate) fn finish_unused(&self, core: &Core) {
         // The end of each activation was recorded already.
         core.stage.set_end_recorded();
-        core.signal(FINAL);
+        core.set_flags(FINAL);
         let has_task = self.state().has_task;
         if has_task {
             core.wake();

@@ -21,7 +21,7 @@ use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
-/// The place of a relay, as its target needs to know it.
+/// The location of a relay, as its target needs to know it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Relay {
     /// In the same system, whose shutdown stops it in its turn.
@@ -54,7 +54,7 @@ pub(crate) struct Hosted {
 }
 
 impl Hosted {
-    pub(crate) fn signal_news(&self) {
+    pub(crate) fn announce_news(&self) {
         if !self.has_news.swap(true, AcqRel) {
             catch_panic::catch(|| self.reader.wake_by_ref());
         }
@@ -99,11 +99,11 @@ impl Hosted {
     /// Begins the shutdown of the actor. Its mailbox stays open until the relay stops it, because the relay's last
     /// messages may be on their way. A relay that does not answer gets a quarter of the shutdown's timeout.
     pub(crate) fn shut_down(&self, core: &Core) {
-        core.signal(SHUTDOWN);
+        core.set_flags(SHUTDOWN);
         if self.relay == Relay::SameSystem || self.is_leaving.swap(true, AcqRel) {
             return;
         }
-        self.signal_news();
+        self.announce_news();
         let (executor, actor) = (core.executor(), Weak::clone(&self.actor));
         let late = Deadline::after(executor, core.system.time_to_shut_down() / 4);
         let stop = async move {
@@ -136,7 +136,7 @@ impl<P: Protocol> Cell<P> {
         }
         // The first report lets the relay measure the round trip.
         if !is_accepted || number == 1 {
-            hosted.signal_news();
+            hosted.announce_news();
         }
     }
 }
@@ -157,7 +157,7 @@ impl Core {
                 }
             }
         }
-        hosted.signal_news();
+        hosted.announce_news();
     }
 
     pub(crate) fn hosted(&self) -> Option<&Hosted> {
@@ -196,7 +196,7 @@ impl<P: Protocol> Cell<P> {
         };
         let is_first = self.rare().role.set(Box::new(Role::Hosted(hosted))).is_ok();
         if is_first {
-            self.signal(HOSTED);
+            self.set_flags(HOSTED);
         }
         is_first
     }

@@ -19,7 +19,7 @@ impl Core {
     /// Notes that the current handler has ended. One that has failed stays in hand until the crash is counted.
     #[inline]
     pub(crate) fn finish_numbered(&self) {
-        if self.has_signal(HOSTED)
+        if self.has_flag(HOSTED)
             && !self.has_failed()
             && let Some(hosted) = self.hosted()
         {
@@ -38,7 +38,7 @@ impl Core {
     pub(crate) fn fail_numbered(&self) {
         if let Some(hosted) = self.hosted() {
             hosted.journal().fail();
-            hosted.signal_news();
+            hosted.announce_news();
         }
     }
 
@@ -63,7 +63,7 @@ impl<P: Protocol> Cell<P> {
             hosted.journal().mark(field, mark);
             if mark == Mark::Dropped {
                 // A sender drops it, and may not wake the actor.
-                hosted.signal_news();
+                hosted.announce_news();
             }
         }
     }
@@ -75,7 +75,7 @@ impl<P: Protocol> Cell<P> {
                 hosted.journal().mark(&mut field, Mark::Dropped);
             }
             // A replacement does not wake the actor.
-            hosted.signal_news();
+            hosted.announce_news();
         }
     }
 

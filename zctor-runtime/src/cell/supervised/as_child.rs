@@ -36,7 +36,7 @@ impl Core {
 
     /// Returns true if one incarnation is over, and the next has not begun.
     pub(crate) fn is_paused(&self) -> bool {
-        self.has_signal(PAUSED)
+        self.has_flag(PAUSED)
     }
 
     /// Returns true if the actor is to start all its children before it stops.
@@ -96,7 +96,7 @@ impl dyn AnyActor {
         }
         // If the supervisor was restarted before it had started this child, the child is still marked as stopping
         // for that restart, which would end its first incarnation.
-        self.signals.fetch_and(!SUSPENDED, AcqRel);
+        self.flags.fetch_and(!SUSPENDED, AcqRel);
         Ok(())
     }
 
@@ -138,11 +138,11 @@ impl dyn AnyActor {
             return self.stop();
         }
         if keep {
-            self.signal(SUSPENDED);
+            self.set_flags(SUSPENDED);
             self.core().wake();
             return;
         }
-        self.signal(FINAL);
+        self.set_flags(FINAL);
         self.stop();
         self.end_if_reserved(ExitReason::Shutdown);
     }
@@ -156,7 +156,7 @@ impl dyn AnyActor {
             // The child has never started, so there is no state to kill. It stays reserved for its first start.
             return;
         }
-        self.signal(KILLED | KILLED_BELOW);
+        self.set_flags(KILLED | KILLED_BELOW);
         if self.is_final() {
             self.close();
         }

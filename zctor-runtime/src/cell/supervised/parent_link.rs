@@ -136,7 +136,7 @@ impl Restarter for ParentLink {
         actor.announce(Scope::Incarnation, &exit);
         let report = self.end(StartPhase::Stateless, Some(exit), reason.clone());
         // From here on the next incarnation may begin, also before the report is sent.
-        actor.signal(PAUSED);
+        actor.set_flags(PAUSED);
         if let Some(report) = report {
             Queued::Exited(report).send(&self.supervisor);
         }
@@ -166,7 +166,7 @@ impl ParentLink {
     ) {
         if next.is_some() {
             let over = KILLED | KILLED_BELOW | FAILED | ENDING | SUSPENDED | PAUSED;
-            actor.signals.fetch_and(!over, AcqRel);
+            actor.flags.fetch_and(!over, AcqRel);
             *lock(&actor.links().kill_reason) = None;
             actor.mailbox_state().reopen();
         }

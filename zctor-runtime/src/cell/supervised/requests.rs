@@ -20,14 +20,14 @@ impl Core {
     pub(crate) fn begin_request(&self, request: Option<Request>) {
         if request.is_some() {
             lock(&self.traffic().request).clone_from(&request);
-            self.signal(IN_REQUEST);
+            self.set_flags(IN_REQUEST);
             tracker::set_request(request);
         }
     }
 
     /// Gives the request to this thread, at the start of a poll.
     pub(crate) fn resume_request(&self) {
-        if self.has_signal(IN_REQUEST) {
+        if self.has_flag(IN_REQUEST) {
             let request = lock(&self.traffic().request).clone();
             tracker::set_request(request);
         }
@@ -35,10 +35,10 @@ impl Core {
 
     /// Takes the request, because its handler has ended.
     pub(crate) fn end_request(&self) -> Option<Request> {
-        if !self.has_signal(IN_REQUEST) {
+        if !self.has_flag(IN_REQUEST) {
             return None;
         }
-        self.signals.fetch_and(!IN_REQUEST, AcqRel);
+        self.flags.fetch_and(!IN_REQUEST, AcqRel);
         tracker::set_request(None);
         lock(&self.traffic().request).take()
     }

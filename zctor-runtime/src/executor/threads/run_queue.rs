@@ -225,9 +225,9 @@ impl RunQueue {
     /// Makes a sleeping worker a searching one, unless the thread that woke it has done so.
     fn end_sleep(&self, local: &LocalQueue) {
         let mut sleepers = lock(&self.sleepers);
-        let place = |sleeper: &WorkerRef| Arc::ptr_eq(sleeper, &local.worker);
-        if let Some(place) = sleepers.iter().position(place) {
-            sleepers.swap_remove(place);
+        let position = |sleeper: &WorkerRef| Arc::ptr_eq(sleeper, &local.worker);
+        if let Some(position) = sleepers.iter().position(position) {
+            sleepers.swap_remove(position);
             self.idle.fetch_add(SEARCHING - ASLEEP, SeqCst);
         }
     }

@@ -119,7 +119,7 @@ impl Actor {
             None => (foreign_label(label), &[][..]),
         };
         let reason = report.reason(label.clone(), variants);
-        self.0.exit_signal(&Exit::new(label, start, reason));
+        self.0.link_ended(&Exit::new(label, start, reason));
     }
 
     /// Counts `count` tells of the variant `message` as lost, in the metrics and the events. With a

@@ -35,10 +35,10 @@ impl Credit {
         Credit::new(credit_of(target.clone()).await, target)
     }
 
-    fn new<P: Protocol>(places: usize, target: &Handle<P>) -> Credit {
-        match places {
+    fn new<P: Protocol>(slots: usize, target: &Handle<P>) -> Credit {
+        match slots {
             0 => Credit::Closed(until(target.clone(), |status| status != CLOSED)),
-            _ => Credit::Granted(places),
+            _ => Credit::Granted(slots),
         }
     }
 
@@ -69,7 +69,7 @@ impl Credit {
     /// Counts an ordinary message that was passed on.
     pub(super) fn spend<P: Protocol>(&mut self, target: &Handle<P>) {
         match self {
-            Credit::Granted(places @ 2..) => *places -= 1,
+            Credit::Granted(slots @ 2..) => *slots -= 1,
             _ => *self = Credit::request(target),
         }
     }

@@ -151,7 +151,7 @@ impl<P: Protocol> Inlet<P> {
     pub fn shut_down(&self, limit: Option<Duration>) {
         if !self.0.command_remote(Command::ShutDown(limit)) && self.0.hosted().is_some() {
             limit.into_iter().for_each(|it| self.0.set_stop_limit(it));
-            self.0.signal(SHUTDOWN);
+            self.0.set_flags(SHUTDOWN);
         }
     }
 

@@ -58,12 +58,12 @@ impl<P: Protocol> Pacing<P> {
                 proxy.feed.has_marks().filter(|_| is_first)
             }
             None => {
-                let place = match Arc::ptr_eq(&relay.system, &target.cell().system) {
+                let distance = match Arc::ptr_eq(&relay.system, &target.cell().system) {
                     true => Relay::SameSystem,
                     false => Relay::SameProcess,
                 };
                 let reader = relay.task_context().waker().clone();
-                target.cell().host(reader, place).then_some(true)
+                target.cell().host(reader, distance).then_some(true)
             }
         };
         let pace = || Pace::new(relay.mailbox.capacity(), relay.executor().now());

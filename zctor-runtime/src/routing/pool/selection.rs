@@ -130,27 +130,27 @@ fn has_tripped<P: Protocol>(worker: &Handle<P>) -> bool {
 
 /// Returns the worker whose turn it is. The turns of workers that cannot serve are shared by the others.
 pub(crate) fn in_turn<P: Protocol>(workers: &[Handle<P>], turn: usize) -> Option<&Handle<P>> {
-    let place = turn.checked_rem(workers.len())?;
+    let position = turn.checked_rem(workers.len())?;
     let round = turn / workers.len();
-    serving_at(workers, place, |open| round % open)
+    serving_at(workers, position, |open| round % open)
 }
 
 /// Returns a random worker. Those that can serve have the same probability.
 pub(crate) fn at_random<P: Protocol>(workers: &[Handle<P>], random: u64) -> Option<&Handle<P>> {
-    let (place, rest) = draw(random, workers.len());
-    serving_at(workers, place, |open| draw(rest, open).0)
+    let (position, rest) = draw(random, workers.len());
+    serving_at(workers, position, |open| draw(rest, open).0)
 }
 
-/// Returns the worker at `place`, or another one if that has a better rank.
+/// Returns the worker at `position`, or another one if that has a better rank.
 fn serving_at<P: Protocol>(
     workers: &[Handle<P>],
-    place: usize,
+    position: usize,
     other: impl FnOnce(usize) -> usize,
 ) -> Option<&Handle<P>> {
-    let mut chosen = workers.get(place)?;
+    let mut chosen = workers.get(position)?;
     if rank(chosen) != Rank::Serves {
         let best = workers.iter().map(rank).min()?;
-        chosen = fit_at(workers, place, |it| rank(it) <= best, other).unwrap_or(chosen);
+        chosen = fit_at(workers, position, |it| rank(it) <= best, other).unwrap_or(chosen);
     }
     if has_tripped(chosen) {
         choices::note(&**chosen.cell());
@@ -158,15 +158,15 @@ fn serving_at<P: Protocol>(
     Some(chosen)
 }
 
-/// Returns the worker at `place` if it `fits`, and else another that does: `other` gets their number, and
-/// returns the place among them.
+/// Returns the worker at `position` if it `fits`, and else another that does: `other` gets their number, and
+/// returns the position among them.
 fn fit_at<P: Protocol>(
     workers: &[Handle<P>],
-    place: usize,
+    position: usize,
     fits: impl Fn(&Handle<P>) -> bool,
     other: impl FnOnce(usize) -> usize,
 ) -> Option<&Handle<P>> {
-    if let Some(own) = workers.get(place).filter(|own| fits(own)) {
+    if let Some(own) = workers.get(position).filter(|own| fits(own)) {
         return Some(own);
     }
     let fitting = || workers.iter().filter(|worker| fits(worker));
@@ -176,10 +176,13 @@ fn fit_at<P: Protocol>(
 }
 
 /// Returns the worker with the fewest messages, including the one that it handles and those for which it was
-/// chosen. Of several, it is the first from `place` on.
-pub(crate) fn least_loaded<P: Protocol>(workers: &[Handle<P>], place: usize) -> Option<&Handle<P>> {
-    let place = place.checked_rem(workers.len())?;
-    let in_turn = workers[place..].iter().chain(&workers[..place]);
+/// chosen. Of several, it is the first from `position` on.
+pub(crate) fn least_loaded<P: Protocol>(
+    workers: &[Handle<P>],
+    position: usize,
+) -> Option<&Handle<P>> {
+    let position = position.checked_rem(workers.len())?;
+    let in_turn = workers[position..].iter().chain(&workers[..position]);
     let least = in_turn.min_by_key(|worker| {
         let cell = worker.cell();
         (
@@ -194,22 +197,22 @@ pub(crate) fn least_loaded<P: Protocol>(workers: &[Handle<P>], place: usize) -> 
 /// Returns the worker of a key. If it has ended for good, another worker replaces it, always the
 /// same one for a key, until it has a successor.
 pub(crate) fn of_key<P: Protocol>(workers: &[Handle<P>], key: u64) -> Option<&Handle<P>> {
-    let place = bucket(key, workers.len());
-    let own = workers.get(place)?;
+    let position = bucket(key, workers.len());
+    let own = workers.get(position)?;
     match is_open(own) || own.is_alive() {
         true => Some(own),
-        // The key is rotated, so that the choice of the substitute is independent of the choice of `place`.
-        false => fit_at(workers, place, is_open, |open| {
+        // The key is rotated, so that the choice of the substitute is independent of the choice of `position`.
+        false => fit_at(workers, position, is_open, |open| {
             bucket(key.rotate_left(32), open)
         })
         .or(Some(own)),
     }
 }
 
-/// Maps a random number to one of `places`. Returns the place, and the rest of the number, which is
+/// Maps a random number to one of `positions`. Returns the position, and the rest of the number, which is
 /// random again.
-fn draw(random: u64, places: usize) -> (usize, u64) {
-    let product = u128::from(random) * places as u128;
+fn draw(random: u64, positions: usize) -> (usize, u64) {
+    let product = u128::from(random) * positions as u128;
     ((product >> u64::BITS) as usize, product as u64)
 }
 

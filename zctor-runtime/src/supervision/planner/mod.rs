@@ -351,8 +351,8 @@ impl Planner {
     fn start_failed(&mut self, key: Key) {
         self.parts.clear();
         let mut failed = std::mem::take(&mut self.starts);
-        let place = failed.iter().position(|start| *start == key);
-        failed.drain(..place.unwrap_or(failed.len()));
+        let position = failed.iter().position(|start| *start == key);
+        failed.drain(..position.unwrap_or(failed.len()));
         self.set(key, State::Stopped);
         for key in &failed {
             self.set(*key, State::Stopped);

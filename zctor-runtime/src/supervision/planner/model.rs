@@ -47,7 +47,7 @@ impl Model<'_> {
         self.schedule.children[child].restart
     }
 
-    fn place(&self, child: usize) -> Option<usize> {
+    fn position(&self, child: usize) -> Option<usize> {
         self.list.iter().position(|(number, _)| *number == child)
     }
 
@@ -60,9 +60,9 @@ impl Model<'_> {
         works
     }
 
-    /// Starts all from a place on that are not up; the one that did not start.
-    fn start_from(&mut self, place: usize) -> Option<usize> {
-        for at in place..self.list.len() {
+    /// Starts all from a position on that are not up; the one that did not start.
+    fn start_from(&mut self, position: usize) -> Option<usize> {
+        for at in position..self.list.len() {
             let (child, up) = self.list[at];
             if !up {
                 if !self.start(child) {
@@ -74,10 +74,10 @@ impl Model<'_> {
         None
     }
 
-    /// Stops all from a place on, the last one first. Temporary ones have no
-    /// place afterwards.
-    fn stop_from(&mut self, place: usize) {
-        let tail = self.list.split_off(place);
+    /// Stops all from a position on, the last one first. Temporary ones have no
+    /// position afterwards.
+    fn stop_from(&mut self, position: usize) {
+        let tail = self.list.split_off(position);
         for (child, up) in tail.iter().rev() {
             if *up {
                 self.log.push(format!("stop {child}"));
@@ -101,10 +101,10 @@ impl Model<'_> {
             Step::Sleep(seconds) => self.now += seconds,
             Step::Fail(child, times) => self.fails[child] = times,
             Step::Exit(child, kind) => {
-                if let Some(place) = self.place(child)
-                    && self.list[place].1
+                if let Some(position) = self.position(child)
+                    && self.list[position].1
                 {
-                    self.list[place].1 = false;
+                    self.list[position].1 = false;
                     self.exited(child, kind);
                 }
             }
@@ -119,32 +119,32 @@ impl Model<'_> {
                     self.answer(if started { "ok" } else { "failed" });
                 }
             }
-            Step::Terminate(child) => match self.place(child) {
+            Step::Terminate(child) => match self.position(child) {
                 None => self.answer("not_found"),
-                Some(place) => {
-                    if std::mem::take(&mut self.list[place].1) {
+                Some(position) => {
+                    if std::mem::take(&mut self.list[position].1) {
                         self.log.push(format!("stop {child}"));
                     }
                     if self.restart_type(child) == Restart::Temporary {
-                        self.list.remove(place);
+                        self.list.remove(position);
                     }
                     self.answer("ok");
                 }
             },
-            Step::Restart(child) => match self.place(child) {
+            Step::Restart(child) => match self.position(child) {
                 None => self.answer("not_found"),
-                Some(place) if self.list[place].1 => self.answer("running"),
-                Some(place) => {
+                Some(position) if self.list[position].1 => self.answer("running"),
+                Some(position) => {
                     let started = self.start(child);
-                    self.list[place].1 = started;
+                    self.list[position].1 = started;
                     self.answer(if started { "ok" } else { "failed" });
                 }
             },
-            Step::Delete(child) => match self.place(child) {
+            Step::Delete(child) => match self.position(child) {
                 None => self.answer("not_found"),
-                Some(place) if self.list[place].1 => self.answer("running"),
-                Some(place) => {
-                    self.list.remove(place);
+                Some(position) if self.list[position].1 => self.answer("running"),
+                Some(position) => {
+                    self.list.remove(position);
                     self.answer("ok");
                 }
             },
@@ -194,19 +194,19 @@ impl Model<'_> {
             if recent.count() > self.schedule.max_restarts as usize {
                 return self.end("shutdown");
             }
-            let place = match (self.schedule.strategy, self.place(child)) {
+            let position = match (self.schedule.strategy, self.position(child)) {
                 (Strategy::OneForAll, _) | (_, None) => 0,
-                (_, Some(place)) => place,
+                (_, Some(position)) => position,
             };
             let failed = match self.schedule.strategy {
                 Strategy::OneForOne => {
                     let started = self.start(child);
-                    self.list[place].1 = started;
+                    self.list[position].1 = started;
                     (!started).then_some(child)
                 }
                 Strategy::OneForAll | Strategy::RestForOne => {
-                    self.stop_from(place);
-                    self.start_from(place)
+                    self.stop_from(position);
+                    self.start_from(position)
                 }
             };
             match failed {

@@ -157,7 +157,7 @@ impl World<'_> {
             backoff: None,
         };
         let mut planner = Planner::new(rules);
-        // Short pieces end at every place of a plan, and must not change it.
+        // Short pieces end at every position of a plan, and must not change it.
         planner.piece_steps = [1, 2, 3, planner.piece_steps][schedule.steps.len() % 4];
         for (key, child) in (0..).zip(&schedule.children[..schedule.declared]) {
             planner.add(key, child.rules(), 0);

@@ -33,7 +33,7 @@ use crate::util::lock::lock;
 /// always ready does not hold off every time limit for ever.
 const STEPS_AT_ONE_INSTANT: u32 = 1_000_000;
 
-/// The file in which broken invariants panic. It is no place in the user's code.
+/// The file in which broken invariants panic. It is no location in the user's code.
 pub(crate) const FILE: &str = file!();
 
 pub(crate) struct SimExecutor {

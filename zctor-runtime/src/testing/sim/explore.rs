@@ -250,19 +250,22 @@ impl Explorer {
         let first = Mutex::new(None::<(usize, Run)>);
         let work = || {
             loop {
-                let place = next.fetch_add(1, Relaxed);
-                let Some(&seed) = self.seeds.get(place) else {
+                let position = next.fetch_add(1, Relaxed);
+                let Some(&seed) = self.seeds.get(position) else {
                     return;
                 };
                 // Seeds before one that fails are still to be run.
-                if lock(&first).as_ref().is_some_and(|first| first.0 < place) {
+                if lock(&first)
+                    .as_ref()
+                    .is_some_and(|first| first.0 < position)
+                {
                     return;
                 }
                 let run = run(self.setup(seed));
                 steps.fetch_add(run.steps, Relaxed);
                 let mut first = lock(&first);
-                if run.failure.is_some() && first.as_ref().is_none_or(|first| place < first.0) {
-                    *first = Some((place, run));
+                if run.failure.is_some() && first.as_ref().is_none_or(|first| position < first.0) {
+                    *first = Some((position, run));
                 }
             }
         };

@@ -11,18 +11,21 @@ use crate::exit::Cause;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Failure {
     pub(crate) text: String,
-    /// The place in the source. None for errors.
-    pub(crate) place: Option<String>,
+    /// The location in the source. None for errors.
+    pub(crate) location: Option<String>,
 }
 
 impl Failure {
     pub(crate) fn error(text: String) -> Failure {
-        Failure { text, place: None }
+        Failure {
+            text,
+            location: None,
+        }
     }
 
     /// Returns true if both failures show the same bug.
     pub(crate) fn is_like(&self, other: &Failure) -> bool {
-        match (&self.place, &other.place) {
+        match (&self.location, &other.location) {
             (None, None) => self.kind() == other.kind(),
             (here, there) => here == there,
         }
@@ -41,8 +44,8 @@ impl Failure {
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)?;
-        match &self.place {
-            Some(place) => write!(f, "\n  at {place}"),
+        match &self.location {
+            Some(location) => write!(f, "\n  at {location}"),
             None => Ok(()),
         }
     }
@@ -74,8 +77,10 @@ pub(crate) fn capture_panics<T>(work: impl FnOnce() -> T) -> Result<T, Failure> 
         let text = Cause::take_text(payload);
         // The last panic that was kept may be another one: a panic that is resumed does not call
         // the hook, and users may have set a hook of their own.
-        last.filter(|last| last.text == text)
-            .unwrap_or(Failure { text, place: None })
+        last.filter(|last| last.text == text).unwrap_or(Failure {
+            text,
+            location: None,
+        })
     })
 }
 
@@ -86,7 +91,7 @@ fn keep(info: &PanicHookInfo<'_>) -> bool {
         let last = kept.as_mut()?;
         *last = Some(Failure {
             text: Cause::text_of(info.payload()),
-            place: info.location().map(ToString::to_string),
+            location: info.location().map(ToString::to_string),
         });
         Some(())
     });
@@ -105,12 +110,12 @@ mod tests {
         });
         let kept: Failure = outcome.unwrap_err();
         assert_eq!(kept.text, "second 2");
-        assert!(kept.place.unwrap().contains("hook.rs"));
+        assert!(kept.location.unwrap().contains("hook.rs"));
         assert_eq!(capture_panics(|| 7), Ok(7));
     }
 
     #[test]
-    fn resumed_panic_has_no_place() {
+    fn resumed_panic_has_no_location() {
         let outcome: Result<(), Failure> = capture_panics(|| {
             let _ = panic::catch_unwind(|| panic!("caught"));
             panic::resume_unwind(Box::new("resumed"));

@@ -27,7 +27,7 @@ use crate::util::ordered_map::OrderedMap;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Replay {
     pub(crate) seed: u64,
-    /// By step, the place of the task that ran among those that were ready. Without the steps at
+    /// By step, the position of the task that ran among those that were ready. Without the steps at
     /// which the first one ran.
     pub(crate) order: OrderedMap<u64, usize>,
     pub(crate) faults: Vec<Fault>,
@@ -67,9 +67,9 @@ impl Replay {
     /// order.
     pub(crate) fn filtered(&self, keep: impl Fn(usize) -> bool) -> Replay {
         let mut kept = Replay::new(self.seed);
-        for (number, (step, place)) in self.order.iter().enumerate() {
+        for (number, (step, position)) in self.order.iter().enumerate() {
             if keep(number) {
-                kept.order.insert(step, *place);
+                kept.order.insert(step, *position);
             }
         }
         for (number, fault) in self.faults.iter().enumerate() {
@@ -84,8 +84,8 @@ impl Replay {
 impl fmt::Display for Replay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.seed)?;
-        for (step, place) in self.order.iter() {
-            write!(f, " {step}:{place}")?;
+        for (step, position) in self.order.iter() {
+            write!(f, " {step}:{position}")?;
         }
         for fault in &self.faults {
             write!(f, " {}", fault.code())?;
@@ -143,10 +143,10 @@ impl FromStr for Replay {
         for part in parts {
             let turn = part
                 .split_once(':')
-                .and_then(|(step, place)| Some((step.parse().ok()?, place.parse().ok()?)));
+                .and_then(|(step, position)| Some((step.parse().ok()?, position.parse().ok()?)));
             match (turn, Fault::from_code(part)) {
-                (Some((step, place)), _) => {
-                    replay.order.insert(step, place);
+                (Some((step, position)), _) => {
+                    replay.order.insert(step, position);
                 }
                 (None, Some(fault)) => replay.faults.push(fault),
                 (None, None) => return Err(invalid(part, false)),
@@ -196,9 +196,12 @@ mod tests {
     fn filter_removes_decisions_by_number() {
         let replay: Replay = "1 3:1 4:2 panic(#1,2)".parse().unwrap();
         assert_eq!(
-            replay.filtered(|place| place != 1).to_string(),
+            replay.filtered(|position| position != 1).to_string(),
             "1 3:1 panic(#1,2)"
         );
-        assert_eq!(replay.filtered(|place| place < 2).to_string(), "1 3:1 4:2");
+        assert_eq!(
+            replay.filtered(|position| position < 2).to_string(),
+            "1 3:1 4:2"
+        );
     }
 }

@@ -93,7 +93,9 @@ where
         // A crash is the cause of whatever went wrong after it.
         Ok((_, Some(crash))) => Some(Failure::error(crash)),
         Ok((Err(mut panic), None)) | Err(mut panic) => {
-            panic.place = panic.place.filter(|place| !place.starts_with(FILE));
+            panic.location = panic
+                .location
+                .filter(|location| !location.starts_with(FILE));
             Some(panic)
         }
         Ok((Ok(Err(stalled)), None)) => Some(Failure::error(stalled.to_string())),

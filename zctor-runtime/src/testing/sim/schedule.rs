@@ -104,7 +104,7 @@ impl Scheduler {
         }
     }
 
-    /// Returns the place of the task that runs at this step. `ready` has the numbers of the ready
+    /// Returns the position of the task that runs at this step. `ready` has the numbers of the ready
     /// tasks, in the order in which they became ready.
     ///
     /// Priorities change also while a single task is ready, since others come later.
@@ -146,17 +146,17 @@ impl Scheduler {
 
     fn highest(&mut self, ready: &[u64]) -> usize {
         let (mut best, mut equal) = ((0, 0), 0);
-        for (place, key) in ready.iter().enumerate() {
+        for (position, key) in ready.iter().enumerate() {
             let random = &mut self.random;
             let new = || random.u64(DRAWN..=u64::MAX);
             let priority = *self.priorities.get_or_insert_with(*key, new);
             if priority > best.1 {
-                (best, equal) = ((place, priority), 1);
+                (best, equal) = ((position, priority), 1);
             } else if priority == best.1 {
                 // Background tasks of one actor share its priority.
                 equal += 1;
                 if self.random.u32(..equal) == 0 {
-                    best.0 = place;
+                    best.0 = position;
                 }
             }
         }
@@ -272,9 +272,9 @@ mod tests {
         let mut ready = vec![1, 2];
         let chosen: Vec<_> = (0..5000)
             .map(|step| {
-                let place = scheduler.pick(step, ready.iter().copied());
+                let position = scheduler.pick(step, ready.iter().copied());
                 // The task that ran is ready again, behind the others.
-                let ran = ready.remove(place);
+                let ran = ready.remove(position);
                 ready.push(ran);
                 ran
             })

@@ -40,7 +40,7 @@ pub(crate) fn shrink(first: Run, budget: Budget, run: impl FnMut(Replay) -> Run)
     search.attempt(Replay::new(search.best.replay.seed));
     search.try_single_faults();
     search.remove_chunks();
-    search.lower_places();
+    search.lower_positions();
     search.best
 }
 
@@ -115,16 +115,16 @@ impl<F: FnMut(Replay) -> Run> Search<F> {
         }
     }
 
-    /// Tries for each choice the places before it, which are nearer to the order of turns.
-    fn lower_places(&mut self) {
+    /// Tries for each choice the positions before it, which are nearer to the order of turns.
+    fn lower_positions(&mut self) {
         for step in self.best.replay.order.keys() {
             let now = self.best.replay.order.get(&step).copied();
-            for place in 1..now.unwrap_or(0) {
+            for position in 1..now.unwrap_or(0) {
                 if self.is_over() {
                     return;
                 }
                 let mut replay = self.best.replay.clone();
-                replay.order.insert(step, place);
+                replay.order.insert(step, position);
                 if let Some(run) = self.failing(replay)
                     && size(&run) <= size(&self.best)
                     && run.replay != self.best.replay

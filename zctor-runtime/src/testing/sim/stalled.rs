@@ -101,19 +101,19 @@ impl Stalled {
     #[must_use]
     pub fn cycle(&self) -> Option<WaitCycle> {
         for start in &self.waits {
-            // Each wait of the path, with the place from which to look for the next one.
+            // Each wait of the path, with the position from which to look for the next one.
             let mut path = vec![(start, 0)];
             let mut seen = vec![start.step.who.id()];
-            while let Some((last, place)) = path.last_mut() {
+            while let Some((last, position)) = path.last_mut() {
                 if last.awaited.id() == start.step.who.id() {
                     let steps = path.iter().map(|(wait, _)| wait.step.clone());
                     return Some(WaitCycle::new(steps.collect()));
                 }
-                let Some(next) = self.waits.get(*place) else {
+                let Some(next) = self.waits.get(*position) else {
                     path.pop();
                     continue;
                 };
-                *place += 1;
+                *position += 1;
                 let who = next.step.who.id();
                 if who == last.awaited.id() && !seen.contains(&who) {
                     seen.push(who);
@@ -146,14 +146,14 @@ impl fmt::Display for Stalled {
             return f.write_str("no actor is alive");
         }
         f.write_str("alive: ")?;
-        for (place, actor) in self.actors.iter().enumerate() {
-            write!(f, "{}{actor}", if place == 0 { "" } else { ", " })?;
+        for (position, actor) in self.actors.iter().enumerate() {
+            write!(f, "{}{actor}", if position == 0 { "" } else { ", " })?;
         }
         if let Some(cycle) = self.cycle() {
             return write!(f, "; in a circle: {cycle}");
         }
-        for (place, wait) in self.waits.iter().enumerate() {
-            f.write_str(if place == 0 { "; " } else { ", " })?;
+        for (position, wait) in self.waits.iter().enumerate() {
+            f.write_str(if position == 0 { "; " } else { ", " })?;
             wait.step.write(&wait.awaited, f)?;
         }
         Ok(())

@@ -46,7 +46,7 @@ pub(crate) struct SimState {
     /// Seeds the generators of nodes and routes.
     pub(crate) nodes_random: fastrand::Rng,
     scheduler: Scheduler,
-    /// The places that a replay chooses, by step. They replace the scheduler.
+    /// The positions that a replay chooses, by step. They replace the scheduler.
     replayed: Option<OrderedMap<u64, usize>>,
     generator: FaultGenerator,
     /// Faults that the scenario injects. It does so again in a replay, so they are not recorded.
@@ -207,7 +207,7 @@ impl SimState {
         let is_caller = |ready: &Ready| matches!(ready, Ready::Caller);
         match self.ready.iter().position(is_caller) {
             None if ready => self.ready.push(Ready::Caller),
-            Some(place) if !ready => drop(self.ready.remove(place)),
+            Some(position) if !ready => drop(self.ready.remove(position)),
             _ => {}
         }
     }
@@ -217,25 +217,27 @@ impl SimState {
         let last = self.ready.len().checked_sub(1)?;
         self.steps += 1;
         self.steps_at_this_instant += 1;
-        let place = match &self.replayed {
-            Some(order) => order.get(&self.steps).map_or(0, |&place| place.min(last)),
+        let position = match &self.replayed {
+            Some(order) => order
+                .get(&self.steps)
+                .map_or(0, |&position| position.min(last)),
             None => {
                 let ready = self.ready.iter().map(Ready::number);
                 self.scheduler.pick(self.steps, ready)
             }
         };
-        if place != 0
+        if position != 0
             && let Some(decisions) = &mut self.decisions
         {
-            decisions.order.insert(self.steps, place);
+            decisions.order.insert(self.steps, position);
         }
-        Some(self.ready.remove(place))
+        Some(self.ready.remove(position))
     }
 
     pub(crate) fn release_delayed(&mut self) {
         let now = self.elapsed;
-        while let Some(place) = self.delayed.iter().position(|(until, ..)| *until <= now) {
-            let (_, task, process) = self.delayed.remove(place);
+        while let Some(position) = self.delayed.iter().position(|(until, ..)| *until <= now) {
+            let (_, task, process) = self.delayed.remove(position);
             self.enqueue(task, process);
         }
     }
@@ -264,8 +266,8 @@ impl SimState {
     ) -> Option<Fault> {
         let faults = &mut self.actors.get_mut(&actor.get())?.faults;
         let is_due = |fault: &Fault| kinds.contains(&fault.kind) && at.contains(&fault.at);
-        let place = faults.iter().position(is_due)?;
-        Some(faults.remove(place))
+        let position = faults.iter().position(is_due)?;
+        Some(faults.remove(position))
     }
 
     /// Records that a fault happens, for the replay and the trace.

@@ -147,11 +147,11 @@ impl Trace {
 
     /// Sets the actors of faults, which are recorded by number alone.
     pub(crate) fn with_labels(mut self) -> Trace {
-        for place in 0..self.entries.len() {
-            if let EntryKind::Fault(fault) = &self.entries[place].what {
+        for position in 0..self.entries.len() {
+            if let EntryKind::Fault(fault) = &self.entries[position].what {
                 let first = fault.target().and_then(|actor| self.first_of(actor));
                 let names = first.map(|first| (first.node.clone(), first.actor.clone()));
-                let entry = &mut self.entries[place];
+                let entry = &mut self.entries[position];
                 (entry.node, entry.actor) = names.unwrap_or_default();
             }
         }
@@ -391,8 +391,8 @@ fn message_text(message: &str, contents: &[String]) -> String {
     if contents.iter().all(String::is_empty) {
         return text;
     }
-    for (place, content) in contents.iter().take(SHOWN).enumerate() {
-        text += if place == 0 { ": " } else { ", " };
+    for (position, content) in contents.iter().take(SHOWN).enumerate() {
+        text += if position == 0 { ": " } else { ", " };
         text += content.trim_start();
     }
     if contents.len() > SHOWN {

@@ -51,11 +51,11 @@ impl TraceRecorder {
     pub(crate) fn on_removed(&mut self, message: &Addressed, newest: bool) -> Option<Sender> {
         let queue = self.queued.get_mut(&message.to.get())?;
         let is_it = |one: &Queued| one.variant == message.index && one.key == message.key;
-        let place = match newest {
+        let position = match newest {
             true => queue.iter().rposition(is_it),
             false => queue.iter().position(is_it),
         };
-        Some(queue.remove(place?)?.sender)
+        Some(queue.remove(position?)?.sender)
     }
 
     pub(crate) fn remove_actor(&mut self, actor: ActorId) {

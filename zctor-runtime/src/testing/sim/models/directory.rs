@@ -63,9 +63,9 @@ impl Directory {
     pub(super) fn lose_power(&mut self, random: &mut fastrand::Rng) -> Vec<String> {
         let (whole, reorders) = (up_to(random, self.unsynced.len()), random.bool());
         let (mut stale, mut damage) = (BTreeSet::new(), Vec::new());
-        for (place, (_, change)) in self.unsynced.iter().enumerate() {
+        for (position, (_, change)) in self.unsynced.iter().enumerate() {
             let can_overtake = reorders && !change.names().iter().any(|name| stale.contains(name));
-            if place < whole || (can_overtake && random.bool()) {
+            if position < whole || (can_overtake && random.bool()) {
                 change.apply(&mut self.durable);
                 continue;
             }

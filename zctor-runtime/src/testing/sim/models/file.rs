@@ -47,11 +47,11 @@ impl File {
             _ => (whole, count),
         };
         let mut damage = Vec::new();
-        for (place, (_, change)) in self.unsynced.drain(..count).enumerate() {
-            if place < whole || (place > whole && place < begun && random.bool()) {
+        for (position, (_, change)) in self.unsynced.drain(..count).enumerate() {
+            if position < whole || (position > whole && position < begun && random.bool()) {
                 change.apply(&mut self.durable);
             } else if let Change::Write(offset, bytes) = &change
-                && place < begun
+                && position < begun
                 && random.bool()
             {
                 tear(&mut self.durable, *offset, bytes, random);
