@@ -104,3 +104,14 @@ pub(crate) fn shared(tokens: TokenStream) -> TokenStream {
     passed.extend([tokens]);
     passed
 }
+
+/// Replaces `expect(…)` by `allow(…)`, because a copy may not meet the expectation.
+pub(crate) fn as_allow(meta: TokenStream) -> TokenStream {
+    map_trees(meta, &mut |tree| match tree {
+        TokenTree::Ident(word) if word == "expect" || word == "allow" => {
+            TokenTree::Ident(Ident::new("allow", Span::call_site()))
+        }
+        TokenTree::Group(group) => replace_contents(&group, as_allow(group.stream())),
+        other => other,
+    })
+}

@@ -72,12 +72,13 @@ fn warn_of_skip(attrs: [&Vec<Attribute>; 3], is_stored: bool, report: &mut Repor
     let metas = attrs[2].iter().map(|attr| attr.meta.to_token_stream());
     if let Some((skip, conditions)) = metas.flat_map(entries).find_map(skip_in) {
         let allows = tokens::each(&Vec::from_iter(attrs.into_iter().flatten()), |attr| {
-            let lints = &attr.meta.require_list().ok()?.tokens;
+            let meta = attr.meta.require_list().ok()?.to_token_stream();
             match attr.path().get_ident()?.to_string().as_str() {
-                "allow" | "expect" => Some(quote!(#[allow(#lints)])),
-                "cfg" => Some(quote!(#attr)),
+                "allow" | "expect" => Some(tokens::as_allow(meta)),
+                "cfg" => Some(meta),
                 _ => None,
             }
+            .map(|meta| quote!(#[#meta]))
         });
         let (name, note) = say::skipped_field(is_stored);
         report.warn(skip.span(), name, &note, quote!(#conditions #allows));

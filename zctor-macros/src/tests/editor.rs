@@ -304,7 +304,7 @@ fn all_valid_words_are_completed() {
         names(MARKS),
         of(&[
             wording::marks::MARKS,
-            wording::handling::MARKS,
+            wording::marks::SHARED_MARKS,
             &["tag", "query", "view"]
         ]
         .concat())

@@ -1,6 +1,6 @@
 //! The user's attributes that are copied to generated items.
 
-use proc_macro2::{Ident, Literal, Span, TokenStream, TokenTree};
+use proc_macro2::{Literal, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{Attribute, Expr, Lit, Meta, Visibility, parse_quote};
 
@@ -90,7 +90,7 @@ pub(super) fn allows(item: &ItemEnum) -> Attributes {
         let mut found = Vec::new();
         for level in ["allow", "expect"] {
             let metas = named(attrs, level).0.into_iter().map(|attr| attr.meta);
-            found.extend(metas.map(|meta| as_allow(meta.to_token_stream())));
+            found.extend(metas.map(|meta| tokens::as_allow(meta.to_token_stream())));
         }
         if !named(attrs, "deprecated").is_empty() {
             found.push(quote!(allow(deprecated)));
@@ -103,17 +103,6 @@ pub(super) fn allows(item: &ItemEnum) -> Attributes {
         }
     }
     Attributes(all.into_iter().map(|(_, attr)| attr).collect())
-}
-
-/// Replaces `expect(…)` by `allow(…)`, because a copy may not meet the expectation.
-fn as_allow(meta: TokenStream) -> TokenStream {
-    tokens::map_trees(meta, &mut |tree| match tree {
-        TokenTree::Ident(word) if word == "expect" || word == "allow" => {
-            TokenTree::Ident(Ident::new("allow", Span::call_site()))
-        }
-        TokenTree::Group(group) => tokens::replace_contents(&group, as_allow(group.stream())),
-        other => other,
-    })
 }
 
 pub(super) struct Documentation {

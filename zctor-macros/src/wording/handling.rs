@@ -2,8 +2,6 @@
 
 use crate::diag::Message;
 
-/// The attributes of variants that are read before the others, because other macros may have them too.
-pub(crate) const MARKS: &[&str] = &["part", "on_error"];
 pub(crate) const EFFECTS: &[&str] = &["crash", "resume"];
 
 pub(crate) fn unknown_effect(value: &str) -> Message {

@@ -18,6 +18,10 @@ pub(crate) const MARKS: &[&str] = &[
     "child",
 ];
 
+/// Attributes of variants whose names other macros use too. So they are not refused on an enum or a field, and no
+/// other name is considered a misspelling of them.
+pub(crate) const SHARED_MARKS: &[&str] = &["part", "on_error"];
+
 /// Names of attributes in other libraries, with a fix and the attribute that is probably meant.
 const FOREIGN: &[(&[&str], &str, Option<&str>)] = &[
     (
@@ -164,7 +168,7 @@ const FOREIGN: &[(&[&str], &str, Option<&str>)] = &[
 
 fn all() -> String {
     let mut marks = Vec::new();
-    for mark in [MARKS, super::handling::MARKS].concat() {
+    for mark in [MARKS, SHARED_MARKS].concat() {
         marks.push(format!("#[{mark}]"));
     }
     format!("the attributes of a variant are {}", list(&marks))
