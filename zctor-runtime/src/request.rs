@@ -26,7 +26,7 @@ enum Asks {
 struct Attempts {
     /// The caller makes no further attempt.
     has_ended: bool,
-    /// It has succeeded, or has ended and been charged. So no further charge leaves free crashes.
+    /// It has succeeded, or has been charged after its end. So no further charge leaves free crashes.
     is_settled: bool,
     /// The free crashes that its last charge has left. The requests of a batch share them.
     free: Option<Arc<AtomicU32>>,
@@ -77,13 +77,14 @@ impl Request {
         self.is_open() || self.asks().any(|ask| lock(ask).free.is_some())
     }
 
-    /// Notes that the caller makes no further attempt. Those that it has made may still be queued behind a forward, so
-    /// the free crashes stay, unless the ask `has_succeeded`.
+    /// Notes that the caller makes no further attempt. Those that it has made may still crash actors: behind a forward,
+    /// or because a panic in background work reaches the caller before its actor. So the free crashes stay, and one
+    /// more charge leaves new ones, unless the ask `has_succeeded`.
     pub(crate) fn end(&self, has_succeeded: bool) {
         for ask in self.asks() {
             let mut attempts = lock(ask);
             attempts.has_ended = true;
-            attempts.is_settled |= has_succeeded || attempts.free.is_some();
+            attempts.is_settled |= has_succeeded;
             attempts.free.take_if(|_| has_succeeded);
         }
     }
@@ -135,8 +136,8 @@ mod tests {
     }
 
     #[test]
-    fn ended_request_gets_no_more_free_crashes() {
-        for (has_succeeded, charged) in [(false, 7), (true, 10)] {
+    fn free_crashes_of_an_ended_request_run_out() {
+        for (has_succeeded, charged) in [(false, 4), (true, 10)] {
             let request = Request::new();
             request.count_crash();
             request.end(has_succeeded);
@@ -149,6 +150,14 @@ mod tests {
         let request = Request::new();
         request.end(false);
         assert_eq!([4, 4].map(|it| charges(&request, it)), [1, 4]);
+    }
+
+    #[test]
+    fn end_before_the_crashes_of_the_last_attempt_costs_no_charge() {
+        let request = Request::new();
+        let before = charges(&request, 12);
+        request.end(false);
+        assert_eq!(before + charges(&request, 2), 4);
     }
 
     #[test]
