@@ -27,7 +27,6 @@
 // The runtime itself is compiled once by each user, and much of that is generic code of the standard
 // library. So a loop is preferred to a chain of iterators that reads no better, most ordered maps
 // share `util::ordered_map`, and what is taken whole or from the end is in a `Vec`, not in a deque.
-// Without the feature `test` the runtime has 369,000 lines of LLVM IR.
 
 #![forbid(unsafe_code)]
 #![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]

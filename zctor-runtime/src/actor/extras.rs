@@ -1,4 +1,4 @@
-//! [`Extras`]: the seam between `message_loop.rs` and what only some kinds of actors do.
+//! [`Extras`]: the seam between the message loop, with its `turn/`, and what only some kinds of actors do.
 //!
 //! | kind of actor | its extras |
 //! |---|---|
@@ -7,24 +7,35 @@
 //! | supervisor | runs its engine, which starts, restarts and stops its children |
 //! | started on demand | may stop when it is idle |
 //! | remote | records each message that a relay has numbered |
+//! | relay | passes its messages on to a remote child, as far as it has credit |
 //!
-//! Each condition is a constant, so the compiler leaves the code out for all other actors. The rules that change
-//! which message comes next are in `turn/`. This is the only file of `actor/` that imports `supervision/`.
+//! Each condition is a constant, so the compiler leaves the code out for all other actors. `turn/` tests
+//! [`IN_TURN`](Extras::IN_TURN) before its calls, because even an empty function would be compiled for each actor.
+//! This is the only file of `actor/` that imports `supervision/`.
 
 use std::marker::PhantomData;
+use std::task::Poll;
 
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::events::stopping::report_held;
-use crate::cell::Core;
+use crate::cell::{Cell, Core};
 use crate::children::queue::QueueState;
 use crate::lifecycle::state::LoopEnd;
+use crate::mailbox::selective_receive::NotReady;
 use crate::protocol::Protocol;
 use crate::supervision::engine::Engine;
 
 pub(super) struct Extras<P, S>(PhantomData<(P, S)>);
 
 impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
+    /// True if there are steps before each message, and before the stop.
+    pub(super) const IN_TURN: bool = P::SUPERVISES.is_some() || S::RELAYS;
+    /// False if the handlers run in another actor.
+    pub(super) const HANDLES: bool = !S::RELAYS;
+    /// True if [`may_wait`](Self::may_wait) needs the number of messages from the mailbox.
+    pub(super) const COUNTS_MAIL: bool = S::ON_DEMAND;
+
     /// Called after `on_start`. A supervisor has started only when its children have, and any other actor now.
     #[inline]
     pub(super) fn after_start(ctx: &mut Context<P>, actor: &Core) {
@@ -80,13 +91,49 @@ impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
         None
     }
 
-    /// Runs the engine of a supervisor before a message. Returns true if the supervisor is to end.
-    pub(super) fn supervise(state: &mut S, ctx: &Context<P>, messages_left: &mut u8) -> bool {
-        Engine::run(ctx.cell(), &mut (state, ctx.cell()), messages_left).is_ready()
+    /// Called before each message, before the actor acts on its flags. Returns true if it is to end.
+    #[inline]
+    pub(super) fn before_flags(state: &mut S, ctx: &Context<P>, messages_left: &mut u8) -> bool {
+        (const { P::SUPERVISES.is_some() })
+            && Engine::run(ctx.cell(), &mut (state, ctx.cell()), messages_left).is_ready()
     }
 
-    /// Returns true while a supervisor whose mailbox is closed must not stop yet.
-    pub(super) fn delays_stop(supervisor: &Core) -> bool {
-        Engine::restarts_in_order(supervisor)
+    /// Called before the next message is chosen. Pending if the actor must not take one yet.
+    #[inline]
+    pub(super) fn before_choice(
+        state: &mut S,
+        cell: &Cell<P>,
+        not_ready: &mut NotReady<P::Kind>,
+    ) -> Poll<()> {
+        if const { P::SUPERVISES.is_some() } && cell.starts_before_stop() {
+            // The supervisor must start all its children first. A look at a closed mailbox would stop it before that.
+            return Poll::Pending;
+        }
+        if const { S::RELAYS } {
+            state.update_credit(cell);
+            not_ready.forget();
+        }
+        Poll::Ready(())
+    }
+
+    /// Called when the actor is about to stop because its last handle is gone.
+    pub(super) fn after_last_handle(actor: &Core) {
+        if const { P::SUPERVISES.is_some() }
+            && let Some(child_table) = actor.child_table()
+        {
+            child_table.set_dropped_supervisor(&actor.label());
+        }
+    }
+
+    /// Called when the mailbox is closed, and has only `held` messages that are not ready. Returns whether the actor
+    /// stops now, or None to leave that to the rules for all actors.
+    pub(super) fn decide_stop(state: &mut S, cell: &Cell<P>, held: usize) -> Option<Poll<()>> {
+        if const { P::SUPERVISES.is_some() } && Engine::restarts_in_order(cell) {
+            Some(Poll::Pending)
+        } else if const { S::RELAYS } && held > 0 {
+            Some(state.poll_stalled(cell))
+        } else {
+            None
+        }
     }
 }

@@ -50,7 +50,8 @@ pub(crate) fn unless_survived(actor: &Core, mut failure: Failure) -> Option<Fail
 fn is_or_quotes_refusal(actor: &Core, failure: &Failure) -> bool {
     // This formats the failure, which is the user's code.
     let text = || catch_panic::catch(|| WithCauses(failure).to_string());
-    is_refusal(failure.as_error()) || text().is_some_and(|text| actor.system.quotes_refusal(text))
+    is_refusal(failure.as_error())
+        || text().is_some_and(|text| actor.system.refusals.is_quoted_in(text))
 }
 
 fn stops_at_any_level(actor: &Core) -> bool {

@@ -94,19 +94,6 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
         if matches!(reply, Some(Ok(_))) && self.admission.settle_plain_success() {
             return reply;
         }
-        self.inspect_slowly(reply, has_left, is_late)
-    }
-}
-
-impl<E> Judge<E> {
-    /// Counts any reply but a plain success. It is not inlined, so that a success does not pay for its stack frame.
-    #[inline(never)]
-    fn inspect_slowly<T>(
-        &self,
-        reply: Option<reply_channel::Outcome<T, E>>,
-        has_left: bool,
-        is_late: bool,
-    ) -> Option<reply_channel::Outcome<T, E>> {
         let is_running = before_reply(self, is_late);
         let failed = match reply {
             Some(Ok(_)) => {

@@ -74,7 +74,7 @@ async fn stop_at_signal<P: Protocol>(
     };
 
     let (began, limit) = (system.events.since_start(), system.shutdown_limit);
-    system.shutdown.begin(began.checked_add(limit));
+    system.shutdown.begin(began, limit);
     root.stop();
     let mut deadline = Deadline::after(&system.executor, limit);
     poll_fn(|cx| either(has_exited(cx), || deadline.poll_passed(cx))).await;

@@ -54,7 +54,7 @@ pub(crate) struct SystemInner {
     pub(crate) roots: Roots,
     /// A handler has got a `Reply`.
     pub(crate) has_deferred: AtomicBool,
-    pub(super) refusals: Refusals,
+    pub(crate) refusals: Refusals,
     pub(crate) spawners: Spawners,
     pub(crate) limits: Groups<RateLimiter>,
     pub(crate) breakers: Groups<CircuitBreaker>,
@@ -147,6 +147,12 @@ impl SystemInner {
     pub(crate) fn is_shutting_down(&self) -> bool {
         // A node of a simulation can end without a shutdown.
         self.is_shutting_down.load(Acquire) || self.events.is_closed()
+    }
+
+    /// Records the message of a refusal by a stop.
+    #[cold]
+    pub(crate) fn note_refusal(&self, refusal: &dyn std::fmt::Display) {
+        self.refusals.add(refusal, self.is_shutting_down());
     }
 
     /// Returns the time that the shutdown of the system has, from its start.

@@ -8,7 +8,6 @@ use std::fmt;
 use std::ops::Bound::{Included, Unbounded};
 use std::sync::{Arc, Mutex};
 
-use crate::system::inner::SystemInner;
 use crate::util::lock::lock;
 
 /// The number of different refusals that are kept, except in a shutdown. That keeps all, because any number of actors
@@ -51,23 +50,17 @@ impl Made {
     }
 }
 
-impl SystemInner {
-    /// Records the message of a refusal by a stop.
-    #[cold]
-    pub(crate) fn note_refusal(&self, refusal: &dyn fmt::Display) {
+impl Refusals {
+    pub(super) fn add(&self, refusal: &dyn fmt::Display, is_shutting_down: bool) {
         let refusal = unescaped(refusal.to_string());
-        let most = if self.is_shutting_down() {
-            usize::MAX
-        } else {
-            KEPT
-        };
-        lock(&self.refusals.0).add(&refusal, most);
+        let most = if is_shutting_down { usize::MAX } else { KEPT };
+        lock(&self.0).add(&refusal, most);
     }
 
     /// Returns true if the message of an error quotes one of the refusals.
-    pub(crate) fn quotes_refusal(&self, error: String) -> bool {
+    pub(crate) fn is_quoted_in(&self, error: String) -> bool {
         let error = unescaped(error);
-        lock(&self.refusals.0).is_quoted_in(&error)
+        lock(&self.0).is_quoted_in(&error)
     }
 }
 

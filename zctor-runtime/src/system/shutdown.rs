@@ -179,7 +179,7 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
 async fn stop_actors(system: &Arc<SystemInner>, limit: Duration) -> bool {
     system.registry.close();
     let now = system.events.since_start();
-    system.shutdown.begin(now.checked_add(limit));
+    system.shutdown.begin(now, limit);
     let mut has_own_threads = false;
     #[cfg(feature = "extend")]
     {

@@ -27,9 +27,9 @@ struct Progress {
     killed: OrderedMap<u64, Arc<dyn AnyActor>>,
     /// The children that their parents have killed after the default timeout, with the setting that raises it.
     overdue: Vec<(ActorLabel, &'static str)>,
-    /// The time since the start of the system at which the shutdown kills the remaining actors.
+    /// The time since the start of the system at which the shutdown kills the remaining actors. It is
+    /// `Duration::MAX` for a shutdown without a timeout, and None before the shutdown.
     deadline: Option<Duration>,
-    has_begun: bool,
     /// The part of the `shutdown_limit` that the stop of a tree has left.
     time_left: Option<Duration>,
     result: Option<Result<(), ShutdownError>>,
@@ -41,19 +41,20 @@ impl ShutdownState {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        lock(&self.0).deadline
+        lock(&self.0).deadline.filter(|at| *at != Duration::MAX)
     }
 
-    /// Sets the deadline, unless an earlier caller has done so.
-    pub(crate) fn begin(&self, deadline: Option<Duration>) {
-        let mut progress = lock(&self.0);
-        progress.deadline = progress.deadline.or(deadline);
-        progress.has_begun = true;
+    /// Sets the deadline, unless an earlier caller has set a finite one.
+    pub(crate) fn begin(&self, now: Duration, limit: Duration) {
+        let deadline = &mut lock(&self.0).deadline;
+        if deadline.is_none_or(|at| at == Duration::MAX) {
+            *deadline = Some(now.saturating_add(limit));
+        }
     }
 
     /// Returns true also while a tree stops before the system does.
     pub(crate) fn has_begun(&self) -> bool {
-        lock(&self.0).has_begun
+        lock(&self.0).deadline.is_some()
     }
 
     #[cfg(feature = "signals")]

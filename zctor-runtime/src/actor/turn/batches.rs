@@ -5,7 +5,7 @@
 
 use std::task::{Poll, ready};
 
-use super::{Turn, ask, must_end};
+use super::{Turn, is_ready_for, must_end};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::extras::Extras;
@@ -29,7 +29,8 @@ impl<P: Protocol> Turn<'_, P> {
         batches.time_has_passed();
         loop {
             // Before anything else, as in `next_message`.
-            if const { P::SUPERVISES.is_some() } && Extras::supervise(state, ctx, &mut self.left) {
+            if const { Extras::<P, S>::IN_TURN } && Extras::before_flags(state, ctx, &mut self.left)
+            {
                 return Poll::Ready(None);
             }
             if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
@@ -37,7 +38,7 @@ impl<P: Protocol> Turn<'_, P> {
                 return Poll::Ready(None);
             }
             let (inbox, refusals) = (&self.inbox, &mut self.refusals);
-            let is_ready = |kind| !S::HOLDS || ask(refusals, kind, &*state, ctx.cell());
+            let is_ready = |kind| !S::HOLDS || is_ready_for(refusals, kind, &*state, ctx.cell());
             let mut work = batches.ready(|| inbox.ahead(), is_ready);
             // Also of a batch that is skipped, since its callers have stopped waiting.
             if let Some(counts) = batches.handed_over() {

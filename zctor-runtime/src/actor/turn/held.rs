@@ -2,7 +2,7 @@
 //!
 //! The search is `offer` in `mailbox/selective_receive.rs`. This file gives it the actor's mailbox.
 
-use super::{TURN, Turn, ask};
+use super::{TURN, Turn, is_ready_for};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::cell::Cell;
@@ -34,7 +34,9 @@ impl<P: Protocol> Turn<'_, P> {
             left,
         };
         let refusals = &mut self.refusals;
-        let next = offer(&mut mail, |kind| ask(refusals, kind, state, ctx.cell()));
+        let next = offer(&mut mail, |kind| {
+            is_ready_for(refusals, kind, state, ctx.cell())
+        });
         if let Next::Item(_) = next {
             self.handling::<S>();
         }

@@ -19,6 +19,7 @@ use std::task::{Poll, ready};
 
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::extras::Extras;
 use crate::actor::options::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::cell::start::{Start, needs_start};
 use crate::cell::{Cell, Core};
@@ -50,7 +51,7 @@ const fn takes_mail_in_order<P: Protocol, S: Behavior<P>>() -> bool {
 /// [`next_message`](Turn::next_message).
 const fn takes_singles<P: Protocol, S: Behavior<P>>() -> bool {
     let is_unbounded = P::MAILBOX.capacity().is_none();
-    let only_handles = !collects::<P, S>() && !S::RELAYS && P::SUPERVISES.is_none();
+    let only_handles = !collects::<P, S>() && !Extras::<P, S>::IN_TURN;
     is_unbounded && only_handles && takes_mail_in_order::<P, S>()
 }
 
@@ -124,7 +125,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
             let start = Start::Alone {
                 only_reads: S::only_reads(P::kind(&envelope)),
                 is_queued: self.from != Origin::Local && !const { collects::<P, S>() },
-                keeps_pass: S::RELAYS,
+                keeps_pass: !Extras::<P, S>::HANDLES,
             };
             *message = ctx.cell().start(envelope, start);
             if message.is_some() {
@@ -136,7 +137,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
         }
     }
 
-    /// Like [`next`](Turn::next), before the guards of a message are asked.
+    /// Like [`next`](Turn::next), before the guards of a message are checked.
     #[inline]
     fn take<S>(
         &mut self,
@@ -207,17 +208,19 @@ impl<'a, P: Protocol> Turn<'a, P> {
     #[inline]
     pub(super) fn begin<S: Behavior<P>>(&mut self, envelope: &P::Envelope, cell: &Cell<P>) {
         let kind = P::kind(envelope);
-        if const { S::RELAYS } {
-            cell.at_forward(kind);
-        } else {
+        if const { Extras::<P, S>::HANDLES } {
             cell.at_message(kind);
+        } else {
+            cell.at_forward(kind);
         }
-        if const { S::ON_DEMAND && !collects::<P, S>() } && self.from != Origin::Local {
+        if const { Extras::<P, S>::COUNTS_MAIL && !collects::<P, S>() }
+            && self.from != Origin::Local
+        {
             self.mails = self.mails.saturating_add(1);
         }
         if let Some(meter) = self.meter {
             let own = self.from == Origin::Local;
-            if const { !S::RELAYS } {
+            if const { Extras::<P, S>::HANDLES } {
                 meter.begin(kind.index(), !own && !const { collects::<P, S>() });
             }
             #[cfg(feature = "test")]
@@ -308,9 +311,13 @@ fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool
     }
 }
 
-/// Asks the state whether messages of this kind are ready, if it was not asked
-/// since the last message.
-fn ask<P, S>(refusals: &mut NotReady<P::Kind>, kind: P::Kind, state: &S, cell: &Cell<P>) -> bool
+/// Returns true if the state is ready for messages of this kind. Its hook is called at most once between two messages.
+fn is_ready_for<P, S>(
+    refusals: &mut NotReady<P::Kind>,
+    kind: P::Kind,
+    state: &S,
+    cell: &Cell<P>,
+) -> bool
 where
     P: Protocol,
     S: Behavior<P>,

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::task::{Poll, ready};
 
-use super::{TURN, Turn, ask, collects, must_end, takes_mail_in_order};
+use super::{TURN, Turn, collects, is_ready_for, must_end, takes_mail_in_order};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::events::local_events::SignalFilter;
@@ -31,20 +31,14 @@ impl<P: Protocol> Turn<'_, P> {
     where
         S: Behavior<P>,
     {
-        if const { P::SUPERVISES.is_some() } && Extras::supervise(state, ctx, &mut self.left) {
+        if const { Extras::<P, S>::IN_TURN } && Extras::before_flags(state, ctx, &mut self.left) {
             return Poll::Ready(());
         }
         if ctx.cell().is_interrupted() && ready!(must_end(state, ctx.cell())) {
             return Poll::Ready(());
         }
-        if const { P::SUPERVISES.is_some() } && ctx.cell().starts_before_stop() {
-            // The supervisor must start all its children first. A look at a closed mailbox would stop it before
-            // that.
-            return Poll::Pending;
-        }
-        if const { S::RELAYS } {
-            state.update_credit(ctx.cell());
-            self.refusals.forget();
+        if const { Extras::<P, S>::IN_TURN } {
+            ready!(Extras::before_choice(state, ctx.cell(), &mut self.refusals));
         }
         self.left -= 1;
         // In a burst, most messages take this short way.
@@ -103,10 +97,8 @@ impl<P: Protocol> Turn<'_, P> {
                 }
                 // The last handle is gone, and only this task could make a
                 // new one.
-                if const { P::SUPERVISES.is_some() }
-                    && let Some(child_table) = ctx.cell().child_table()
-                {
-                    child_table.set_dropped_supervisor(&ctx.cell().label());
+                if const { Extras::<P, S>::IN_TURN } {
+                    Extras::<P, S>::after_last_handle(ctx.cell());
                 }
                 ctx.cell().mailbox.close();
             } else if self.rest::<S>() {
@@ -132,10 +124,10 @@ impl<P: Protocol> Turn<'_, P> {
         if ctx.cell().is_killed() {
             // The kill has closed the mailbox since the actor looked at its flags.
             Poll::Pending
-        } else if const { P::SUPERVISES.is_some() } && Extras::<P, S>::delays_stop(ctx.cell()) {
-            Poll::Pending
-        } else if const { S::RELAYS } && self.inbox.ahead() > 0 {
-            state.poll_stalled(ctx.cell())
+        } else if const { Extras::<P, S>::IN_TURN }
+            && let Some(stop) = Extras::decide_stop(state, ctx.cell(), self.inbox.ahead())
+        {
+            stop
         } else {
             let may_wait =
                 ctx.has_own() && Self::is_awaited::<S>(ctx.cell()) && ctx.may_wait_for_work();
@@ -155,7 +147,8 @@ impl<P: Protocol> Turn<'_, P> {
     /// work may answer the one, and release the other.
     fn is_awaited<S: Behavior<P>>(cell: &Cell<P>) -> bool {
         let waits = |ask: &P::Envelope| caller_waits::<P>(ask) == Some(true);
-        cell.open_replies() > 0 || const { S::HOLDS && !S::RELAYS } && cell.mailbox.holds_any(waits)
+        cell.open_replies() > 0
+            || const { S::HOLDS && Extras::<P, S>::HANDLES } && cell.mailbox.holds_any(waits)
     }
 
     /// Returns the next message that does not come from the mailbox. `no_mail`: the mailbox has none
@@ -187,7 +180,7 @@ impl<P: Protocol> Turn<'_, P> {
         let envelope = if S::HOLDS {
             let cell = Arc::clone(ctx.cell());
             let refusals = &mut self.refusals;
-            let mut ready = |kind| ask(refusals, kind, state, &cell);
+            let mut ready = |kind| is_ready_for(refusals, kind, state, &cell);
             ctx.next_own(outside, no_mail, Some(&mut ready))?
         } else {
             ctx.next_own(outside, no_mail, None)?

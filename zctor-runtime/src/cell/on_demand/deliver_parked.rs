@@ -132,12 +132,12 @@ impl<P: Protocol> Cell<P> {
             let Some((refused, envelope)) = refusal else {
                 return Ok(());
             };
-            if refused == Refused::Full && self.drops() && !self.make_room(&mut retries) {
+            if refused == Refused::Full && self.overflow.drops() && !self.make_room(&mut retries) {
                 self.discard(envelope, Fault::Full);
                 return Ok(());
             }
             *slot = Some(envelope);
-            if refused == Refused::Full && !self.drops() {
+            if refused == Refused::Full && !self.overflow.drops() {
                 return Err(refused);
             }
         }
@@ -146,10 +146,6 @@ impl<P: Protocol> Cell<P> {
     /// Returns true if the mailbox is closed, and no message would open it.
     pub(crate) fn refuses_mail(&self) -> bool {
         self.mailbox.is_closed() && (!self.is_on_demand() || self.system.is_shutting_down())
-    }
-
-    pub(crate) fn drops(&self) -> bool {
-        self.overflow.drops()
     }
 
     /// Parks a message, or gives it back if there is no free slot.
@@ -210,7 +206,7 @@ impl<P: Protocol> Cell<P> {
             }
             Some(envelope)
         };
-        let envelope = if self.drops() {
+        let envelope = if self.overflow.drops() {
             drop(state);
             make()
         } else {
@@ -248,7 +244,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns true if [`park_made`](Cell::park_made) may make a message.
     pub(crate) fn may_park_made(&self, state: &mut State) -> bool {
-        self.drops() || self.has_room_beside(Queue::of(state))
+        self.overflow.drops() || self.has_room_beside(Queue::of(state))
     }
 
     fn park_reserved(

@@ -177,7 +177,8 @@ impl<P: Protocol> Cell<P> {
         }
         // The relay's own mailbox applies the capacity to the senders. It may have accepted a window of messages
         // before it learns that `ready` holds a mailbox full of them, and one of those may release the others.
-        let may_grow = relay != Relay::Counting && !self.drops() && !P::MAILBOX.is_lock_free();
+        let may_grow =
+            relay != Relay::Counting && !self.overflow.drops() && !P::MAILBOX.is_lock_free();
         let capacity = self.mailbox.capacity().filter(|_| may_grow);
         let is_in_process = matches!(relay, Relay::SameSystem | Relay::SameProcess);
         let hosted = Hosted {
@@ -219,7 +220,7 @@ impl<P: Protocol> Cell<P> {
         let marks = journal.take_marks(hosted.arrived.load(Relaxed));
         let own = (totals.unseen + journal.held()) as usize;
         drop(journal);
-        let capacity = self.mailbox.capacity().filter(|_| !self.drops());
+        let capacity = self.mailbox.capacity().filter(|_| !self.overflow.drops());
         let taken = self.mailbox.state.ordinary();
         let room = match hosted.allowance {
             // Those with high priority take no slot.

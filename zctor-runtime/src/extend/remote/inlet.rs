@@ -71,7 +71,9 @@ impl<P: Protocol> Inlet<P> {
             if cell.proxy().is_none() && cell.refuses_mail() {
                 return 0;
             }
-            let (Some(room), None, false) = (&cell.mailbox.room, cell.proxy(), cell.drops()) else {
+            let (Some(room), None, false) =
+                (&cell.mailbox.room, cell.proxy(), cell.overflow.drops())
+            else {
                 return usize::MAX;
             };
             let mut ticket = scopeguard::guard(None, |ticket| {

@@ -162,7 +162,7 @@ impl<P: Protocol> Numbers<P> {
 
     fn publish(&self) {
         self.relay.set_own_waiting(self.window.len());
-        if !self.relay.drops() {
+        if !self.relay.overflow.drops() {
             self.relay.mailbox.set_held_elsewhere(self.window.held());
         }
     }
