@@ -431,3 +431,49 @@ fn ready_works_without_the_handlers_macro() {
         system.shutdown().wait().unwrap();
     });
 }
+
+#[supervisor]
+enum Hall {
+    #[child]
+    Barrier(Barrier),
+}
+
+/// The number of callers that the next barrier waits for.
+struct HallState(u32);
+
+impl HallChildren for HallState {
+    fn barrier(&mut self, _: &HallHandle) -> Child<Barrier> {
+        let wanted = std::mem::take(&mut self.0);
+        Barrier::child(Party { arrived: 0, wanted })
+    }
+}
+
+#[test]
+fn held_message_is_reported_as_dropped_only_if_no_restart_follows() {
+    let mut process = crate::support::child_process(|| {
+        let system = executors::system();
+        let hall = Hall::start(&system, HallState(1)).wait().unwrap();
+        let state = Party {
+            arrived: 0,
+            wanted: 1,
+        };
+        let alone = Barrier::builder(state)
+            .name("alone")
+            .spawn(&system)
+            .unwrap();
+        for (barrier, is_restarted) in [(hall.barrier(), true), (alone, false)] {
+            let pass = barrier.pass().send();
+            barrier.stop();
+            assert_eq!(pass.wait().is_ok(), is_restarted);
+        }
+        system.shutdown().wait().unwrap();
+    });
+    let output = process.output().unwrap();
+    let log = String::from_utf8(output.stderr).unwrap();
+    let reports = Vec::from_iter(log.lines().filter(|it| it.ends_with("are dropped: 1")));
+    assert!(output.status.success(), "{log}");
+    assert!(
+        matches!(reports[..], [only] if only.contains("alone")),
+        "{log}"
+    );
+}
