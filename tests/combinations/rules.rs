@@ -30,6 +30,7 @@ mod history;
 mod judge;
 mod ledger;
 mod local_states;
+mod local_work;
 mod nodes;
 mod places;
 mod programs;

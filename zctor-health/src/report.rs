@@ -1,6 +1,10 @@
 //! The report of one moment.
 
+#[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 use std::time::Instant;
+
+#[cfg(all(target_family = "wasm", target_os = "unknown"))]
+use web_time::Instant;
 
 use crate::problem::{Check, Problem, Severity};
 use crate::series::{Sample, Series, is_name};

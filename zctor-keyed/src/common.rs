@@ -6,8 +6,12 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, OnceLock};
 use std::task::{Poll, Waker};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+#[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
+use std::time::Instant;
 
+#[cfg(all(target_family = "wasm", target_os = "unknown"))]
+use web_time::Instant;
 use zctor::extend::Activation;
 use zctor::{Failure, System};
 use zctor_health::Registration;

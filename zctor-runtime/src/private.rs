@@ -30,6 +30,7 @@ pub use crate::actor::kinds::local_source::{
     local_state,
 };
 pub use crate::actor::kinds::local_state::{LocalState, local_handler};
+pub use crate::actor::kinds::local_transfer::{LocalSend, LocalSync};
 pub use crate::actor::kinds::shared_call::{
     ReturnedBy, ReturnedFuture, ReturnedLocalFuture, ReturnedResult, ReturnedValue,
     SharedArguments, SharedHandler,

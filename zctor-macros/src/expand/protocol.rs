@@ -42,6 +42,9 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         let mailbox = mailbox(actor);
         quote!(const MAILBOX: #zp::Mailbox = #mailbox;)
     });
+    let local_thread = actor
+        .is_local()
+        .then(|| quote!(const ZCTOR_LOCAL: #zp::bool = true;));
     let is_local = actor
         .is_local()
         .then(|| quote!(const LOCAL: #zp::bool = true;));
@@ -147,6 +150,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             #thread
             #replicated
             #durable
+            #local_thread
             #ticks
             #supervises
             type Envelope = #envelope #arguments;

@@ -58,8 +58,8 @@ fn starts(actor: &Actor) -> TokenStream {
         quote!(<#made, #k: 'static>),
         quote!(<#made, #f: #zp::Future<Output = #zp::Result<#s, #e>>>),
     );
-    let source = quote!(state: impl #zp::LocalSource<#k, #s, #e> + #zp::Send);
-    let factory = quote!(factory: impl #zp::FnMut(#zp::usize) -> #f + #zp::Send + 'static);
+    let source = quote!(state: impl #zp::LocalSource<#k, #s, #e> + #zp::LocalSend);
+    let factory = quote!(factory: impl #zp::FnMut(#zp::usize) -> #f + #zp::LocalSend + 'static);
     let panics = section("# Panics", "If `size` is zero.");
     let keyed = actor.keyed.as_ref().map(|keyed| {
         let (path, key) = (&keyed.path, &keyed.key);
@@ -69,7 +69,7 @@ fn starts(actor: &Actor) -> TokenStream {
             #[must_use]
             #vis fn keyed_from #of_factory(
                 system: &#zp::System,
-                factory: impl #zp::Fn(#key) -> #f + #zp::Send + #zp::Sync + 'static,
+                factory: impl #zp::Fn(#key) -> #f + #zp::LocalSend + #zp::LocalSync + 'static,
             ) -> #path::Keyed<Self> #bound {
                 <Self as #path::SpawnKeyed>::keyed_from(system, #zp::local_keys(factory))
             }
@@ -78,6 +78,7 @@ fn starts(actor: &Actor) -> TokenStream {
     quote! {
         /// Spawns an actor that makes its state on its own thread. `state` is a `Send` future of a
         /// `Result<State, E>`, or a `Send` closure that returns such a future, which need not be `Send`.
+        /// In a browser, nothing of it need be `Send`.
         #[must_use = "the actor stops when its last handle is dropped; `.detach()` lets it live on"]
         #vis fn spawn_from #of_source(system: &#zp::System, #source) -> #handle #arguments {
             <Self as #zp::Spawn>::spawn_from(system, Self::local_state(state))
@@ -87,7 +88,7 @@ fn starts(actor: &Actor) -> TokenStream {
             <Self as #zp::Spawn>::builder_from(Self::local_state(state))
         }
         /// Like `spawn_from`, but prepares a child. A closure is called for each start.
-        #vis fn child_from #of_source(state: impl #zp::LocalChild<#k, #s, #e> + #zp::Send) -> #zp::Child<Self> {
+        #vis fn child_from #of_source(state: impl #zp::LocalChild<#k, #s, #e> + #zp::LocalSend) -> #zp::Child<Self> {
             #zp::LocalChild::child(state)
         }
         /// Starts a pool. `factory` and its future run on the thread of each worker.

@@ -3,7 +3,7 @@
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Instant, SystemTime};
+use std::time::SystemTime;
 
 use crate::actor::events::local_events::SignalFilter;
 use crate::actor::events::local_events::{AnyLocalEvents, LocalEvents};
@@ -24,6 +24,7 @@ use crate::protocol::Protocol;
 use crate::system::System;
 #[cfg(feature = "tracing")]
 use crate::trace::scope;
+use crate::util::platform::Instant;
 
 /// A handler's access to its own actor and system: timers, background work, children and monitors.
 ///

@@ -178,7 +178,7 @@ fn after_stop(
 }
 
 /// Runs the hook `on_stop` in the context for the ends of actors.
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 async fn at_end<T>(core: &Core, hook: impl Future<Output = T>) -> T {
     let mut hook = std::pin::pin!(hook);
     poll_fn(|cx| {
@@ -190,7 +190,7 @@ async fn at_end<T>(core: &Core, hook: impl Future<Output = T>) -> T {
     .await
 }
 
-#[cfg(not(feature = "tokio"))]
+#[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
 fn at_end<F>(_core: &Core, hook: F) -> F {
     hook
 }

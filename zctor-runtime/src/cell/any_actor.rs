@@ -5,7 +5,7 @@ use std::any::Any;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::AcqRel;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::cell::Cell;
 use crate::cell::core::Core;
@@ -26,6 +26,7 @@ use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Protocol};
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 impl<P: Protocol> Waiter for Cell<P> {
     fn label(&self) -> ActorLabel {

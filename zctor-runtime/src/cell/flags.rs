@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, SeqCst};
 use crate::cell::core::Core;
 use crate::deadlock::Waits;
 use crate::system::registry::NotRegistered;
+use crate::util::platform::IN_BROWSER;
 
 /// The actor was killed, and ends before its next message.
 pub(crate) const KILLED: u16 = 1;
@@ -65,7 +66,10 @@ impl Core {
 
     /// Gives the actor a thread of its own. Called before it is spawned.
     pub(crate) fn set_dedicated(&self) {
-        self.set_flags(DEDICATED);
+        // A browser has one thread, which all actors must share fairly.
+        if !IN_BROWSER {
+            self.set_flags(DEDICATED);
+        }
     }
 
     pub(crate) fn is_dedicated(&self) -> bool {

@@ -1,11 +1,11 @@
 //! Information about children, as a supervisor returns it.
 
 use std::fmt;
-use std::time::Instant;
 
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::id::ActorLabel;
+use crate::util::platform::Instant;
 
 /// The state of a child.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -7,7 +7,6 @@
 use std::any::Any;
 use std::ops::Range;
 use std::sync::Arc;
-use std::time::Instant;
 
 use crate::child_name::ChildName;
 use crate::children::arguments::Arguments;
@@ -20,6 +19,7 @@ use crate::children::stop::ON_THE_CHILD;
 use crate::exit::ExitKind;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
+use crate::util::platform::Instant;
 
 /// The position of a child among those of its supervisor, in the order in which they start.
 pub(crate) type Key = u64;

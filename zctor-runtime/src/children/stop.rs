@@ -4,7 +4,7 @@ use std::iter::Peekable;
 use std::ops::Range;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::children::options::Patience;
 use crate::children::turns::{TURN, drop_in_turns, end_turn};
@@ -13,6 +13,7 @@ use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
+use crate::util::platform::Instant;
 use crate::util::wait_queue::Ticket;
 
 /// The number of stopping children that the deadlock search looks at.

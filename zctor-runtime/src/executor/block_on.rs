@@ -8,17 +8,18 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{AcqRel, Acquire};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::deadlock::tracker;
 #[cfg(feature = "test")]
 use crate::executor::test_waits;
+use crate::util::platform::{IN_BROWSER, Instant};
 
 /// How often a thread reads the flag of its waker before it parks.
 const SPINS: u32 = 200;
 
 thread_local! {
-    static ROLE: Cell<Role> = const { Cell::new(Role::Other) };
+    static ROLE: Cell<Role> = const { Cell::new(if IN_BROWSER { Role::Worker } else { Role::Other }) };
     /// The waker of the last wait, kept so that the next one allocates nothing.
     static WAKER: Cell<Option<Arc<ThreadWaker>>> = const { Cell::new(None) };
 }
@@ -128,7 +129,7 @@ pub(crate) fn poll_until(limit: Duration, mut condition: impl FnMut() -> bool) -
 /// ```
 #[doc(alias = "block_on")]
 pub fn wait<F: Future>(future: F) -> Result<F::Output, WaitInHandler> {
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     if !on_worker_thread()
         && let Some(refusal) = refusal_by_tokio()
     {
@@ -138,7 +139,7 @@ pub fn wait<F: Future>(future: F) -> Result<F::Output, WaitInHandler> {
 }
 
 /// Returns the reason why this thread must not block, if a system needs it for a tokio runtime.
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 fn refusal_by_tokio() -> Option<CannotWait> {
     #[cfg(feature = "test")]
     if test_waits::has_simulation() {
@@ -230,6 +231,7 @@ fn sleep_until_woken(waker: &Arc<ThreadWaker>) {
 /// returned:
 ///
 /// - in a handler that runs on a shared worker thread, because the wait would block other actors;
+/// - anywhere in a browser, which has only one thread;
 /// - with the feature `tokio`, in async code on the only thread of a tokio runtime in which the
 ///   handlers of a system run, because no tokio future that they await would ever be ready. While
 ///   such a system lives, every wait there is refused, even one that is unrelated to the system;
@@ -264,7 +266,10 @@ fn sleep_until_woken(waker: &Arc<ThreadWaker>) {
 pub struct WaitInHandler(CannotWait);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[cfg_attr(not(feature = "tokio"), allow(dead_code))]
+#[cfg_attr(
+    not(all(feature = "tokio", not(target_family = "wasm"))),
+    allow(dead_code)
+)]
 enum CannotWait {
     /// Other actors need the thread.
     Worker,
@@ -284,9 +289,13 @@ impl WaitInHandler {
 
     pub(crate) const RUNTIME_TEXT: &str = "`.wait()` was called in async code on the only thread of the \
          tokio runtime that the handlers run in, which would stand still; `.await` instead";
-    pub(crate) const TEXT: &str = "`.wait()` was called in a handler or a tokio task, on a thread that \
+    pub(crate) const TEXT: &str = if IN_BROWSER {
+        "`.wait()` would block the only thread of this WebAssembly program; `.await` instead"
+    } else {
+        "`.wait()` was called in a handler or a tokio task, on a thread that \
          other actors need, too; make the handler an `async fn` and `.await` instead, or give the actor \
-         a thread of its own with `#[actor(thread = dedicated)]` (a simulation has one thread for all)";
+         a thread of its own with `#[actor(thread = dedicated)]` (a simulation has one thread for all)"
+    };
 }
 
 impl fmt::Display for WaitInHandler {

@@ -12,7 +12,7 @@ use std::task::{Context, Poll};
 use crate::util::cold_option::ColdOption;
 
 /// Takes a unit of the budget. If there is none, wakes the task and returns true.
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 pub(crate) fn must_yield(cx: &mut Context<'_>) -> bool {
     // A simulation in a test of tokio must not depend on the budget of that test.
     #[cfg(feature = "test")]
@@ -27,7 +27,7 @@ pub(crate) fn must_yield(cx: &mut Context<'_>) -> bool {
     false
 }
 
-#[cfg(not(feature = "tokio"))]
+#[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
 pub(crate) fn must_yield(_: &mut Context<'_>) -> bool {
     false
 }
@@ -49,9 +49,9 @@ pub(crate) async fn spend() {
 /// channel, timer and socket of tokio pending.
 #[inline]
 pub(crate) fn is_used_up() -> bool {
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     return !tokio::task::coop::has_budget_remaining() && crate::executor::on_tokio::is_in_runner();
-    #[cfg(not(feature = "tokio"))]
+    #[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
     false
 }
 

@@ -9,11 +9,12 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_utils::CachePadded;
 
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// The sleep between two ticks: with the delay of the wake-up, a millisecond.
 pub(crate) const TICK: Duration = Duration::from_micros(900);

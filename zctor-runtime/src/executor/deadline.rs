@@ -6,10 +6,11 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::{Executor, threads};
+use crate::util::platform::Instant;
 
 /// A point in time with its clock, for a thread that has no executor at hand.
 pub(crate) struct Expiry {

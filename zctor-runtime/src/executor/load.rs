@@ -1,7 +1,9 @@
 //! The load of worker threads: their messages, and the times that a system with metrics measures.
 
 use std::cell::Cell;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::util::platform::Instant;
 
 thread_local! {
     static WORKER: Cell<usize> = const { Cell::new(usize::MAX) };

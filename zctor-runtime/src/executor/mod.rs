@@ -1,11 +1,12 @@
 //! The executor runs the tasks of a system, and is its only source of time, timers, threads and
 //! random numbers.
 //!
-//! Three types implement the trait [`Executor`]: `threads::executor` with worker threads and the
-//! monotonic clock, `on_tokio::executor` with the workers and the clock of a tokio runtime, and the
+//! Four types implement the trait [`Executor`]: `threads::executor` with worker threads and the
+//! monotonic clock, `on_tokio::executor` with the workers and the clock of a tokio runtime, `browser::executor` with
+//! the event loop of JavaScript, and the
 //! simulation (`testing::sim`) with a single thread, virtual time and a schedule drawn from a seed.
 //! A simulation reproduces a run only if everything that could differ
-//! between two runs goes through this trait. So outside of these three and of `block_on` no code
+//! between two runs goes through this trait. So outside of these four and of `block_on` no code
 //! reads a clock, draws a random number, or starts, parks or blocks a thread, and no code iterates
 //! a `HashMap` where the order could be observed. (One exception: while a sender is between
 //! counting its message and pushing it, an actor that ends or a sender that evicts yields its thread.)
@@ -22,13 +23,15 @@ pub(crate) mod background;
 pub(crate) mod block_on;
 #[cfg(feature = "extend")]
 pub(crate) mod blocking_work;
+#[cfg(all(target_family = "wasm", target_os = "unknown"))]
+pub(crate) mod browser;
 pub(crate) mod budget;
 pub(crate) mod coarse_clock;
 pub(crate) mod deadline;
 pub(crate) mod load;
 #[cfg(feature = "test")]
 pub(crate) mod message_hooks;
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 pub(crate) mod on_tokio;
 mod steal_backoff;
 pub(crate) mod task;
@@ -41,7 +44,7 @@ pub(crate) mod tokio_context;
 
 use std::io;
 use std::sync::{Arc, LazyLock, Weak};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::WorkerMetrics;
@@ -52,6 +55,7 @@ use crate::executor::ticker::Ticker;
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::tokio_context::TokioContext;
 use crate::id::{ActorId, ActorLabel};
+use crate::util::platform::Instant;
 
 /// Runs the tasks of one system.
 pub(crate) trait Executor: Send + Sync {
@@ -205,6 +209,14 @@ pub(crate) fn virtual_time(elapsed: Duration) -> SystemTime {
     start.checked_add(elapsed).unwrap_or(start)
 }
 
+/// Writes a line to stderr, or to the console of a browser.
+pub(crate) fn write_report(line: &str) {
+    #[cfg(all(target_family = "wasm", target_os = "unknown"))]
+    browser::host::report(line.trim_end());
+    #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
+    drop(io::Write::write_all(&mut io::stderr(), line.as_bytes()));
+}
+
 /// Blocking work.
 pub(crate) type Job = Box<dyn FnOnce() + Send>;
 
@@ -216,14 +228,14 @@ pub(crate) trait StallHandler: Send + Sync {
     fn abandon(&self, actor: ActorId);
 
     /// Returns the name of an actor and what it is doing, for an error message.
-    #[cfg(feature = "test")]
+    #[cfg(any(feature = "test", all(target_family = "wasm", target_os = "unknown")))]
     fn describe(&self, actor: ActorId) -> Option<String>;
 
     /// Reports that a task has blocked its worker thread for `so_long`.
     fn thread_blocked(&self, task: TaskTag, so_long: Duration, replacement: &Replacement);
 
     /// Shuts down, because the tokio runtime on which the actors ran is being dropped.
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     fn runtime_dropped(self: Arc<Self>);
 }
 

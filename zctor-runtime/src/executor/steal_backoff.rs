@@ -10,7 +10,9 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::util::platform::Instant;
 
 /// The time over which a rate is measured.
 pub(super) const WINDOW: Duration = Duration::from_micros(100);
@@ -112,7 +114,7 @@ impl StealBackoff {
     }
 
     /// Returns the time until which [`pause_end`](StealBackoff::pause_end) repeats its last result.
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     pub(super) fn next_decision(&self) -> Instant {
         self.end
     }

@@ -25,13 +25,19 @@ impl TaskTag {
         TaskTag(actor.get() | TaskTag::OTHER)
     }
 
+    /// A background task that runs on the dedicated thread of its actor.
+    pub(crate) fn beside(actor: ActorId) -> TaskTag {
+        TaskTag(actor.get() | TaskTag::OTHER | TaskTag::DEDICATED)
+    }
+
     /// Returns all tags that tasks of an actor can have.
     #[cfg(feature = "test")]
-    pub(crate) fn all_of(actor: ActorId) -> [TaskTag; 3] {
+    pub(crate) fn all_of(actor: ActorId) -> [TaskTag; 4] {
         [
             TaskTag::of(actor, false),
             TaskTag::of(actor, true),
             TaskTag::background(actor),
+            TaskTag::beside(actor),
         ]
     }
 
@@ -40,14 +46,21 @@ impl TaskTag {
         (self.0 & TaskTag::OTHER == 0).then(|| ActorId::new(self.0 & !TaskTag::DEDICATED))
     }
 
+    /// Returns the actor that cannot run while this task blocks its thread.
+    pub(crate) fn blocks(self) -> Option<ActorId> {
+        match self.is_dedicated() {
+            true => self.owner(),
+            false => self.actor(),
+        }
+    }
+
     /// Returns the actor that this task runs or works for.
-    #[cfg(feature = "test")]
     pub(crate) fn owner(self) -> Option<ActorId> {
         let flags = TaskTag::DEDICATED | TaskTag::OTHER;
         (self != TaskTag::BACKGROUND).then(|| ActorId::new(self.0 & !flags))
     }
 
-    /// Returns true if this task runs an actor with a dedicated thread.
+    /// Returns true if this task runs on the dedicated thread of an actor.
     pub(crate) fn is_dedicated(self) -> bool {
         self.0 & TaskTag::DEDICATED != 0
     }

@@ -5,6 +5,8 @@
 //!
 //! The driver thread ticks only while that is useful, because each tick wakes a thread. A thread
 //! that depends on the next tick therefore calls [`Ticker::want_ticks`].
+//!
+//! A browser has no driver thread. Its ticker never ticks, and a poll expires with the slice of the event loop.
 
 use std::cell::Cell;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
@@ -12,6 +14,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32};
 
 use crossbeam_utils::CachePadded;
 use crossbeam_utils::sync::Unparker;
+
+use crate::util::platform::IN_BROWSER;
 
 /// The lowest bit of a reading: the driver thread ticks, or was woken to do so.
 const TICKING: u32 = 1;
@@ -71,13 +75,17 @@ impl Ticker {
 
     /// Returns true if the driver thread has ticked during the current poll.
     pub(crate) fn poll_has_expired(&self) -> bool {
+        #[cfg(all(target_family = "wasm", target_os = "unknown"))]
+        if crate::executor::browser::slice_is_over() {
+            return true;
+        }
         self.reading.load(Relaxed) | TICKING != POLL_BEGAN.get()
     }
 
     /// Makes the driver thread tick for as long as a thread runs tasks.
     #[inline]
     pub(crate) fn want_ticks(&self) {
-        if !self.is_ticking() {
+        if !self.is_ticking() && !IN_BROWSER {
             self.start();
         }
     }

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 use std::task::Waker;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::util::catch_panic;
 use crate::util::ordered_map::{Key, OrderedMap, Rank};
+use crate::util::platform::Instant;
 
 /// Timers within this time of the clock's last instant never fire.
 const END: Duration = Duration::from_secs(1 << 40);

@@ -9,12 +9,12 @@
 //! `Handle::block_on` around each poll of an actor, and then no handler could call `block_on` itself,
 //! which handlers on a dedicated thread may do.
 
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 pub(crate) use self::with_tokio::{TokioContext, on_needed_thread, within};
-#[cfg(not(feature = "tokio"))]
+#[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
 pub(crate) use self::without_tokio::TokioContext;
 
-#[cfg(not(feature = "tokio"))]
+#[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
 mod without_tokio {
     #[derive(Debug, Default)]
     pub(crate) struct TokioContext {}
@@ -38,7 +38,7 @@ mod without_tokio {
     }
 }
 
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 mod with_tokio {
     use std::io;
     use std::pin::pin;

@@ -98,9 +98,9 @@ pub(crate) enum Cause {
 }
 
 /// Advice for a panic of tokio that finds no runtime.
-#[cfg(not(feature = "tokio"))]
+#[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
 const NO_TOKIO: &str = "; with the feature `tokio` of zctor, handlers run inside one";
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 const NO_TOKIO: &str = "; a simulation has none, as its time is virtual: use \
      `ctx.system().sleep(…)`, and doubles for what talks to the network";
 

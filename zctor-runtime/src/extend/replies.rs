@@ -4,7 +4,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::deadline::Deadline;
 use crate::exit::crash::truncate;
@@ -19,6 +19,7 @@ use crate::messaging::reply_future::crash_reason_limit;
 use crate::protocol::Fault;
 use crate::protocol::any_reply::{AnyPort, WithoutCaller};
 use crate::protocol::exit_report::{ExitReport, Unanswered};
+use crate::util::platform::Instant;
 
 /// The result of an ask: the reply or the declared error, or the reason why there is neither.
 pub type Outcome<T, E> = Result<Result<T, E>, Unanswered>;

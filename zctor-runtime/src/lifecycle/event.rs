@@ -2,13 +2,14 @@
 
 use std::fmt::{self, Write};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::child_name::ChildName;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{Crash, ExitReason, Place};
 use crate::id::ActorLabel;
 use crate::resilience::breaker::state::CircuitChange;
+use crate::util::platform::Instant;
 
 /// An event of a system: see [`System::events`](crate::System::events).
 ///

@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicU16;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::Executor;
 use crate::lifecycle::event::{Event, EventKind, Source};
@@ -16,6 +16,7 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::event_queue::{EventQueue, counted};
 use crate::util::catch_panic::wake_all;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 pub(crate) struct EventLog {
     /// The kinds that have a reader; none when the system has ended.

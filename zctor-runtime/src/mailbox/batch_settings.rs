@@ -2,7 +2,9 @@
 //! so nothing here reads a clock.
 
 use std::fmt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::util::platform::Instant;
 
 /// The limits of a batch, as in `#[batch(max = 100, within = "10ms")]`: its maximum size, and the
 /// longest time that its first message waits.

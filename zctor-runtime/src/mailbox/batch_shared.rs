@@ -11,11 +11,12 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::mailbox::batch_gathered::BatchSlot;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// The limits, memory and flush requests of batches, by variant.
 pub(crate) struct SharedBatches<M, K> {

@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker, ready};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::cell::options::guards::Gate;
 use crate::mailbox::refused::Refused;
@@ -18,6 +18,7 @@ use crate::resilience::breaker::OpenWatch;
 use crate::resilience::breaker::machine::Outcome;
 use crate::resilience::pass::{Admission, HasAdmission, Pass, Sent};
 use crate::system::registry::AnyActor;
+use crate::util::platform::Instant;
 
 /// The circuit breaker and the rate limit of one ask.
 pub(crate) struct Guard<E> {

@@ -10,7 +10,6 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
-use std::time::Instant;
 
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::id::ActorLabel;
@@ -22,6 +21,7 @@ use crate::resilience::breaker::machine::Outcome;
 use crate::resilience::pass::{Admission, HasAdmission, Silence};
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
+use crate::util::platform::Instant;
 
 /// Returns true for errors that do not count as failures.
 pub(crate) type Ignores<E> = Option<fn(&AskError<E>) -> bool>;

@@ -3,7 +3,7 @@
 use std::pin::Pin;
 use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::{Caller, Outstanding};
@@ -24,6 +24,7 @@ use crate::messaging::timeout::Timeout;
 use crate::protocol::terms::Terms;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
+use crate::util::platform::Instant;
 
 /// The waiting side of an ask. It does not depend on the protocol: the message is in a
 /// [`Delivery`](crate::messaging::send::Delivery) until it is queued.

@@ -6,7 +6,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::Executor;
 use crate::executor::block_on::wait;
@@ -19,6 +19,7 @@ use crate::messaging::reply_channel::Reply;
 use crate::protocol::Protocol;
 use crate::request::Request;
 use crate::resilience::retry::Retry;
+use crate::util::platform::Instant;
 
 /// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to
 /// handle twice.

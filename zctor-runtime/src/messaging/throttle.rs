@@ -4,7 +4,6 @@
 //! puts the permit back if that fails. While it waits for capacity it has no permit, and afterwards it needs a new one.
 
 use std::task::{Context, Poll, ready};
-use std::time::Instant;
 
 use crate::cell::options::guards::{Gate, Limit};
 use crate::cell::options::traffic::Waiting;
@@ -15,6 +14,7 @@ use crate::messaging::send::AnyDelivery;
 use crate::resilience::pass::Admission;
 use crate::resilience::rate_limiter::{LimitSlot, Limited, Waiter};
 use crate::system::registry::AnyActor;
+use crate::util::platform::Instant;
 
 /// The rate limit of one message.
 pub(crate) struct Throttle {

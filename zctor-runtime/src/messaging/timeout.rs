@@ -7,11 +7,11 @@
 
 use std::sync::Arc;
 use std::task::{Context, Poll};
-use std::time::Instant;
 
 use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
 use crate::system::callers::Listing;
+use crate::util::platform::Instant;
 
 pub(crate) struct Timeout {
     pub(crate) at: Instant,

@@ -1,10 +1,10 @@
 //! The time of a system in nanoseconds since its start, as meters store it.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use crate::executor::Executor;
 use crate::executor::coarse_clock::{CoarseClock, nanos};
+use crate::util::platform::Instant;
 
 #[derive(Clone)]
 pub(crate) struct MeterClock {

@@ -7,13 +7,14 @@ use std::backtrace::Backtrace;
 use std::collections::HashMap;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Mutex, Once, Weak};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use std::{fmt, thread};
 
 use crate::executor::Executor;
 use crate::exit::crash::{PanicSite, keep_site};
 use crate::system::System;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// The least time between two backtraces of one location.
 const INTERVAL: Duration = Duration::from_secs(1);

@@ -35,7 +35,7 @@ use crate::resilience::pass::Pass;
 use crate::trace::Trace;
 
 /// The deadline of an ask, which waits with it in the mailbox of a remote child.
-pub type AskDeadline = Option<std::time::Instant>;
+pub type AskDeadline = Option<crate::util::platform::Instant>;
 
 /// A value that travels with a message, but is none of its fields.
 pub type Attachment = Option<Box<dyn std::any::Any + Send>>;
@@ -80,6 +80,9 @@ pub trait Protocol: Sized + Send + 'static {
     /// True for `#[actor(durable)]`.
     #[doc(hidden)]
     const ZCTOR_DURABLE: bool = false;
+    /// True for `#[actor(thread = local)]`.
+    #[doc(hidden)]
+    const ZCTOR_LOCAL: bool = false;
     /// True if each envelope has the field of [`number`](Protocol::number).
     #[doc(hidden)]
     const ZCTOR_NUMBERED: bool = false;

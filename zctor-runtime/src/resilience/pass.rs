@@ -10,7 +10,7 @@ use std::ops::Deref;
 use std::ptr::NonNull;
 use std::sync::Arc;
 use std::task::Waker;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::Executor;
 use crate::executor::timer_queue::TimerId;
@@ -20,6 +20,7 @@ use crate::resilience::breaker::{CircuitBreaker, OpenWatch};
 use crate::resilience::group::Member;
 use crate::resilience::rate_limiter::LimitSlot;
 use crate::util::lock::{SpinMutex, spin_lock};
+use crate::util::platform::Instant;
 
 /// The hidden field of a message with `#[breaker]`, or with a `#[limit]` that waits. It is empty
 /// if the message has bypassed its guards.

@@ -4,7 +4,7 @@ use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::Executor;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
@@ -13,6 +13,7 @@ use crate::resilience::rate::Rate;
 use crate::resilience::token_bucket::{Bucket, Nanos};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, spin_lock};
+use crate::util::platform::Instant;
 use crate::util::wait_queue::Ticket;
 
 /// A rate limiter, which grants a number of permits per period. Clones share the permits.

@@ -16,7 +16,7 @@ mod node_losses;
 pub(crate) mod plan;
 pub(crate) mod planner;
 pub(crate) mod preparation;
-#[cfg(feature = "signals")]
+#[cfg(all(feature = "signals", not(target_family = "wasm")))]
 mod signals;
 pub(crate) mod starting;
 mod steps;

@@ -2,7 +2,9 @@
 //!
 //! A node may have any number of a supervisor's children, and a supervisor that is cut off loses all nodes.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::util::platform::Instant;
 
 /// The time in which the losses of one fault are noticed. Each connection has its own heartbeats.
 const TOGETHER: Duration = Duration::from_secs(5);

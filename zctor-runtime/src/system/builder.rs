@@ -17,7 +17,7 @@ use crate::system::{DEFAULT_LIMIT, System};
 const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 
 impl System {
-    /// Starts a system with one worker for each processor.
+    /// Starts a system with one worker for each processor. In a browser, its actors run on the page's event loop.
     ///
     /// # Errors
     /// If the operating system cannot start the system's threads.
@@ -40,7 +40,7 @@ impl System {
             },
             clock: None,
             census: false,
-            #[cfg(feature = "tokio")]
+            #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
             tokio: Tokio::Own { as_workers: false },
             on_tokio: false,
         }
@@ -77,14 +77,14 @@ pub struct SystemBuilder {
     pub(crate) clock: Option<Arc<ManualClock>>,
     /// All actors are remembered, also after their end.
     pub(crate) census: bool,
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     pub(super) tokio: Tokio,
     /// The actors run on the workers of a tokio runtime.
     pub(super) on_tokio: bool,
 }
 
 /// The tokio runtime that handlers run in.
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 #[derive(Debug, Clone)]
 pub(super) enum Tokio {
     /// A runtime that is made for the system, with one thread or as many as there are workers.
@@ -255,6 +255,11 @@ impl SystemBuilder {
         workers: usize,
         stack_size: Option<usize>,
     ) -> Result<Arc<dyn Executor>, Failure> {
+        // A test clock needs threads, so it fails below.
+        #[cfg(all(target_family = "wasm", target_os = "unknown"))]
+        if self.clock.is_none() {
+            return Ok(crate::executor::browser::start());
+        }
         let measuring = Measuring {
             load: self.metrics != Metrics::Off,
             coarse_clock: self.metrics == Metrics::Sampled && self.clock.is_none(),
@@ -262,9 +267,9 @@ impl SystemBuilder {
         let (name, limits, clock) = (&self.name, self.threads, self.clock.clone());
         let start =
             |context| threads::start(name, workers, limits, stack_size, context, clock, measuring);
-        #[cfg(not(feature = "tokio"))]
+        #[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
         let context = TokioContext::default();
-        #[cfg(feature = "tokio")]
+        #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
         let context = match &self.tokio {
             _ if self.on_tokio => {
                 let host = self.host()?;

@@ -14,13 +14,13 @@ use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex, Weak};
 use std::task::Waker;
-use std::time::Instant;
 
 use crate::executor::Executor;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, lock, spin_lock};
 use crate::util::ordered_map::OrderedMap;
+use crate::util::platform::Instant;
 
 type WakerCell = SpinMutex<Caller>;
 

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use pin_project_lite::pin_project;
 
@@ -15,6 +15,7 @@ use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::rate::{InvalidRate, Rate};
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
+use crate::util::platform::Instant;
 
 /// The future that [`System::sleep`] returns. In synchronous code, pass it to
 /// [`wait`](crate::wait()).

@@ -12,6 +12,7 @@ use crate::failure::Failure;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::system::shutdown::{in_background, shut_down};
+use crate::util::platform::IN_BROWSER;
 
 /// Shuts down and waits for the end, even on a thread that the handlers need.
 #[cfg_attr(not(feature = "test"), allow(dead_code))]
@@ -23,6 +24,16 @@ pub(crate) fn shut_down_here(system: &Arc<SystemInner>) -> Result<(), Failure> {
 /// Shuts down when the last owned system is dropped, and waits on this thread for the end, as
 /// far as it can come meanwhile.
 pub(crate) fn shut_down_unowned(system: Arc<SystemInner>) {
+    if IN_BROWSER && system.registry.len() > 0 && !system.is_shutting_down() {
+        // A page outlives its `main`, so this drop is usually a mistake.
+        system.report(
+            LogEntry::warn("shutdown"),
+            format_args!(
+                "it was dropped, so its actors stop; to keep them until the page closes, end `main` with \
+                 `std::mem::forget(system)`"
+            ),
+        );
+    }
     if on_actor_thread() {
         drop(in_background(system));
     } else if free_this_thread(&system) {

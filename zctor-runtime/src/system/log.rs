@@ -5,19 +5,19 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io::{self, Write};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::threads::Outlet;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
-use crate::executor::{Executor, Job, in_real_time};
+use crate::executor::{Executor, Job, in_real_time, write_report};
 use crate::system::log_entry::{Level, LogEntry, printable};
 use crate::util::catch_panic;
 use crate::util::line_limit::LineLimit;
 use crate::util::lock::lock;
+use crate::util::platform::{IN_BROWSER, Instant};
 
 /// The most reports of one kind in a second. Each kind has its own allowance, so that a flood of
 /// crashes cannot hide the supervisor that gives up because of them.
@@ -45,7 +45,7 @@ pub(crate) struct Log {
 }
 
 struct Destination {
-    /// None in a simulation, which writes at once.
+    /// None in a simulation or a browser, which write immediately.
     outlet: Option<Arc<Outlet>>,
     /// The reports that found the outlet full.
     refused: AtomicU64,
@@ -167,7 +167,7 @@ impl Log {
             let line = |text: &str| -> Job {
                 let system = printable(&self.system);
                 let line = format!("zctor: system `{system}`: {text}\n");
-                Box::new(move || drop(io::stderr().write_all(line.as_bytes())))
+                Box::new(move || write_report(&line))
             };
             is_complete &= stderr.write(text.as_deref().map(line), |it| line(&left_out(it)));
         }
@@ -191,7 +191,8 @@ impl Log {
     /// Has the counts written in a second, in case that no later report brings them along.
     fn count_later(self: &Arc<Log>) {
         // In a simulation a timer would make the run depend on whether it is quiet.
-        let has_timers = self.outlets().next().is_some() && !self.clock.is_terminated();
+        let has_timers =
+            (IN_BROWSER || self.outlets().next().is_some()) && !self.clock.is_terminated();
         if has_timers && !self.has_timer.swap(true, Relaxed) {
             let at = self.clock.now() + Duration::from_secs(1);
             let counts = Arc::new(Counts(Arc::clone(self)));

@@ -16,7 +16,7 @@ pub(crate) mod inner;
 pub(crate) mod log;
 #[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
 pub(crate) mod log_entry;
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 mod on_tokio;
 #[cfg(feature = "extend")]
 pub(crate) mod phases;

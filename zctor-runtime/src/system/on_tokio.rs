@@ -7,7 +7,7 @@ use crate::system::System;
 use crate::system::builder::{SystemBuilder, Tokio};
 
 // Repeats the module's condition, which the reference of `zctor` would not show.
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 impl System {
     /// Starts a system whose actors run on the workers of the current tokio runtime. Needs the
     /// feature `tokio` of zctor.
@@ -47,7 +47,7 @@ impl System {
 }
 
 // Repeats the module's condition, which the reference of `zctor` would not show.
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 impl SystemBuilder {
     /// Runs the actors on the workers of a tokio runtime, like [`System::on_tokio`]. The system
     /// uses the runtime given to [`tokio_handle`](SystemBuilder::tokio_handle), or else the one in

@@ -2,7 +2,8 @@
 //!
 //! This file closes the only cycle of imports between folders: an actor finds others by its
 //! system, whose registry keeps actors of any protocol as [`AnyActor`], and
-//! [`core`](AnyActor::core) returns a type of `cell`.
+//! [`core`](AnyActor::core) returns a type of `cell`. It is no `dyn Any`, because each poll of an actor would pay for
+//! the downcast.
 
 use std::any::{Any, TypeId};
 use std::collections::HashMap;

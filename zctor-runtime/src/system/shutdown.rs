@@ -12,8 +12,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Acquire;
 use std::task::{Context, Poll};
 use std::time::Duration;
-#[cfg(feature = "extend")]
-use std::time::Instant;
 
 use crate::deadlock::Waits;
 use crate::deadlock::cycle::Awaited;
@@ -32,6 +30,8 @@ use crate::system::log_entry::LogEntry;
 use crate::system::phases::ShutdownPhase;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown_result::ShutdownError;
+#[cfg(feature = "extend")]
+use crate::util::platform::Instant;
 
 /// A future that shuts a system down and waits for the result: see
 /// [`System::shutdown`](crate::System::shutdown).

@@ -57,7 +57,7 @@ impl ShutdownState {
         lock(&self.0).deadline.is_some()
     }
 
-    #[cfg(feature = "signals")]
+    #[cfg(all(feature = "signals", not(target_family = "wasm")))]
     pub(crate) fn set_time_left(&self, left: Duration) {
         lock(&self.0).time_left = Some(left);
     }

@@ -36,7 +36,7 @@ impl StallHandler for SystemInner {
         spawn_detached(Arc::clone(&self.services), async move { actor.give_up() });
     }
 
-    #[cfg(feature = "test")]
+    #[cfg(any(feature = "test", all(target_family = "wasm", target_os = "unknown")))]
     fn describe(&self, actor: ActorId) -> Option<String> {
         Some(describe(&*self.registry.find(actor)?))
     }
@@ -70,7 +70,7 @@ impl StallHandler for SystemInner {
         }
     }
 
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     fn runtime_dropped(self: Arc<Self>) {
         if self.registry.len() > 0 {
             self.report(

@@ -2,12 +2,13 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::block_on::on_actor_thread;
 use crate::executor::test_waits::waits_are_observed;
 use crate::executor::threads::{FURTHEST, ManualClock, SETTLE_LIMIT};
 use crate::system::builder::SystemBuilder;
+use crate::util::platform::Instant;
 
 /// A clock for systems with real threads, which stands still until a test moves it. A
 /// clone is the same clock, and several systems may use it.

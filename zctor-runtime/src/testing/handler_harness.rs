@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context as Cx, Poll, Waker};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::actor::context::Context;
 use crate::actor::events::timer_name::AnyTimerName;
@@ -26,6 +26,7 @@ use crate::testing::handled::{Answered, Handled, SetTimer};
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::setup::Setup;
 use crate::testing::sim::wake_flag::WakeFlag;
+use crate::util::platform::Instant;
 
 /// An actor without a task, in a system that runs nothing. Its context is passed to handlers.
 pub(crate) struct HandlerHarness<P: Protocol> {

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::fmt::{self, Write};
 use std::future::poll_fn;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::actor::behavior::{Behavior, FactoryCall, HookFuture};
 use crate::actor::context::Context;
@@ -23,6 +23,7 @@ use crate::protocol::any_reply::{AnyPort, FailedForward, PortSlot};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::testing::waitable::Waitable;
 use crate::trace::scoped;
+use crate::util::platform::Instant;
 
 /// The messages that a probe has received.
 pub(crate) struct Log<P: Protocol> {

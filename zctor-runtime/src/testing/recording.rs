@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::fmt;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::actor::behavior::{Behavior, FactoryCall, Plain};
 use crate::actor::context::Context;
@@ -24,6 +24,7 @@ use crate::protocol::{Kind, Protocol};
 use crate::testing::handled::Handled;
 use crate::testing::handler_harness::{HandlerHarness, without_waiting};
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// Copies of the messages that an actor handles, in order. A test can inspect them, or replay them
 /// into another state.

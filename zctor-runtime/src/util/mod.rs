@@ -8,6 +8,7 @@ pub(crate) mod holds;
 pub(crate) mod line_limit;
 pub(crate) mod lock;
 pub(crate) mod ordered_map;
+pub(crate) mod platform;
 pub(crate) mod ready;
 pub(crate) mod shrink;
 pub(crate) mod thread_bound;

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
 use std::ops::Range;
-use std::time::Instant;
+
+use crate::util::platform::Instant;
 
 /// A key of the map.
 pub(crate) trait Key: Copy {

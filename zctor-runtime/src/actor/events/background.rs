@@ -3,15 +3,14 @@
 //! A future is first polled after the handler: it may compute or take a lock before its first
 //! `.await`, which must not delay the handler. So an ask in it is queued a moment later.
 
-use std::sync::Arc;
-
 use futures_core::Stream;
 
 use crate::actor::context::Context;
-use crate::actor::events::pipes::Pipes;
+use crate::actor::events::pipes::{NewPipe, Pipes};
 use crate::actor::kinds::durable::not_durable;
 use crate::actor::kinds::replicated::not_replicated;
-use crate::cell::Cell;
+use crate::executor::task::TaskTag;
+use crate::id::ActorId;
 use crate::lifecycle::signals::Tag;
 use crate::protocol::Protocol;
 use crate::system::System;
@@ -99,11 +98,13 @@ impl<P: Protocol> Context<P> {
         done: impl FnOnce(F::Output) -> P + Send + 'static,
     ) -> PipeKey
     where
-        F: Future + Send + 'static,
+        F: Future + Send + 'static, // A local actor can use `pipe_local` instead.
     {
         not_replicated!("pipe", effect);
         not_durable!("pipe", task);
-        self.add_pipe(|pipes, cell, tag| pipes.pipe(cell, tag, future, done))
+        self.add_pipe(TaskTag::background, |pipes, new| {
+            pipes.pipe(new, future, done)
+        })
     }
 
     /// Runs `future` in the background, while this actor handles other messages. The future has no
@@ -155,13 +156,12 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().wait() }
     /// ```
     #[doc(alias = "tokio::spawn")]
-    #[doc(alias = "spawn_local")]
     #[doc(alias = "JoinHandle")]
     #[doc(alias = "JoinSet")]
     pub fn spawn(&mut self, future: impl Future<Output = ()> + Send + 'static) -> PipeKey {
         not_replicated!("spawn", effect);
         not_durable!("spawn", task);
-        self.add_pipe(|pipes, cell, tag| pipes.spawn(cell, tag, future))
+        self.add_pipe(TaskTag::background, |pipes, new| pipes.spawn(new, future))
     }
 
     /// Runs `work` on a thread where it may block, while this actor handles other messages. `done`
@@ -277,7 +277,9 @@ impl<P: Protocol> Context<P> {
     {
         not_replicated!("attach", effect);
         not_durable!("attach", stream);
-        self.add_pipe(|pipes, cell, tag| pipes.attach(cell, tag, stream.stream(), each, None))
+        self.add_pipe(TaskTag::background, |pipes, new| {
+            pipes.attach(new, stream.stream(), each, None)
+        })
     }
 
     /// Like [`attach`](Context::attach), with a message `end` after the last item.
@@ -292,13 +294,19 @@ impl<P: Protocol> Context<P> {
     {
         not_replicated!("attach_then", effect);
         not_durable!("attach_then", stream);
-        self.add_pipe(|pipes, cell, tag| pipes.attach(cell, tag, stream.stream(), each, Some(end)))
+        self.add_pipe(TaskTag::background, |pipes, new| {
+            pipes.attach(new, stream.stream(), each, Some(end))
+        })
     }
 
-    fn add_pipe(&mut self, add: impl FnOnce(&mut Pipes<P>, &Arc<Cell<P>>, Tag)) -> PipeKey {
+    pub(super) fn add_pipe(
+        &mut self,
+        task: fn(ActorId) -> TaskTag,
+        add: impl FnOnce(&mut Pipes<P>, NewPipe<'_, P>),
+    ) -> PipeKey {
         let (cell, own) = self.parts();
-        let tag = own.new_tag(cell);
-        add(&mut own.pipes, cell, tag);
+        let (tag, task) = (own.new_tag(cell), task(cell.id));
+        add(&mut own.pipes, NewPipe { cell, tag, task });
         PipeKey(tag)
     }
 

@@ -2,6 +2,7 @@
 //! Begin with `local_events.rs`.
 
 pub(crate) mod background;
+mod background_local;
 pub(crate) mod context_timers;
 pub(crate) mod local_events;
 pub(crate) mod monitors;

@@ -17,6 +17,7 @@ use crate::actor::events::work::{self, Tasks};
 use crate::cell::Cell;
 use crate::deadlock::tracker;
 use crate::executor::background::BackgroundTask;
+use crate::executor::task::TaskTag;
 use crate::exit::crash::attach_site;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::{Protocol, with_kind};
@@ -47,6 +48,14 @@ struct Running<P: Protocol> {
     cause: Trace,
 }
 
+/// A pipe that is about to start.
+pub(crate) struct NewPipe<'a, P: Protocol> {
+    pub(super) cell: &'a Arc<Cell<P>>,
+    pub(super) tag: Tag,
+    /// Says on which thread it runs.
+    pub(super) task: TaskTag,
+}
+
 impl<P: Protocol> Pipes<P> {
     pub(crate) fn new() -> Pipes<P> {
         Pipes {
@@ -57,11 +66,12 @@ impl<P: Protocol> Pipes<P> {
     }
 
     /// Runs a future in the background. `make` makes a message of its result.
-    pub(crate) fn pipe<F, M>(&mut self, cell: &Arc<Cell<P>>, tag: Tag, future: F, make: M)
+    pub(crate) fn pipe<F, M>(&mut self, new: NewPipe<'_, P>, future: F, make: M)
     where
         F: Future + Send + 'static,
         M: FnOnce(F::Output) -> P + Send + 'static,
     {
+        let NewPipe { cell, tag, .. } = new;
         let results = Arc::new(Results::new());
         let (out, actor) = (Arc::clone(&results), Arc::clone(cell));
         // Each value gets a separate `Contained`, which catches a panic in its drop. Two panics in one drop would
@@ -81,38 +91,35 @@ impl<P: Protocol> Pipes<P> {
         };
         #[cfg(feature = "tracing")]
         let work = cell.scope_with(current_trace()).around(work);
-        self.run(cell, tag, results, None, work);
+        self.run(new, results, None, work);
         #[cfg(feature = "tracing")]
         self.set_cause(tag, current_trace());
     }
 
     /// Runs a future in the background that has no result but its panic.
-    pub(crate) fn spawn<F>(&mut self, cell: &Arc<Cell<P>>, tag: Tag, future: F)
+    pub(crate) fn spawn<F>(&mut self, new: NewPipe<'_, P>, future: F)
     where
         F: Future<Output = ()> + Send + 'static,
     {
         let results = Arc::new(Results::new());
         let future = Contained::new(future);
         #[cfg(feature = "tracing")]
-        let future = cell
+        let future = new
+            .cell
             .scope_with(current_trace().without_span())
             .around(future);
-        self.run(cell, tag, results, None, finished(tag, future));
+        let work = finished(new.tag, future);
+        self.run(new, results, None, work);
     }
 
     /// Polls a stream in the background. `make` makes a message of each item, and `then` is the
     /// message at its end.
-    pub(crate) fn attach<S, M>(
-        &mut self,
-        cell: &Arc<Cell<P>>,
-        tag: Tag,
-        stream: S,
-        make: M,
-        then: Option<P>,
-    ) where
+    pub(crate) fn attach<S, M>(&mut self, new: NewPipe<'_, P>, stream: S, make: M, then: Option<P>)
+    where
         S: Stream + Send + 'static,
         M: FnMut(S::Item) -> P + Send + 'static,
     {
+        let NewPipe { cell, tag, .. } = new;
         let results = Arc::new(Results::new());
         let (out, actor) = (Arc::clone(&results), Arc::clone(cell));
         let (stream, mut make) = (Contained::new(stream), Contained::new(make));
@@ -138,7 +145,7 @@ impl<P: Protocol> Pipes<P> {
             .scope_with(current_trace().without_span().unfollowed())
             .around(items);
         self.streams += 1;
-        self.run(cell, tag, results, Some(then), finished(tag, items));
+        self.run(new, results, Some(then), finished(tag, items));
         #[cfg(feature = "tracing")]
         self.set_cause(tag, cell.source_trace(Source::Stream, None));
     }
@@ -159,20 +166,20 @@ impl<P: Protocol> Pipes<P> {
     /// Starts a background task, which tells the actor of its end by a signal.
     fn run(
         &mut self,
-        cell: &Arc<Cell<P>>,
-        tag: Tag,
+        new: NewPipe<'_, P>,
         results: Arc<Results<P>>,
         // For a stream, the message at its end.
         stream: Option<Option<P>>,
         work: impl Future<Output = Option<Signal>> + Send + 'static,
     ) {
+        let NewPipe { cell, tag, task } = new;
         let actor = Arc::clone(cell);
         let work = async move {
             if let Some(signal) = work.await {
                 work::finish(&actor, signal);
             }
         };
-        let task = self.tasks.spawn(cell, Box::pin(work));
+        let task = self.tasks.spawn(cell, task, Box::pin(work));
         let running = Running {
             task,
             results,

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::actor::events::timer_name::AnyTimerName;
 use crate::cell::Cell;
@@ -22,6 +22,7 @@ use crate::request::Request;
 use crate::trace::{Trace, spans::Source};
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
+use crate::util::platform::Instant;
 
 /// Identifies a timer of an actor, for [`Context::cancel`](crate::Context::cancel).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -34,7 +34,12 @@ struct Owner {
 
 impl Tasks {
     /// Runs `future` for the request of the current handler, until the result is dropped.
-    pub(super) fn spawn(&mut self, actor: &Core, future: BoxedWork) -> BackgroundTask {
+    pub(super) fn spawn(
+        &mut self,
+        actor: &Core,
+        task: TaskTag,
+        future: BoxedWork,
+    ) -> BackgroundTask {
         let (owner, _) = self.0.get_or_insert_with(|| {
             let (sender, receiver) = oneshot::async_channel();
             let owner = Owner {
@@ -48,11 +53,7 @@ impl Tasks {
             request: tracker::request(),
             owner: Arc::clone(owner),
         };
-        spawn_background(
-            Arc::clone(actor.executor()),
-            TaskTag::background(actor.id),
-            work,
-        )
+        spawn_background(Arc::clone(actor.executor()), task, work)
     }
 
     /// Called when the incarnation ends, before its tasks are aborted. Leaves the wait for them with the actor.

@@ -10,6 +10,7 @@ use std::task::{Poll, Waker};
 
 use crate::actor::handler::{HandledBy, HandlerError};
 use crate::actor::kinds::local_state::{LocalFuture, LocalState};
+use crate::actor::kinds::local_transfer::{LocalSend, LocalSync, Transfer};
 use crate::actor::spawning::child::Child;
 use crate::actor::spawning::spawn::Spawn;
 use crate::actor::spawning::state_source::{FutureForEachStart, OneFuture};
@@ -61,7 +62,7 @@ pub trait LocalChild<Kind, S, E>: 'static {
     /// Prepares the child.
     fn child<P: Spawn + HandledBy<LocalState<P, S>>>(self) -> Child<P>
     where
-        Self: Send;
+        Self: LocalSend;
 }
 
 impl<F, S: 'static, E: HandlerError + 'static> LocalChild<OneFuture, S, E> for F
@@ -70,7 +71,7 @@ where
 {
     fn child<P: Spawn + HandledBy<LocalState<P, S>>>(self) -> Child<P>
     where
-        F: Send,
+        F: LocalSend,
     {
         P::child_from(local_state(self))
     }
@@ -83,7 +84,7 @@ where
 {
     fn child<P: Spawn + HandledBy<LocalState<P, S>>>(mut self) -> Child<P>
     where
-        C: Send,
+        C: LocalSend,
     {
         let mut factory = local_factory(move |_| self());
         P::child_from(move || factory(0))
@@ -92,11 +93,12 @@ where
 
 /// Returns a future that opens `source` in its first poll, and binds the state to that thread.
 pub fn local_state<P: Protocol, K: 'static, S: 'static, E: HandlerError + 'static>(
-    source: impl LocalSource<K, S, E> + Send,
+    source: impl LocalSource<K, S, E> + LocalSend,
 ) -> LocalStart<P, S> {
+    let source = Transfer::new(source);
     Box::pin(async move {
         let making = LocalFuture::new(async move {
-            let made = source.open().await;
+            let made = source.into_inner().open().await;
             made.map(LocalState::new).map_err(E::into_failure)
         });
         making.await
@@ -105,12 +107,12 @@ pub fn local_state<P: Protocol, K: 'static, S: 'static, E: HandlerError + 'stati
 
 /// Returns a factory whose futures call `factory` on the thread of each worker.
 pub fn local_factory<P: Protocol, F, S: 'static, E: HandlerError + 'static>(
-    factory: impl FnMut(usize) -> F + Send + 'static,
+    factory: impl FnMut(usize) -> F + LocalSend + 'static,
 ) -> LocalFactory<P, S>
 where
     F: Future<Output = Result<S, E>>,
 {
-    let shared = Arc::new(Mutex::new((Some(factory), Vec::new())));
+    let shared = Arc::new(Mutex::new((Some(Transfer::new(factory)), Vec::new())));
     Box::new(move |index| {
         let shared = Arc::clone(&shared);
         local_state(move || async move { call_in_turn(&shared, index).await.await })
@@ -120,7 +122,10 @@ where
 /// Calls an `FnMut` that several threads share. It is taken out of the lock for the call, so that an actor which
 /// waits for its turn can still be killed.
 async fn call_in_turn<F>(
-    shared: &Mutex<(Option<impl FnMut(usize) -> F>, Vec<Waker>)>,
+    shared: &Mutex<(
+        Option<Transfer<impl FnMut(usize) -> F + 'static>>,
+        Vec<Waker>,
+    )>,
     index: usize,
 ) -> F {
     let taken = poll_fn(|cx| {
@@ -131,8 +136,9 @@ async fn call_in_turn<F>(
         }
         factory.take().map_or(Poll::Pending, Poll::Ready)
     });
-    let mut factory = scopeguard::guard(taken.await, |factory| {
-        let (_, waiting) = std::mem::replace(&mut *lock(shared), (Some(factory), Vec::new()));
+    let mut factory = scopeguard::guard(taken.await.into_inner(), |factory| {
+        let free = (Some(Transfer::new(factory)), Vec::new());
+        let (_, waiting) = std::mem::replace(&mut *lock(shared), free);
         catch_panic::wake_all(waiting);
     });
     factory(index)
@@ -140,15 +146,15 @@ async fn call_in_turn<F>(
 
 /// Returns a factory whose futures call `factory` on the thread of each key.
 pub fn local_keys<P: Protocol, K: Send + 'static, F, S: 'static, E: HandlerError + 'static>(
-    factory: impl Fn(K) -> F + Send + Sync + 'static,
+    factory: impl Fn(K) -> F + LocalSend + LocalSync + 'static,
 ) -> Box<dyn Fn(K) -> LocalStart<P, S> + Send + Sync>
 where
     F: Future<Output = Result<S, E>>,
 {
-    let factory = Arc::new(factory);
+    let factory = Arc::new(Transfer::new(factory));
     Box::new(move |key| {
         let factory = Arc::clone(&factory);
-        local_state(move || factory(key))
+        local_state(move || factory.with(|factory| factory(key)))
     })
 }
 

@@ -1,10 +1,11 @@
 //! The values that a proxy passes to its route.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
 use crate::metrics::failures::FailureKind;
+use crate::util::platform::Instant;
 
 /// The way in which a message was sent to a proxy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

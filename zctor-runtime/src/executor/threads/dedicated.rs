@@ -1,4 +1,4 @@
-//! Dedicated threads: each runs the task of a single actor, which may block it.
+//! Dedicated threads: each runs the task of a single actor, which may block it, and its futures that are not `Send`.
 
 use std::io;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -15,7 +15,7 @@ use crate::util::ordered_map::OrderedMap;
 use crate::util::thread_bound;
 
 struct DedicatedThread {
-    /// The task of the actor, each time that it is scheduled; `None` when the actor has ended.
+    /// A task of the actor, each time that it is scheduled; `None` when the actor has ended.
     tasks: Sender<Option<Runnable>>,
     progress: Arc<Progress>,
 }
@@ -67,7 +67,7 @@ impl DedicatedThreads {
 
     /// Hands a task to the thread of its actor. Returns the task if that thread has ended.
     pub(crate) fn schedule(&self, task: Runnable) -> Option<Runnable> {
-        let actor = task.metadata().actor().map_or(0, ActorId::get);
+        let actor = task.metadata().owner().map_or(0, ActorId::get);
         let threads = lock(&self.0);
         match threads.get(&actor) {
             Some(thread) => thread.tasks.send(Some(task)).err()?.0,

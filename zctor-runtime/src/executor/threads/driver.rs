@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crossbeam_utils::sync::Parker;
 
@@ -15,6 +15,7 @@ use crate::executor::threads::standby::Standby;
 use crate::executor::threads::thread_checks::ThreadChecks;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue};
 use crate::util::lock::lock;
+use crate::util::platform::{Instant, park_until};
 
 /// The time between two checks of a busy system, and so the longest turn of an actor.
 const TICK: Duration = Duration::from_millis(2);
@@ -178,7 +179,7 @@ impl Driver {
         drop(timers);
         match wakes_at {
             None => parker.park(),
-            Some(wakes_at) => parker.park_deadline(wakes_at),
+            Some(wakes_at) => park_until(parker, wakes_at),
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use crossbeam_utils::sync::Parker;
 
@@ -27,6 +27,7 @@ use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::tokio_context::TokioContext;
 use crate::executor::{Executor, Job, StallHandler};
 use crate::id::{ActorId, ActorLabel};
+use crate::util::platform::Instant;
 
 /// A thread for blocking work ends after this time without a job.
 const IDLE_LIMIT: Duration = Duration::from_secs(10);
@@ -92,7 +93,7 @@ pub(crate) fn start(
 
 impl ThreadExecutor {
     /// Has the driver thread check these threads as well.
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     pub(crate) fn watch(&self, threads: Weak<dyn super::BorrowedThreads>) {
         // It is set once.
         let _ = self.driver.checks.borrowed.set(threads);
@@ -125,6 +126,10 @@ impl Executor for ThreadExecutor {
         self.clock.is_none()
     }
 
+    #[allow(
+        clippy::disallowed_methods,
+        reason = "a browser never starts this executor"
+    )]
     fn time(&self) -> SystemTime {
         self.clock
             .as_ref()

@@ -29,13 +29,13 @@ pub(crate) use self::stall_detector::StallLimits;
 pub(crate) use self::test_clock::ManualClock;
 #[cfg(feature = "test")]
 pub(crate) use self::test_clock::{FURTHEST, SETTLE_LIMIT};
-#[cfg(feature = "tokio")]
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 pub(crate) use self::{
     executor::ThreadExecutor, stall_detector::Progress, thread_checks::BorrowedThreads,
 };
 
 /// Returns the time of each executor that runs in real time, for a caller that has no reference to its executor.
 #[inline]
-pub(super) fn real_now() -> std::time::Instant {
-    std::time::Instant::now()
+pub(super) fn real_now() -> crate::util::platform::Instant {
+    crate::util::platform::Instant::now()
 }

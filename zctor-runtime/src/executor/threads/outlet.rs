@@ -6,11 +6,12 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::Job;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// The most writes that wait.
 const CAPACITY: usize = 1024;

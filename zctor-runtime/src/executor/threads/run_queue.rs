@@ -28,7 +28,6 @@ use std::cell::{Cell, OnceCell};
 use std::sync::atomic::Ordering::{Acquire, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicUsize, fence};
 use std::sync::{Arc, Mutex};
-use std::time::Instant;
 
 use crossbeam_deque::{Injector, Steal, Worker as Deque};
 use crossbeam_utils::CachePadded;
@@ -45,6 +44,7 @@ use crate::executor::threads::workers::{OwnParts, Worker, WorkerRef, Workers};
 use crate::executor::ticker::Ticker;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
+use crate::util::platform::{Instant, park_until};
 
 const SEARCHING: usize = 1 << 16;
 const ASLEEP: usize = 1;
@@ -204,7 +204,7 @@ impl RunQueue {
         let keeps_time = !self.paused.swap(true, SeqCst);
         if !self.has_tasks() && !self.is_closed() {
             match keeps_time {
-                true => local.parker.park_deadline(end),
+                true => park_until(&local.parker, end),
                 false => local.parker.park(),
             }
         }

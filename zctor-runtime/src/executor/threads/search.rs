@@ -1,11 +1,10 @@
 //! The search of a worker that has no task: it spins, steals, and sleeps.
 
-use std::time::Instant;
-
 use crate::executor::task::Runnable;
 use crate::executor::threads::run_queue::{HIGH_RATE, LocalQueue, RunQueue, retry};
 use crate::executor::threads::search_budget::SearchBudget;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// Searches for a task, and sleeps until there is one. None if the worker has to end.
 #[inline(never)]

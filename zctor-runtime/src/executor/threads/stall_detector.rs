@@ -66,7 +66,7 @@ impl Progress {
     }
 
     /// Returns true if the driver thread has found the thread blocked by its current task.
-    #[cfg(feature = "tokio")]
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     pub(crate) fn is_blocked(&self) -> bool {
         let detector = crate::util::lock::lock(&self.detector);
         detector.replaced && detector.turns == self.turns() && self.task().is_some()

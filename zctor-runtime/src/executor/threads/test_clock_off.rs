@@ -3,11 +3,12 @@
 
 use std::convert::Infallible;
 use std::sync::Weak;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use crate::executor::StallHandler;
 use crate::executor::task::TaskTag;
 use crate::executor::timer_queue::{TimerAction, TimerId};
+use crate::util::platform::Instant;
 
 #[derive(Debug)]
 pub(crate) enum ManualClock {}

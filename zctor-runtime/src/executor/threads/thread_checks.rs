@@ -4,6 +4,7 @@
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use crate::executor::task::TaskTag;
 use crate::executor::threads::dedicated::DedicatedThreads;
 use crate::executor::threads::pace::Findings;
 use crate::executor::threads::run_queue::RunQueue;
@@ -85,7 +86,7 @@ impl ThreadChecks {
         let task = progress.task();
         let handler = self.stall_handler.get().and_then(Weak::upgrade);
         // The actor that the thread runs, as the system knows it.
-        let actor = handler.as_ref().zip(task.and_then(|task| task.actor()));
+        let actor = handler.as_ref().zip(task.and_then(TaskTag::blocks));
         let mut detector = lock(&progress.detector);
         let observed = Observation {
             turns: progress.turns(),

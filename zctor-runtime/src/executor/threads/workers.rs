@@ -8,7 +8,6 @@
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
-use std::time::Instant;
 
 use crossbeam_deque::{Stealer, Worker as Deque};
 use crossbeam_utils::CachePadded;
@@ -20,6 +19,7 @@ use crate::executor::steal_backoff::MessageRate;
 use crate::executor::task::Runnable;
 use crate::executor::threads::stall_detector::Progress;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// The most spare workers that a system has at a time.
 pub(crate) const MAX_SPARES: usize = 512;

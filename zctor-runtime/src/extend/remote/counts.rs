@@ -2,7 +2,6 @@
 //! guesses which messages have ended, and takes none back. `numbers.rs` serves all later versions.
 
 use std::collections::VecDeque;
-use std::time::Instant;
 
 use crate::cell::Core;
 use crate::cell::ends::MessageEnd;
@@ -10,6 +9,7 @@ use crate::cell::remote::feed::News;
 use crate::cell::remote::route_calls::{Intake, Progress};
 use crate::extend::remote::pace::Pace;
 use crate::metrics::failures::FailureKind;
+use crate::util::platform::Instant;
 
 /// The ends of messages that one report has brought.
 #[derive(Debug, Default, PartialEq, Eq)]

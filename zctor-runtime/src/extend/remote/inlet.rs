@@ -4,7 +4,7 @@ use std::fmt;
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::task::Waker;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
@@ -20,6 +20,7 @@ use crate::protocol::Protocol;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
 use crate::util::catch_panic;
+use crate::util::platform::Instant;
 
 // The results of `Inlet::status`, as they are sent to other nodes.
 pub(super) const CLOSED: usize = 0;

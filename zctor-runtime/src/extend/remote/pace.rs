@@ -3,7 +3,9 @@
 //! The loss of the target's node costs the window, so that should be small. But a target that is faster than the
 //! network must not run dry. So the size is twice what the target has looked at in the last one or two *periods*.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::util::platform::Instant;
 
 pub(super) const MIN_SIZE: u64 = 4;
 pub(super) const MAX_SIZE: u64 = 16_384;

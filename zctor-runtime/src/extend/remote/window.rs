@@ -6,10 +6,10 @@
 //! those that it holds back or collects.
 
 use std::collections::VecDeque;
-use std::time::Instant;
 
 use crate::cell::remote::route_calls::{Mark, Marks};
 use crate::extend::remote::pace::Pace;
+use crate::util::platform::Instant;
 use crate::util::shrink;
 
 /// A window takes no further message once those that the target has not looked at have this many bytes.

@@ -18,11 +18,12 @@
 //! recovery time would never close the breaker.
 
 use std::num::NonZeroUsize;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::resilience::breaker::settings::{BreakerSettings, Window};
 use crate::resilience::breaker::state::{BreakerMetrics, CircuitChange, CircuitOpen, CircuitState};
 use crate::resilience::breaker::window::{CallWindow, Tally};
+use crate::util::platform::Instant;
 
 /// The outcome of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -10,7 +10,6 @@ use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use std::task::Waker;
-use std::time::Instant;
 
 use crate::executor::Executor;
 use crate::executor::budget;
@@ -21,6 +20,7 @@ use crate::resilience::breaker::state::{
 };
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// A circuit breaker: it lets calls through while they succeed, and refuses them immediately when

@@ -1,9 +1,9 @@
 //! A window over the latest calls, which counts those that failed or were slow.
 
 use std::collections::VecDeque;
-use std::time::Instant;
 
 use crate::resilience::breaker::settings::Window;
+use crate::util::platform::Instant;
 
 /// The numbers of calls of each kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

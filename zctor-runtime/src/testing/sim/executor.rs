@@ -8,7 +8,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
 use std::thread::{self, ThreadId};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use crate::executor::background::spawn_background;
 use crate::executor::block_on::as_worker;
@@ -28,6 +28,7 @@ use crate::testing::sim::stalled::{StallReason, Stalled};
 use crate::testing::sim::state::{Ready, SimState};
 use crate::util::catch_panic;
 use crate::util::lock::lock;
+use crate::util::platform::Instant;
 
 /// After this many steps at one instant the clock advances all the same, so that a task that is
 /// always ready does not hold off every time limit for ever.

@@ -2,7 +2,7 @@
 //! the faults to come, and the decisions made so far.
 
 use std::ops::RangeInclusive;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::message_hooks::{Addressed, SendFate};
 use crate::executor::task::{Runnable, TaskTag};
@@ -19,6 +19,7 @@ use crate::testing::sim::stalled::StallReason;
 use crate::testing::sim::trace::{EntryKind, TraceEntry};
 use crate::testing::sim::trace_recorder::TraceRecorder;
 use crate::util::ordered_map::OrderedMap;
+use crate::util::platform::Instant;
 
 /// Faults and tests do not move the clock further than this, as there are no later instants.
 const LATEST: Duration = Duration::from_nanos(u64::MAX);

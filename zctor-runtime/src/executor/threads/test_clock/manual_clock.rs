@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use crate::executor::coarse_clock::nanos;
 use crate::executor::threads::test_clock::quiescence::{Activity, Quiescence};
@@ -13,6 +13,7 @@ use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue};
 use crate::executor::virtual_time;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
+use crate::util::platform::Instant;
 
 /// How long, in real time, the clock waits until all systems are idle.
 pub(crate) const SETTLE_LIMIT: Duration = Duration::from_secs(10);

@@ -8,13 +8,14 @@
 //! A turn that blocks its thread for long, or waits with `.wait()`, counts as idle.
 
 use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::StallHandler;
 use crate::executor::task::TaskTag;
 use crate::executor::test_waits::{Pause, WaitObserver, observe_waits};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
+use crate::util::platform::Instant;
 
 #[derive(Default)]
 pub(crate) struct Quiescence {

@@ -1,7 +1,7 @@
 //! The state of one node: its clock and disk, and the tasks and timers of its process.
 
 use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::executor::task::Runnable;
 use crate::executor::timer_queue::TimerQueue;
@@ -9,6 +9,7 @@ use crate::lifecycle::event_log::ReaderId;
 use crate::system::inner::SystemInner;
 use crate::testing::sim::models::clock::Clock;
 use crate::testing::sim::models::disk::DiskState;
+use crate::util::platform::Instant;
 
 /// Identifies one start of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::{Instant, SystemTime};
+use std::time::SystemTime;
 
 use crate::executor::background::spawn_background;
 use crate::executor::message_hooks::MessageHooks;
@@ -11,6 +11,7 @@ use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::{Executor, Job};
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::models::machine::{ProcessId, Status};
+use crate::util::platform::Instant;
 
 #[derive(Clone)]
 pub(crate) struct Process {

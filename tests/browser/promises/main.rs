@@ -1,0 +1,9 @@
+//! The promises of docs/promises.md and docs/browser.md, in Node.js and in Chromium.
+
+#![forbid(unsafe_code)]
+
+mod actors;
+mod core;
+mod event_loop;
+mod host;
+mod local;
