@@ -228,11 +228,11 @@ pub mod guide {
     // Links between the files are relative. Here these definitions go before
     // those at the end of each file.
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/messages.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/messages.md"))]
     pub mod messages {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/lifecycle.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/lifecycle.md"))]
     pub mod lifecycle {}
 
     #[doc = include_str!("guide/links.md")]
@@ -240,11 +240,11 @@ pub mod guide {
     pub mod supervision {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/routing.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/routing.md"))]
     pub mod routing {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/flow-control.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/flow-control.md"))]
     pub mod flow_control {}
 
     #[doc = include_str!("../docs/local-states.md")]
@@ -258,14 +258,14 @@ pub mod guide {
     #[cfg_attr(any(not(doctest), feature = "test"), doc = include_str!("../docs/testing.md"))]
     pub mod testing {}
 
-    #[cfg_attr(any(not(doctest), feature = "arena"), doc = include_str!("../docs/memory.md"))]
+    #[cfg_attr(any(not(doctest), all(feature = "arena", feature = "tokio")), doc = include_str!("../docs/memory.md"))]
     pub mod memory {}
 
     #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/tracing.md"))]
     pub mod tracing {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/errors.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/errors.md"))]
     pub mod errors {}
 
     #[doc = include_str!("guide/links.md")]
