@@ -236,8 +236,12 @@ pub mod guide {
     pub mod lifecycle {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/supervision.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/supervision.md"))]
     pub mod supervision {}
+
+    #[doc = include_str!("guide/links.md")]
+    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/web-service.md"))]
+    pub mod web_service {}
 
     #[doc = include_str!("guide/links.md")]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/routing.md"))]
@@ -246,6 +250,10 @@ pub mod guide {
     #[doc = include_str!("guide/links.md")]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/flow-control.md"))]
     pub mod flow_control {}
+
+    #[doc = include_str!("guide/links.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/plain-recipes.md"))]
+    pub mod plain_recipes {}
 
     #[doc = include_str!("../docs/local-states.md")]
     pub mod local_states {}
@@ -317,8 +325,8 @@ pub mod guide {
 #[doc(hidden)]
 pub use guide::common_mistakes;
 
-/// The programs in README.md, as doc tests. They need the feature `tokio`.
-#[cfg(all(doctest, feature = "tokio"))]
+/// The programs in README.md, as doc tests. They need the feature `signals`.
+#[cfg(all(doctest, feature = "signals"))]
 #[doc = include_str!("../README.md")]
 struct Readme;
 
