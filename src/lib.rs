@@ -85,7 +85,7 @@
 //! | feature | what it adds |
 //! |---|---|
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
-//! | `signals` | `System::shutdown_on_signal` [stops a service](guide::supervision#in-a-web-service) at SIGTERM or Ctrl-C; includes `tokio` |
+//! | `signals` | `System::shutdown_on_signal` [stops a service](guide::web_service#stopping-on-a-signal) at SIGTERM or Ctrl-C; includes `tokio` |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
 //! | `extend` | the module `extend`, for crates that add a [kind of actor](guide::concepts) |
@@ -255,8 +255,13 @@ pub mod guide {
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/plain-recipes.md"))]
     pub mod plain_recipes {}
 
+    #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/local-states.md")]
     pub mod local_states {}
+
+    #[doc = include_str!("guide/links.md")]
+    #[doc = include_str!("../docs/browser.md")]
+    pub mod browser {}
 
     #[doc = include_str!("guide/links.md")]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]

@@ -11,7 +11,6 @@ use std::thread::{self, ThreadId};
 use futures_util::{StreamExt, stream};
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor_keyed::prelude::*;
 
 use crate::programs::MS;
 use crate::support::within;
@@ -19,7 +18,7 @@ use crate::support::within;
 #[actor(thread = local, key = u8)]
 enum Reader {
     /// Streams 100 rows, pipes one more, and replies with all of them.
-    #[reply(Vec<u32>)]
+    #[reply(Vec<u32>, deferred)]
     Read,
     Row(u32),
     /// Starts a future that never ends. Returns the number of such futures before it.

@@ -1,4 +1,4 @@
-//! A page and its server count clicks with the same actor: the page its visitor's, and the server everybody's.
+//! A page and its server count clicks with the same actor: the page those of one tab, and the server all.
 //!
 //! ```text
 //! cd examples/browser

@@ -17,7 +17,11 @@ async fn main() -> zctor::Result<()> {
     let address = arguments
         .next()
         .unwrap_or_else(|| "127.0.0.1:3000".to_owned());
-    let folder = PathBuf::from(arguments.next().unwrap_or_else(|| "target/pkg".to_owned()));
+    let folder = PathBuf::from(
+        arguments
+            .next()
+            .unwrap_or_else(|| concat!(env!("CARGO_MANIFEST_DIR"), "/target/pkg").to_owned()),
+    );
 
     let system = System::on_tokio()?;
     let routes = Router::new()

@@ -1,4 +1,4 @@
-//! What holds on every target.
+//! The promises that hold on every target.
 
 use std::time::UNIX_EPOCH;
 

@@ -137,7 +137,7 @@ pub(crate) struct SentJobs {
     pub(crate) containing: Arc<str>,
     /// True if a handler waits for it, so it must not queue behind a survey.
     pub(crate) is_urgent: bool,
-    /// Includes the jobs that are dead letters, for which it passes over all letters. A separate search could miss a
+    /// Includes the jobs that are dead letters. A separate search could miss a
     /// job, because a failure or a retry moves it between the two tables.
     pub(crate) with_letters: bool,
 }

@@ -1,4 +1,4 @@
-//! What differs in a browser, which here means any WebAssembly without an operating system.
+//! The differences of a browser, which here means any WebAssembly without an operating system.
 
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 pub(crate) use std::time::Instant;
