@@ -49,8 +49,9 @@ test("a fetch that hangs delays no click", async (t) => {
   const { tab, shows } = await openTab(t, (await startServer(t)).url);
   await shows("total", "0");
   await tab.route("**/clicks", () => {});
-  await tab.click("#button", { clickCount: 2 });
-  await shows("yours", "2");
+  // If each click waited for its timeout of 10 s, they would outlast the patience of `shows`.
+  await tab.click("#button", { clickCount: 20 });
+  await shows("yours", "20");
 });
 
 test("the view is restarted until its server is back, and the console says why", async (t) => {
@@ -114,7 +115,9 @@ test("a panic names its actor and handler", () => {
   assert.match(stderr, /^zctor: no actor runs any more.*Parser.*`Parse`.* panicked at src.lib.rs.*\n.*ParseIntError/);
 });
 
-test("Node.js exits after a shutdown, although a timer was set", () => {
-  const { status, stderr } = runInNode("shut_down_with_a_timer");
-  assert.deepEqual([status, stderr], [0, ""]);
-});
+for (const program of ["shut_down_with_a_timer", "finish_before_timeouts"]) {
+  test(`Node.js exits after ${program}`, () => {
+    const { status, stderr } = runInNode(program);
+    assert.deepEqual([status, stderr], [0, ""]);
+  });
+}

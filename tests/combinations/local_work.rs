@@ -28,6 +28,9 @@ enum Reader {
     #[reply(())]
     Abort,
     Panic,
+    /// Replies whether a local future that blocks for an answer of this actor is refused.
+    #[reply(bool, deferred)]
+    WaitForItself,
     /// Starts a future that says when it runs, and then blocks the thread.
     Block {
         runs: Sender<()>,
@@ -95,6 +98,10 @@ impl ReaderActor for ReaderState {
             ctx.system().sleep(MS).await;
         }
     }
+    fn wait_for_itself(&mut self, reply: Reply<bool>, ctx: &mut Context<Reader>) {
+        let this = ctx.handle();
+        ctx.spawn_local(async move { reply.send(this.abort().wait().is_err()) });
+    }
     fn panic(&mut self, ctx: &mut Context<Reader>) {
         ctx.spawn_local(async { panic!("a torn row") });
     }
@@ -139,6 +146,7 @@ async fn read_restart_and_stop(system: &System) {
     for reader in [library.reader(), keys.get(7)] {
         assert_eq!(reader.read().await.unwrap(), Vec::from_iter(0..=100));
         reader.abort().await.unwrap();
+        assert!(reader.wait_for_itself().await.unwrap());
     }
 
     let reader = library.reader();

@@ -43,7 +43,8 @@ impl ViewActor for ViewState {
         fetch_total(Request::get("/clicks"), ctx);
     }
 
-    /// An `Err` crashes the actor, and its supervisor restarts it after a backoff. Clicks wait in the mailbox meanwhile.
+    /// An `Err` crashes the actor, and its supervisor restarts it after a backoff. A click is sent at most
+    /// once, so the server misses those whose requests fail or are aborted by the restart.
     fn fetched(&mut self, total: Result<String, String>) -> Result<(), String> {
         let text = total.as_deref().unwrap_or("unknown");
         self.total.set_text_content(Some(text));

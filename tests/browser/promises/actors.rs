@@ -24,9 +24,9 @@ pub enum Worker {
     #[reply((), error = String)]
     #[breaker(failures = 2, recovery = "1h")]
     Call,
-    /// Notes a number after a delay.
-    After {
-        delay: Duration,
+    /// Notes a number at a time.
+    At {
+        time: Instant,
         note: u32,
     },
     /// Notes a zero in each period.
@@ -59,8 +59,8 @@ impl WorkerActor for WorkerState {
     fn call(&self) -> Result<(), String> {
         Err("down".into())
     }
-    fn after(&mut self, delay: Duration, note: u32, ctx: &mut Context<Worker>) {
-        ctx.send_after(delay, Worker::Note(note));
+    fn at(&mut self, time: Instant, note: u32, ctx: &mut Context<Worker>) {
+        ctx.send_after(time.saturating_duration_since(ctx.now()), Worker::Note(note));
     }
     fn every(&mut self, period: Duration, ctx: &mut Context<Worker>) {
         ctx.send_every(period, || Worker::Note(0));

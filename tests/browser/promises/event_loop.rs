@@ -52,10 +52,11 @@ async fn backlog_delays_no_other_actor_or_system() {
 #[wasm_bindgen_test]
 async fn timers_of_a_throttled_tab_fire_in_order_and_without_a_burst() {
     let system = quiet_system();
-    let _throttled = host::throttle(300);
+    let _throttled = host::throttle(1000);
     let (once, ticking) = (worker(&system), worker(&system));
+    let now = system.now();
     for note in [3, 1, 2] {
-        once.after(note * 60 * MS, note).unwrap();
+        once.at(now + note * 300 * MS, note).unwrap();
     }
     ticking.every(10 * MS).unwrap();
     until(&system, async || once.notes().await.unwrap().len() == 3).await;
@@ -63,7 +64,7 @@ async fn timers_of_a_throttled_tab_fire_in_order_and_without_a_burst() {
     let ticks = ticking.notes().await.unwrap().len();
     assert!(
         (1..10).contains(&ticks),
-        "{ticks} ticks of 30 that were missed"
+        "{ticks} ticks of 100 that were missed"
     );
     system.shutdown().await.unwrap();
 }
@@ -84,7 +85,9 @@ async fn timer_beyond_the_range_of_set_timeout_neither_fires_nor_spins() {
     let system = quiet_system();
     let worker = worker(&system);
     let timeouts = host::throttle(0);
-    worker.after(30 * 24 * 3_600_000 * MS, 1).unwrap();
+    worker
+        .at(system.now() + 30 * 24 * 3_600_000 * MS, 1)
+        .unwrap();
     worker.notes().await.unwrap();
     host::sleep(200).await;
     assert!(timeouts.finish().as_f64().unwrap() < 10.0);
@@ -113,9 +116,12 @@ async fn flood_of_reports_is_counted_without_a_later_report() {
     futures_util::future::join_all(failures).await;
     system.sleep(1100 * MS).await;
     let calls = console.finish().as_string().unwrap();
-    assert!(
-        calls.ends_with(r#"more such reports were left out"]]"#),
-        "{calls}"
+    let counts = calls
+        .split(": ")
+        .filter_map(|it| it.split_once(" more such")?.0.parse::<usize>().ok());
+    assert_eq!(
+        calls.matches("out of paper").count() + counts.sum::<usize>(),
+        1000
     );
 }
 

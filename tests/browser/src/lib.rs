@@ -11,6 +11,8 @@ use zctor::prelude::*;
 enum Parser {
     Parse(&'static str),
     Remind,
+    #[reply(())]
+    Rest,
 }
 
 struct ParserState;
@@ -19,6 +21,9 @@ struct ParserState;
 impl ParserActor for ParserState {
     fn parse(&mut self, text: &'static str) {
         text.parse::<u8>().unwrap();
+    }
+    async fn rest(&mut self, ctx: &mut Context<Parser>) {
+        ctx.system().sleep(Duration::from_millis(20)).await;
     }
     fn remind(&mut self, ctx: &mut Context<Parser>) {
         ctx.send_after(Duration::from_secs(3600), Parser::Remind);
@@ -40,4 +45,13 @@ pub async fn shut_down_with_a_timer() {
     parser.remind().unwrap();
     system.sleep(Duration::from_millis(20)).await;
     system.shutdown().await.unwrap();
+}
+
+#[wasm_bindgen]
+pub async fn finish_before_timeouts() {
+    let (system, hour) = (System::new().unwrap(), Duration::from_secs(3600));
+    let parser = Parser::spawn(&system, ParserState);
+    let answer = system.timeout(hour, parser.rest().timeout(hour));
+    answer.await.unwrap().unwrap();
+    std::mem::forget((system, parser));
 }

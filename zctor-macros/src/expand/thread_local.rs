@@ -78,7 +78,7 @@ fn starts(actor: &Actor) -> TokenStream {
     quote! {
         /// Spawns an actor that makes its state on its own thread. `state` is a `Send` future of a
         /// `Result<State, E>`, or a `Send` closure that returns such a future, which need not be `Send`.
-        /// In a browser, nothing of it need be `Send`.
+        /// In a browser, the closure need not be `Send` either.
         #[must_use = "the actor stops when its last handle is dropped; `.detach()` lets it live on"]
         #vis fn spawn_from #of_source(system: &#zp::System, #source) -> #handle #arguments {
             <Self as #zp::Spawn>::spawn_from(system, Self::local_state(state))

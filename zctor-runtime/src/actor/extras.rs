@@ -34,7 +34,7 @@ impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
     /// False if the handlers run in another actor.
     pub(super) const HANDLES: bool = !S::RELAYS;
     /// True if [`may_wait`](Self::may_wait) needs the number of messages from the mailbox.
-    pub(super) const COUNTS_MAIL: bool = S::ON_DEMAND;
+    pub(super) const COUNTS_MESSAGES: bool = S::ON_DEMAND;
 
     /// Called after `on_start`. A supervisor has started only when its children have, and any other actor now.
     #[inline]

@@ -167,6 +167,7 @@ pub(crate) trait Executor: Send + Sync {
     }
 
     /// Returns true if no test can pause or advance the clock, so that a needless timer has no effect on it.
+    /// False in a browser too, because such a timer would keep Node.js from exiting.
     fn has_real_clock(&self) -> bool {
         false
     }

@@ -76,7 +76,7 @@ impl Ticker {
     /// Returns true if the driver thread has ticked during the current poll.
     pub(crate) fn poll_has_expired(&self) -> bool {
         #[cfg(all(target_family = "wasm", target_os = "unknown"))]
-        if crate::executor::browser::slice_is_over() {
+        if crate::executor::browser::slice_has_expired() {
             return true;
         }
         self.reading.load(Relaxed) | TICKING != POLL_BEGAN.get()

@@ -9,6 +9,7 @@ use crate::executor::Executor;
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::exit::Cause;
 use crate::util::catch_panic::{self, Contained};
+use crate::util::platform::IN_BROWSER;
 
 /// Work that runs on a thread where it may block: see
 /// [`System::spawn_blocking`](crate::System::spawn_blocking).
@@ -116,7 +117,7 @@ pub enum BlockingError {
     /// The work panicked, with this message.
     Panicked(String),
     /// The work never started, because its system has shut down or the operating system could not
-    /// start a thread.
+    /// start a thread. A browser never has such a thread.
     NotDone,
     /// `.wait()` was called in a handler on a shared worker thread.
     WaitInHandler(WaitInHandler),
@@ -126,6 +127,9 @@ impl fmt::Display for BlockingError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             BlockingError::Panicked(text) => write!(f, "the blocking work panicked: {text}"),
+            BlockingError::NotDone if IN_BROWSER => {
+                f.write_str("the blocking work was not begun, because this WebAssembly program has only one thread")
+            }
             BlockingError::NotDone => f.write_str(
                 "the blocking work was not begun: its system has ended, or there is no thread for it",
             ),

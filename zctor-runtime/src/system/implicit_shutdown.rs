@@ -25,11 +25,11 @@ pub(crate) fn shut_down_here(system: &Arc<SystemInner>) -> Result<(), Failure> {
 /// far as it can come meanwhile.
 pub(crate) fn shut_down_unowned(system: Arc<SystemInner>) {
     if IN_BROWSER && system.registry.len() > 0 && !system.is_shutting_down() {
-        // A page outlives its `main`, so this drop is usually a mistake.
+        // A page outlives the function that has made its system, so this drop is usually a mistake.
         system.report(
             LogEntry::warn("shutdown"),
             format_args!(
-                "it was dropped, so its actors stop; to keep them until the page closes, end `main` with \
+                "it was dropped, so its actors stop; to keep them until the page closes, call \
                  `std::mem::forget(system)`"
             ),
         );

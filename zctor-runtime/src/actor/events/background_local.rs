@@ -10,8 +10,10 @@ use pin_project_lite::pin_project;
 
 use crate::actor::context::Context;
 use crate::actor::events::background::PipeKey;
+use crate::executor::block_on::as_worker;
 use crate::executor::task::TaskTag;
 use crate::protocol::Protocol;
+use crate::util::catch_panic::Contained;
 use crate::util::thread_bound::ThreadBound;
 
 /// Fails the build unless the protocol `P` has `thread = local`.
@@ -36,8 +38,8 @@ macro_rules! only_local {
 impl<P: Protocol> Context<P> {
     /// Like [`pipe`](Context::pipe), for a future that is not `Send`. Only an actor with `thread = local` can call it.
     ///
-    /// The future and `done` run on the actor's thread, whenever the actor is idle or awaits something. So they wait
-    /// while a handler blocks or computes, and the actor waits while they do.
+    /// The future and `done` run on the actor's thread, whenever the actor is idle, awaits something, or yields in a
+    /// backlog. So they wait while a handler blocks or computes, and the actor waits while they do. `.wait()` fails there.
     ///
     /// ```
     /// use std::rc::Rc;
@@ -83,7 +85,12 @@ impl<P: Protocol> Context<P> {
         done: impl FnOnce(F::Output) -> P + 'static,
     ) -> PipeKey {
         only_local!("pipe");
-        let message = OnThread::new(async { done(future.await) });
+        // As in `pipes.rs`: two panics in one drop would abort the process.
+        let (future, done) = (Contained::new(future), Contained::new(done));
+        let message = OnThread::new(async {
+            let output = future.await;
+            done.into_inner()(output)
+        });
         self.add_pipe(TaskTag::beside, |pipes, new| {
             pipes.pipe(new, message, |it| it)
         })
@@ -105,6 +112,7 @@ impl<P: Protocol> Context<P> {
         each: impl FnMut(S::Item) -> P + 'static,
     ) -> PipeKey {
         only_local!("attach");
+        let (stream, each) = (Contained::new(stream), Contained::new(each));
         let messages = OnThread::new(Mapped { stream, each });
         self.add_pipe(TaskTag::beside, |pipes, new| {
             pipes.attach(new, messages, |it| it, None)
@@ -116,8 +124,8 @@ pin_project! {
     /// Makes messages of a stream's items, because an item need not be `Send` either.
     struct Mapped<S, M> {
         #[pin]
-        stream: S,
-        each: M,
+        stream: Contained<S>,
+        each: Contained<M>,
     }
 }
 
@@ -126,7 +134,8 @@ impl<S: Stream, M: FnMut(S::Item) -> P, P> Stream for Mapped<S, M> {
 
     fn poll_next(self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<P>> {
         let this = self.project();
-        this.stream.poll_next(cx).map(|item| item.map(this.each))
+        let item = this.stream.as_pin_mut().poll_next(cx);
+        item.map(|item| item.map(&mut **this.each))
     }
 }
 
@@ -162,5 +171,6 @@ fn with<T: 'static, R>(value: &ThreadBound<T>, work: impl FnOnce(&mut T) -> R) -
             "`pipe_local`, `spawn_local` or `attach_local` was called on another thread than the actor's"
         );
     };
-    work(&mut value.borrow_mut())
+    // A `.wait()` is refused, because the actor could not run meanwhile, and no deadlock would be detected.
+    as_worker(|| work(&mut value.borrow_mut()))
 }

@@ -213,7 +213,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
         } else {
             cell.at_forward(kind);
         }
-        if const { Extras::<P, S>::COUNTS_MAIL && !collects::<P, S>() }
+        if const { Extras::<P, S>::COUNTS_MESSAGES && !collects::<P, S>() }
             && self.from != Origin::Local
         {
             self.mails = self.mails.saturating_add(1);

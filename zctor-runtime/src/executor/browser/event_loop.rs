@@ -64,7 +64,7 @@ pub(super) fn wake() {
 }
 
 /// Returns true if an actor with a backlog has to yield.
-pub(crate) fn slice_is_over() -> bool {
+pub(crate) fn slice_has_expired() -> bool {
     Instant::now() >= LOOP.with(|it| it.slice_ends.get())
 }
 
@@ -72,7 +72,7 @@ impl EventLoop {
     fn begin_slice(&self) {
         let now = Instant::now();
         self.slice_ends.set(now + SLICE);
-        // At least one step, so that work goes on even if the clock is coarser than a slice.
+        // At least one step, so that work continues even if the clock is coarser than a slice.
         self.step(now);
         self.run();
     }

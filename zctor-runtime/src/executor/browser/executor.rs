@@ -132,6 +132,8 @@ impl Executor for BrowserExecutor {
         let cancelled = lock(&self.timers).cancel(id);
         // Dropped without the lock, because it may own anything.
         drop(cancelled);
+        // The loop cancels its timeout, which would keep Node.js from exiting.
+        event_loop::wake();
     }
 
     /// Drops the job, so its caller gets `BlockingError::NotDone`.
@@ -146,7 +148,6 @@ impl Executor for BrowserExecutor {
         for (id, action) in timers {
             action.fire(id);
         }
-        // The loop cancels its timeout, which would keep Node.js from exiting.
         event_loop::wake();
     }
 
@@ -163,10 +164,6 @@ impl Executor for BrowserExecutor {
         let ticker = Ticker::new(None);
         ticker.set_ticking(false);
         Arc::new(ticker)
-    }
-
-    fn has_real_clock(&self) -> bool {
-        true
     }
 
     fn in_actor_task(&self) -> bool {
