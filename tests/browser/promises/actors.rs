@@ -60,7 +60,10 @@ impl WorkerActor for WorkerState {
         Err("down".into())
     }
     fn at(&mut self, time: Instant, note: u32, ctx: &mut Context<Worker>) {
-        ctx.send_after(time.saturating_duration_since(ctx.now()), Worker::Note(note));
+        ctx.send_after(
+            time.saturating_duration_since(ctx.now()),
+            Worker::Note(note),
+        );
     }
     fn every(&mut self, period: Duration, ctx: &mut Context<Worker>) {
         ctx.send_every(period, || Worker::Note(0));

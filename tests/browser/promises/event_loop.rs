@@ -38,6 +38,35 @@ async fn asks_in_a_loop_leave_the_host_its_turns() {
 }
 
 #[wasm_bindgen_test]
+async fn loops_over_futures_that_are_ready_leave_the_host_its_turns() {
+    let system = quiet_system();
+    let stopped = worker(&system);
+    stopped.stop();
+    stopped.stopped().await;
+    let refusals = async move {
+        for _ in 0..600 {
+            spin();
+            stopped.notes().await.unwrap_err();
+        }
+    };
+    leaves_the_host_its_turns(refusals).await;
+
+    let (clock, (done, is_done)) = (
+        system.unowned(),
+        futures_util::future::AbortHandle::new_pair(),
+    );
+    system.spawn(async move {
+        for _ in 0..600 {
+            spin();
+            clock.sleep(std::time::Duration::ZERO).await;
+        }
+        done.abort();
+    });
+    let finished = futures_util::future::Abortable::new(std::future::pending::<()>(), is_done);
+    leaves_the_host_its_turns(async { _ = finished.await }).await;
+}
+
+#[wasm_bindgen_test]
 async fn backlog_delays_no_other_actor_or_system() {
     let systems = [quiet_system(), quiet_system()];
     let busy = worker(&systems[0]);

@@ -5,6 +5,8 @@
 //!
 //! Unlike tokio's resources, a future yields only once, and wakes its task itself. It may be polled
 //! by a `block_on` inside a task of tokio, where the budget is never renewed.
+//!
+//! In a browser, the budget is the slice of the event loop.
 
 use std::sync::{Mutex, PoisonError};
 use std::task::{Context, Poll};
@@ -27,7 +29,13 @@ pub(crate) fn must_yield(cx: &mut Context<'_>) -> bool {
     false
 }
 
-#[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
+#[cfg(all(target_family = "wasm", target_os = "unknown"))]
+pub(crate) use crate::executor::browser::must_yield;
+
+#[cfg(not(any(
+    all(feature = "tokio", not(target_family = "wasm")),
+    all(target_family = "wasm", target_os = "unknown")
+)))]
 pub(crate) fn must_yield(_: &mut Context<'_>) -> bool {
     false
 }

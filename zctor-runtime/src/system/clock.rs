@@ -9,13 +9,14 @@ use std::time::{Duration, SystemTime};
 use pin_project_lite::pin_project;
 
 use crate::deadlock::tracker;
+use crate::executor::budget;
 use crate::executor::deadline::Deadline;
 use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::rate::{InvalidRate, Rate};
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
-use crate::util::platform::Instant;
+use crate::util::platform::{IN_BROWSER, Instant};
 
 /// The future that [`System::sleep`] returns. In synchronous code, pass it to
 /// [`wait`](crate::wait()).
@@ -24,7 +25,11 @@ use crate::util::platform::Instant;
 /// Dropping the future cancels its timer.
 #[derive(Debug)]
 #[must_use = "nothing sleeps unless it is awaited"]
-pub struct Sleep(Deadline);
+pub struct Sleep {
+    deadline: Deadline,
+    /// True once it has been pending.
+    has_yielded: bool,
+}
 
 pin_project! {
     /// A future with a timeout, returned by [`Context::timeout`](crate::Context::timeout) and
@@ -88,7 +93,10 @@ impl System {
     /// # system.shutdown().wait() }
     /// ```
     pub fn sleep(&self, duration: Duration) -> Sleep {
-        Sleep(Deadline::after(self.executor(), duration))
+        Sleep {
+            deadline: Deadline::after(self.executor(), duration),
+            has_yielded: false,
+        }
     }
 
     /// Runs `future` with a timeout of `limit`, on this system's clock: see
@@ -124,8 +132,13 @@ impl Future for Sleep {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        let passed = self.0.poll_passed(cx);
+        let mut passed = self.deadline.poll_passed(cx);
+        // A browser has no other way for a handler to yield.
+        if IN_BROWSER && passed.is_ready() && !self.has_yielded && budget::must_yield(cx) {
+            passed = Poll::Pending;
+        }
         if passed.is_pending() {
+            self.has_yielded = true;
             tracker::limit();
         }
         passed

@@ -98,7 +98,7 @@ impl<P: Protocol> Context<P> {
         done: impl FnOnce(F::Output) -> P + Send + 'static,
     ) -> PipeKey
     where
-        F: Future + Send + 'static, // A local actor can use `pipe_local` instead.
+        F: Future + Send + 'static, // A local actor can use `pipe_local`.
     {
         not_replicated!("pipe", effect);
         not_durable!("pipe", task);
@@ -158,7 +158,10 @@ impl<P: Protocol> Context<P> {
     #[doc(alias = "tokio::spawn")]
     #[doc(alias = "JoinHandle")]
     #[doc(alias = "JoinSet")]
-    pub fn spawn(&mut self, future: impl Future<Output = ()> + Send + 'static) -> PipeKey {
+    pub fn spawn(
+        &mut self,
+        future: impl Future<Output = ()> + Send + 'static, // A local actor can use `spawn_local`.
+    ) -> PipeKey {
         not_replicated!("spawn", effect);
         not_durable!("spawn", task);
         self.add_pipe(TaskTag::background, |pipes, new| pipes.spawn(new, future))
@@ -273,7 +276,7 @@ impl<P: Protocol> Context<P> {
         each: impl FnMut(S::Item) -> P + Send + 'static,
     ) -> PipeKey
     where
-        S: AnyStream + Send + 'static,
+        S: AnyStream + Send + 'static, // A local actor can use `attach_local`.
     {
         not_replicated!("attach", effect);
         not_durable!("attach", stream);

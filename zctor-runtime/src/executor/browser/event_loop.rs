@@ -6,6 +6,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
+use std::task::{Context, Waker};
 use std::time::Duration;
 
 use crate::executor::browser::host::{self, Callback, NextTask, Timeout};
@@ -29,6 +30,8 @@ struct EventLoop {
     is_awake: Cell<bool>,
     /// The timeout for the earliest timer of all systems.
     alarm: RefCell<Option<(Instant, Timeout)>>,
+    /// The tasks that wait for the next slice.
+    yielded: RefCell<Vec<Waker>>,
     next_slice: RefCell<NextTask>,
     on_microtask: Callback,
     on_alarm: Callback,
@@ -40,6 +43,7 @@ thread_local! {
         slice_ends: Cell::new(Instant::now()),
         is_awake: Cell::new(false),
         alarm: RefCell::default(),
+        yielded: RefCell::default(),
         next_slice: RefCell::new(NextTask::new(Callback::new(|| LOOP.with(EventLoop::begin_slice)))),
         on_microtask: Callback::new(|| LOOP.with(EventLoop::run)),
         on_alarm: Callback::new(|| {
@@ -68,10 +72,22 @@ pub(crate) fn slice_has_expired() -> bool {
     Instant::now() >= LOOP.with(|it| it.slice_ends.get())
 }
 
+/// Returns true if the slice has expired, and then wakes the task in the next one. It may be a task outside of any
+/// system, which an immediate wake would resume before the page has had its turn.
+pub(crate) fn must_yield(cx: &mut Context<'_>) -> bool {
+    let has_expired = slice_has_expired();
+    if has_expired {
+        LOOP.with(|it| it.yielded.borrow_mut().push(cx.waker().clone()));
+        wake();
+    }
+    has_expired
+}
+
 impl EventLoop {
     fn begin_slice(&self) {
         let now = Instant::now();
         self.slice_ends.set(now + SLICE);
+        self.yielded.take().into_iter().for_each(Waker::wake);
         // At least one step, so that work continues even if the clock is coarser than a slice.
         self.step(now);
         self.run();
@@ -83,7 +99,7 @@ impl EventLoop {
             if now >= self.slice_ends.get() {
                 return self.next_slice.borrow_mut().request();
             }
-            if !self.step(now) {
+            if !self.step(now) && self.yielded.borrow().is_empty() {
                 return self.sleep(now);
             }
         }

@@ -7,5 +7,5 @@ mod event_loop;
 mod executor;
 pub(crate) mod host;
 
-pub(crate) use self::event_loop::slice_has_expired;
+pub(crate) use self::event_loop::{must_yield, slice_has_expired};
 pub(crate) use self::executor::start;
