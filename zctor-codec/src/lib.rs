@@ -69,6 +69,7 @@ mod remote;
 mod schema;
 mod splice;
 mod stream;
+mod tracestate;
 mod type_names;
 mod values;
 mod variant;
@@ -92,6 +93,8 @@ pub use schema::Schema;
 pub use splice::replace_value;
 #[doc(hidden)]
 pub use stream::{read_stored, write_stored};
+#[doc(hidden)]
+pub use tracestate::shorten_tracestate;
 #[doc(hidden)]
 pub use type_names::{TypeNames, record_type_names};
 pub use values::ReplyCodec;

@@ -19,7 +19,7 @@ pub trait TracePropagator: Send + Sync + 'static {
 
     /// Returns true if each context may have a second line, with the W3C `tracestate`. The default is false.
     ///
-    /// In a store, that line has a separate limit of 512 bytes, beyond which it loses whole entries. A node whose
+    /// That line has a separate limit of 1,024 bytes between nodes and 512 in a store, beyond which it loses whole entries. A node whose
     /// propagator returns false gets only the first line, so traces continue during a rolling update.
     fn has_tracestate(&self) -> bool {
         false

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use tracing::{Span, info_span};
 use zctor::extend::guard::catch;
 use zctor::extend::remote::{Actor, at_trace_depth, trace_depth};
-use zctor_codec::{TracePropagator, tag_of};
+use zctor_codec::{TracePropagator, shorten_tracestate, tag_of};
 
 /// The most bytes of each line of a context.
 const MAX_LINE: usize = 1024;
@@ -18,8 +18,7 @@ impl Traces {
     /// Returns the context of the current span, and the number of handlers above it.
     pub(super) fn current(&self) -> Option<(String, u8)> {
         let propagator = self.0.get()?;
-        let context =
-            || Some(fit(&propagator.context(&Span::current())?, &**propagator)?.to_owned());
+        let context = || fit(&propagator.context(&Span::current())?, &**propagator);
         Some((catch(context).ok()??, trace_depth()))
     }
 
@@ -38,7 +37,7 @@ impl Traces {
         let span = catch(|| {
             let context = fit(context, &**propagator)?;
             let span = info_span!(target: "zctor", parent: None, "receive", protocol, variant, otel.name = %format_args!("receive {protocol}.{variant}"));
-            propagator.set_parent(&span, context);
+            propagator.set_parent(&span, &context);
             Some(span)
         });
         match span {
@@ -48,9 +47,44 @@ impl Traces {
     }
 }
 
-/// Returns the lines of a context that are short enough, and that `propagator` knows.
-fn fit<'a>(context: &'a str, propagator: &dyn TracePropagator) -> Option<&'a str> {
+/// Returns the lines of a context that `propagator` knows, or None if the first is too long. The second loses entries
+/// until it fits.
+fn fit(context: &str, propagator: &dyn TracePropagator) -> Option<String> {
     let (parent, state) = context.split_once('\n').unwrap_or((context, ""));
-    let keeps_state = propagator.has_tracestate() && state.len() <= MAX_LINE;
-    (parent.len() <= MAX_LINE).then_some(if keeps_state { context } else { parent })
+    let state = propagator
+        .has_tracestate()
+        .then(|| shorten_tracestate(state, MAX_LINE));
+    (parent.len() <= MAX_LINE).then(|| match state.filter(|it| !it.is_empty()) {
+        Some(state) => format!("{parent}\n{state}"),
+        None => parent.to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct WithState(bool);
+
+    impl TracePropagator for WithState {
+        fn context(&self, _: &Span) -> Option<String> {
+            None
+        }
+        fn set_parent(&self, _: &Span, _: &str) {}
+        fn add_link(&self, _: &Span, _: &str) {}
+        fn has_tracestate(&self) -> bool {
+            self.0
+        }
+    }
+
+    #[test]
+    fn long_tracestate_loses_only_its_last_entries() {
+        let state = |entries| vec![format!("k={}", "v".repeat(97)); entries].join(",");
+        let context = format!("parent\n{}", state(12));
+        assert_eq!(
+            fit(&context, &WithState(true)),
+            Some(format!("parent\n{}", state(10)))
+        );
+        assert_eq!(fit(&context, &WithState(false)).as_deref(), Some("parent"));
+    }
 }

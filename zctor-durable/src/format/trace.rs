@@ -22,9 +22,8 @@ const CAPACITY: usize = 253;
 
 const MAX_CONTEXT: usize = 1_024;
 
-/// W3C Trace Context asks for this much, and that long entries are the first to be dropped.
+/// W3C Trace Context asks for this much.
 const MAX_STATE: usize = 512;
-const LONG_ENTRY: usize = 128;
 
 pub(crate) struct TraceContext {
     pub(crate) hops: u8,
@@ -63,7 +62,10 @@ impl TraceContext {
             message.extend([(2 + kind.len() + part.len()) as u8, MARK, self.hops]);
             message.extend(kind.iter().chain(part).chain(&NONE));
         };
-        for part in shorten(&self.state).as_bytes().chunks(CAPACITY - 1) {
+        for part in zctor_codec::shorten_tracestate(&self.state, MAX_STATE)
+            .as_bytes()
+            .chunks(CAPACITY - 1)
+        {
             field(&[STATE_PART], part);
         }
         if context.len() <= CAPACITY {
@@ -74,26 +76,6 @@ impl TraceContext {
             }
         }
     }
-}
-
-/// Drops entries from the end of a `tracestate` until it fits, the long entries first.
-fn shorten(state: &str) -> String {
-    let mut excess = state.len().saturating_sub(MAX_STATE);
-    if excess == 0 {
-        return state.to_owned();
-    }
-    let mut entries = Vec::from_iter(state.rsplit(','));
-    for only_long in [true, false] {
-        entries.retain(|entry| {
-            let stays = excess == 0 || (only_long && entry.len() <= LONG_ENTRY);
-            if !stays {
-                excess = excess.saturating_sub(entry.len() + 1);
-            }
-            stays
-        });
-    }
-    entries.reverse();
-    entries.join(",")
 }
 
 #[cfg(test)]
