@@ -121,6 +121,26 @@ fn each_mode_checks_what_libpq_checks() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn files_may_have_byte_order_marks() {
+    within(5, || {
+        let db = Secured::start("hostssl all all 127.0.0.1/32 password clientcert=verify-ca");
+        db.authority.issue(&named("client"), &db.files, "client");
+        let marked = |name| format!("\u{feff}{}", db.files.read(name));
+        db.files
+            .write("other.crt", &Authority::new("other").0.pem());
+        for name in ["client.crt", "client.key"] {
+            db.files.write(name, &marked(name));
+        }
+        for bundle in [["ca.crt", "other.crt"], ["other.crt", "ca.crt"]] {
+            db.files.write("bundle.crt", &bundle.map(marked).concat());
+            let query = "sslmode=verify-full&sslrootcert=$/bundle.crt&sslcert=$/client.crt&sslkey=$/client.key";
+            connects(&db.url("db.test", query));
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn verify_full_without_a_file_uses_the_roots_of_the_system() {
     within(5, || {
         let mut child = crate::support::child_process(|| {

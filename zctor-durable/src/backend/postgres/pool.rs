@@ -252,6 +252,13 @@ impl Shared {
     }
 }
 
+fn ended_early(target: &Target) -> StoreError {
+    StoreError::unavailable(format_args!(
+        "cannot connect to the store {target}: each connection is closed right after its login"
+    ))
+    .with_remedy("check the log of the server, and of any proxy or pooler in front of it")
+}
+
 impl Lease<'_> {
     pub(super) async fn connection(&mut self) -> Result<&Connection, Fault> {
         let (shared, own, begun) = (self.shared, self.purpose as usize, Instant::now());
@@ -266,7 +273,7 @@ impl Lease<'_> {
                     let cause = "it is closed, because its system has shut down";
                     return Err(Fault::Busy(cause.into()));
                 }
-                slots.remove_ended();
+                slots.remove_ended(|| ended_early(&shared.target));
                 // The calls that have waited behind a failed login share its error, instead of pausing one by one.
                 has_tried |= slots.failed_at() > Some(self.requested);
                 let has_failed = has_tried && slots.count() == 0 && !slots.is_opening(own);

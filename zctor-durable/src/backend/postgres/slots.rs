@@ -55,6 +55,8 @@ pub(super) struct PoolEntries {
     last_login: Option<(u64, usize)>,
     /// Set if the last login has failed.
     failed: Option<FailedLogin>,
+    /// The number of connections that the other side has ended since a call has last succeeded.
+    ended: usize,
     /// The log says that connections are missing.
     has_warned: bool,
     is_closed: bool,
@@ -123,12 +125,26 @@ impl PoolEntries {
         }
     }
 
-    /// Removes the idle connections that the server or the network has ended.
-    pub(super) fn remove_ended(&mut self) {
+    fn note_failure(&mut self, error: StoreError) {
+        let last = self.failed.as_ref().map(|failed| failed.pause);
+        self.failed = Some(FailedLogin {
+            error,
+            time: Instant::now(),
+            pause: BACKOFF.after(last),
+        });
+    }
+
+    /// Removes the idle connections that the server or the network has ended. A restart of the server ends each
+    /// connection once. If more have ended, a new one did not last for a call, so its login has failed with `error`.
+    pub(super) fn remove_ended(&mut self, error: impl FnOnce() -> StoreError) {
         for at in 0..self.slots.len() {
             if let Some(open) = self.take_idle(at, |open| open.connection.is_closed()) {
                 self.put_back(at, open, false);
             }
+        }
+        if self.ended > self.slots.len() {
+            self.ended = self.slots.len();
+            self.note_failure(error());
         }
     }
 
@@ -180,12 +196,7 @@ impl PoolEntries {
         let connection = match opened {
             Ok(connection) => connection,
             Err(error) => {
-                let last = self.failed.as_ref().map(|failed| failed.pause);
-                self.failed = Some(FailedLogin {
-                    error,
-                    time: Instant::now(),
-                    pause: BACKOFF.after(last),
-                });
+                self.note_failure(error);
                 self.slots[at] = PoolEntry::Empty;
                 return false;
             }
@@ -222,7 +233,10 @@ impl PoolEntries {
     }
 
     pub(super) fn put_back(&mut self, at: usize, open: OpenConnection, works: bool) {
-        if !works {
+        if works && matches!(self.slots[at], PoolEntry::Busy(_)) {
+            self.ended = 0;
+        } else if !works {
+            self.ended += usize::from(open.connection.is_closed());
             self.generation = self.generation.max(open.generation + 1);
         }
         self.slots[at] = if works && !self.is_closed && open.first_generation >= self.oldest {

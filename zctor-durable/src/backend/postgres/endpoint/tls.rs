@@ -183,8 +183,17 @@ fn unreadable(parameter: &str, file: &Path, expected: &str, error: &pem::Error) 
     }
 }
 
+/// Reads a file without its byte order marks. A bundle of joined files can have several.
+fn read_pem(file: &Path) -> Result<Vec<u8>, pem::Error> {
+    let bytes = std::fs::read(file).map_err(pem::Error::Io)?;
+    Ok(String::from_utf8_lossy(&bytes)
+        .replace('\u{feff}', "")
+        .into_bytes())
+}
+
 fn certificates(parameter: &str, file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let read = CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let read = read_pem(file)
+        .and_then(|pem| CertificateDer::pem_slice_iter(&pem).collect::<Result<Vec<_>, _>>());
     let read = read.and_then(|all| match all.is_empty() {
         true => Err(pem::Error::NoItemsFound),
         false => Ok(all),
@@ -193,7 +202,8 @@ fn certificates(parameter: &str, file: &Path) -> Result<Vec<CertificateDer<'stat
 }
 
 fn identity(chain: &Path, file: &Path, provider: &CryptoProvider) -> Result<CertifiedKey, String> {
-    let key = PrivateKeyDer::from_pem_file(file)
+    let key = read_pem(file)
+        .and_then(|pem| PrivateKeyDer::from_pem_slice(&pem))
         .map_err(|error| unreadable("sslkey", file, "a key without a passphrase", &error))?;
     let key = (provider.key_provider.load_private_key(key))
         .map_err(|error| format!("cannot use `sslkey` {file:?}: {error}{}", provider_hint()))?;
