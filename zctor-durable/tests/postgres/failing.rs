@@ -46,7 +46,7 @@ impl PlanActor for PlanState {
     fn begin(&mut self, ctx: &mut Context<Plan>) {
         ctx.timer("renew")
             .every(Duration::from_millis(500), || Plan::Renew);
-        for invoice in 0..46 {
+        for invoice in 1000..1046 {
             ctx.job::<Payments>().charge(invoice).named("it's").detach();
         }
     }

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use super::pattern::pattern;
 use super::report::{DeadLetterCause, DeadLetterCauses, LISTED, StoredMessage};
 use crate::backend::lookup::{LetterSearch, Listed, Lookup};
 use crate::backend::records::Address;
@@ -36,7 +37,11 @@ pub(crate) async fn read(
     for letter in &letters.found {
         tally.add(letter, with_data);
     }
-    Ok(tally.finish(letters.next.is_some()))
+    let [causes, rare] = tally.ranked();
+    Ok(DeadLetterCauses {
+        causes,
+        is_truncated: letters.next.is_some() || !rare.is_empty(),
+    })
 }
 
 /// The causes by their IDs.
@@ -65,16 +70,42 @@ impl Tally {
         }
     }
 
-    pub(super) fn finish(self, has_more: bool) -> DeadLetterCauses {
+    /// Returns the most frequent causes, and all others.
+    fn ranked(self) -> [Vec<DeadLetterCause>; 2] {
         let mut causes = Vec::from_iter(self.0.into_values());
         causes.sort_by_key(|cause| Reverse(cause.count));
-        let is_truncated = has_more || causes.len() > LISTED;
-        causes.truncate(LISTED);
-        DeadLetterCauses {
-            causes,
-            is_truncated,
-        }
+        let rare = causes.split_off(causes.len().min(LISTED));
+        [causes, rare]
     }
+
+    /// Returns the causes of jobs. Those beyond the list become one cause for each variant, because unlike a dead
+    /// letter a failing job is in no other list.
+    pub(super) fn of_jobs(self) -> Vec<DeadLetterCause> {
+        let [mut causes, rare] = self.ranked();
+        let mut others = BTreeMap::<String, DeadLetterCause>::new();
+        for mut cause in rare {
+            cause.id = other_errors_of(&cause.kind, &cause.variant);
+            if let Some(all) = others.get_mut(&cause.id) {
+                all.count += cause.count;
+                all.last_failed_at = all.last_failed_at.max(cause.last_failed_at);
+                all.examples.append(&mut cause.examples);
+                all.examples.truncate(EXAMPLES);
+            } else {
+                cause.error.insert_str(0, "other errors, such as: ");
+                others.insert(cause.id.clone(), cause);
+            }
+        }
+        causes.extend(others.into_values());
+        causes
+    }
+}
+
+/// Returns the ID of the cause that has the failing jobs of a variant whose own causes are not listed.
+pub(super) fn other_errors_of(kind: &str, variant: &str) -> String {
+    format!(
+        "{OF_JOBS}{:016x}",
+        fnv(format!("{kind}\0{variant}").bytes())
+    )
 }
 
 /// Returns a time and the last error. The record of a job has only the time of its first attempt.
@@ -102,65 +133,4 @@ pub(super) fn cause_of(row @ Listed { message, death, .. }: &Listed) -> String {
     );
     let prefix = if death.is_some() { "" } else { OF_JOBS };
     format!("{prefix}{:016x}", fnv(cause.bytes()))
-}
-
-/// Returns the words of an error that are the same for each message. A status stays, because 503 is worth a
-/// retry, and 402 is not.
-fn pattern(error: &str, keys: [&str; 2]) -> String {
-    // In JSON or in the text of `Debug`, the cause itself is quoted, so only single words in quotes are values.
-    let is_structured = error.contains(['{', '(']);
-    let parts = error.split('"').enumerate();
-    let parts = parts.filter(|(at, part)| at % 2 == 0 || is_structured || part.contains(' '));
-    let is_separator = |letter: char| !letter.is_alphanumeric() && !"@._-+".contains(letter);
-    let words = parts
-        .flat_map(|(_, part)| part.split(is_separator))
-        .map(|word| word.trim_matches('.'));
-    let (mut kept, mut before) = (Vec::new(), String::new());
-    for word in words.filter(|word| !word.is_empty()) {
-        let is_status = word.len() <= 3
-            && ["status", "code", "http", "error", "answered", "returned"].contains(&&*before);
-        if is_status
-            || !keys.contains(&word)
-                && !word.contains(|letter: char| letter.is_ascii_digit() || letter == '@')
-        {
-            kept.push(word);
-        }
-        before = word.to_lowercase();
-    }
-    kept.join(" ")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::pattern;
-
-    #[test]
-    fn errors_that_differ_only_in_values_have_one_pattern() {
-        for (one, other, is_same) in [
-            (
-                "order 7 of ann: timeout after 30.1 s",
-                "order 812 of bob: timeout after 29 s",
-                true,
-            ),
-            (
-                "no mailbox a.b@example.org.",
-                "no mailbox c@example.com.",
-                true,
-            ),
-            (
-                "no item \"tea\" in req_8f-aa",
-                "no item \"jam\" in req_77-b1",
-                true,
-            ),
-            ("HTTP 503", "HTTP 402", false),
-            (r#"{"error":"declined"}"#, r#"{"error":"busy"}"#, false),
-            ("it is down", "it is full", false),
-        ] {
-            assert_eq!(
-                pattern(one, ["7", "ann"]) == pattern(other, ["812", "bob"]),
-                is_same,
-                "{one}"
-            );
-        }
-    }
 }

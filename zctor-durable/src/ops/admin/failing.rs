@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use super::actions::{Admin, describe};
-use super::causes::{self, COUNTED, Tally, cause_of};
+use super::causes::{self, COUNTED, Tally, cause_of, other_errors_of};
 use super::repair::job::due_now;
 use super::repair::order::Repair;
 use super::report::{DeadLetterCauses, Locator, MessageRole};
@@ -15,6 +15,7 @@ use crate::backend::records::{Address, Write};
 use crate::base::error::StoreError;
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
+use crate::format::body::Body;
 
 /// The jobs of one read, and of one commit.
 const PAGE: usize = 500;
@@ -40,7 +41,10 @@ pub(crate) async fn read(
             }
         }
     }
-    Ok(tally.finish(is_truncated))
+    Ok(DeadLetterCauses {
+        causes: tally.of_jobs(),
+        is_truncated,
+    })
 }
 
 async fn kinds(store: &dyn Lookup) -> Result<Vec<Arc<str>>, StoreError> {
@@ -63,7 +67,7 @@ impl Admin {
             ));
         }
         // A job that fails again moves ahead of the search, and must not lose a second attempt.
-        let mut retried = HashSet::new();
+        let (mut retried, mut listed) = (HashSet::new(), None);
         for kind in kinds(self.lookup()).await? {
             let mut next = Some(START);
             while let Some(from) = next {
@@ -73,7 +77,24 @@ impl Admin {
                     .await?;
                 slots.found.retain(|(_, id)| !retried.contains(id));
                 let mut jobs = self.lookup().at(slots.found, BODY).await?;
-                jobs.retain(|job| is_failing(job) && cause_of(job) == cause);
+                jobs.retain(is_failing);
+                let may_be_other = |job: &Listed| {
+                    other_errors_of(
+                        &job.message.lane.to.kind,
+                        Body::parse(&job.message.body).variant(),
+                    ) == cause
+                };
+                if listed.is_none() && jobs.iter().any(may_be_other) {
+                    let causes = read(self.lookup(), false).await?.causes;
+                    listed = Some(HashSet::<String>::from_iter(
+                        causes.into_iter().map(|it| it.id),
+                    ));
+                }
+                jobs.retain(|job| {
+                    let own = cause_of(job);
+                    own == cause
+                        || may_be_other(job) && listed.as_ref().is_some_and(|it| !it.contains(&own))
+                });
                 retried.extend(jobs.iter().map(|job| job.message.id));
                 self.end_waits(jobs).await?;
                 next = slots.next;

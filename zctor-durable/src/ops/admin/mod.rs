@@ -13,6 +13,7 @@ pub(crate) mod letters;
 #[cfg(feature = "postgres")]
 pub(crate) mod offline;
 pub(crate) mod own_handler;
+mod pattern;
 mod purge;
 pub(crate) mod repair;
 pub(crate) mod report;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 
+use zctor::prelude::*;
 use zctor_durable::prelude::*;
 use zctor_durable::serde_json::{self, Value};
 use zctor_health::stores::{self, Request};
@@ -104,5 +105,44 @@ fn node_without_the_worker_retries_its_jobs_within_a_second() {
             (site.attempts().len(), fleet.database.waiting_tells()),
             (92, 0)
         );
+    });
+}
+
+#[actor(durable, worker)]
+enum Payments {
+    Charge { status: u32 },
+}
+
+struct PaymentsState;
+
+#[handlers]
+impl PaymentsActor for PaymentsState {
+    fn charge(&self, status: u32, ctx: &mut Context<Payments>) -> Result<(), String> {
+        ctx.retry_after(HOUR);
+        Err(format!("status_code={status}"))
+    }
+}
+
+#[test]
+fn jobs_whose_causes_are_beyond_the_list_share_its_last_cause() {
+    in_memory_once(async |rig| {
+        let store = rig.open().await;
+        Payments::worker(&store, PaymentsState).await.unwrap();
+        for status in (400..530).chain([503, 503]) {
+            store.job::<Payments>().charge(status).await.unwrap();
+        }
+        rig.sleep(MINUTE).await;
+        let failing = store.failing_jobs().await.unwrap();
+        let (first, last) = (&failing.causes[0], &failing.causes[100]);
+        assert_eq!(
+            (failing.causes.len(), first.count, last.count),
+            (101, 3, 30)
+        );
+        assert!(
+            first.error.ends_with("503")
+                && last.error.starts_with("other errors")
+                && !failing.is_truncated
+        );
+        assert_eq!(store.retry_failing_jobs(&last.id).await.unwrap(), 30);
     });
 }

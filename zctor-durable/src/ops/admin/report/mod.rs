@@ -153,15 +153,15 @@ pub enum MessageRole {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DeadLetterCauses {
-    /// The most frequent cause comes first.
+    /// The 100 most frequent causes, in that order. The other failing jobs follow as one cause for each variant.
     pub causes: Vec<DeadLetterCause>,
-    /// True if the list may be incomplete. It has at most 100 causes, and counts 10,000 dead letters, or 10,000 failing
+    /// True if the list may be incomplete. It has at most 100 causes of dead letters, and counts 10,000 dead letters, or 10,000 failing
     /// jobs of each worker.
     pub is_truncated: bool,
 }
 
-/// The dead letters or the failing jobs of one variant whose errors differ only in keys, quoted strings, e-mail
-/// addresses and IDs.
+/// The dead letters or the failing jobs of one variant whose errors differ only in keys, quoted words, e-mail
+/// addresses, IDs, and numbers of four digits or more.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DeadLetterCause {

@@ -1,0 +1,130 @@
+//! The *pattern* of an error: its text without the parts that differ from message to message. It is pure.
+//!
+//! Short numbers stay, because a status of 503 is worth a retry, and 402 is not.
+
+/// A number with so many digits is considered a value, and no code.
+const LONG_NUMBER: usize = 4;
+
+/// A word with so many letters and digits may be an ID.
+const LONG_WORD: usize = 8;
+
+const MASK: &str = "#";
+
+/// Masks the `keys`, e-mail addresses, long numbers, IDs and quoted words.
+pub(super) fn pattern(error: &str, keys: [&str; 2]) -> String {
+    // In JSON or in the text of `Debug`, the cause itself is quoted, so only single words in quotes are values.
+    let is_structured = error.contains(['{', '(']);
+    let is_value = |part: &str| !is_structured && !part.contains(' ') && part.is_ascii();
+    let parts = error.split('"').enumerate();
+    let parts = parts.filter(|(at, part)| at % 2 == 0 || !is_value(part));
+    let is_separator = |letter: char| !letter.is_alphanumeric() && !"@._-+".contains(letter);
+    let words = parts.flat_map(|(_, part)| part.split(is_separator));
+    let words = words
+        .map(|word| word.trim_matches('.'))
+        .filter(|word| !word.is_empty());
+    let masked = words.map(|word| match keys.contains(&word) {
+        true => MASK.to_owned(),
+        // Some languages have no spaces, so a word may be a sentence with a value in it.
+        false => String::from_iter(runs(word, |it| it.is_ascii()).map(|run| mask_run(run, keys))),
+    });
+    Vec::from_iter(masked).join(" ")
+}
+
+/// Masks a run of ASCII such as `order-1234-late`.
+fn mask_run(run: &str, keys: [&str; 2]) -> String {
+    if !run.is_ascii() {
+        return run.to_owned();
+    } else if run.contains('@') || keys.contains(&run) {
+        return MASK.to_owned();
+    }
+    // The groups of a UUID or the parts of `30.125` are one value together.
+    let parts = Vec::from_iter(run.split(['.', '_', '-', '+']));
+    let is_hex = |part: &str| part.bytes().all(|it| it.is_ascii_hexdigit());
+    let values = parts.chunk_by(|one, next| is_hex(one) && is_hex(next));
+    Vec::from_iter(values.map(|value| mask_value(&value.concat()))).join("-")
+}
+
+fn mask_value(value: &str) -> String {
+    let is_digit = |letter: char| letter.is_ascii_digit();
+    let numbers = Vec::from_iter(runs(value, is_digit).filter(|run| run.starts_with(is_digit)));
+    let is_id = match numbers[..] {
+        [] => false,
+        _ if value.len() < LONG_WORD => false,
+        // A random string has few digits, unlike `order12345timeout`.
+        [only] => {
+            value.len() >= 2 * LONG_WORD && only.len() < 3
+                || value.bytes().all(|it| it.is_ascii_hexdigit())
+        }
+        _ => true,
+    };
+    if is_id {
+        return MASK.to_owned();
+    }
+    let is_long = |run: &str| run.starts_with(is_digit) && run.len() >= LONG_NUMBER;
+    String::from_iter(runs(value, is_digit).map(|run| if is_long(run) { MASK } else { run }))
+}
+
+/// Splits a text wherever `class` changes.
+fn runs(mut text: &str, class: impl Fn(char) -> bool) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || {
+        let first = class(text.chars().next()?);
+        let end = text.find(|letter| class(letter) != first);
+        let run;
+        (run, text) = text.split_at(end.unwrap_or(text.len()));
+        Some(run)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::pattern;
+
+    fn have_one_pattern([one, other]: [&str; 2]) -> bool {
+        pattern(one, ["7", "ann"]) == pattern(other, ["812", "bob"])
+    }
+
+    #[test]
+    fn errors_that_differ_only_in_values_have_one_pattern() {
+        for pair in [
+            [
+                "order 7 of ann: timeout after 30.125 s",
+                "order 812 of bob: timeout after 29.007 s",
+            ],
+            ["no mailbox a.b@example.org.", "no mailbox c@example.com."],
+            [
+                "no item \"tea\" in req_8fK2mQx1",
+                "no item \"jam\" in req_LkdIwHu7ixZtPaBcq",
+            ],
+            [
+                "at 550e8400-e29b-41d4-a716-446655440000",
+                "at abcdabcd-abcd-4bcd-abcd-abcdabcdabcd",
+            ],
+            ["订单1000支付超时", "订单123456支付超时"],
+            [
+                "order-1000-late at 10.0.0.1:5432",
+                "order-1001-late at 10.0.12.7:6432",
+            ],
+        ] {
+            assert!(have_one_pattern(pair), "{pair:?}");
+        }
+    }
+
+    #[test]
+    fn codes_and_words_beside_a_value_stay() {
+        for pair in [
+            ["HTTP 503", "HTTP 402"],
+            ["HTTP/1.1 503", "HTTP/1.1 402"],
+            ["status_code=503", "status_code=402"],
+            ["statusCode503", "statusCode402"],
+            [r#"{"statusCode":503}"#, r#"{"statusCode":402}"#],
+            [r#"{"error":"declined"}"#, r#"{"error":"busy"}"#],
+            ["it is down", "it is full"],
+            ["订单1000支付超时", "订单1000余额不足"],
+            ["error: \"支付超时\"", "error: \"余额不足\""],
+            ["order12345timeout", "order12345declined"],
+            ["order-1000-late", "order-1000-lost"],
+        ] {
+            assert!(!have_one_pattern(pair), "{pair:?}");
+        }
+    }
+}
