@@ -17,6 +17,7 @@ mod gauges;
 mod growth;
 #[path = "../../../zctor-durable/examples/bank/http.rs"]
 mod http;
+mod intake;
 mod jobs;
 mod links;
 mod load;
@@ -62,6 +63,7 @@ fn main() {
         ["network", ..] => client().block_on(network::compare(&options)),
         ["workflows"] => client().block_on(workflows::compare(Folder::new().path(), &options)),
         ["jobs", ..] => threads().block_on(jobs::measure(Folder::new().path(), &options)),
+        ["intake", ..] => threads().block_on(intake::measure(&options)),
         ["waiting"] => client().block_on(waiting::on_sqlite(Folder::new().path(), &options)),
         ["waiting", "postgres"] => client().block_on(waiting::on_postgres(&options)),
         ["watches", ..] => client().block_on(watches::measure(&options)),

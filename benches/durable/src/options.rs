@@ -10,6 +10,7 @@ const USAGE: &str = "usage: zctor-durable-benches [SERVER…] [--quick] [--round
        zctor-durable-benches jobs [backlog] [latency] [depth] [pile] [zctor] [graphile] [apalis]
            [--quick] [--rounds N] [--jobs N] [--keys N] [--nodes N] [--millis N] [--concurrency N]
            [--settings LIST]
+       zctor-durable-benches intake [jobs] [tells] [--quick] [--keys N]
        zctor-durable-benches waiting [postgres] [--quick] [--rounds N]
        zctor-durable-benches watches [latency] [hot] [idle] [kill] [--quick] [--rounds N] [--keys N]
        zctor-durable-benches rows [deposits] [pages] [fill] [soak] [--quick] [--rounds N] [--keys N]

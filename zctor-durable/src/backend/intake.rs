@@ -2,6 +2,7 @@
 //!
 //! No key owns such a message, so any node may write it. The database skips a repetition without failing the batch.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Answer;
@@ -9,15 +10,41 @@ use super::records::{Address, Dead, KEYS_OF_A_ROW, Message, Receipt};
 use crate::base::ids::IdClock;
 use crate::base::time::WallTime;
 
+/// The most rows of a page.
+pub(crate) const PAGE: usize = 512;
+
 /// The table into which callers insert jobs and tells in their own transactions. Only PostgreSQL has it.
 pub(crate) trait IntakeTable: Sync {
     /// Returns the caller's statement, whose one parameter is an encoded entry.
     fn insert_sql(&self) -> &'static str;
     /// Fails unless the store can take an [`Admission`]. It is cheap after a success.
     fn require(&self) -> Answer<()>;
-    /// Returns the oldest committed rows, and none if the store lacks the table. If it `skips_locked`, it passes over
-    /// the rows that another program has locked, which costs a lock on each row.
-    fn page(&self, skips_locked: bool) -> Answer<IntakePage>;
+    /// Returns the first committed rows of a choice, and none if the store lacks the table. If it `skips_locked`, it
+    /// passes over the rows that another program has locked, which costs a lock on each row.
+    fn page(&self, choice: Choice, skips_locked: bool) -> Answer<IntakePage>;
+    /// Lists the first rows of many receivers at one moment, about `max_rows` of each kind. The receivers of a kind
+    /// begin behind the one in `served`, and wrap around. None if the store lacks the index of receivers.
+    fn heads(&self, served: Served, max_rows: usize) -> Answer<Option<Vec<Head>>>;
+}
+
+/// The rows that a page may have.
+#[derive(Clone)]
+pub(crate) enum Choice {
+    Oldest,
+    /// The rows with these IDs from [`heads`](IntakeTable::heads), in this order.
+    Among(Vec<Vec<u8>>),
+    /// The oldest rows for the receiver of this encoded entry, and perhaps for others.
+    Like(Vec<u8>),
+}
+
+/// The last receiver of each kind that has had a turn. Both are bytes that only the table understands.
+pub(crate) type Served = BTreeMap<Vec<u8>, Vec<u8>>;
+
+/// One of the first rows of a receiver, which is a worker or a key.
+pub(crate) struct Head {
+    pub(crate) kind: Vec<u8>,
+    pub(crate) receiver: Vec<u8>,
+    pub(crate) id: Vec<u8>,
 }
 
 #[derive(Default)]

@@ -11,7 +11,8 @@ use super::json::{MAX_KEY_BYTES, fnv};
 use super::limits::check_name;
 use crate::base::time::{Millis, WallTime};
 
-/// Unknown fields are skipped, so a field that a reader must obey needs another table.
+/// Unknown fields are skipped, so a field that a reader must obey needs another table. An index of the table needs
+/// `kind`, `key` and `id` first, in this order.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Entry {
     pub(crate) kind: String,
@@ -27,6 +28,19 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
+    /// Returns the bytes of an empty tell, by which the table finds the rows of that key.
+    pub(crate) fn sample(kind: &str, key: &str) -> Vec<u8> {
+        let entry = Entry {
+            kind: kind.to_owned(),
+            key: Some(key.to_owned()),
+            id: None,
+            keep: 0,
+            at: None,
+            message: Arc::default(),
+        };
+        entry.encode()
+    }
+
     /// Fails if a table could not hold the entry.
     pub(crate) fn check(&self) -> Result<(), String> {
         check_name("the name of its enum", &self.kind)?;

@@ -16,7 +16,9 @@ mod departures;
 mod direct;
 mod failing;
 mod intake;
+mod intake_backlog;
 mod large_keys;
+mod logins;
 #[path = "../durable/meter.rs"]
 mod meter;
 mod names;

@@ -38,7 +38,7 @@ impl Store {
     /// [into your own transaction](Enqueue::to_sql). The tell is handled exactly once, and a reply is discarded.
     ///
     /// The tells that one process awaits one after another reach a key in order. So do the tells of one transaction,
-    /// and of transactions that do not overlap. Only an awaited tell obeys the receiver's
+    /// and of transactions that do not overlap, unless the server's clock is set back between them. Only an awaited tell obeys the receiver's
     /// [`max_backlog`](crate::DurableBuilder::max_backlog), because a committed transaction cannot be refused.
     #[doc(alias = "outbox")]
     pub fn tell<P: DurableActor>(&self, key: impl AsKey<P::Key>, message: P) -> Enqueue<P> {
@@ -111,7 +111,8 @@ impl<P> Enqueue<P> {
     /// Gives the message an ID, so that it is stored only once, from whichever node or transaction it comes.
     ///
     /// A repetition succeeds and stores nothing, even if its fields differ, or the first message has become a dead
-    /// letter. The ID is remembered for [24 hours](Enqueue::keep_receipt). It is a string of 1 to 255 bytes without a
+    /// letter. A message from a transaction counts only once a node has taken it, so a later one may be the one that
+    /// runs. The ID is remembered for [24 hours](Enqueue::keep_receipt). It is a string of 1 to 255 bytes without a
     /// NUL. All variants of a worker share their IDs, as do all tells to one key. They are separate from
     /// [the IDs of calls](crate::DurableAsk::id), and from [`ctx.message_id()`](crate::DurableContext::message_id).
     #[doc(alias = "idempotency_key")]

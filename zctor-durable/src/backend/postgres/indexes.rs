@@ -25,8 +25,11 @@ pub(super) async fn complete(
     for index in indexes {
         let table = qualified(target.schema(), &index.table);
         let mut select = Statement::new(format!(
-            "SELECT {}",
-            has_index("to_regclass($1)", &index.keys)
+            // Only its name shows an index on an expression.
+            "SELECT {} OR {} AND NOT {}",
+            has_index("to_regclass($1)", &index.keys),
+            is_valid(target.schema(), &index.name),
+            is_partitioned("to_regclass($1)"),
         ));
         let found = connection.query_one(select.bind(&*table)).await?;
         if !found.try_get::<_, bool>(0)? {

@@ -1,4 +1,5 @@
 //! The table `zctor_intake` and the admissions of a commit, which need the optional migration `0009_intake`.
+//! Without `0011_intake_turns` and its index, the table only has pages of its oldest rows.
 
 use std::collections::BTreeSet;
 use std::future::ready;
@@ -8,16 +9,16 @@ use std::sync::atomic::Ordering::Relaxed;
 use zctor::extend::guard::lock;
 
 use super::calls::Via;
+use super::connection::Connection;
+use super::errors::Fault;
 use super::migrations::FOR_INTAKE;
 use super::statement::{Scope, Statement, bigint, escape};
-use super::{Postgres, opening};
+use super::{Postgres, opening, schema};
 use crate::backend::batch::Batch;
 use crate::backend::delivery::READ_BYTES;
-use crate::backend::intake::{IntakePage, IntakeTable};
+use crate::backend::intake::{Choice, Head, IntakePage, IntakeTable, PAGE, Served};
 use crate::backend::{Answer, FenceMove};
 use crate::format::json::shard_of;
-
-const PAGE: usize = 512;
 
 impl IntakeTable for Postgres {
     /// sqlx 0.9 takes only a static string as SQL, so the process keeps one for each schema.
@@ -46,7 +47,7 @@ impl IntakeTable for Postgres {
         })
     }
 
-    fn page(&self, skips_locked: bool) -> Answer<IntakePage> {
+    fn page(&self, choice: Choice, skips_locked: bool) -> Answer<IntakePage> {
         self.query(Via::Prompt, move |connection, shared| {
             Box::pin(async move {
                 let schema = shared.pool.target.schema();
@@ -55,10 +56,28 @@ impl IntakeTable for Postgres {
                 {
                     return Ok(IntakePage::default());
                 }
-                let mut call = Statement::call(shared.scope(), "zctor_intake_1");
+                let (ids, sample) = match &choice {
+                    Choice::Among(ids) => {
+                        (Some(Vec::from_iter(ids.iter().map(|id| &id[..]))), None)
+                    }
+                    Choice::Like(entry) if has_turns(connection, schema).await? => {
+                        (None, Some(&entry[..]))
+                    }
+                    Choice::Like(_) | Choice::Oldest => (None, None),
+                };
+                let is_chosen = ids.is_some() || sample.is_some();
+                let function = if is_chosen {
+                    "zctor_intake_2"
+                } else {
+                    "zctor_intake_1"
+                };
+                let mut call = Statement::call(shared.scope(), function);
                 call.bind(bigint(PAGE))
                     .bind(bigint(READ_BYTES))
                     .bind(skips_locked);
+                if is_chosen {
+                    call.bind_array(ids).bind(sample);
+                }
                 let rows = connection.query(&call).await;
                 // The restore of an earlier dump may have removed the migration.
                 shared.has_intake.store(rows.is_ok(), Relaxed);
@@ -73,6 +92,37 @@ impl IntakeTable for Postgres {
             })
         })
     }
+
+    fn heads(&self, served: Served, max_rows: usize) -> Answer<Option<Vec<Head>>> {
+        self.query(Via::Prompt, move |connection, shared| {
+            Box::pin(async move {
+                if !has_turns(connection, shared.pool.target.schema()).await? {
+                    return Ok(None);
+                }
+                let served = Vec::from_iter(&served);
+                let mut call = Statement::call(shared.scope(), "zctor_intake_heads_1");
+                call.bind(bigint(max_rows))
+                    .column(&served, |(kind, _)| &kind[..])
+                    .column(&served, |(_, receiver)| &receiver[..]);
+                let mut heads = Vec::new();
+                for row in connection.query(&call).await? {
+                    let (kind, receiver, id) = (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?);
+                    heads.push(Head { kind, receiver, id });
+                }
+                Ok(Some(heads))
+            })
+        })
+    }
+}
+
+/// Returns true if the store has the functions and the index of `0011_intake_turns`.
+async fn has_turns(connection: &Connection, name: &str) -> Result<bool, Fault> {
+    let (function, index) = (
+        schema::has(name, "zctor_intake_2"),
+        schema::is_valid(name, "zctor_intake_receivers"),
+    );
+    let select = Statement::new(format!("SELECT {function} AND {index}"));
+    Ok(connection.query_one(&select).await?.try_get(0)?)
 }
 
 /// Lets the batch's admissions precede its commit. They may wait for a receipt, so they must come after the locks

@@ -1,6 +1,6 @@
 //! Moves the rows of `zctor_intake` to the stored messages.
 //!
-//! Each node reads the first page, and commits it on the condition that all its rows are still there. So no node
+//! Each node reads a page with the first rows of some receivers, and commits it on the condition that all its rows are still there. So no node
 //! leads, and a row is moved once. A page that lacks an earlier row was read after that row's commit, together with
 //! that commit's clock. Its messages then get higher IDs, which keeps the tells to a key in order.
 
@@ -13,6 +13,8 @@ use zctor::extend::guard::lock;
 use super::page::Pages;
 use super::rows::TABLE;
 use super::shared::{Intake, STUCK};
+use super::turns::Turns;
+use crate::backend::intake::{Choice, IntakePage, IntakeTable};
 use crate::backend::records::Address;
 use crate::base::backoff::Backoff;
 use crate::base::error::StoreError;
@@ -58,7 +60,7 @@ async fn run(intake: Arc<Intake>) {
     let (mut poll, mut well_at) = (Some(PAUSE), engine.uptime());
     while !engine.is_stopping() && !engine.is_closed() {
         let begun = engine.system.now();
-        let round = drain.take_page().await;
+        let round = drain.take_page(None).await;
         poll.take_if(|_| matches!(round, Ok(Taken::Rows | Taken::FullPage)));
         let next = *poll.insert(POLL.after(poll));
         let pause = match round {
@@ -95,12 +97,15 @@ pub(crate) async fn catch_up(intake: &Intake, key: Option<&Address>) -> Result<(
                 .is_ok_and(|it| *it.kind == *to.kind && it.key.as_deref() == Some(&*to.key))
         })
     };
+    let choice = key.map_or(Choice::Oldest, |to| {
+        Choice::Like(Entry::sample(&to.kind, &to.key))
+    });
     // `end` is the last row of the first read that reaches the table's end. Later rows must not prolong the wait.
     let (system, mut drain, mut end) = (&intake.engine.system, Drain::new(intake), None);
     let all = async {
         let mut pause = None;
         loop {
-            let page = table.page(false).await?;
+            let page = table.page(choice.clone(), false).await?;
             let Some((last, _)) = page.rows.last() else {
                 return Ok(());
             };
@@ -115,7 +120,7 @@ pub(crate) async fn catch_up(intake: &Intake, key: Option<&Address>) -> Result<(
             {
                 return Ok(());
             }
-            match drain.take_page().await? {
+            match drain.take_page(Some(choice.clone())).await? {
                 Taken::Nothing => system.sleep(*pause.insert(POLL.after(pause))).await,
                 Taken::Rows | Taken::FullPage => pause = None,
             }
@@ -140,6 +145,8 @@ enum Taken {
 struct Drain<'a> {
     intake: &'a Intake,
     pages: Pages,
+    /// Set while the table has more than a page.
+    backlog: Option<Turns>,
     /// A row of the last page whose commit has landed. If the next page has it too, that commit was skipped.
     landed: Option<Vec<u8>>,
     /// A row of a skipped commit, until a read shows that the row is gone.
@@ -155,6 +162,7 @@ impl Drain<'_> {
         Drain {
             intake,
             pages: Pages::default(),
+            backlog: None,
             landed: None,
             skipped: None,
             skips_until: Uptime::START,
@@ -169,7 +177,40 @@ impl Drain<'_> {
         failure.or_else(|| self.is_locked.then(locked))
     }
 
-    async fn take_page(&mut self) -> Result<Taken, StoreError> {
+    /// Reads the oldest rows, or in a backlog those whose turn it is.
+    async fn next_page(
+        &mut self,
+        table: &dyn IntakeTable,
+        skips_locked: bool,
+    ) -> Result<IntakePage, StoreError> {
+        let engine = &self.intake.engine;
+        // After an error it starts anew, because a restore may have removed the functions.
+        if let Some(mut turns) = self.backlog.take() {
+            let begun = engine.uptime();
+            let is_new = turns.choice(begun).is_none();
+            if is_new
+                && let Some(heads) = table
+                    .heads(turns.served.clone(), turns.rows_of_a_kind())
+                    .await?
+            {
+                turns.set_list(heads, begun, engine.uptime());
+            }
+            if let Some(choice) = turns.choice(if is_new { engine.uptime() } else { begun }) {
+                let mut page = table.page(choice, skips_locked).await?;
+                turns.note_page(&page);
+                // A backlog has ended when a new list has less than a page.
+                page.is_full |= !is_new || turns.is_crowded();
+                self.backlog = page.is_full.then_some(turns);
+                return Ok(page);
+            }
+        }
+        let page = table.page(Choice::Oldest, skips_locked).await?;
+        self.backlog = page.is_full.then(Turns::default);
+        Ok(page)
+    }
+
+    /// Commits a page of `choice`, or else the next one.
+    async fn take_page(&mut self, choice: Option<Choice>) -> Result<Taken, StoreError> {
         let engine = &*self.intake.engine;
         let router = self.intake.router.get().and_then(Weak::upgrade);
         let Some((table, router)) = engine.backend.intake().zip(router) else {
@@ -178,7 +219,10 @@ impl Drain<'_> {
         // The term precedes the read, so a page from a former primary is not committed to the new one.
         let term = router.serving_term().map_err(StoreError::unavailable);
         let skips_locked = engine.uptime() < self.skips_until;
-        let page = table.page(skips_locked).await?;
+        let page = match choice {
+            Some(choice) => table.page(choice, skips_locked).await?,
+            None => self.next_page(table, skips_locked).await?,
+        };
         let is_left = |row: &Vec<u8>| page.rows.iter().any(|(id, _)| id == row);
         if !skips_locked {
             self.skipped.take_if(|row| !is_left(row));
@@ -189,7 +233,10 @@ impl Drain<'_> {
         if is_repeated && !skips_locked {
             (self.skipped, self.skips_until) = (repeated, engine.uptime() + SKIPPING);
         }
-        if page.rows.is_empty() {
+        if page.rows.is_empty() && is_full {
+            // A list is used up, or another node has taken its next rows.
+            return Ok(Taken::FullPage);
+        } else if page.rows.is_empty() {
             self.pages = Pages::default();
             return Ok(Taken::Nothing);
         }

@@ -1,9 +1,11 @@
 //! Jobs and tells from outside of handlers. Each is an *entry*, until a commit makes it an ordinary stored message.
 //!
 //! `shared.rs` commits the entries of `store.job(…).await`. `drain.rs` fetches the entries that callers have inserted
-//! into `zctor_intake` in their own transactions, and `page.rs` commits them. `rows.rs` makes their messages.
+//! into `zctor_intake` in their own transactions, in the order of `turns.rs`, and `page.rs` commits them.
+//! `rows.rs` makes their messages.
 
 pub(crate) mod drain;
 mod page;
 pub(crate) mod rows;
 pub(crate) mod shared;
+mod turns;

@@ -61,8 +61,9 @@ impl Pages {
         &mut self,
         engine: &Engine,
         term: &Arc<Term>,
-        page: IntakePage,
+        mut page: IntakePage,
     ) -> Vec<Landed> {
+        page.rows.sort_unstable();
         engine.ids.pass(page.clock);
         let rows = decode(page);
         let mut new: HashSet<_> = rows.iter().map(|row| &row.group).collect();
@@ -116,8 +117,8 @@ impl Pages {
     }
 }
 
-/// The tells to one key form a group, so that they keep their order. So do the jobs with one ID, of which the first
-/// must win.
+/// The tells to one key form a group, so that they keep their order. So do the jobs with one ID, which need the
+/// same receipt.
 fn decode(page: IntakePage) -> Vec<Row> {
     let mut groups = HashMap::new();
     let rows = page.rows.into_iter().map(|(id, bytes)| {

@@ -13,6 +13,8 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0008_job_limits": "quotas", "deadlines"),
     migration!("0009_intake"),
     migration!("0010_dead_jobs"),
+    migration!("0011_intake_turns"),
+    migration!("0012_intake_order"),
 ];
 
 /// An optional migration without which a feature cannot work. `opening::require` applies it on demand.
@@ -67,6 +69,12 @@ pub(super) fn risk_without(migration: &Migration) -> &'static str {
         "0008_job_limits" => "jobs in a backlog give up long after their deadlines",
         "0009_intake" => "`store.tell` fails, as does `store.job` with an ID or in a transaction",
         "0010_dead_jobs" => "each cancellation of a job reads all dead letters",
+        "0011_intake_turns" => {
+            "a backlog from `to_sql` delays the jobs and tells of other receivers"
+        }
+        "0012_intake_order" => {
+            "the tells of one transaction may change their order if the server's clock is set back"
+        }
         _ => "workers may be unable to start",
     }
 }

@@ -94,7 +94,13 @@ fn row_security_on_any_table_fails_each_call() {
     SERVER.sql(&format!(
         "ALTER TABLE {schema}.zctor_intake ENABLE ROW LEVEL SECURITY"
     ));
-    let error = block_on(node.backend.intake().unwrap().page(false)).err();
+    let error = block_on(
+        node.backend
+            .intake()
+            .unwrap()
+            .page(crate::backend::intake::Choice::Oldest, false),
+    )
+    .err();
     assert_says(&error.unwrap(), &["row-level security", "zctor_intake"]);
 }
 

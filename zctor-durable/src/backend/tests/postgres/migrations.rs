@@ -131,6 +131,7 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
         eventually(|| validity_of(name, "zctor_senders") == "t");
         eventually(|| validity_of(name, "zctor_deadlines") == "t");
         eventually(|| validity_of(name, "zctor_dead_jobs") == "t");
+        eventually(|| validity_of(name, "zctor_intake_receivers") == "t");
         assert_eq!(catalogue(name), expected, "{release}");
     }
 }
