@@ -28,6 +28,9 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from
 /// The delay of a message whose receiver has too many tells.
 const BACKLOG_DELAY: Millis = 1_000;
 
+/// The longest delay of a message that waits for a newer release.
+const NEWER_DELAY: Millis = 60_000;
+
 /// A waiting message keeps so many bytes of its error, which may quote a whole response.
 pub(crate) const MAX_ERROR: usize = 2_000;
 
@@ -167,6 +170,8 @@ impl<'a> StoredAttempt<'a> {
         let setback = Setback {
             tenure: self.tenure,
             error,
+            is_repeated: self.message.attempts > 0
+                || self.earlier.is_some_and(|row| *row.error == **error),
             age: now - self.earlier.map_or(self.begun, |row| row.first_attempt),
             next: delay.map(|delay| delay + (now - self.begun)),
         };
@@ -244,6 +249,18 @@ impl<'a> StoredAttempt<'a> {
     /// Lets the message wait, without counting an attempt.
     pub(super) fn postpone(&self, staged: &mut Staged, reason: &str) {
         self.wait(staged, BACKLOG_DELAY, self.message.attempts, reason);
+    }
+
+    /// Lets the message wait for the release that knows its key's kept fields, without counting an attempt. It is
+    /// still tried, because that release may take the key over, or another command may change the state.
+    pub(super) fn wait_for_newer(&self, staged: &mut Staged, error: String) -> FailedAttempt {
+        let age = self.earlier.map_or(0, |row| self.begun - row.first_attempt);
+        let delay = age.clamp(BACKLOG_DELAY, NEWER_DELAY);
+        self.wait(staged, delay, self.message.attempts, &error);
+        FailedAttempt {
+            consequence: "waits for a newer release",
+            ..FailedAttempt::waits(delay, error)
+        }
     }
 
     /// Returns the pause that follows if this attempt fails.

@@ -187,7 +187,7 @@ impl Entity {
         let caller = attempt.caller.as_deref_mut();
         let reply = self.transact(typed, || hold_reply(take_reply, caller));
         let mut reply = reply.await.map_err(|refusal| match refusal {
-            Refusal::Invalid(error) => Miss::rejected(&error),
+            Refusal::Invalid(error) | Refusal::NeedsNewer(error) => Miss::rejected(&error),
             Refusal::Unavailable(reason) => Miss::Retryable(reason),
             Refusal::Backlog(reason) => Miss::of(RouteError::Unavailable(reason)),
         })?;

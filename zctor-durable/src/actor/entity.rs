@@ -301,7 +301,7 @@ impl Entity {
             changes.refusal.take().map_or(Ok(()), Err)?;
             let reply = reply().map_err(|error| Refusal::Invalid(StoreError::unstorable(error)))?;
             if !variant.is_query() {
-                self.stage_state(&mut loaded, typed).map_err(Refusal::Invalid)?;
+                self.stage_state(&mut loaded, typed)?;
             } else if changes.writes.len() > before || changes.is_deleted {
                 let error = "a query cannot tell, set a timer or delete, nor store an ask or a job, nor append a row; remove `#[query]` from its variant";
                 return Err(Refusal::Invalid(StoreError::of_kind(ErrorKind::Other, error)));
@@ -332,17 +332,23 @@ impl Entity {
         with_timeout(&system, self.kind.settings.handler_timeout, handler).await
     }
 
-    fn stage_state(&self, loaded: &mut Loaded, typed: &mut dyn Typed) -> Result<(), StoreError> {
+    fn stage_state(&self, loaded: &mut Loaded, typed: &mut dyn Typed) -> Result<(), Refusal> {
         let row = if typed.staged().changes.is_deleted {
             let restored = typed.restore(&self.kind, None);
             restored.map_err(|error| {
-                StoreError::of_kind(ErrorKind::Panic, format!("its factory {error}"))
+                Refusal::Invalid(StoreError::of_kind(
+                    ErrorKind::Panic,
+                    format!("its factory {error}"),
+                ))
             })?;
             loaded.kept = None;
             None
         } else {
             let encoded = typed.encode_state(&self.kind, loaded.kept.as_deref());
-            let (row, kept) = encoded.map_err(StoreError::unstorable)?;
+            let (row, kept) = encoded.map_err(|error| match error.needs_newer {
+                true => Refusal::NeedsNewer(StoreError::unstorable(error.reason)),
+                false => Refusal::Invalid(StoreError::unstorable(error.reason)),
+            })?;
             loaded.kept = kept.map(Box::new);
             Some(row)
         };
@@ -353,7 +359,9 @@ impl Entity {
         for (at, view) in self.kind.tables.views.iter().enumerate() {
             let ask: AskView<'_> = &mut |query| typed.ask_view(query);
             let ask = row.is_some().then_some(ask);
-            let (write, digest) = view.update(&loaded.address.key, ask, loaded.views.get(at))?;
+            let (write, digest) = view
+                .update(&loaded.address.key, ask, loaded.views.get(at))
+                .map_err(Refusal::Invalid)?;
             typed.staged().changes.writes.extend(write);
             views.push(digest);
         }

@@ -19,7 +19,7 @@ use crate::engine::call::route::Access;
 use crate::engine::call::traffic::Traffic;
 use crate::engine::shared::Engine;
 use crate::format::bounds::{DurableKey, DurableState};
-use crate::format::json::{self, Kept, Source};
+use crate::format::json::{self, Kept, Source, Unstorable};
 use crate::format::limits::{MAX_BYTES, check_size};
 use crate::ops::parts::Parts;
 use crate::rows::tables::Tables;
@@ -136,17 +136,19 @@ impl KindState {
         &self,
         state: &S,
         kept: Option<&Kept>,
-    ) -> Result<(StateRow, Option<Kept>), String> {
+    ) -> Result<(StateRow, Option<Kept>), Unstorable> {
         self.row_of(&|| json::encode_state_with(state, &self.defaults, kept))
     }
 
     fn row_of(
         &self,
-        encode: &dyn Fn() -> Result<(String, Option<Kept>), String>,
-    ) -> Result<(StateRow, Option<Kept>), String> {
-        let encoded = catch(encode).flatten();
-        let (json, kept) =
-            encoded.map_err(|error| format!("its new state cannot be stored: {error}"))?;
+        encode: &dyn Fn() -> Result<(String, Option<Kept>), Unstorable>,
+    ) -> Result<(StateRow, Option<Kept>), Unstorable> {
+        let encoded = catch(encode).map_err(Unstorable::from).flatten();
+        let (json, kept) = encoded.map_err(|error| Unstorable {
+            reason: format!("its new state cannot be stored: {}", error.reason),
+            ..error
+        })?;
         // Marks do not count, or a state that an earlier release has stored could become too large.
         if json.len() > MAX_BYTES {
             check_size("its new state", json::unmarked(&json).len())?;

@@ -27,6 +27,8 @@ pub(super) type Callback = Box<dyn FnOnce() + Send>;
 /// The reason why a transaction is rolled back.
 pub(crate) enum Refusal {
     Invalid(StoreError),
+    /// The new state has no location for a kept field. The release that knows the field can handle the message.
+    NeedsNewer(StoreError),
     /// A receiver has too many tells. The message may succeed later.
     Backlog(String),
     /// The store could not be read. The message may succeed later.

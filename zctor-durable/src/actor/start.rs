@@ -14,6 +14,7 @@ use crate::changes::check::program::{CheckMessage, Role};
 use crate::changes::sample::record::{CheckKey, Checker};
 use crate::changes::sample::{strict, task};
 use crate::engine::call::route::Access;
+use crate::format::json::Kept;
 use crate::ops::chores::rewrite::Form;
 use crate::rows::fill::{self, Compute};
 use crate::rows::tables::Tables;
@@ -54,11 +55,11 @@ pub(crate) async fn claim(
 }
 
 /// Returns what a rewrite needs to know about the enum's states.
-pub(crate) fn form(kind: &Arc<KindState>, recode: OnRow<StateRow>) -> Arc<Form> {
+pub(crate) fn form(kind: &Arc<KindState>, recode: OnRow<(StateRow, Option<Kept>)>) -> Arc<Form> {
     let kind = Arc::clone(kind);
     Arc::new(Form {
         version: kind.settings.version,
-        recode: Box::new(move |row| recode(&kind, row)),
+        recode: Box::new(move |row| Ok(recode(&kind, row)?.0)),
     })
 }
 
@@ -138,15 +139,15 @@ pub(crate) fn checker(
     store: &Store,
     kind: &Arc<KindState>,
     check_key: CheckKey,
-    (load, recode): (OnRow<()>, OnRow<StateRow>),
+    (load, recode): (OnRow<()>, OnRow<(StateRow, Option<Kept>)>),
     computer: &dyn Fn(usize) -> Compute,
 ) -> Checker {
     let views = kind.tables.views.iter().enumerate();
     let views = views.map(|(at, view)| (Arc::clone(&view.filling.table), computer(at)));
     let (shared, encodes) = (Arc::clone(kind), store.checked.is_some());
     let check_state = move |row: &StateRow| match encodes {
-        true => recode(&shared, row).map(drop),
-        false => load(&shared, row),
+        true => recode(&shared, row).map(|(_, kept)| kept),
+        false => load(&shared, row).map(|()| None),
     };
     Checker::new(check_key, Box::new(check_state), views.collect())
 }

@@ -53,6 +53,10 @@ impl Entity {
                 let failure = attempt.fail(typed.staged(), &error.to_string());
                 self.note_attempt(&attempt, variant, Some(&failure), typed);
             }
+            Err(Refusal::NeedsNewer(error)) => {
+                let failure = attempt.wait_for_newer(typed.staged(), error.to_string());
+                self.note_attempt(&attempt, variant, Some(&failure), typed);
+            }
             Err(Refusal::Backlog(reason) | Refusal::Unavailable(reason)) => {
                 attempt.postpone(typed.staged(), &reason);
             }

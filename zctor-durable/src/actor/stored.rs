@@ -84,6 +84,9 @@ impl Entity {
                     Err(Refusal::Invalid(error)) => {
                         Some(attempt.fail(typed.staged(), &error.to_string()))
                     }
+                    Err(Refusal::NeedsNewer(error)) => {
+                        Some(attempt.wait_for_newer(typed.staged(), error.to_string()))
+                    }
                     Err(Refusal::Backlog(reason) | Refusal::Unavailable(reason)) => {
                         attempt.postpone(typed.staged(), &reason);
                         return self.end_stored(ticket, Disposition::Waits, typed);

@@ -17,7 +17,7 @@ use super::staged::Staged;
 use super::traits::DurableActor;
 use crate::backend::records::{Address, StateRow};
 use crate::format::bounds::{DurableKey, DurableState};
-use crate::format::json::{self, Kept};
+use crate::format::json::{self, Kept, Unstorable};
 use crate::format::messages::{self, TakeReply};
 use crate::rows::fill::{self, Compute};
 use crate::rows::view;
@@ -40,7 +40,7 @@ pub(super) trait Typed: Send {
         &self,
         kind: &KindState,
         kept: Option<&Kept>,
-    ) -> Result<(StateRow, Option<Kept>), String>;
+    ) -> Result<(StateRow, Option<Kept>), Unstorable>;
     fn drop_state(&mut self);
     fn ask_view(&mut self, query: &[u8]) -> Result<Option<HeldReply>, String>;
 
@@ -93,7 +93,7 @@ where
         &self,
         kind: &KindState,
         kept: Option<&Kept>,
-    ) -> Result<(StateRow, Option<Kept>), String> {
+    ) -> Result<(StateRow, Option<Kept>), Unstorable> {
         kind.encode(self.state.as_ref().expect(LOADED), kept)
     }
 
@@ -163,11 +163,11 @@ pub(crate) fn check_state<S: DurableState>(kind: &KindState, row: &StateRow) -> 
 pub(crate) fn recode_state<S: DurableState>(
     kind: &KindState,
     row: &StateRow,
-) -> Result<StateRow, String> {
+) -> Result<(StateRow, Option<Kept>), String> {
     let (state, kept) = kind.decode::<S>(row)?;
     let encoded = kind.encode(&state, kept.as_ref());
     dispose(state);
-    Ok(encoded?.0)
+    Ok(encoded?)
 }
 
 /// Returns the function that computes the rows of the view with the index `at` from a stored state.

@@ -43,7 +43,9 @@ impl Entity {
         typed.staged().origin = None;
         let result = match self.transact(typed, take_reply).await {
             Ok(reply) => Content::Reply(reply.into_boxed_slice().into()),
-            Err(Refusal::Invalid(error)) => Content::Rejected(error.to_string()),
+            Err(Refusal::Invalid(error) | Refusal::NeedsNewer(error)) => {
+                Content::Rejected(error.to_string())
+            }
             Err(Refusal::Backlog(error) | Refusal::Unavailable(error)) => Content::Rejected(error),
         };
         run.ran(self.kind.engine.system.now() - begun + wait.unwrap_or_default());

@@ -170,6 +170,17 @@ pub(crate) fn receive<P: Remote>(
     )
 }
 
+/// Fails unless a stored message decodes to values that the program accepts. A default skips the validation of its
+/// type, until it is written and read.
+pub(crate) fn check_stored<P: Remote>(bytes: &[u8]) -> Result<(), String> {
+    let (envelope, _) = receive::<P>(bytes, None, true)?;
+    let written = to_bytes(&mut encoder::<P>(&envelope));
+    dispose(envelope);
+    // A handler can take a message that cannot be written.
+    let again = written.map_or(Ok(()), |written| reopen::<P>(&written, true, &mut |_| {}));
+    again.map_err(|error| format!("with its defaults it could not be loaded again: {error}"))
+}
+
 fn is_intact(sent: &[u8], encode: Encode<'_>) -> bool {
     if !packed::is_marked(sent) {
         return true;

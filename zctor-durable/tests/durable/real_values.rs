@@ -86,10 +86,10 @@ stored! {
     #[serde(try_from = "u8")]
     struct Numbered<const COUNT: u8>(u8);
 
-    struct Item { cents: u32 }
+    pub struct Item { cents: u32 }
     struct Tipped { cents: u32, #[serde(default)] tip: u32 }
     struct Rated { cents: u32, #[serde(default = "rate")] rate: f32 }
-    struct Titled { cents: u32, #[serde(default)] title: Title<1, 100> }
+    pub struct Titled { cents: u32, #[serde(default)] title: Title<1, 100> }
     struct Tagged { views: u32, tags: Vec<String>, labels: BTreeMap<String, u32> }
     struct Slipped {
         views: u32,
@@ -160,6 +160,18 @@ fn new_field_is_safe_only_if_the_last_release_keeps_it() {
 }
 
 #[test]
+fn verdict_for_a_kept_field_below_the_top_names_its_condition() {
+    reports(
+        keeping(BTreeMap::from([(1, ITEM)])),
+        keeping(BTreeMap::from([(1, TIPPED)])),
+        &[
+            "safe in place: the field belongs to its location",
+            "replaces or moves",
+        ],
+    );
+}
+
+#[test]
 fn new_field_in_a_list_takes_two_steps_even_if_it_is_kept() {
     let words = ["two steps:", "an element of a list"];
     reports(keeping(vec![ITEM]), keeping(vec![TIPPED]), &words);
@@ -223,7 +235,7 @@ fn new_field_takes_two_steps_where_its_parent_may_have_no_place_for_it() {
     reports(
         keeping(Optional::<Note>::default()),
         keeping(Optional::<TippedNote>::default()),
-        &["whose default is 0\n  safe:"],
+        &["whose default is 0\n  safe in place:"],
     );
 }
 
@@ -258,6 +270,70 @@ fn default_that_fails_its_validation_is_breaking() {
         plain(titled()),
         &["breaking:", "`title`", "could not be loaded again"],
     );
+}
+
+/// Declares a release in which the `Draft` of a message and the `Draft` of a reply have these types.
+macro_rules! editor {
+    ($module:ident: $sent:ty, $returned:ty) => {
+        mod $module {
+            use super::*;
+
+            #[actor(durable, worker)]
+            pub enum Editor {
+                #[reply($returned)]
+                Edit { draft: $sent },
+            }
+
+            struct EditorState;
+
+            #[handlers]
+            impl EditorActor for EditorState {
+                async fn edit(&self, _draft: $sent) -> $returned {
+                    std::future::pending().await
+                }
+            }
+
+            pub fn release() -> Release {
+                Box::new(|store| {
+                    Box::pin(async { _ = Editor::worker(store, EditorState).await.unwrap() })
+                })
+            }
+        }
+    };
+}
+editor!(untitled: Item, Item);
+editor!(titled_message: Titled, Item);
+editor!(titled_reply: Item, Titled);
+
+#[test]
+fn default_that_fails_its_validation_is_breaking_in_a_message_and_in_a_reply() {
+    for new in [titled_message::release(), titled_reply::release()] {
+        reports(
+            untitled::release(),
+            new,
+            &[
+                "breaking:",
+                "could not be loaded again",
+                "its length is invalid",
+            ],
+        );
+    }
+}
+
+#[test]
+fn check_objects_to_a_waiting_message_whose_default_fails_its_validation() {
+    on_file(async |rig| {
+        let store = rig.open().await;
+        store.job::<untitled::Editor>().edit(ITEM).await.unwrap();
+        let start = async |store: &Store| Ok::<_, String>(titled_message::release()(store).await);
+        let report = Store::check(&rig.node.system(), rig.path(), start)
+            .await
+            .unwrap();
+        assert!(
+            !report.is_ok() && report.to_string().contains("its length is invalid"),
+            "{report}"
+        );
+    });
 }
 
 #[test]

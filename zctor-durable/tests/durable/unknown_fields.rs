@@ -8,6 +8,7 @@ use zctor_durable::prelude::*;
 use zctor_durable::{ErrorKind, Row};
 
 use crate::rig::{Rig, fails_with, in_memory_once, on_both, on_file};
+use crate::{HOUR, MINUTE};
 
 #[actor(durable, key = u64, unknown_fields = keep)]
 enum Customer {
@@ -16,6 +17,8 @@ enum Customer {
         cents: u64,
     },
     Discount,
+    /// Sets a timer for a discount.
+    Promise,
     Pad {
         bytes: usize,
     },
@@ -72,6 +75,10 @@ macro_rules! release {
 
                 fn discount(&mut self) {
                     self.payments[0].cents -= 1;
+                }
+
+                fn promise(&mut self, ctx: &mut Context<Customer>) {
+                    ctx.timer("discount").after(MINUTE, Customer::Discount);
                 }
 
                 fn pad(&mut self, bytes: usize) {
@@ -159,6 +166,33 @@ fn edit_in_a_list_fails_only_its_command() {
 }
 
 #[test]
+fn refused_timer_and_tell_wait_for_the_newer_release() {
+    on_both(async |rig| {
+        let (store, customers) = rolled_back(&rig).await;
+        customers.get(0).promise().await.unwrap();
+        store.tell(0, Customer::Discount).await.unwrap();
+        // Far longer than all attempts of a failing message.
+        rig.sleep(HOUR).await;
+        assert!(store.dead_letters(None, 9).await.unwrap().is_empty());
+        let problems = format!("{:?}", rig.report().await.problems);
+        let words = [
+            "`Discount` of Customer",
+            "`payments[0].receipt`",
+            "run the newer version",
+        ];
+        assert!(words.iter().all(|it| problems.contains(it)), "{problems}");
+        assert_eq!(customers.get(0).pay(7).await.unwrap(), 12);
+
+        rig.stop().await;
+        let customers = new::start(&rig.open().await).await;
+        rig.sleep(2 * MINUTE).await;
+        let state = customers.get(0).json().await.unwrap();
+        assert!(state.contains(r#"[{"cents":3,"receipt":105},"#), "{state}");
+        assert_eq!(rig.problems().await, [""; 0]);
+    });
+}
+
+#[test]
 fn deleted_state_leaves_no_kept_field() {
     in_memory_once(async |rig| {
         let (_, customers) = rolled_back(&rig).await;
@@ -170,7 +204,7 @@ fn deleted_state_leaves_no_kept_field() {
 }
 
 #[test]
-fn check_passes_and_rewrite_keeps_the_fields() {
+fn check_lists_the_kept_fields_and_rewrite_keeps_them() {
     on_file(async |rig| {
         let (_, customers) = rolled_back(&rig).await;
         let start = async |store: &Store| Ok::<_, String>(old::start(store).await);
@@ -178,8 +212,32 @@ fn check_passes_and_rewrite_keeps_the_fields() {
             .await
             .unwrap();
         assert!(report.is_ok(), "{report}");
+        for line in [
+            "    `lifetime`: 1 state",
+            "    `payments[].receipt`: 1 state; it can refuse a command that changes the list",
+            "passed: this program can read the store, except for the kept fields above",
+        ] {
+            assert!(report.to_string().lines().any(|it| it == line), "{report}");
+        }
         customers.rewrite_states().await.unwrap();
         assert_eq!(in_new_release(&rig).await, PAID_ONCE);
+    });
+}
+
+#[test]
+fn check_counts_the_entries_of_a_map_as_one_field() {
+    on_file(async |rig| {
+        let customers = new::start(&rig.open().await).await;
+        for key in 0..2 {
+            customers.get(key).pad(1).await.unwrap();
+        }
+        let start = async |store: &Store| Ok::<_, String>(old::start(store).await);
+        let report = Store::check(&rig.node.system(), rig.path(), start).await;
+        let report = report.unwrap().to_string();
+        assert!(
+            report.contains("`padding[].receipt`: 2 states; it is wrong or lost if"),
+            "{report}"
+        );
     });
 }
 

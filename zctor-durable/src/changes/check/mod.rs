@@ -4,6 +4,7 @@
 //! `sample/record.rs` judges its keys and states. `views.rs` compares rows, `messages.rs` decodes the waiting
 //! messages, and `report.rs` keeps and words the results.
 
+mod kept;
 mod messages;
 pub(crate) mod program;
 pub(crate) mod report;

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
 use zctor::extend::RouteError;
-use zctor::extend::guard::{dispose, lock};
+use zctor::extend::guard::lock;
 use zctor_codec::Remote;
 
 use crate::backend::pages::Pages;
@@ -18,8 +18,7 @@ use crate::rows::tables::Tables;
 pub(crate) type CheckMessage = fn(&[u8]) -> Result<(), String>;
 
 pub(crate) fn check_message<P: Remote>(bytes: &[u8]) -> Result<(), String> {
-    dispose(messages::receive::<P>(bytes, None, true)?.0);
-    Ok(())
+    messages::check_stored::<P>(bytes)
 }
 
 pub(crate) enum Role {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
+use super::kept::KeptFields;
 use crate::backend::records::Address;
 use crate::changes::sample::findings::wording;
 use crate::changes::sample::record::{Cause, Mismatch};
@@ -71,6 +72,7 @@ pub(super) struct EnumReport {
     pub(super) refusals: Vec<String>,
     /// They do not fail the check.
     pub(super) notes: Vec<String>,
+    pub(super) kept: KeptFields,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -229,6 +231,7 @@ impl EnumReport {
                 )?;
             }
         }
+        write!(f, "{}", self.kept)?;
         self.notes
             .iter()
             .try_for_each(|note| writeln!(f, "  note: {note}"))
@@ -293,6 +296,9 @@ impl fmt::Display for CheckReport {
             }
         }
         match self.problems() {
+            0 if self.enums.values().any(|it| !it.kept.is_empty()) => f.write_str(
+                "passed: this program can read the store, except for the kept fields above",
+            ),
             0 => f.write_str("passed: this program can read the store"),
             count => write!(f, "failed: {}", counted(count as u64, "problem")),
         }

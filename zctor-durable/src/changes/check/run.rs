@@ -266,11 +266,14 @@ fn decode(
         }
         let address = Address::new(Arc::clone(kind), key);
         match checker.decode(&address.key, state) {
-            Ok(state) => readable.push(Readable {
-                address,
-                state,
-                stamp,
-            }),
+            Ok((state, kept)) => {
+                kept.iter().for_each(|kept| report.kept.add(kept));
+                readable.push(Readable {
+                    address,
+                    state,
+                    stamp,
+                });
+            }
             Err(mismatch) => report.add_mismatch(&address, mismatch),
         }
     }

@@ -14,7 +14,7 @@ use crate::backend::table::writes;
 use crate::backend::{Backend, Found, Read};
 use crate::base::error::StoreError;
 use crate::engine::queue::yield_now;
-use crate::format::json::shard_of;
+use crate::format::json::{Kept, shard_of};
 use crate::rows::fill::Compute;
 use crate::rows::progress::Progress;
 
@@ -29,7 +29,8 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(1_500);
 pub(super) const MAX_BYTES: u64 = 64 << 20;
 
 pub(crate) type CheckKey = fn(&str) -> Result<(), String>;
-pub(crate) type CheckState = Box<dyn Fn(&StateRow) -> Result<(), String> + Send>;
+/// In the check of a store, it returns the fields that the state would keep.
+pub(crate) type CheckState = Box<dyn Fn(&StateRow) -> Result<Option<Kept>, String> + Send>;
 
 /// A view is given as the name of its table.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -122,18 +123,18 @@ impl Checker {
             .map_err(|error| Mismatch::new(Cause::Key, error))
     }
 
-    /// Runs the user's decoders and upgrade. Returns the row if it fits them.
+    /// Runs the user's decoders and upgrade. Returns the row and its kept fields, if it fits them.
     pub(crate) fn decode(
         &mut self,
         key: &str,
         state: Result<StateRow, String>,
-    ) -> Result<StateRow, Mismatch> {
+    ) -> Result<(StateRow, Option<Kept>), Mismatch> {
         let unreadable = |error| Mismatch::new(Cause::State, error);
         let state = state.map_err(unreadable)?;
         self.bytes += state.json.len() as u64;
         self.check_key(key)?;
-        (self.state)(&state).map_err(unreadable)?;
-        Ok(state)
+        let kept = (self.state)(&state).map_err(unreadable)?;
+        Ok((state, kept))
     }
 
     /// Runs the view with the index `at`.
@@ -198,7 +199,7 @@ impl Checker {
             _ => return Ok(Vec::new()),
         };
         let state = match self.decode(&of.key, state) {
-            Ok(state) => state,
+            Ok((state, _)) => state,
             Err(mismatch) => return Ok(vec![mismatch]),
         };
         let mut mismatches = Vec::new();

@@ -85,7 +85,15 @@ impl Codec<'_> {
                 };
                 Data::parse(&(stored.reload)(&row)?)
             }
-            _ => self.echo(&value),
+            _ => {
+                // A default skips the validation of its type, until it is written and read.
+                let written = self.echo(&value)?;
+                let again = self.echo(&written);
+                again.map_err(|error| {
+                    format!("it becomes {written}, which could not be loaded again: {error}")
+                })?;
+                Ok(written)
+            }
         };
         catch(read).flatten().map_err(|error| plain(&error))
     }

@@ -48,8 +48,8 @@ mod upgrade;
 mod varying;
 mod written;
 
-pub(crate) use defaults::Defaults;
-pub(crate) use kept::Kept;
+pub(crate) use defaults::{Defaults, Unstorable};
+pub(crate) use kept::{Kept, Risk};
 pub(crate) use key::{MAX_KEY_BYTES, decode_key, encode_key, fnv, shard_of, spelling};
 pub(crate) use marks::{is_same_state, is_sealed, seal, unmarked};
 pub(crate) use state::{

@@ -6,7 +6,7 @@ use zctor::extend::guard::plain;
 
 use super::comparison::Comparison;
 use super::decode::{Decoder, Failure, UNKNOWN, decode};
-use super::defaults::Defaults;
+use super::defaults::{Defaults, Unstorable};
 use super::hash::hash_unordered;
 use super::kept::{self, Kept};
 use super::marks::{is_same_state, is_sealed};
@@ -33,7 +33,7 @@ pub(crate) fn encode_state_with<S: Serialize + DeserializeOwned>(
     state: &S,
     defaults: &Defaults,
     kept: Option<&Kept>,
-) -> Result<(String, Option<Kept>), String> {
+) -> Result<(String, Option<Kept>), Unstorable> {
     defaults.encode(state, Decoder::of::<S>(), kept)
 }
 

@@ -55,6 +55,8 @@ struct Failing {
 pub(crate) struct Setback<'a> {
     pub(crate) tenure: &'a Arc<Tenure>,
     pub(crate) error: &'a str,
+    /// True if an earlier attempt has failed too, even if that was not counted.
+    pub(crate) is_repeated: bool,
     /// The time since the message's first attempt began.
     pub(crate) age: Millis,
     /// The time until its next attempt should have ended, or None if it has given up.
@@ -98,7 +100,7 @@ impl Retries {
         self.has_streaks.store(true, Relaxed);
         match setback
             .next
-            .filter(|_| attempt > 1 && setback.age >= MIN_TIME)
+            .filter(|_| setback.is_repeated && setback.age >= MIN_TIME)
         {
             Some(next) => failing.messages.insert(
                 message.id,

@@ -14,6 +14,8 @@ pub(in crate::changes::shapes) enum Verdict {
     Unchecked,
     OneWay,
     TwoSteps,
+    /// Safe as long as the last release only edits the value around a kept field.
+    InPlace,
     Safe,
 }
 
@@ -51,6 +53,7 @@ impl fmt::Display for Finding {
             Verdict::Unchecked => "unchecked",
             Verdict::OneWay => "one way",
             Verdict::TwoSteps => "two steps",
+            Verdict::InPlace => "safe in place",
             Verdict::Safe => "safe",
         };
         writeln!(f, "{}\n  {verdict}: {}", self.change, self.effect)?;

@@ -3,11 +3,11 @@
 use std::iter::successors;
 
 use super::comparison::{BOTH_READ, Comparison, REPEATED_ID, described, is_droppable, shown};
-use super::finding::Verdict::{Breaking, OneWay, Safe, TwoSteps, Unchecked};
+use super::finding::Verdict::{Breaking, InPlace, OneWay, Safe, TwoSteps, Unchecked};
 use super::finding::{Finding, way_out};
 use super::kinds;
 use crate::changes::shapes::data::Data;
-use crate::changes::shapes::section::{Part, Role, Shape, name_at, split_path, unescape};
+use crate::changes::shapes::section::{Part, ROOT, Role, Shape, name_at, split_path, unescape};
 
 fn children<'a>(shape: &'a Shape, parent: &str) -> Vec<&'a str> {
     shape
@@ -71,7 +71,7 @@ impl Comparison<'_> {
         if old.kind == "untagged" {
             for finding in findings
                 .iter_mut()
-                .filter(|finding| matches!(finding.verdict, Safe | TwoSteps))
+                .filter(|finding| matches!(finding.verdict, Safe | InPlace | TwoSteps))
             {
                 *finding = Unchecked.of(
                     &finding.change,
@@ -196,6 +196,17 @@ impl Comparison<'_> {
                 change,
                 "the last release takes the field for an entry of the flattened map, or fails",
             )
+        } else if role == Role::State && unkept.is_none() && old_parent != ROOT {
+            let parent = shown(old_parent);
+            InPlace
+                .of(
+                    change,
+                    format!(
+                        "the field belongs to its location, so it is wrong or lost if the last release replaces or \
+                         moves {parent}"
+                    ),
+                )
+                .help("if a handler does that, deploy the field first, and set it in a later release")
         } else if role == Role::State && unkept.is_none() {
             Safe.of(
                 change,
@@ -260,7 +271,7 @@ impl Comparison<'_> {
             return None;
         } else if self.is_in_list(parent) {
             "an element of a list or a tuple has no identity, so even with `unknown_fields = keep` the last release \
-             may refuse a command that changes it; in a map, a new field is safe"
+             may refuse a command that changes it; in a map, it keeps the field under its key"
         } else if !self.old.keeps_unknown_fields {
             "deploy `#[actor(…, unknown_fields = keep)]` first; later releases can then add a field and set it at once"
         } else if self.old.shape[parent].denies_unknown {

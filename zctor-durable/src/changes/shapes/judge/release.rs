@@ -301,7 +301,7 @@ fn changed(subject: &Subject, old: &Section, new: &Described<'_>, file: &Section
     match (old.keeps_unknown_fields, new.section.keeps_unknown_fields) {
         (false, true) => findings.push(Safe.of(
             "the state now keeps unknown fields",
-            "once this release is deployed, later ones can add fields and use them",
+            "once this release is deployed, later ones can add fields at the top of the state, and use them",
         )),
         (true, false) => findings.push(
             Unchecked

@@ -22,6 +22,29 @@ use super::marks;
 use super::shape::{self, FieldId, Focus};
 use super::written::{AnyState, Fingerprint, Written};
 
+/// The reason why a state has no text.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Unstorable {
+    pub(crate) reason: String,
+    /// True if only its kept fields are in the way, so that the release which knows them can store it.
+    pub(crate) needs_newer: bool,
+}
+
+impl From<String> for Unstorable {
+    fn from(reason: String) -> Unstorable {
+        Unstorable {
+            reason,
+            needs_newer: false,
+        }
+    }
+}
+
+impl From<Unstorable> for String {
+    fn from(error: Unstorable) -> String {
+        error.reason
+    }
+}
+
 /// The defaults of one type of state. No lock is held while users' code runs, so a thread can overwrite
 /// what another has learned, which is then learned again.
 #[derive(Default)]
@@ -33,7 +56,7 @@ impl Defaults {
         state: &dyn AnyState,
         decoder: Decoder,
         kept: Option<&Kept>,
-    ) -> Result<(String, Option<Kept>), String> {
+    ) -> Result<(String, Option<Kept>), Unstorable> {
         let write = |table: &Table| Written::of(state, table.focus.with_owners(kept.is_some()));
         let mut table = Arc::clone(&lock(&self.0));
         let mut written = write(&table)?;
@@ -71,7 +94,12 @@ impl Defaults {
         }
         let mut is_sealed = written.has_names;
         let (mut json, kept) = match kept {
-            Some(kept) => with_kept_fields(written, plan, kept, decoder)?,
+            Some(kept) => {
+                with_kept_fields(written, plan, kept, decoder).map_err(|reason| Unstorable {
+                    reason,
+                    needs_newer: true,
+                })?
+            }
             None => (marks::insert(written.json, &plan.marks), None),
         };
         is_sealed |= kept.as_ref().is_some_and(|kept| kept.is_sealed);

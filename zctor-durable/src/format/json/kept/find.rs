@@ -27,16 +27,23 @@ const MAX_PROBES: usize = 256;
 #[cold]
 pub(in crate::format::json) fn split(json: &str, decoder: Decoder) -> Option<(String, Kept)> {
     let decoder = decoder.lenient();
-    let json = match decoder.read(json, &mut |_| {}) {
-        Err(Failure::Invalid(..)) => Cow::Owned(denied::remove(json, decoder)?),
-        _ => Cow::Borrowed(json),
+    let read = |json: &str| {
+        let (mut skipped, mut decoded) = (Vec::new(), None);
+        decoder.read_noting(json, &mut skipped, &mut |state| {
+            let written = Written::of(state, Focus::default().with_owners(true));
+            decoded = written.ok().zip(shape::variants(state));
+        })?;
+        Ok((skipped, decoded))
     };
-    let (mut skipped, mut decoded) = (Vec::new(), None);
-    let read = decoder.read_noting(&json, &mut skipped, &mut |state| {
-        let written = Written::of(state, Focus::default().with_owners(true));
-        decoded = written.ok().zip(shape::variants(state));
-    });
-    let (written, variants) = read.ok().and(decoded)?;
+    let (json, (skipped, decoded)) = match read(json) {
+        Err(Failure::Invalid(..)) => {
+            let reduced = denied::remove(json, decoder)?;
+            let found = read(&reduced).ok()?;
+            (Cow::Owned(reduced), found)
+        }
+        found => (Cow::Borrowed(json), found.ok()?),
+    };
+    let (written, variants) = decoded?;
     let comparison = Comparison::new(&json, &written.json, variants, decoder);
     let stored = &comparison.stored;
     let skipped = HashSet::<usize>::from_iter(skipped);

@@ -11,6 +11,7 @@ mod carry;
 mod find;
 mod lists;
 mod locate;
+mod names;
 #[cfg(test)]
 mod property_tests;
 #[cfg(test)]
@@ -19,6 +20,7 @@ mod tree;
 
 pub(super) use carry::carry;
 pub(super) use find::split;
+pub(crate) use names::Risk;
 
 use super::entries::Entry;
 use super::path::PathStep;

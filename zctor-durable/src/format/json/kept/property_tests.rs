@@ -180,9 +180,10 @@ fn history(seed: u64, counts: &mut Counts) {
                         continue;
                     }
                 }
-                Err(error) => {
+                Err(refusal) => {
+                    let error = refusal.reason;
                     assert!(
-                        error.contains("list[") && error.contains("extra`"),
+                        refusal.needs_newer && error.contains("list[") && error.contains("extra`"),
                         "{story}\n{error}"
                     );
                     counts.refused += 1;
