@@ -19,15 +19,11 @@ pub(super) async fn watch(node: &Node, patience: Duration) {
         system.sleep(PAUSE).await;
         let directory = node.directory();
         let members = directory.members.iter();
-        let owners =
-            Vec::from_iter(members.filter(|it| !node.is(it) && directory.has_shards(it.node)));
-        let missed = owners
-            .first()
-            .filter(|_| !owners.iter().any(|it| node.reaches(it)));
-        since = missed.map(|_| since.unwrap_or(system.now()));
-        let cause = missed
-            .filter(|_| since.is_some_and(|since| node.engine.since(since) >= patience))
-            .map(|owner| format!("such as {}; {}", node.unreached(owner), node.remedy(owner)));
+        let owners = members.filter(|it| !node.is(it) && directory.has_shards(it.node));
+        let missed = node.reaches_none_of(owners);
+        since = missed.as_ref().map(|_| since.unwrap_or(system.now()));
+        let cause =
+            missed.filter(|_| since.is_some_and(|since| node.engine.since(since) >= patience));
         let serves_nothing = !directory.has_shards(node.term().node);
         if let Some(cause) = cause
             .as_ref()

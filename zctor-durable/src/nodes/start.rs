@@ -199,17 +199,12 @@ async fn check_links(
             }
         }
         let changed = node.changed.notified();
-        let Some(first) = owners
-            .first()
-            .filter(|_| !owners.iter().any(|it| node.reaches(it)))
-        else {
+        let Some(cause) = node.reaches_none_of(&owners) else {
             return Ok(());
         };
         if is_certain || since(begun) >= 6 * limit {
             return Err(StoreError::configuration(format_args!(
-                "this node reaches none of the nodes that run the store's actors, such as {}; {}",
-                node.unreached(first),
-                node.remedy(first)
+                "this node reaches none of the nodes that run the store's actors, {cause}"
             )));
         }
         let _ = system.timeout(TICK, changed).await;

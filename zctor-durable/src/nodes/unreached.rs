@@ -52,6 +52,22 @@ impl Node {
         }
     }
 
+    /// Returns an example with its remedy, if there are `owners` and this node reaches none of them.
+    pub(super) fn reaches_none_of<'a>(
+        &self,
+        owners: impl IntoIterator<Item = &'a Member>,
+    ) -> Option<String> {
+        let owners = Vec::from_iter(owners);
+        let first = owners
+            .first()
+            .filter(|_| !owners.iter().any(|it| self.reaches(it)))?;
+        Some(format!(
+            "such as {}; {}",
+            self.unreached(first),
+            self.remedy(first)
+        ))
+    }
+
     /// Says that a member cannot be reached, with the cause if one is known.
     pub(super) fn unreached(&self, member: &Member) -> String {
         let (name, addresses) = (plain(&member.contact.name), self.addresses(member));

@@ -1,16 +1,12 @@
 //! A trace continues through stored messages, across nodes and restarts.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::collections::BTreeSet;
 
-use tracing::field::Field;
-use tracing::span::{Attributes, Id};
 use tracing::{Instrument, Span, info_span};
-use tracing_subscriber::layer::{Context, SubscriberExt};
-use tracing_subscriber::{Layer, Registry};
 use zctor_durable::TracePropagator;
 use zctor_durable::prelude::*;
 
+use self::paths::Paths;
 use super::planner::{Plan, ask, job};
 use super::workshop::End;
 use crate::nodes::fleet::on_fleet_once;
@@ -19,59 +15,12 @@ use crate::notebook::Step::{ToSelf, Write};
 use crate::rig::in_memory_once;
 use crate::{MINUTE, SECOND};
 
-/// The path of each span from its root, by its ID. The ID is also its context.
-#[derive(Clone, Default)]
-struct Paths(Arc<Mutex<BTreeMap<u64, String>>>);
+#[path = "../../../../tests/support/paths.rs"]
+mod paths;
 
-impl Paths {
-    fn record(test: impl FnOnce(&Paths)) -> Vec<String> {
-        let paths = Paths::default();
-        // With only one subscriber, `tracing` would let the threads of other tests turn a callsite off.
-        let _second = tracing::Dispatch::new(Registry::default());
-        tracing::subscriber::with_default(Registry::default().with(paths.clone()), || test(&paths));
-        let mut all = Vec::from_iter(paths.0.lock().unwrap().values().cloned());
-        all.sort();
-        all.dedup();
-        all
-    }
-
-    fn attach(&self, span: &Span, context: &str, joint: &str) {
-        let paths = &mut *self.0.lock().unwrap();
-        let above = format!("{}{joint}", paths[&context.parse().unwrap()]);
-        paths
-            .get_mut(&span.id().unwrap().into_u64())
-            .unwrap()
-            .insert_str(0, &above);
-    }
-}
-
-impl Layer<Registry> for Paths {
-    fn on_new_span(&self, span: &Attributes<'_>, id: &Id, _: Context<'_, Registry>) {
-        let paths = &mut *self.0.lock().unwrap();
-        let mut path = span
-            .parent()
-            .map_or(String::new(), |parent| paths[&parent.into_u64()].clone());
-        span.record(&mut |field: &Field, value: &dyn std::fmt::Debug| {
-            if field.name() == "otel.name" && span.metadata().name() != "receive" {
-                path += &format!("/{value:?}");
-            }
-        });
-        paths.insert(id.into_u64(), path);
-    }
-}
-
-impl TracePropagator for Paths {
-    fn context(&self, span: &Span) -> Option<String> {
-        Some(span.id()?.into_u64().to_string())
-    }
-
-    fn set_parent(&self, span: &Span, context: &str) {
-        self.attach(span, context, "");
-    }
-
-    fn add_link(&self, span: &Span, context: &str) {
-        self.attach(span, context, " ~");
-    }
+/// Returns the different paths of the spans of `test`, sorted.
+fn record(test: impl FnOnce(&Paths)) -> Vec<String> {
+    Vec::from_iter(BTreeSet::from_iter(Paths::record(Some("receive"), test)))
 }
 
 /// Sends an oversized `tracestate`, and attaches a span only if the entries that fit have arrived.
@@ -126,7 +75,7 @@ fn workflow_is_one_trace_across_a_restart() {
 }
 
 fn check_workflow(before: bool, after: bool) {
-    let paths = Paths::record(|paths| {
+    let paths = record(|paths| {
         in_memory_once(async |rig| {
             let office = rig.office().await;
             propagate(&office.store, paths, before);
@@ -172,7 +121,7 @@ fn forwarded_call_continues_its_trace_and_matches_its_receipt() {
 }
 
 fn check_forwarded_call(caller: bool, owner: bool) {
-    let paths = Paths::record(|paths| {
+    let paths = record(|paths| {
         on_fleet_once(async |fleet| {
             propagate(&fleet.host("a").await.store, paths, owner);
             let store = fleet.join("web").await;
