@@ -43,7 +43,13 @@ fn released_migrations_are_unchanged() {
     assert_unchanged(
         MIGRATIONS,
         str::to_owned,
-        &[0x61a3_e91e_1ad6_a897, 0x5915_734e_e12c_deb2],
+        &[
+            0x61a3_e91e_1ad6_a897,
+            0x5915_734e_e12c_deb2,
+            0x132a_c6ff_29eb_31fe,
+            0x2088_8a5c_e38b_c0b6,
+            0x5192_613c_02d7_0938,
+        ],
     );
     assert_eq!(
         digest(include_str!("../sqlite/tables/catalogue.sql")),

@@ -99,7 +99,18 @@ fn released_migrations_are_unchanged() {
     assert_unchanged(
         MIGRATIONS,
         fill_in,
-        &[0xaa4f_4552_b1ca_8552, 0xe4fd_4fd1_9afa_5a80],
+        &[
+            0xaa4f_4552_b1ca_8552,
+            0xe4fd_4fd1_9afa_5a80,
+            0x4555_9c9e_f4fe_8725,
+            0xb09b_9190_88b3_8221,
+            0x0849_6552_0028_bf25,
+            0x876d_cec9_2dd8_0205,
+            0xa579_a118_c89b_7c05,
+            0x6838_ab9b_7b87_8063,
+            0xe216_33a9_b2d2_72b6,
+            0xae8e_8869_1786_dc3d,
+        ],
     );
     assert_eq!(
         digest(&catalogue),
