@@ -56,6 +56,7 @@ fn start_fails_after_a_few_logins() {
             let opened = Store::open(&system(), url(&[proxy]) + "?sslmode=disable").wait();
             let error = opened.unwrap_err();
             assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+            assert!(error.to_string().contains("closed"), "{error}");
             assert!(logins.swap(0, SeqCst) <= 10, "{error}");
         }
     });

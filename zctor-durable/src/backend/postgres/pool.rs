@@ -30,6 +30,9 @@ const LOGIN_PAUSE: Duration = Duration::from_millis(100);
 /// While logins fail, a call waits at most so long for a connection that another call uses.
 const LONGEST_WAIT: Duration = Duration::from_secs(10);
 
+/// A call fails after so many of its logins have succeeded, if none of those connections has lasted until its use.
+const MAX_LOGINS: u32 = 2;
+
 /// After a survey that takes longer, surveys stay off a node's last connection for `REST` times as long, because
 /// they would delay heartbeats.
 const SLOW_SURVEY: Duration = Duration::from_secs(1);
@@ -264,7 +267,7 @@ impl Lease<'_> {
         let (shared, own, begun) = (self.shared, self.purpose as usize, Instant::now());
         let rest = self.rests[usize::from(self.is_for_timers)];
         let is_slow = self.purpose == ConnectionUse::Survey && rest.is_some_and(|end| begun < end);
-        let mut has_tried = false;
+        let (mut has_tried, mut logins) = (false, 0);
         loop {
             let changed = shared.changed.notified();
             {
@@ -273,12 +276,18 @@ impl Lease<'_> {
                     let cause = "it is closed, because its system has shut down";
                     return Err(Fault::Busy(cause.into()));
                 }
-                slots.remove_ended(|| ended_early(&shared.target));
+                slots.remove_ended();
+                // A restart of the server can end one new connection before this call gets it, but not each.
+                if logins >= MAX_LOGINS && slots.is_empty(own) && slots.failure().is_none() {
+                    slots.note_failure(ended_early(&shared.target));
+                }
                 // The calls that have waited behind a failed login share its error, instead of pausing one by one.
                 has_tried |= slots.failed_at() > Some(self.requested);
                 let has_failed = has_tried && slots.count() == 0 && !slots.is_opening(own);
                 if !has_failed || slots.failure().is_none() {
+                    let was_opening = slots.is_opening(own);
                     shared.tend(&mut slots, own);
+                    logins += u32::from(!was_opening && slots.is_opening(own));
                 }
                 has_tried |= slots.is_opening(own);
                 // A pool that only reads, as for `Store::check`, has no heartbeats, and may never open a

@@ -55,8 +55,6 @@ pub(super) struct PoolEntries {
     last_login: Option<(u64, usize)>,
     /// Set if the last login has failed.
     failed: Option<FailedLogin>,
-    /// The number of connections that the other side has ended since a call has last succeeded.
-    ended: usize,
     /// The log says that connections are missing.
     has_warned: bool,
     is_closed: bool,
@@ -85,6 +83,10 @@ impl PoolEntries {
     /// Returns true if a call has ever needed this slot. Only then is its connection opened.
     pub(super) fn is_used(&self, at: usize) -> bool {
         !matches!(self.slots[at], PoolEntry::Unused)
+    }
+
+    pub(super) fn is_empty(&self, at: usize) -> bool {
+        matches!(self.slots[at], PoolEntry::Empty)
     }
 
     pub(super) fn is_opening(&self, at: usize) -> bool {
@@ -125,7 +127,8 @@ impl PoolEntries {
         }
     }
 
-    fn note_failure(&mut self, error: StoreError) {
+    /// Counts a login as failed.
+    pub(super) fn note_failure(&mut self, error: StoreError) {
         let last = self.failed.as_ref().map(|failed| failed.pause);
         self.failed = Some(FailedLogin {
             error,
@@ -134,17 +137,12 @@ impl PoolEntries {
         });
     }
 
-    /// Removes the idle connections that the server or the network has ended. A restart of the server ends each
-    /// connection once. If more have ended, a new one did not last for a call, so its login has failed with `error`.
-    pub(super) fn remove_ended(&mut self, error: impl FnOnce() -> StoreError) {
+    /// Removes the idle connections that the server or the network has ended.
+    pub(super) fn remove_ended(&mut self) {
         for at in 0..self.slots.len() {
             if let Some(open) = self.take_idle(at, |open| open.connection.is_closed()) {
                 self.put_back(at, open, false);
             }
-        }
-        if self.ended > self.slots.len() {
-            self.ended = self.slots.len();
-            self.note_failure(error());
         }
     }
 
@@ -233,10 +231,7 @@ impl PoolEntries {
     }
 
     pub(super) fn put_back(&mut self, at: usize, open: OpenConnection, works: bool) {
-        if works && matches!(self.slots[at], PoolEntry::Busy(_)) {
-            self.ended = 0;
-        } else if !works {
-            self.ended += usize::from(open.connection.is_closed());
+        if !works {
             self.generation = self.generation.max(open.generation + 1);
         }
         self.slots[at] = if works && !self.is_closed && open.first_generation >= self.oldest {

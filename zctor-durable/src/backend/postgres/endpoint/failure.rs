@@ -208,6 +208,12 @@ fn explain(error: &tokio_postgres::Error) -> String {
         _ if error.to_string().contains("TLS handshake") => {
             return format!("TLS has failed: {cause}; see the server's log for the reason");
         }
+        _ if error.is_closed() => {
+            return format!(
+                "{cause}; check that a PostgreSQL server listens at this address, and the log of any proxy or \
+                 pooler in front of it"
+            );
+        }
         _ => return format!("{cause}; check that a PostgreSQL server listens at this address"),
     };
     text.to_owned()
