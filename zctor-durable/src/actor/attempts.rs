@@ -42,9 +42,9 @@ pub(crate) struct StoredAttempt<'a> {
     engine: &'a Engine,
     retries: &'a Retries,
     tenure: &'a Arc<Tenure>,
-    message: &'a Message,
+    pub(super) message: &'a Message,
     pub(crate) body: Body<'a>,
-    earlier: Option<&'a Failure>,
+    pub(super) earlier: Option<&'a Failure>,
     pub(super) begun: WallTime,
     /// False for an outcome that its job has handed off. It is stored only if it must wait.
     has_row: bool,
@@ -67,6 +67,7 @@ pub(crate) struct FailedAttempt {
     pub(super) error: String,
     /// The pause before the next attempt.
     delay: Option<Millis>,
+    needs_newer: bool,
 }
 
 impl FailedAttempt {
@@ -77,6 +78,7 @@ impl FailedAttempt {
             consequence: "will be tried again",
             error,
             delay: Some(delay),
+            needs_newer: false,
         }
     }
 }
@@ -163,13 +165,17 @@ impl<'a> StoredAttempt<'a> {
 
     /// Records the attempt's result for the health report.
     pub(crate) fn record(&self, variant: &'static str, failed: Option<&FailedAttempt>) {
-        let Some(FailedAttempt { error, delay, .. }) = failed else {
+        let Some(failed @ FailedAttempt { error, delay, .. }) = failed else {
+            if self.earlier.is_some() || self.message.attempts > 0 {
+                self.retries.forget(self.message);
+            }
             return self.retries.succeeded(self.message, variant);
         };
         let now = self.engine.now();
         let setback = Setback {
             tenure: self.tenure,
             error,
+            needs_newer: failed.needs_newer,
             is_repeated: self.message.attempts > 0
                 || self.earlier.is_some_and(|row| *row.error == **error),
             age: now - self.earlier.map_or(self.begun, |row| row.first_attempt),
@@ -251,14 +257,18 @@ impl<'a> StoredAttempt<'a> {
         self.wait(staged, BACKLOG_DELAY, self.message.attempts, reason);
     }
 
-    /// Lets the message wait for the release that knows its key's kept fields, without counting an attempt. It is
-    /// still tried, because that release may take the key over, or another command may change the state.
+    /// Lets the message wait for the release that knows its key's kept fields, without counting an attempt. It
+    /// still comes again, because that release may take the key over, or another command may change the state.
     pub(super) fn wait_for_newer(&self, staged: &mut Staged, error: String) -> FailedAttempt {
         let age = self.earlier.map_or(0, |row| self.begun - row.first_attempt);
-        let delay = age.clamp(BACKLOG_DELAY, NEWER_DELAY);
+        let left = self.body.header.deadline.map(|end| end - self.begun);
+        let delay = age
+            .min(left.unwrap_or(age))
+            .clamp(BACKLOG_DELAY, NEWER_DELAY);
         self.wait(staged, delay, self.message.attempts, &error);
         FailedAttempt {
             consequence: "waits for a newer release",
+            needs_newer: true,
             ..FailedAttempt::waits(delay, error)
         }
     }
@@ -399,6 +409,7 @@ impl<'a> StoredAttempt<'a> {
             consequence,
             error,
             delay: None,
+            needs_newer: false,
         };
         (remains, failure)
     }

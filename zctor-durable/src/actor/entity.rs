@@ -60,7 +60,7 @@ pub(super) struct Loaded {
     tenure: Arc<Tenure>,
     pub(super) address: Address,
     /// The state before the current message, or None if the key has no row.
-    row: Option<StateRow>,
+    pub(super) row: Option<StateRow>,
     /// The unknown fields of `row`. Boxed, because few keys have any.
     kept: Option<Box<Kept>>,
     /// The rows of each view after the last change of the state. Empty before the first.

@@ -20,6 +20,7 @@ pub(crate) mod outgoing;
 mod poisoned;
 mod queued;
 mod receipts;
+mod refused;
 pub(crate) mod request_id;
 pub(crate) mod route;
 #[cfg(feature = "test")]

@@ -13,6 +13,7 @@ use zctor::{Failure, System};
 
 use super::queued::QueuedIds;
 use super::receipts;
+use super::refused::Refused;
 use crate::backend::records::{Address, StateRow};
 use crate::base::error::StoreError;
 use crate::engine::call::route::Access;
@@ -71,6 +72,7 @@ pub(crate) struct KindState {
     pub(super) orphans: AtomicUsize,
     pub(super) queued: Arc<QueuedIds>,
     pub(super) hashes: receipts::Used,
+    pub(super) refused: Refused,
     defaults: json::Defaults,
 }
 
@@ -112,6 +114,7 @@ impl KindState {
             orphans: AtomicUsize::new(0),
             queued: Arc::default(),
             hashes: Arc::default(),
+            refused: Refused::default(),
             defaults: json::Defaults::default(),
         }))
     }

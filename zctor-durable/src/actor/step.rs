@@ -54,7 +54,7 @@ impl Entity {
                 self.note_attempt(&attempt, variant, Some(&failure), typed);
             }
             Err(Refusal::NeedsNewer(error)) => {
-                let failure = attempt.wait_for_newer(typed.staged(), error.to_string());
+                let failure = self.wait_for_newer(&attempt, error.to_string(), typed);
                 self.note_attempt(&attempt, variant, Some(&failure), typed);
             }
             Err(Refusal::Backlog(reason) | Refusal::Unavailable(reason)) => {

@@ -8,6 +8,7 @@ use super::attempts::{FailedAttempt, StoredAttempt};
 use super::entity::Entity;
 use super::staged::Refusal;
 use super::typed::Typed;
+use crate::backend::records::StateRow;
 use crate::engine::call::route::Miss;
 use crate::format::body::marker;
 use crate::format::messages::TakeReply;
@@ -69,6 +70,10 @@ impl Entity {
             None if timer.lane.is_timer && typed.staged().has_timer_before(timer.due) => {
                 return ticket.end(Disposition::Deferred);
             }
+            None if attempt.earlier.is_some() && self.kind.refused.remove(timer.id, self.row()) => {
+                let error = attempt.earlier.map(|row| row.error.to_string());
+                Some(self.wait_for_newer(&attempt, error.unwrap_or_default(), typed))
+            }
             None => {
                 typed.staged().origin = Some(attempt.origin());
                 attempt.consume(typed.staged());
@@ -85,7 +90,7 @@ impl Entity {
                         Some(attempt.fail(typed.staged(), &error.to_string()))
                     }
                     Err(Refusal::NeedsNewer(error)) => {
-                        Some(attempt.wait_for_newer(typed.staged(), error.to_string()))
+                        Some(self.wait_for_newer(&attempt, error.to_string(), typed))
                     }
                     Err(Refusal::Backlog(reason) | Refusal::Unavailable(reason)) => {
                         attempt.postpone(typed.staged(), &reason);
@@ -100,6 +105,20 @@ impl Entity {
             failure.map_or(Disposition::Gone, |it| it.disposition),
             typed,
         );
+    }
+
+    fn row(&self) -> Option<&StateRow> {
+        self.loaded.as_ref()?.row.as_ref()
+    }
+
+    pub(super) fn wait_for_newer(
+        &self,
+        attempt: &StoredAttempt<'_>,
+        error: String,
+        typed: &mut dyn Typed,
+    ) -> FailedAttempt {
+        self.kind.refused.insert(attempt.message.id, self.row());
+        attempt.wait_for_newer(typed.staged(), error)
     }
 
     /// Counts an attempt for the health report, and logs its failure.

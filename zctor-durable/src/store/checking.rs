@@ -26,7 +26,7 @@ impl Store {
     /// The check does not join, migrate or write, so the service keeps running, and a role that can only read
     /// is enough. It covers the keys, states, tables, views, waiting messages and dead letters that are stored now.
     /// An unreadable dead letter only gets a note. It leaves out the replies in receipts, the values in appended
-    /// rows, and the rights of the service's role. It prints its progress to stderr every 2 s.
+    /// rows, the rows of `zctor_intake`, and the rights of the service's role. It prints its progress to stderr every 2 s.
     ///
     /// On PostgreSQL, the URL must lead to the primary. The role needs `USAGE` on the schema, `SELECT` on its tables
     /// and, with views, `EXECUTE` on its functions. For a rotating password, use

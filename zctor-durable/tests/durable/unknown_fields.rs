@@ -1,6 +1,8 @@
 //! A release adds a field and uses it, and is rolled back to one with `unknown_fields = keep`.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::SeqCst;
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
@@ -17,7 +19,9 @@ enum Customer {
         cents: u64,
     },
     Discount,
-    /// Sets a timer for a discount.
+    /// A discount that counts its runs in `REBATES`.
+    Rebate,
+    /// Sets a timer for a rebate.
     Promise,
     Pad {
         bytes: usize,
@@ -36,6 +40,8 @@ enum Customer {
 struct Total {
     cents: u64,
 }
+
+static REBATES: AtomicU32 = AtomicU32::new(0);
 
 macro_rules! release {
     ($module:ident $(, $lifetime:ident, $receipt:ident)?) => {
@@ -77,8 +83,13 @@ macro_rules! release {
                     self.payments[0].cents -= 1;
                 }
 
+                fn rebate(&mut self) {
+                    REBATES.fetch_add(1, SeqCst);
+                    self.payments[0].cents -= 1;
+                }
+
                 fn promise(&mut self, ctx: &mut Context<Customer>) {
-                    ctx.timer("discount").after(MINUTE, Customer::Discount);
+                    ctx.timer("rebate").after(MINUTE, Customer::Rebate);
                 }
 
                 fn pad(&mut self, bytes: usize) {
@@ -169,19 +180,24 @@ fn edit_in_a_list_fails_only_its_command() {
 fn refused_timer_and_tell_wait_for_the_newer_release() {
     on_both(async |rig| {
         let (store, customers) = rolled_back(&rig).await;
+        REBATES.store(0, SeqCst);
         customers.get(0).promise().await.unwrap();
-        store.tell(0, Customer::Discount).await.unwrap();
+        store.tell(0, Customer::Rebate).await.unwrap();
         // Far longer than all attempts of a failing message.
         rig.sleep(HOUR).await;
         assert!(store.dead_letters(None, 9).await.unwrap().is_empty());
         let problems = format!("{:?}", rig.report().await.problems);
         let words = [
-            "`Discount` of Customer",
+            "`Rebate` of Customer waits for the release that knows a kept field",
             "`payments[0].receipt`",
             "run the newer version",
         ];
         assert!(words.iter().all(|it| problems.contains(it)), "{problems}");
+        // Each handler runs once for each state.
+        assert_eq!(REBATES.load(SeqCst), 2);
         assert_eq!(customers.get(0).pay(7).await.unwrap(), 12);
+        rig.sleep(HOUR).await;
+        assert_eq!(REBATES.load(SeqCst), 4);
 
         rig.stop().await;
         let customers = new::start(&rig.open().await).await;

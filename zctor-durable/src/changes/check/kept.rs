@@ -49,7 +49,7 @@ impl fmt::Display for KeptFields {
                     "; it is wrong or lost if a command replaces or moves the value around it"
                 }
                 Risk::RefusedInVariant => {
-                    "; it can refuse a command that changes the variant around it"
+                    "; in an untagged or flattened enum, it can refuse a command that changes the variant"
                 }
                 Risk::RefusedInList => "; it can refuse a command that changes the list",
             };
@@ -66,8 +66,8 @@ impl fmt::Display for KeptFields {
         {
             writeln!(
                 f,
-                "    a field also refuses a command for which `skip_serializing_if` would omit the struct around it, \
-                 which this check cannot see"
+                "    this check cannot see `skip_serializing_if`; if that would omit the struct around a field, the \
+                 command is refused"
             )?;
         }
         writeln!(

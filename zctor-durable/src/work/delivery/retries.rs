@@ -49,12 +49,16 @@ struct Failing {
     last: Uptime,
     last_example: Arc<str>,
     is_job: bool,
+    /// As of the last failure.
+    needs_newer: bool,
 }
 
 /// A failed attempt.
 pub(crate) struct Setback<'a> {
     pub(crate) tenure: &'a Arc<Tenure>,
     pub(crate) error: &'a str,
+    /// True if a kept field has refused the message, which uses none of its attempts.
+    pub(crate) needs_newer: bool,
     /// True if an earlier attempt has failed too, even if that was not counted.
     pub(crate) is_repeated: bool,
     /// The time since the message's first attempt began.
@@ -65,7 +69,6 @@ pub(crate) struct Setback<'a> {
 
 impl Retries {
     pub(crate) fn succeeded(&self, message: &Message, variant: &'static str) {
-        self.forget(message);
         if self.has_streaks.load(Relaxed) {
             let mut variants = lock(&self.variants);
             if let Some(failing) = variants.get_mut(&(Arc::clone(&message.lane.to.kind), variant)) {
@@ -93,9 +96,12 @@ impl Retries {
         // People know a job by the key that has begun it.
         let sender = Address::of_sender(&message.lane.name).filter(|_| failing.is_job);
         let key = sender.as_ref().unwrap_or(to);
-        let attempt = message.attempts.saturating_add(1);
-        failing.last_example =
-            format!("{} (attempt {attempt} for {key})", excerpt(setback.error)).into();
+        let attempt = match setback.needs_newer {
+            true => String::new(),
+            false => format!("attempt {} ", message.attempts.saturating_add(1)),
+        };
+        failing.needs_newer = setback.needs_newer;
+        failing.last_example = format!("{} ({attempt}for {key})", excerpt(setback.error)).into();
         (failing.streak, failing.last) = (failing.streak + 1, now);
         self.has_streaks.store(true, Relaxed);
         match setback
@@ -119,11 +125,9 @@ impl Retries {
 
     /// Notes a message that is gone.
     pub(crate) fn forget(&self, message: &Message) {
-        if message.attempts > 1 {
-            lock(&self.variants)
-                .values_mut()
-                .for_each(|failing| _ = failing.messages.remove(&message.id));
-        }
+        lock(&self.variants)
+            .values_mut()
+            .for_each(|failing| _ = failing.messages.remove(&message.id));
     }
 
     /// Returns one problem for each failing variant of a kind.
@@ -134,10 +138,12 @@ impl Retries {
             .filter(|((other, _), _)| **other == *kind);
         let problems = own.filter_map(|((_, variant), failing)| {
             let what = if failing.is_job { "job" } else { "stored" };
-            let problem = Problem::warning(format!(
-                "the {what} `{variant}` of {} keeps failing",
-                plain(kind)
-            ));
+            let state = match failing.needs_newer {
+                true => "waits for the release that knows a kept field",
+                false => "keeps failing",
+            };
+            let problem =
+                Problem::warning(format!("the {what} `{variant}` of {} {state}", plain(kind)));
             Some(problem.detail(failing.detail(now)?))
         });
         problems.collect()
