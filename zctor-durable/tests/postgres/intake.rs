@@ -340,6 +340,24 @@ fn locked_row_delays_only_its_own_job() {
 
 #[test]
 #[ignore = "needs PostgreSQL, and compiles sqlx"]
+fn job_runs_behind_more_locked_rows_than_a_list_has() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let printer = PrinterState::in_folder(&folder);
+    let (mut session, caller) = (Session::open(&server.url()), Node::start(server.url()));
+    caller.system.shutdown().wait().unwrap();
+    session.add(print(&caller, 1)).run("commit");
+    server.sql("INSERT INTO zctor.zctor_intake (entry) SELECT entry FROM zctor.zctor_intake, generate_series(1, 20000)");
+    session.add(print(&caller, 2)).run("commit");
+    session.run(
+        "SELECT FROM zctor.zctor_intake WHERE id IN (SELECT id FROM zctor.zctor_intake ORDER BY id LIMIT 20001) \
+         FOR UPDATE",
+    );
+    let _node = printing(&server.url(), &printer);
+    wait_until("the last job runs", || printer.numbers() == [2]);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL, and compiles sqlx"]
 fn committed_tell_does_not_outlast_a_purge() {
     let server = Server::start();
     let (mut session, node) = (Session::open(&server.url()), Node::start(server.url()));

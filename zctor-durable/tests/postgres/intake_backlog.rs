@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use zctor::prelude::*;
 use zctor_durable::Enqueue;
 use zctor_durable::prelude::*;
 use zctor_rig::{Server, wait_until};
@@ -11,6 +12,12 @@ use crate::printer::Printer;
 use crate::rig::Node;
 use crate::support::HANG;
 use crate::wallet::Wallet;
+
+/// Its name sorts behind those of all backlogs.
+#[actor(durable, worker)]
+enum Zipper {
+    Zip,
+}
 
 /// Returns a closed node, which only encodes, on a store whose messages are numbered as they arrive.
 fn caller(server: &Server) -> Node {
@@ -77,6 +84,7 @@ fn last_worker_and_key_overtake_the_backlogs_of_others() {
             insert((0..3_000).map(|key| deposit(key.to_string())), 1),
             insert(["a", "z"].map(|key| append(&caller, key, 0)), 3_000),
             insert([append(&caller, "urgent", 0)], 1),
+            insert([caller.store.job::<Zipper>().zip()], 1),
             "INSERT INTO zctor.zctor_intake (entry) VALUES (''), ('{\"kind\":'), ('\\xffff');"
                 .to_owned(),
         ]
@@ -84,14 +92,15 @@ fn last_worker_and_key_overtake_the_backlogs_of_others() {
     );
     let node = Node::start(server.url());
     wait_until_drained(&server);
-    let urgent = server.sql("SELECT number FROM arrivals WHERE key = 'urgent'");
+    let urgent =
+        server.sql("SELECT max(number) FROM arrivals WHERE key = 'urgent' OR kind = 'Zipper'");
     // The first page has the oldest rows, and shows that there is a backlog.
     assert!(urgent.parse::<u32>().unwrap() <= 2 * 512, "{urgent}");
     assert_eq!(
         server.sql(
             "SELECT kind, count(*) FROM arrivals WHERE kind <> 'Wallet' GROUP BY 1 ORDER BY 1"
         ),
-        "Notebook|6001\nPrinter|10000"
+        "Notebook|6001\nPrinter|10000\nZipper|1"
     );
     assert_eq!(node.store.dead_letters(None, 9).wait().unwrap().len(), 3);
 }
@@ -109,13 +118,15 @@ fn competing_nodes_keep_the_order_of_each_key_beside_late_commits() {
             1,
         )
     };
-    server.sql(&insert([caller.store.job::<Printer>().print(1)], 10_000));
+    // These jobs keep up the backlog, without which no node makes a list.
+    let jobs = insert([caller.store.job::<Printer>().print(1)], 4_000);
+    server.sql(&jobs);
     let nodes = [(); 3].map(|()| Node::start(server.url()));
     // Each transaction is open while the nodes list and take other rows.
     for first in (0..600).step_by(100) {
         let (early, late) = (tells(first..first + 50), tells(first + 50..first + 100));
         server.sql(&format!(
-            "BEGIN; {early} SELECT pg_sleep(0.2); {late} COMMIT"
+            "BEGIN; {early} SELECT pg_sleep(0.2); {jobs} {late} COMMIT"
         ));
     }
     wait_until_drained(&server);

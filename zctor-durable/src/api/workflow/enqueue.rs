@@ -111,7 +111,7 @@ impl<P> Enqueue<P> {
     /// Gives the message an ID, so that it is stored only once, from whichever node or transaction it comes.
     ///
     /// A repetition succeeds and stores nothing, even if its fields differ, or the first message has become a dead
-    /// letter. A message from a transaction counts only once a node has taken it, so a later one may be the one that
+    /// letter. If the first is from a transaction, and no node has taken it yet, one of the two
     /// runs. The ID is remembered for [24 hours](Enqueue::keep_receipt). It is a string of 1 to 255 bytes without a
     /// NUL. All variants of a worker share their IDs, as do all tells to one key. They are separate from
     /// [the IDs of calls](crate::DurableAsk::id), and from [`ctx.message_id()`](crate::DurableContext::message_id).

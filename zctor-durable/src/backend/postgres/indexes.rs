@@ -62,8 +62,8 @@ fn warn(target: &Target, index: &Index, [first, second]: &[String; 2], fault: Fa
     let table = &index.table;
     let error = fault.explain("build an index in", target);
     let text = format_args!(
-        "reads of the table `{table}` are slow until a later start builds its index, or the table's \
-         owner runs `{first}` and `{second}`: {error}"
+        "reads of the table `{table}` are slow until its owner runs `{first}` and `{second}`, \
+         as a node with that role does at each start: {error}"
     );
     target.report(LogEntry::warn("durable"), text);
 }

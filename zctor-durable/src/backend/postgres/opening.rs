@@ -174,10 +174,15 @@ async fn add_optional(
     risks.dedup();
     let risks = risks.join(", and ");
     let plural = if missing.len() > 1 { "s" } else { "" };
+    let own = if progress.may_migrate {
+        "the next start of a node tries again, or "
+    } else {
+        ""
+    };
     target.report(
         LogEntry::warn("durable"),
         format_args!(
-            "this node cannot apply the optional migration{plural} `{names}` ({cause}), so {risks}; have an \
+            "this node cannot apply the optional migration{plural} `{names}` ({cause}), so {risks}; {own}have an \
              administrator run the SQL that `zctor-durable schema {}` prints, and then restart each node",
             plain(target.schema())
         ),

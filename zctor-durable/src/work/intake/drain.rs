@@ -1,8 +1,9 @@
 //! Moves the rows of `zctor_intake` to the stored messages.
 //!
-//! Each node reads a page with the first rows of some receivers, and commits it on the condition that all its rows are still there. So no node
-//! leads, and a row is moved once. A page that lacks an earlier row was read after that row's commit, together with
-//! that commit's clock. Its messages then get higher IDs, which keeps the tells to a key in order.
+//! Each node reads a page with the first rows of some receivers, and commits it on the condition that all its rows
+//! are still there. So no node leads, and a row is moved once. A page that lacks an earlier row of the same receiver
+//! was read after that row's commit, together with that commit's clock. Its messages then get higher IDs, which keeps
+//! the tells to a key in order.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -198,10 +199,13 @@ impl Drain<'_> {
             if let Some(choice) = turns.choice(if is_new { engine.uptime() } else { begun }) {
                 let mut page = table.page(choice, skips_locked).await?;
                 turns.note_page(&page);
-                // A backlog has ended when a new list has less than a page.
-                page.is_full |= !is_new || turns.is_crowded();
-                self.backlog = page.is_full.then_some(turns);
-                return Ok(page);
+                // A new list would have the same locked rows. The oldest rows are read past any number of them.
+                if !(skips_locked && page.rows.is_empty() && turns.is_used_up()) {
+                    // A backlog has ended when a new list has less than a page.
+                    page.is_full |= !is_new || turns.is_crowded();
+                    self.backlog = page.is_full.then_some(turns);
+                    return Ok(page);
+                }
             }
         }
         let page = table.page(Choice::Oldest, skips_locked).await?;

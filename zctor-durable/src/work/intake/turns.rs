@@ -48,6 +48,10 @@ impl Turns {
         is_usable.then(|| Choice::Among(ids.collect()))
     }
 
+    pub(super) fn is_used_up(&self) -> bool {
+        self.list.is_empty()
+    }
+
     /// Returns true if a kind has had more than a page in the last list.
     pub(super) fn is_crowded(&self) -> bool {
         self.crowded_kinds > 0
@@ -73,7 +77,7 @@ impl Turns {
         self.served
             .retain(|kind, _| heads.iter().any(|it| it.kind == *kind));
         self.took = now - begun;
-        // So searches take at most half of the time.
+        // A slow search is repeated less often.
         self.expires = Some(now + LIFETIME.max(self.took));
     }
 

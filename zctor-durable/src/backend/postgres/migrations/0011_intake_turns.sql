@@ -14,6 +14,7 @@ RETURNS TABLE (kind bytea, receiver bytea, id bytea) LANGUAGE plpgsql STABLE
 DECLARE
     step CONSTANT integer := 32;
     low bytea := '';
+    high bytea;
     last bytea;
     bounds bytea[];
     room bigint;
@@ -35,13 +36,15 @@ BEGIN
             last := NULL;
         END IF;
         EXIT WHEN kind IS NULL;
+        -- Bytes that are no entry may be the start of real kinds, and must not cover those.
+        high := kind || decode(CASE substring(kind FROM length(kind)) WHEN ',' THEN 'ff' ELSE '00' END, 'hex');
 
         -- A few rows of as many receivers as possible.
         room := max_rows;
         cut_receivers := '{}';
         cut_ids := '{}';
         last := coalesce(last || decode('00', 'hex'), kind);
-        FOREACH bounds SLICE 1 IN ARRAY ARRAY[[last, kind || decode('ff', 'hex')], [kind, last]] LOOP
+        FOREACH bounds SLICE 1 IN ARRAY ARRAY[[last, high], [kind, last]] LOOP
             low := bounds[1];
             WHILE room > 0 LOOP
                 taken := 0;
@@ -71,7 +74,7 @@ BEGIN
             GET DIAGNOSTICS taken = ROW_COUNT;
             room := room - taken;
         END LOOP;
-        low := kind || decode('ff', 'hex');
+        low := high;
     END LOOP;
 END
 $$;
