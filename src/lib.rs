@@ -98,7 +98,163 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
-pub use zctor_macros::{actor, handlers, supervisor};
+// Rustdoc shows each of these examples before the reference that the macro has in `zctor-macros`.
+
+/// Makes an enum the protocol of an actor: its variants are the messages.
+///
+/// ```
+/// use zctor::prelude::*;
+///
+/// #[derive(Debug)]
+/// struct Overdrawn;
+///
+/// #[actor(mailbox = 64, timeout = "5s")]
+/// enum Counter {
+///     /// A tell: the sender does not wait for the handler.
+///     Add { by: u64 },
+///     /// An ask: the caller gets a reply.
+///     #[reply(u64)]
+///     Get,
+///     /// An ask that can fail, with a rate limit.
+///     #[reply(u64, error = Overdrawn)]
+///     #[limit(100, per = "1s")]
+///     Subtract { by: u64 },
+/// }
+///
+/// struct CounterState(u64);
+///
+/// #[handlers]
+/// impl CounterActor for CounterState {
+///     fn add(&mut self, by: u64) { self.0 += by }
+///     fn get(&self) -> u64 { self.0 }
+///     fn subtract(&mut self, by: u64) -> Result<u64, Overdrawn> {
+///         self.0 = self.0.checked_sub(by).ok_or(Overdrawn)?;
+///         Ok(self.0)
+///     }
+/// }
+///
+/// # #[cfg(not(feature = "tokio"))] fn main() {}
+/// # #[cfg(feature = "tokio")]
+/// #[tokio::main]
+/// async fn main() -> zctor::Result<()> {
+///     let system = System::on_tokio()?; // needs the feature `tokio`
+///     let counter: CounterHandle = Counter::spawn(&system, CounterState(0));
+///
+///     counter.add(5).await?; // waits only while the mailbox is full
+///     assert_eq!(counter.get().await?, 5);
+///     assert!(matches!(counter.subtract(9).await, Err(AskError::Failed(Overdrawn))));
+///     system.shutdown().await
+/// }
+/// ```
+pub use zctor_macros::actor;
+
+/// Implements an actor's trait with plain functions.
+///
+/// ```
+/// use std::num::ParseIntError;
+/// use std::time::Duration;
+/// use zctor::prelude::*;
+///
+/// #[actor]
+/// enum Counter {
+///     #[reply(i64, error = ParseIntError)]
+///     Add { text: String },
+///     #[reply(())]
+///     Save,
+///     Reset,
+/// }
+///
+/// struct CounterState(i64);
+///
+/// #[handlers]
+/// impl CounterActor for CounterState {
+///     // A hook. Like a handler, it can take the context as its last parameter.
+///     fn on_start(&mut self, ctx: &mut Context<Counter>) {
+///         ctx.send_after(Duration::from_secs(60), Counter::Reset);
+///     }
+///
+///     // The variant declares this error, so the caller gets it.
+///     fn add(&mut self, text: String) -> Result<i64, ParseIntError> {
+///         self.0 += text.parse::<i64>()?;
+///         Ok(self.0)
+///     }
+///
+///     // The variant does not declare this error, so it crashes the actor.
+///     async fn save(&self) -> std::io::Result<()> {
+///         write_to_database(self.0).await
+///     }
+///
+///     fn reset(&mut self) { self.0 = 0 }
+/// }
+/// # async fn write_to_database(_: i64) -> std::io::Result<()> { Ok(()) }
+///
+/// # #[cfg(not(feature = "tokio"))] fn main() {}
+/// # #[cfg(feature = "tokio")]
+/// #[tokio::main]
+/// async fn main() -> zctor::Result<()> {
+///     let system = System::on_tokio()?; // needs the feature `tokio`
+///     let counter = Counter::spawn(&system, CounterState(0));
+///
+///     assert_eq!(counter.add("5".to_owned()).await?, 5);
+///     assert!(matches!(counter.add("five".to_owned()).await, Err(AskError::Failed(_))));
+///     counter.save().await?;
+///     system.shutdown().await
+/// }
+/// ```
+pub use zctor_macros::handlers;
+
+/// Makes an enum a supervisor: an actor that starts other actors, its children, restarts them when
+/// they exit, and stops them in order.
+///
+/// ```
+/// use zctor::prelude::*;
+///
+/// #[supervisor(strategy = one_for_one, max_restarts = 3, within = "60s")]
+/// enum Shop {
+///     #[child]
+///     Stock(Stock),
+/// }
+///
+/// struct ShopState { boxes: u32 }
+///
+/// impl ShopChildren for ShopState {
+///     // The factory: it makes the child's state, at the start and for each restart.
+///     fn stock(&mut self, _: &ShopHandle) -> Child<Stock> {
+///         Stock::child(StockState { boxes: self.boxes })
+///     }
+/// }
+///
+/// #[actor]
+/// enum Stock {
+///     #[reply(u32)]
+///     Take { boxes: u32 },
+/// }
+///
+/// struct StockState { boxes: u32 }
+///
+/// #[handlers]
+/// impl StockActor for StockState {
+///     fn take(&mut self, boxes: u32) -> u32 {
+///         self.boxes = self.boxes.checked_sub(boxes).expect("too few boxes");
+///         self.boxes
+///     }
+/// }
+///
+/// # #[cfg(not(feature = "tokio"))] fn main() {}
+/// # #[cfg(feature = "tokio")]
+/// #[tokio::main]
+/// async fn main() -> zctor::Result<()> {
+///     let system = System::on_tokio()?; // needs the feature `tokio`
+///     let shop = Shop::start(&system, ShopState { boxes: 10 }).await?;
+///     let stock: StockHandle = shop.stock();
+///
+///     assert_eq!(stock.take(3).await?, 7);
+///     assert!(matches!(stock.take(99).await, Err(AskError::Crashed { .. })));
+///     assert_eq!(stock.take(1).await?, 9); // the same handle reaches the new state
+///     system.shutdown().await
+/// }
+/// ```
+pub use zctor_macros::supervisor;
 
 // A new module must not have the name of a crate, or of a module that programs import with a glob.
 // After `use zctor::*`, a module `time` would hide the crate `time`, and `routing` would collide

@@ -52,8 +52,10 @@ fn compact(text: &str) -> String {
 #[test]
 fn each_option_in_the_reference_is_in_a_program() {
     let reference = include_str!("../../zctor-macros/src/lib.rs");
-    let (_, tables) = reference.split_once("/// # Options").unwrap();
-    let (tables, _) = tables.split_once("/// # An actor for each key").unwrap();
+    let tables = reference.split("///\n").filter(|paragraph| {
+        paragraph.starts_with("/// | option of the enum |")
+            || paragraph.starts_with("/// | attribute of a variant |")
+    });
     let declared = String::from_iter(PROGRAMS.iter().chain(&REMOTE_PROGRAMS).flat_map(|program| {
         let attributes = program.variants.iter().map(|(_, attributes)| *attributes);
         attributes
@@ -61,7 +63,7 @@ fn each_option_in_the_reference_is_in_a_program() {
             .map(|it| compact(it) + ";")
     }));
     let rows = tables
-        .lines()
+        .flat_map(str::lines)
         .filter_map(|line| line.strip_prefix("/// | `"));
     let mut checked = 0;
     for option in rows.filter_map(|row| row.split('`').next()) {
