@@ -33,6 +33,10 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
+// Rustdoc lists methods in the order of their modules, and this one has the constructors of `System`,
+// `CircuitBreaker` and `RateLimiter`.
+mod system;
+
 mod actor;
 mod ask_note;
 mod cell;
@@ -59,7 +63,6 @@ mod request;
 mod resilience;
 mod routing;
 mod supervision;
-mod system;
 mod testing;
 mod trace;
 mod util;

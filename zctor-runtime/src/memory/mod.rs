@@ -2,6 +2,9 @@
 //!
 //! It uses only `util`. Begin with `arena` and `object_pool`.
 
+// First, so that rustdoc begins with the constructors of `Pool`.
+pub(crate) mod pool_builder;
+
 #[cfg(feature = "arena")]
 pub mod arena;
 #[cfg(feature = "arena")]
@@ -13,7 +16,6 @@ pub(crate) mod arena_store;
 #[cfg(feature = "arena")]
 pub(crate) mod message_arena;
 pub(crate) mod object_pool;
-pub(crate) mod pool_builder;
 pub(crate) mod pool_stats;
 pub(crate) mod pool_store;
 #[cfg(feature = "arena")]

@@ -9,13 +9,15 @@
 //! code for its reply are apart, and meet by the trait `AnyDelivery`, so that neither is compiled for
 //! each pair of them.
 
+// First, so that rustdoc begins with the main methods of `Handle`.
+pub(crate) mod handle;
+
 pub(crate) mod admission;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
 mod configure;
 pub(crate) mod error_text;
 pub(crate) mod flush;
-pub(crate) mod handle;
 mod judge;
 pub(crate) mod recipient;
 pub(crate) mod reply_channel;

@@ -3,9 +3,13 @@
 //! `util`, `id`, `failure`, `exit`, `executor`, `deadlock`, `resilience`, `lifecycle` and
 //! `mailbox`, and in `registry.rs` the core of an actor.
 
+// First, so that rustdoc begins with the constructors of `System`.
+pub(crate) mod builder;
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+mod on_tokio;
+
 pub(crate) mod actor_list;
 pub(crate) mod blocking;
-pub(crate) mod builder;
 pub(crate) mod callers;
 pub(crate) mod clock;
 pub(crate) mod events;
@@ -16,8 +20,6 @@ pub(crate) mod inner;
 pub(crate) mod log;
 #[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
 pub(crate) mod log_entry;
-#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-mod on_tokio;
 #[cfg(feature = "extend")]
 pub(crate) mod phases;
 mod refusals;
