@@ -133,10 +133,10 @@
 ///     }
 /// }
 ///
-/// # #[cfg(not(feature = "tokio"))] fn main() {}
-/// # #[cfg(feature = "tokio")]
 /// #[tokio::main]
 /// async fn main() -> zctor::Result<()> {
+/// #   #[cfg(not(feature = "tokio"))] let system = System::new()?;
+/// #   #[cfg(feature = "tokio")]
 ///     let system = System::on_tokio()?; // needs the feature `tokio`
 ///     let counter: CounterHandle = Counter::spawn(&system, CounterState(0));
 ///
@@ -188,10 +188,10 @@ pub use zctor_macros::actor;
 /// }
 /// # async fn write_to_database(_: i64) -> std::io::Result<()> { Ok(()) }
 ///
-/// # #[cfg(not(feature = "tokio"))] fn main() {}
-/// # #[cfg(feature = "tokio")]
 /// #[tokio::main]
 /// async fn main() -> zctor::Result<()> {
+/// #   #[cfg(not(feature = "tokio"))] let system = System::new()?;
+/// #   #[cfg(feature = "tokio")]
 ///     let system = System::on_tokio()?; // needs the feature `tokio`
 ///     let counter = Counter::spawn(&system, CounterState(0));
 ///
@@ -240,10 +240,10 @@ pub use zctor_macros::handlers;
 ///     }
 /// }
 ///
-/// # #[cfg(not(feature = "tokio"))] fn main() {}
-/// # #[cfg(feature = "tokio")]
 /// #[tokio::main]
 /// async fn main() -> zctor::Result<()> {
+/// #   #[cfg(not(feature = "tokio"))] let system = System::new()?;
+/// #   #[cfg(feature = "tokio")]
 ///     let system = System::on_tokio()?; // needs the feature `tokio`
 ///     let shop = Shop::start(&system, ShopState { boxes: 10 }).await?;
 ///     let stock: StockHandle = shop.stock();

@@ -56,7 +56,9 @@ use crate::util::lock::lock;
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> zctor::Result<()> {
-/// let system = System::new()?;
+/// # #[cfg(not(feature = "tokio"))] let system = System::new()?;
+/// # #[cfg(feature = "tokio")]
+/// let system = System::on_tokio()?;
 /// let counter: CounterHandle = Counter::spawn(&system, CounterState(0));
 ///
 /// let clone = counter.clone();
@@ -119,7 +121,9 @@ impl<P: Protocol> Handle<P> {
     /// # }
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> zctor::Result<()> {
-    /// # let system = System::new()?;
+    /// # #[cfg(not(feature = "tokio"))] let system = System::new()?;
+    /// # #[cfg(feature = "tokio")]
+    /// # let system = System::on_tokio()?;
     /// let counter = Counter::spawn(&system, CounterState(0));
     /// counter.tell(Counter::Add(2))?;
     /// counter.add(3)?; // the generated method does the same
@@ -174,7 +178,9 @@ impl<P: Protocol> Handle<P> {
     /// # }
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> zctor::Result<()> {
-    /// # let system = System::new()?;
+    /// # #[cfg(not(feature = "tokio"))] let system = System::new()?;
+    /// # #[cfg(feature = "tokio")]
+    /// # let system = System::on_tokio()?;
     /// let counter = Counter::spawn(&system, CounterState(0));
     /// counter.add(5)?; // queued before the stop, so it is handled
     /// counter.stop();
@@ -230,7 +236,9 @@ impl<P: Protocol> Handle<P> {
     ///
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> zctor::Result<()> {
-    /// # let system = System::new()?;
+    /// # #[cfg(not(feature = "tokio"))] let system = System::new()?;
+    /// # #[cfg(feature = "tokio")]
+    /// # let system = System::on_tokio()?;
     /// let download = Download::spawn(&system, DownloadState);
     /// download.started().await?;
     /// download.fetch()?;
