@@ -109,7 +109,7 @@ pub enum EventKind {
         /// unless the event for the first drop was already read.
         count: u64,
     },
-    /// Asks were skipped, because their callers had stopped waiting before their turn came.
+    /// Asks were skipped, because their callers had stopped waiting while the asks were queued.
     #[non_exhaustive]
     Skipped {
         /// Their variant.

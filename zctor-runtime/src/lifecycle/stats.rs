@@ -90,7 +90,7 @@ impl Stats {
         self.age = self.age.max(other.age);
     }
 
-    /// Returns the number of messages that wait: in the mailbox, held by `ready`, in a batch that is being
+    /// Returns the number of messages that wait: in the mailbox, deferred by `ready`, in a batch that is being
     /// collected, for a permit of a rate limit, as the output of a pipe, or after `ctx.send`. The message in a
     /// handler is not among them, nor is one that the actor has just taken in order to hold it or add it to a batch.
     /// So 0 does not prove that the actor is idle.
@@ -99,7 +99,7 @@ impl Stats {
         self.queued
     }
 
-    /// Returns the number of messages that have had their turn: their handlers were called, or
+    /// Returns the number of messages that the actor has processed: their handlers were called, or
     /// they were asks that were [`skipped`](Stats::skipped). A message whose handler failed, or
     /// was killed, counts.
     #[must_use]
@@ -124,7 +124,7 @@ impl Stats {
         self.dropped
     }
 
-    /// Returns the number of asks that were skipped when their turn came, because their callers had
+    /// Returns the number of asks whose handlers were skipped, because their callers had
     /// stopped waiting. They count as handled.
     #[must_use]
     pub fn skipped(&self) -> u64 {
@@ -133,7 +133,7 @@ impl Stats {
 
     /// Returns the number of messages that were refused and returned to their senders: because the
     /// mailbox was full, the actor was stopped, an ask timed out while waiting for a free slot, or
-    /// a rate limit or a circuit breaker refused them. An ask whose caller leaves while it waits for a permit counts
+    /// a rate limit or a circuit breaker refused them. An ask that is dropped while it waits for a permit counts
     /// too. A message that is dropped while it waits for a free slot was never sent, and does not count.
     #[must_use]
     pub fn returned(&self) -> u64 {

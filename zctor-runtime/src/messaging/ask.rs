@@ -188,7 +188,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// [`AskError`] of `Infallible`. Its [`may_have_been_handled`](AskError::may_have_been_handled) is true, because
     /// the forwarding handler has run. A caller on another node gets [`AskError::NoReply`] with the message of the error.
     ///
-    /// If a handler with `&self` calls this, the ask is withdrawn when the original caller leaves. After a
+    /// If a handler with `&self` calls this, the ask is withdrawn when the original caller drops its ask. After a
     /// handler with `&mut self` it is handled anyway, because it may complete a change of the state, such as
     /// the second half of a transfer. The other actor can still refuse it, like any ask. If that actor has stopped
     /// first in a shutdown of this system, zctor logs a warning.

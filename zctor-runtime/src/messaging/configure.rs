@@ -19,6 +19,8 @@ impl System {
     /// Replaces the rate of a `#[limit]` for all actors of the enum `P` in this system, including the workers
     /// and keys that start later. An actor that has [its own rate](Handle::configure_limit) keeps it.
     ///
+    /// The call replaces every number, including a `burst` that you omit, so repeat that with [`Rate::burst`].
+    ///
     /// Permits that were used stay used, so no series of reloads admits more than its most generous settings would
     /// alone. Senders that wait keep their order, and get their permits at the new rate.
     ///
@@ -87,8 +89,9 @@ impl System {
 impl<P: Protocol> Handle<P> {
     /// Gives this actor its own rate for a `#[limit]`, which [`System::configure_limit`] no longer changes.
     ///
-    /// The rate survives restarts. A key loses it when the key is forgotten, so set it in `on_start`, through
-    /// `ctx.handle()`. For an actor on another node, it applies only to the messages from this node.
+    /// The rate survives restarts. A keyed actor can lose it once it has stopped and no handle of it is left, so
+    /// set it in `on_start`, through `ctx.handle()`. For an actor on another node, it applies only to the
+    /// messages from this node.
     ///
     /// # Errors
     /// If the variant has no `#[limit]`, the limit is `shared`, or the rate is [invalid](crate::InvalidRate).

@@ -43,7 +43,7 @@ pub struct ProtocolMetrics {
 pub struct MessageMetrics {
     /// The name of the variant.
     pub name: &'static str,
-    /// The number of messages that have had their turn: see
+    /// The number of messages that the actor has processed: see
     /// [`Stats::handled`](crate::Stats::handled).
     pub handled: u64,
     /// The number of handlers that crashed, or answered with their declared error.

@@ -1,7 +1,7 @@
 //! A map in the order of its keys that compiles quickly.
 //!
-//! The code of a `BTreeMap` is long, and compiled anew for each type of keys and values. So all maps
-//! share one type of `BTreeMap`, from ranks to positions in a list of values.
+//! The code of a `BTreeMap` is long, and compiled anew for each type of keys and values. So each
+//! [`OrderedMap`] uses the same type of `BTreeMap`, from ranks to positions in a list of values.
 
 use std::collections::BTreeMap;
 use std::fmt;
