@@ -325,7 +325,10 @@ fn check_objects_to_a_waiting_message_whose_default_fails_its_validation() {
     on_file(async |rig| {
         let store = rig.open().await;
         store.job::<untitled::Editor>().edit(ITEM).await.unwrap();
-        let start = async |store: &Store| Ok::<_, String>(titled_message::release()(store).await);
+        let start = async |store: &Store| {
+            titled_message::release()(store).await;
+            Ok::<_, String>(())
+        };
         let report = Store::check(&rig.node.system(), rig.path(), start)
             .await
             .unwrap();
