@@ -36,7 +36,9 @@ pub(super) fn pattern(error: &str, keys: [&str; 2]) -> String {
     let masked = words.iter().enumerate().map(|(at, word)| {
         let is_amount = is_number(word)
             && (is_among(Some(at + 1), UNITS) || is_among(at.checked_sub(1), POSITIONS));
-        match is_amount || keys.contains(word) {
+        // The unit is not ASCII, so `mask_run` would not see it.
+        let is_micros = word.strip_suffix("µs").is_some_and(is_number);
+        match is_amount || is_micros || keys.contains(word) {
             true => MASK.to_owned(),
             // Some languages have no spaces, so a word may be a sentence with a value in it.
             false => {
@@ -49,7 +51,7 @@ pub(super) fn pattern(error: &str, keys: [&str; 2]) -> String {
 
 /// Returns the words of a text. A colon separates them too, except in one that begins with a digit, as a time does.
 fn words(text: &str) -> impl Iterator<Item = &str> {
-    let is_separator = |letter: char| !letter.is_alphanumeric() && !"@._-+:µ".contains(letter);
+    let is_separator = |letter: char| !letter.is_alphanumeric() && !"@._-+:".contains(letter);
     let parts = text.split(is_separator).flat_map(|part| {
         let is_time = part.starts_with(is_digit) && part.matches(':').count() > 1;
         part.split(move |letter| letter == ':' && !is_time)
