@@ -74,7 +74,7 @@ struct Options {
 
 #[tokio::main]
 async fn main() -> zctor::Result<()> {
-    let (options, system) = (Options::parse(), System::new()?);
+    let (options, system) = (Options::parse(), System::on_tokio()?);
     let cluster = Cluster::join(&system, config(&options)?).await?;
     if options.worker.is_some() {
         let trouble = options.trouble;

@@ -73,6 +73,9 @@
 // Generated code names the crate, also inside it.
 extern crate self as zctor_durable;
 
+// Rustdoc lists methods in the order of their modules, and this one has the constructors of `Store`.
+mod store;
+
 #[doc(hidden)]
 #[path = "private.rs"]
 pub mod __private;
@@ -90,7 +93,6 @@ mod nodes;
 mod ops;
 mod rows;
 pub mod sim;
-mod store;
 mod watch;
 mod work;
 

@@ -47,9 +47,9 @@ async fn main() -> zctor::Result<()> {
 
 async fn add(State(counter): State<CounterHandle>, clicks: u64) -> Result<String, StatusCode> {
     let count = counter.add(clicks).await;
-    count
-        .map(|count| count.to_string())
-        .map_err(|_| StatusCode::SERVICE_UNAVAILABLE)
+    count.map(|count| count.to_string()).map_err(|error| {
+        StatusCode::from_u16(error.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+    })
 }
 
 async fn file(path: &Path, kind: &'static str) -> zctor::Result<MethodRouter<CounterHandle>> {

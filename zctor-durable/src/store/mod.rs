@@ -1,12 +1,5 @@
 //! [`Store`]: the database of durable actors.
 
-mod builder;
-mod checking;
-mod chores;
-#[cfg(feature = "postgres")]
-mod joining;
-mod support;
-
 use std::ffi::OsStr;
 use std::fmt;
 use std::path::PathBuf;
@@ -238,6 +231,15 @@ impl Store {
         Pending::named(&self.system, "the backup".to_owned(), backup)
     }
 }
+
+// These follow the constructors above, because rustdoc lists methods in this order.
+mod builder;
+#[cfg(feature = "postgres")]
+mod joining;
+
+mod checking;
+mod chores;
+mod support;
 
 impl fmt::Debug for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

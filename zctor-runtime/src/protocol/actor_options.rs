@@ -100,7 +100,8 @@ impl Mailbox {
         self.capacity
     }
 
-    /// Returns true for `mailbox = lock_free`: no sender waits for a lock.
+    /// Returns true for `mailbox = lock_free`. A message with `#[priority(high)]`, `#[latest]` or `#[limit]` takes a
+    /// lock even then.
     ///
     /// ```
     /// use zctor::prelude::*;
