@@ -36,7 +36,8 @@ only_the_executors_use_threads() {
       found=1
     fi
   done < <(find zctor-runtime/src -name '*.rs' -not -path '*/executor/threads/*' -not -path '*/testing/sim/*' \
-    -not -path '*/executor/on_tokio/*' -not -path '*/executor/block_on.rs' -not -name '*_tests.rs')
+    -not -path '*/executor/on_tokio/*' -not -path '*/executor/browser/*' \
+    -not -path '*/executor/block_on.rs' -not -name '*_tests.rs')
   [ "$found" = 0 ]
 }
 
