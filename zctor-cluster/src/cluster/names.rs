@@ -18,7 +18,7 @@ impl Cluster {
     /// [`lookup`](Cluster::lookup) has an example.
     ///
     /// A name is not a lock. If two nodes register a name at the same time, or during a network
-    /// partition, both keep the name and get [`ClusterEvent::NameConflict`].
+    /// partition, both keep the name and get [`ClusterEvent::NameConflict`](crate::ClusterEvent::NameConflict).
     ///
     /// So names do not give an actor for each key: two nodes that both look a name up, and register
     /// it if it is missing, can get two actors. [zctor-keyed](https://docs.rs/zctor-keyed) gives
