@@ -11,7 +11,7 @@ use zctor_durable::prelude::*;
 use crate::options::Options;
 use crate::postgres::{Postgres, connect};
 
-/// No node runs these two, so the figures are those of the intake alone.
+/// No node runs these two, so the benchmark measures only the intake.
 #[actor(durable, worker)]
 enum Newsletter {
     Deliver { user: u64 },

@@ -1,4 +1,4 @@
-//! A page and its server count clicks with the same actor: the page those of one tab, and the server all.
+//! A page and its server count clicks with the same actor. The page counts its own tab, and the server all tabs.
 //!
 //! ```text
 //! cd examples/browser
