@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::{join, join_all};
+use futures_util::stream::{FuturesOrdered, StreamExt};
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::{BreakerSettings, CircuitState, EventKind, EventKinds, Rate, RateLimiter, Undelivered};
@@ -455,6 +456,44 @@ fn sender_that_waits_for_capacity_learns_of_an_open_breaker_immediately() {
         narrow.breaker(NarrowKind::Call).unwrap().metrics().rejected,
         2
     );
+}
+
+#[actor(mailbox = 1)]
+enum Counter {
+    #[reply(())]
+    #[limit(1, per = "1s", overflow = wait)]
+    Paced,
+    #[reply(())]
+    Serve(Duration),
+}
+
+struct CounterState;
+
+#[handlers]
+impl CounterActor for CounterState {
+    fn paced(&self) {}
+
+    async fn serve(&mut self, time: Duration, ctx: &mut Context<Counter>) {
+        ctx.system().sleep(time).await;
+    }
+}
+
+#[test]
+fn sender_keeps_its_position_at_a_full_mailbox_while_it_waits_for_a_new_permit() {
+    let sim = Sim::builder(0).quiet().build();
+    let counter = Counter::spawn(sim.system(), CounterState);
+    let limiter = counter.limiter(CounterKind::Paced).unwrap();
+    // The paced ask comes third, and is the first to wait. When a slot is free, its permit is gone.
+    let serve = |at| after(&sim, at * MS, counter.serve(10 * SECOND));
+    let [first, second, others @ ..] = [0, 1, 3, 4, 5, 6].map(|at| serve(at).boxed_local());
+    let paced = after(&sim, 2 * MS, counter.paced()).boxed_local();
+    // Unlike `join_all`, this polls only the asks that were woken.
+    let asks = FuturesOrdered::from_iter([first, second, paced].into_iter().chain(others));
+    let takes_permit = after(&sim, 9_900 * MS, async { limiter.try_acquire().unwrap() });
+    let all = join(asks.collect::<Vec<_>>(), takes_permit);
+    let (answer, waited) = sim.block_on(all).unwrap().0.remove(2);
+    // Only the ask that has taken that slot is handled before it.
+    assert_eq!((answer.is_ok(), waited), (true, 30 * SECOND - 2 * MS));
 }
 
 #[test]

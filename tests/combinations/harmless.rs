@@ -163,9 +163,18 @@ fn explore_tight_limit(variant: Variant) {
             // `.send()` does not wait, and so may pass a sender that waits for a slot of the mailbox.
             let waits =
                 |call: usize| !matches!(traffic.calls[call].patience, Patience::ReadsLate(_));
-            if let Some(later) = earlier()
-                .find(|it| it.actor == start.actor && it.call > start.call && waits(it.call))
-            {
+            // Senders that are woken in one instant run in any order, so the later one may be queued in that instant.
+            let is_tie = |call: usize| {
+                record.polls[call]
+                    .last()
+                    .is_some_and(|at| record.polls[start.call].contains(at))
+            };
+            if let Some(later) = earlier().find(|it| {
+                it.actor == start.actor
+                    && it.call > start.call
+                    && waits(it.call)
+                    && !is_tie(it.call)
+            }) {
                 return Some(format!("{later:?} has overtaken {start:?}"));
             }
         }

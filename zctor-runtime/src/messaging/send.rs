@@ -44,7 +44,7 @@ pub(crate) trait AnyDelivery {
     fn withdraw(&mut self);
     /// Drops and counts the message, as a full mailbox with `overflow = drop_newest` does.
     fn drop_as_newest(&mut self);
-    /// Leaves the senders that wait for a slot of the mailbox.
+    /// Leaves the senders that wait for a slot of the mailbox. If the sender comes back, it gets its former position.
     fn stop_waiting(&mut self);
     /// Queues the message without waiting. A refused one stays here.
     fn queue_now(&mut self) -> Result<(), Refused>;
@@ -138,7 +138,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     }
 
     fn stop_waiting(&mut self) {
-        self.wait.leave(&**self.handle.cell());
+        self.wait.step_aside(&**self.handle.cell());
     }
 
     fn queue_now(&mut self) -> Result<(), Refused> {
@@ -248,8 +248,15 @@ impl SlotWait {
 
     #[cold]
     fn leave(&mut self, actor: &dyn AnyActor) {
+        self.step_aside(actor);
+        self.ticket = None;
+    }
+
+    /// Like `leave`, but keeps the ticket.
+    #[cold]
+    fn step_aside(&mut self, actor: &dyn AnyActor) {
         self.note.clear();
-        if let (Some(ticket), Some(room)) = (self.ticket.take(), actor.room()) {
+        if let (Some(ticket), Some(room)) = (self.ticket, actor.room()) {
             room.leave(ticket, actor.mailbox_state());
         }
     }

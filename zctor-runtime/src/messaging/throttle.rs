@@ -11,6 +11,7 @@ use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::mailbox::refused::Refused;
 use crate::messaging::send::AnyDelivery;
+use crate::protocol::Overflow;
 use crate::resilience::pass::Admission;
 use crate::resilience::rate_limiter::{LimitSlot, Limited, Waiter};
 use crate::system::registry::AnyActor;
@@ -179,7 +180,7 @@ impl Throttle {
                 .wait
                 .get_or_insert_with(|| Wait::new(limit))
                 .waiter
-                .put_back(),
+                .put_back(actor.overflow == Overflow::Wait),
             None => self.put_back(actor),
         }
         admission.into_iter().for_each(Admission::leave_backlog);

@@ -37,7 +37,10 @@ struct Lane {
     /// The recent grants that were not collected yet, with the times at which they expire.
     grants: VecDeque<(Ticket, Nanos)>,
     /// The end of the pause after the actor's mailbox was full. Without it, all senders would be woken in vain.
-    paused_until: Nanos,
+    paused_until: Option<Nanos>,
+    /// The last sender that waits at that mailbox. The start of a handler wakes such a sender and frees a slot of the
+    /// lane, so the senders behind it get a pause then, or they would take its slot of the mailbox.
+    away: Option<Ticket>,
     is_in_turns: bool,
 }
 
@@ -58,6 +61,14 @@ impl Lane {
     fn has_slot(&mut self, capacity: u32, now: Nanos) -> bool {
         self.expire_grants(now);
         self.unstarted as usize + self.grants.len() < capacity as usize
+    }
+
+    /// Returns the end of the pause, or 0 without one. Begins one if the first sender is behind one that is away.
+    fn pause_of_first(&mut self, now: Nanos) -> Nanos {
+        if self.away.is_some() && self.waiting.first() > self.away {
+            self.paused_until.get_or_insert(now + TOLERANCE);
+        }
+        self.paused_until.unwrap_or(0)
     }
 
     /// Removes a grant. Returns false if it has expired.
@@ -138,7 +149,8 @@ impl Line {
     pub(crate) fn join(&mut self, index: usize, ticket: &mut Option<Ticket>) {
         let lane = &mut self.lanes[index];
         if ticket.is_some() {
-            lane.paused_until = 0;
+            lane.paused_until = None;
+            lane.away.take_if(|away| Some(*away) == *ticket);
         }
         // The sender leaves its own waker only if it has to wait.
         let _ = lane.waiting.register(ticket, Waker::noop().clone());
@@ -180,12 +192,19 @@ impl Line {
     }
 
     /// Pauses a lane, because its actor's mailbox is full. The sender that has found that gets a ticket if it has
-    /// none, so that it stays ahead of later senders.
-    pub(crate) fn pause(&mut self, index: usize, ticket: &mut Option<Ticket>, now: Nanos) {
+    /// none, so that it stays ahead of later senders if it `waits` for the mailbox.
+    pub(crate) fn pause(
+        &mut self,
+        index: usize,
+        ticket: &mut Option<Ticket>,
+        waits: bool,
+        now: Nanos,
+    ) {
         let lane = &mut self.lanes[index];
         lane.waiting.give_ticket(ticket);
         if index != OPEN_LANE {
-            lane.paused_until = now + TOLERANCE;
+            lane.paused_until = Some(now + TOLERANCE);
+            lane.away = lane.away.max(ticket.filter(|_| waits));
         }
     }
 
@@ -220,15 +239,20 @@ impl Line {
                 .front()
                 .filter(|_| !has_slot)
                 .map_or(0, |(_, expiry)| *expiry);
-            let blocked_until = promised_until.max(lane.paused_until);
+            let blocked_until = promised_until.max(lane.pause_of_first(now));
             if lane.waiting.len() == 0 || lane.unstarted >= capacity {
                 // The next sender or the next free slot gives it a turn again.
                 lane.is_in_turns = false;
+                lane.paused_until.take_if(|_| lane.away.is_some());
             } else if now < blocked_until {
                 next = next.min(blocked_until);
                 passed_over.push(index);
             } else if self.bucket.take(now) {
                 if let Some((ticket, waker)) = lane.waiting.pop() {
+                    // The mailbox is probably still full, so this sender tries it alone.
+                    if lane.away.take_if(|away| *away < ticket).is_some() {
+                        lane.paused_until = Some(now + TOLERANCE);
+                    }
                     lane.grants.push_back((ticket, now + TOLERANCE));
                     woken.push(waker);
                 }
@@ -240,7 +264,10 @@ impl Line {
             }
             self.turns.pop_front();
         }
-        self.turns.extend(passed_over);
+        // They have not had their turn.
+        for index in passed_over.into_iter().rev() {
+            self.turns.push_front(index);
+        }
         self.has_turns().then_some(next)
     }
 

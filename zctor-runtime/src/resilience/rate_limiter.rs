@@ -371,13 +371,14 @@ impl Waiter {
         }
     }
 
-    /// Like [`RateLimiter::put_back`], because the actor's mailbox has refused the message.
+    /// Like [`RateLimiter::put_back`], because the actor's mailbox has refused the message. The sender comes
+    /// back if it `waits` for that mailbox.
     #[cold]
-    pub(crate) fn put_back(&mut self) {
+    pub(crate) fn put_back(&mut self, waits: bool) {
         let (index, now) = (index_of(self.lane.as_ref()), self.limiter.now());
         self.limiter.serve(now, &mut |state, _| {
             state.line.bucket.put_back();
-            state.line.pause(index, &mut self.ticket, now);
+            state.line.pause(index, &mut self.ticket, waits, now);
         });
     }
 

@@ -126,6 +126,12 @@ impl WaitQueue {
         left.map(|(_, waker)| waker)
     }
 
+    pub(crate) fn first(&self) -> Option<Ticket> {
+        let entries = self.0.as_ref()?;
+        let (ticket, _) = entries.first.as_ref().or(entries.waiting.front())?;
+        Some(*ticket)
+    }
+
     /// Removes the first waker, for the caller to wake.
     pub(crate) fn pop(&mut self) -> Option<(Ticket, Waker)> {
         let entries = self.0.as_mut()?;
