@@ -115,6 +115,12 @@ test("a panic names its actor and handler", () => {
   assert.match(stderr, /^zctor: no actor runs any more.*Parser.*`Parse`.* panicked at src.lib.rs.*\n.*ParseIntError/);
 });
 
+test("a panic in background work names its actor", () => {
+  const { status, stderr } = runInNode("panic_in_background_work");
+  assert.equal(status, 1);
+  assert.match(stderr, /^zctor: no actor runs any more.*background work of actor Parser.* panicked at src.lib.rs/);
+});
+
 for (const program of ["shut_down_with_a_timer", "finish_before_timeouts"]) {
   test(`Node.js exits after ${program}`, () => {
     const { status, stderr } = runInNode(program);

@@ -10,6 +10,7 @@ use zctor::prelude::*;
 #[actor]
 enum Parser {
     Parse(&'static str),
+    ParseLater(&'static str),
     Remind,
     #[reply(())]
     Rest,
@@ -21,6 +22,11 @@ struct ParserState;
 impl ParserActor for ParserState {
     fn parse(&mut self, text: &'static str) {
         text.parse::<u8>().unwrap();
+    }
+    fn parse_later(&mut self, text: &'static str, ctx: &mut Context<Parser>) {
+        ctx.spawn(async move {
+            text.parse::<u8>().unwrap();
+        });
     }
     async fn rest(&mut self, ctx: &mut Context<Parser>) {
         ctx.system().sleep(Duration::from_millis(20)).await;
@@ -35,6 +41,14 @@ pub async fn panic_in_a_handler() {
     let system = System::new().unwrap();
     let parser = Parser::spawn(&system, ParserState);
     parser.parse("many").unwrap();
+    parser.stopped().await;
+}
+
+#[wasm_bindgen]
+pub async fn panic_in_background_work() {
+    let system = System::new().unwrap();
+    let parser = Parser::spawn(&system, ParserState);
+    parser.parse_later("many").unwrap();
     parser.stopped().await;
 }
 

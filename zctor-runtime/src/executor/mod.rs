@@ -2,14 +2,15 @@
 //! random numbers.
 //!
 //! Four types implement the trait [`Executor`]: `threads::executor` with worker threads and the
-//! monotonic clock, `on_tokio::executor` with the workers and the clock of a tokio runtime, `browser::executor` with
-//! the event loop of JavaScript, and the
-//! simulation (`testing::sim`) with a single thread, virtual time and a schedule drawn from a seed.
-//! A simulation reproduces a run only if everything that could differ
-//! between two runs goes through this trait. So outside of these four and of `block_on` no code
-//! reads a clock, draws a random number, or starts, parks or blocks a thread, and no code iterates
-//! a `HashMap` where the order could be observed. (One exception: while a sender is between
-//! counting its message and pushing it, an actor that ends or a sender that evicts yields its thread.)
+//! monotonic clock, `on_tokio::executor` with the workers and the clock of a tokio runtime,
+//! `browser::executor` with the event loop of JavaScript, and the simulation (`testing::sim`) with
+//! a single thread, virtual time and a schedule drawn from a seed.
+//!
+//! A simulation reproduces a run only if everything that could differ between two runs goes through
+//! this trait. So outside of these four and of `block_on` no code reads a clock, draws a random
+//! number, or starts, parks or blocks a thread, and no code iterates a `HashMap` where the order
+//! could be observed. (One exception: while a sender is between counting its message and pushing
+//! it, an actor that ends or a sender that evicts yields its thread.)
 //!
 //! Actors have no priorities; their messages have one, `#[priority(high)]`. The tasks that keep a
 //! system alive go before all actors: see [`Executor::for_services`].
@@ -228,9 +229,9 @@ pub(crate) trait StallHandler: Send + Sync {
     /// Counts a killed actor as ended, although it still blocks its thread.
     fn abandon(&self, actor: ActorId);
 
-    /// Returns the name of an actor and what it is doing, for an error message.
+    /// Returns the name of a task's actor and what the task is doing, for an error message.
     #[cfg(any(feature = "test", all(target_family = "wasm", target_os = "unknown")))]
-    fn describe(&self, actor: ActorId) -> Option<String>;
+    fn describe(&self, task: TaskTag) -> Option<String>;
 
     /// Reports that a task has blocked its worker thread for `so_long`.
     fn thread_blocked(&self, task: TaskTag, so_long: Duration, replacement: &Replacement);

@@ -37,8 +37,12 @@ impl StallHandler for SystemInner {
     }
 
     #[cfg(any(feature = "test", all(target_family = "wasm", target_os = "unknown")))]
-    fn describe(&self, actor: ActorId) -> Option<String> {
-        Some(describe(&*self.registry.find(actor)?))
+    fn describe(&self, task: TaskTag) -> Option<String> {
+        let actor = self.registry.find(task.owner()?)?;
+        Some(match task.actor() {
+            Some(_) => describe(&*actor),
+            None => format!("background work of actor {}", actor.label()),
+        })
     }
 
     fn thread_blocked(&self, task: TaskTag, so_long: Duration, relief: &Replacement) {

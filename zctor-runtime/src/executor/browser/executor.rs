@@ -49,7 +49,7 @@ fn report_panics() {
         std::panic::set_hook(Box::new(move |panic| {
             if let Some((task, executor)) = RUNNING.with_borrow(Clone::clone) {
                 let system = executor.upgrade().and_then(|it| it.system.get()?.upgrade());
-                let culprit = system.zip(task.actor()).and_then(|(system, actor)| system.describe(actor));
+                let culprit = system.and_then(|system| system.describe(task));
                 host::report(&format!(
                     "zctor: no actor runs any more, because WebAssembly cannot catch a panic: {} {panic}",
                     culprit.as_deref().unwrap_or("a background future"),

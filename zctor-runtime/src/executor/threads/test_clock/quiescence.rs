@@ -169,8 +169,7 @@ fn describe(turns: Vec<ActiveRun>, queued: usize) -> String {
             text.push_str("blocking work goes on; ");
             continue;
         };
-        let actor = task.actor().zip(stall_handler.and_then(|it| it.upgrade()));
-        let name = actor.and_then(|(actor, stall_handler)| stall_handler.describe(actor));
+        let name = stall_handler.and_then(|it| it.upgrade()?.describe(task));
         text.push_str(name.as_deref().unwrap_or("a task beside the actors"));
         text.push_str(" is at work; ");
     }
