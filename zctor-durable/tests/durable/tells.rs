@@ -97,7 +97,14 @@ fn full_backlog_refuses_callers_and_lets_stored_messages_wait() {
             rig.problems().await,
             ["Notebook[slow] cannot keep up with its tells"]
         );
-        rig.sleep(5 * SECOND).await;
+        rig.sleep(20 * SECOND).await;
+        assert_eq!(
+            rig.problems().await,
+            [
+                "the stored `Run` of Notebook keeps failing",
+                "Notebook[slow] refuses tells, and its stored `Run` does not succeed"
+            ]
+        );
         rig.world.set_broken(false);
         rig.sleep(MINUTE).await;
         assert_eq!(lines(&notebooks, "a").await, Vec::from_iter(0..10));

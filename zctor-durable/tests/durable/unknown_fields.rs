@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor_durable::prelude::*;
-use zctor_durable::{ErrorKind, Row};
+use zctor_durable::{ErrorKind, Outcome, Row};
 
 use crate::rig::{Rig, fails_with, in_memory_once, on_both, on_file};
 use crate::{HOUR, MINUTE};
@@ -205,6 +205,58 @@ fn refused_timer_and_tell_wait_for_the_newer_release() {
         let state = customers.get(0).json().await.unwrap();
         assert!(state.contains(r#"[{"cents":3,"receipt":105},"#), "{state}");
         assert_eq!(rig.problems().await, [""; 0]);
+    });
+}
+
+#[actor(durable, key = u64)]
+enum Campaign {
+    Offer,
+    #[internal]
+    Granted(Outcome<()>),
+    #[query]
+    #[reply(Vec<bool>)]
+    Outcomes,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct CampaignState(Vec<bool>);
+
+#[handlers]
+impl CampaignActor for CampaignState {
+    fn offer(&mut self, ctx: &mut Context<Campaign>) {
+        ctx.ask::<Customer>(0).discount().then(Campaign::Granted);
+    }
+
+    fn granted(&mut self, outcome: Outcome<()>) {
+        self.0.push(outcome.into_result().is_ok());
+    }
+
+    fn outcomes(&self) -> Vec<bool> {
+        self.0.clone()
+    }
+}
+
+#[test]
+fn refused_stored_ask_is_answered_by_the_newer_release() {
+    on_both(async |rig| {
+        let campaign = async |store: &Store| {
+            let campaigns = Campaign::durable(store, |_| CampaignState::default());
+            campaigns.await.unwrap()
+        };
+        let (store, _customers) = rolled_back(&rig).await;
+        let campaigns = campaign(&store).await;
+        campaigns.get(0).offer().await.unwrap();
+        rig.sleep(HOUR).await;
+        assert!(store.dead_letters(None, 9).await.unwrap().is_empty());
+        assert_eq!(campaigns.get(0).outcomes().await.unwrap(), [false; 0]);
+
+        rig.stop().await;
+        let store = rig.open().await;
+        let (customers, campaigns) = (new::start(&store).await, campaign(&store).await);
+        rig.sleep(2 * MINUTE).await;
+        assert_eq!(campaigns.get(0).outcomes().await.unwrap(), [true]);
+        let state = customers.get(0).json().await.unwrap();
+        assert!(state.contains(r#"[{"cents":4,"receipt":105}]"#), "{state}");
     });
 }
 

@@ -138,10 +138,19 @@ impl KindFacts<'_> {
             .crowded
             .iter()
             .filter(move |(actor, tells)| actor.kind == *self.kind && *tells >= limit);
-        full.map(|(actor, tells)| {
-            Problem::warning(format!("{actor:#} cannot keep up with its tells"))
-                .plural("durable actors cannot keep up with their tells")
-                .detail(format!("{tells} wait, and further ones are refused"))
+        let (retries, now) = (&self.parts.delivery.retries, self.parts.engine.uptime());
+        full.map(move |(actor, tells)| {
+            let count = format!("{tells} wait, and further ones are refused");
+            match retries.stuck_at(actor, now) {
+                Some((variant, error)) => Problem::warning(format!(
+                    "{actor:#} refuses tells, and its stored `{variant}` does not succeed"
+                ))
+                .plural("durable actors refuse tells, and have stored messages that do not succeed")
+                .detail(format!("{error}; {count}")),
+                None => Problem::warning(format!("{actor:#} cannot keep up with its tells"))
+                    .plural("durable actors cannot keep up with their tells")
+                    .detail(count),
+            }
         })
     }
 

@@ -41,8 +41,7 @@ pub(crate) struct Retries {
 
 #[derive(Default)]
 struct Failing {
-    /// The messages that have been failing for long, by their IDs. Each is forgotten at its time, or with its tenure.
-    messages: BTreeMap<MessageId, (Uptime, Arc<Tenure>, Arc<str>)>,
+    messages: BTreeMap<MessageId, Stuck>,
     /// The failures since the last success, and the times of the first and of the last.
     streak: u64,
     first: Uptime,
@@ -51,6 +50,20 @@ struct Failing {
     is_job: bool,
     /// As of the last failure.
     needs_newer: bool,
+}
+
+/// A message that has been failing for long. It is forgotten at `until`, or with its tenure.
+struct Stuck {
+    to: Address,
+    until: Uptime,
+    tenure: Arc<Tenure>,
+    example: Arc<str>,
+}
+
+impl Stuck {
+    fn is_current(&self, now: Uptime) -> bool {
+        now < self.until && !self.tenure.is_over()
+    }
 }
 
 /// A failed attempt.
@@ -110,11 +123,12 @@ impl Retries {
         {
             Some(next) => failing.messages.insert(
                 message.id,
-                (
-                    now + next + GRACE,
-                    Arc::clone(setback.tenure),
-                    Arc::clone(&failing.last_example),
-                ),
+                Stuck {
+                    to: to.clone(),
+                    until: now + next + GRACE,
+                    tenure: Arc::clone(setback.tenure),
+                    example: Arc::clone(&failing.last_example),
+                },
             ),
             None => failing.messages.remove(&message.id),
         };
@@ -128,6 +142,21 @@ impl Retries {
         lock(&self.variants)
             .values_mut()
             .for_each(|failing| _ = failing.messages.remove(&message.id));
+    }
+
+    /// Returns the variant and the error of a message to `actor` that has been failing for long.
+    pub(crate) fn stuck_at(
+        &self,
+        actor: &Address,
+        now: Uptime,
+    ) -> Option<(&'static str, Arc<str>)> {
+        lock(&self.variants)
+            .iter()
+            .find_map(|((_, variant), failing)| {
+                let mut messages = failing.messages.values();
+                let stuck = messages.find(|it| it.to == *actor && it.is_current(now))?;
+                Some((*variant, Arc::clone(&stuck.example)))
+            })
     }
 
     /// Returns one problem for each failing variant of a kind.
@@ -152,14 +181,13 @@ impl Retries {
 
 impl Failing {
     fn detail(&mut self, now: Uptime) -> Option<String> {
-        self.messages
-            .retain(|_, (until, tenure, _)| now < *until && !tenure.is_over());
+        self.messages.retain(|_, it| it.is_current(now));
         let is_streak = self.streak >= MIN_STREAK
             && self.last - self.first >= MIN_TIME
             && now - self.last < QUIET;
         match (self.messages.values().next(), self.messages.len()) {
-            (Some((.., example)), 1) => Some(example.to_string()),
-            (Some((.., example)), count) => {
+            (Some(Stuck { example, .. }), 1) => Some(example.to_string()),
+            (Some(Stuck { example, .. }), count) => {
                 Some(format!("{example}; at least {count} are failing"))
             }
             (None, _) => is_streak.then(|| {

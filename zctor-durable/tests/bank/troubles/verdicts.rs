@@ -101,6 +101,7 @@ fn is_delay(problem: &str) -> bool {
             "wait long",
             "unusually long",
             "cannot keep up",
+            "does not succeed",
             "keeps failing",
         ]),
         "store_shards" => !has(&["another copy"]),
