@@ -38,8 +38,9 @@ impl Store {
     /// [into your own transaction](Enqueue::to_sql). The tell is handled exactly once, and a reply is discarded.
     ///
     /// The tells that one process awaits one after another reach a key in order. So do the tells of one transaction,
-    /// and of transactions that do not overlap, unless the server's clock is set back between them. Only an awaited tell obeys the receiver's
-    /// [`max_backlog`](crate::DurableBuilder::max_backlog), because a committed transaction cannot be refused.
+    /// and of transactions that do not overlap, unless the server's clock is set back between them. Only an awaited
+    /// tell obeys the receiver's [`max_backlog`](crate::DurableBuilder::max_backlog), because a committed transaction
+    /// cannot be refused.
     #[doc(alias = "outbox")]
     pub fn tell<P: DurableActor>(&self, key: impl AsKey<P::Key>, message: P) -> Enqueue<P> {
         let key = json::encode_key(&key.into_key())

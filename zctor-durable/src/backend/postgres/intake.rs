@@ -56,26 +56,21 @@ impl IntakeTable for Postgres {
                 {
                     return Ok(IntakePage::default());
                 }
-                let (ids, sample) = match &choice {
+                let (function, filter) = match &choice {
                     Choice::Among(ids) => {
-                        (Some(Vec::from_iter(ids.iter().map(|id| &id[..]))), None)
+                        let ids = Vec::from_iter(ids.iter().map(|id| &id[..]));
+                        ("zctor_intake_2", Some((Some(ids), None)))
                     }
                     Choice::Like(entry) if has_turns(connection, schema).await? => {
-                        (None, Some(&entry[..]))
+                        ("zctor_intake_2", Some((None, Some(&entry[..]))))
                     }
-                    Choice::Like(_) | Choice::Oldest => (None, None),
-                };
-                let is_chosen = ids.is_some() || sample.is_some();
-                let function = if is_chosen {
-                    "zctor_intake_2"
-                } else {
-                    "zctor_intake_1"
+                    Choice::Like(_) | Choice::Oldest => ("zctor_intake_1", None),
                 };
                 let mut call = Statement::call(shared.scope(), function);
                 call.bind(bigint(PAGE))
                     .bind(bigint(READ_BYTES))
                     .bind(skips_locked);
-                if is_chosen {
+                if let Some((ids, sample)) = filter {
                     call.bind_array(ids).bind(sample);
                 }
                 let rows = connection.query(&call).await;
