@@ -1,6 +1,7 @@
 //! [`Traces`]: carries the context of a span beside a message. `traces_off.rs` replaces this file without the
 //! feature `tracing`.
 
+use std::borrow::Cow;
 use std::sync::OnceLock;
 
 use tracing::{Span, info_span};
@@ -18,7 +19,8 @@ impl Traces {
     /// Returns the context of the current span, and the number of handlers above it.
     pub(super) fn current(&self) -> Option<(String, u8)> {
         let propagator = self.0.get()?;
-        let context = || fit(&propagator.context(&Span::current())?, &**propagator);
+        let context =
+            || fit(&propagator.context(&Span::current())?, &**propagator).map(String::from);
         Some((catch(context).ok()??, trace_depth()))
     }
 
@@ -49,14 +51,15 @@ impl Traces {
 
 /// Returns the lines of a context that `propagator` knows, or None if the first is too long. The second loses entries
 /// until it fits.
-fn fit(context: &str, propagator: &dyn TracePropagator) -> Option<String> {
+fn fit<'a>(context: &'a str, propagator: &dyn TracePropagator) -> Option<Cow<'a, str>> {
     let (parent, state) = context.split_once('\n').unwrap_or((context, ""));
-    let state = propagator
-        .has_tracestate()
-        .then(|| shorten_tracestate(state, MAX_LINE));
-    (parent.len() <= MAX_LINE).then(|| match state.filter(|it| !it.is_empty()) {
-        Some(state) => format!("{parent}\n{state}"),
-        None => parent.to_owned(),
+    (parent.len() <= MAX_LINE).then(|| match state.len() {
+        _ if state.is_empty() || !propagator.has_tracestate() => parent.into(),
+        ..=MAX_LINE => context.into(),
+        _ => match shorten_tracestate(state, MAX_LINE) {
+            state if state.is_empty() => parent.into(),
+            state => format!("{parent}\n{state}").into(),
+        },
     })
 }
 
@@ -83,7 +86,7 @@ mod tests {
         let context = format!("parent\n{}", state(12));
         assert_eq!(
             fit(&context, &WithState(true)),
-            Some(format!("parent\n{}", state(10)))
+            Some(format!("parent\n{}", state(10)).into())
         );
         assert_eq!(fit(&context, &WithState(false)).as_deref(), Some("parent"));
     }
