@@ -380,6 +380,33 @@ fn stop_completes_an_orderly_restart_beside_a_slow_start() {
 }
 
 #[test]
+fn crashed_child_refuses_its_asks_while_a_sibling_still_stops() {
+    async fn crash(system: System, supervisor_gives_up: bool) {
+        let times = Times([
+            (Duration::ZERO, Duration::ZERO),
+            (Duration::ZERO, 3 * SECOND),
+        ]);
+        let bureau = Pair::start(&system, times).await.unwrap();
+        let clerk = bureau.clerk(0);
+        if !supervisor_gives_up {
+            bureau.stop();
+            system.sleep(SECOND).await;
+            clerk.call(true).await.unwrap();
+        }
+        let (began, crashes) = (system.now(), if supervisor_gives_up { 4 } else { 1 });
+        let _crashes = Vec::from_iter((0..crashes).map(|_| clerk.poison().send()));
+        for _queued_and_later in 0..2 {
+            let error = clerk.call(true).await.unwrap_err();
+            assert_eq!((error.http_status(), system.now()), (503, began), "{error}");
+        }
+        bureau.stopped().await;
+        assert!(system.now() - began >= 2 * SECOND);
+    }
+    simulate(|system, _| crash(system, false));
+    simulate(|system, _| crash(system, true));
+}
+
+#[test]
 fn child_that_asks_its_stopping_supervisor_for_a_start_is_refused() {
     #[actor]
     enum Porter {

@@ -8,12 +8,13 @@ use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 
 /// Returns the children to stop: first the spawned ones, then the supervised ones. Supervised
-/// children keep their queued messages if the actor `goes_on` after a restart.
+/// children keep their queued messages if the actor `goes_on` after a restart. Otherwise those
+/// that wait for a restart end immediately.
 pub(super) fn stop_order(
     actor: &Arc<dyn AnyActor>,
     goes_on: bool,
 ) -> Box<dyn Iterator<Item = Next> + Send> {
-    let mut supervised = None;
+    let (mut paused, mut supervised) = (None, None);
     if let Some(table) = actor.child_table() {
         // The engine of a supervisor that was killed or has crashed.
         let engine = lock(&table.engine).take();
@@ -23,9 +24,11 @@ pub(super) fn stop_order(
             true => table.pause(),
             false => table.close(QueueState::Closed),
         }
+        paused = (!goes_on).then(|| Arc::clone(table).wake_paused());
         supervised = Some(Arc::clone(table).stop_order(goes_on));
     }
-    Box::new(spawned(Arc::clone(actor)).chain(supervised.into_iter().flatten()))
+    let running = spawned(Arc::clone(actor)).chain(supervised.into_iter().flatten());
+    Box::new(paused.into_iter().flatten().chain(running))
 }
 
 /// Returns the children of `spawn_child`, the last one first. Consecutive children with

@@ -171,11 +171,18 @@ impl ActorTask {
                 }
             }
             State::Paused(reason) => {
+                // Both are read first, because the supervisor may give a next state just before it sets them.
                 let is_final = core.is_final();
+                let is_left = core
+                    .parent_link()
+                    .is_some_and(ParentLink::is_supervisor_ending);
                 let next = core.restarter().and_then(|it| it.take_next(core, is_final));
                 let Some(next) = next else {
-                    if !is_final {
-                        return Poll::Pending;
+                    match (is_final, is_left) {
+                        (true, _) => {}
+                        // It does not wait for its turn, because a sibling that stops first may wait for its replies.
+                        (false, true) => self.actor.stop_as_child(false),
+                        (false, false) => return Poll::Pending,
                     }
                     let reason = reason.clone();
                     report_lost_queue(&*self.actor);

@@ -88,6 +88,27 @@ impl Records {
 }
 
 impl ChildTable {
+    /// Wakes the children that wait for a restart, so that they see that the table is closed. Each child is a
+    /// step, which keeps the turns short.
+    pub(crate) fn wake_paused(self: Arc<Self>) -> impl Iterator<Item = Next> {
+        let mut keys = ALL_KEYS;
+        let pieces = std::iter::from_fn(move || {
+            let (mut steps, mut paused) = (0, Vec::new());
+            self.records(|records| {
+                for (key, child) in records.all.range(&keys).rev().take(TURN) {
+                    (keys.end, steps) = (key, steps + 1);
+                    if child.actor.is_paused() {
+                        self.pass_on_dropped_supervisor(&*child.actor);
+                        paused.push(Arc::clone(&child.actor));
+                    }
+                }
+            });
+            paused.iter().for_each(|child| child.core().wake());
+            (steps > 0).then_some(0..steps)
+        });
+        pieces.flatten().map(|_| Next::Ended)
+    }
+
     /// Returns all children, the last one first, to be stopped: for good, or until the supervisor
     /// has its next state. Consecutive children of one kind are stopped together.
     pub(crate) fn stop_order(self: Arc<Self>, keep: bool) -> impl Iterator<Item = Next> {

@@ -170,6 +170,11 @@ impl ChildTable {
         next
     }
 
+    /// Returns true if the supervisor exits permanently, and so restarts no child.
+    pub(crate) fn is_closed(&self) -> bool {
+        lock(&self.queue).stage == QueueState::Closed
+    }
+
     /// Refuses all commands from now on, and drops those that wait.
     pub(crate) fn close(&self, stage: QueueState) {
         let mut queue = lock(&self.queue);

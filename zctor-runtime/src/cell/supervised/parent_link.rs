@@ -281,6 +281,12 @@ impl ParentLink {
         }
     }
 
+    /// Returns true if the supervisor has begun to stop its children permanently.
+    pub(crate) fn is_supervisor_ending(&self) -> bool {
+        let supervisor = self.supervisor.upgrade();
+        supervisor.is_some_and(|it| it.child_table().is_some_and(|table| table.is_closed()))
+    }
+
     /// Returns true if there is a supervisor that can give the child another state.
     pub(crate) fn is_supervised(&self) -> bool {
         self.supervisor.strong_count() > 0
