@@ -52,7 +52,7 @@ fn failed(
     let (effect, verb) = match kind {
         FailureKind::TimedOut => ("is too slow, and its callers time out", "time out"),
         FailureKind::Cancelled => ("is too slow, and its callers give up", "are cancelled"),
-        FailureKind::Refused => ("fails requests", "fail"),
+        FailureKind::Refused => ("refuses requests", "fail"),
         FailureKind::Unreachable => ("cannot be reached", "are unreachable"),
         _ => ("has crashed, and its requests fail", "fail"),
     };

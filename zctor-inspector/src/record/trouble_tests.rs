@@ -94,7 +94,7 @@ fn expected(trouble: Trouble) -> (&'static [&'static str], Severity, u32) {
         ),
         Trouble::Breaker => (&["provider is down”, db refuses", "`Charge`"], Critical, 15),
         Trouble::Deadlock => (&["was in a deadlock"], Critical, 15),
-        Trouble::Refusals => (&["Cache fails requests", "stopped"], Critical, 15),
+        Trouble::Refusals => (&["Cache refuses requests", "stopped"], Critical, 15),
         Trouble::Panics => (
             &["Conn actors panic with “the session has no"],
             Critical,
@@ -234,7 +234,7 @@ fn refusals_are_not_excused_once_all_actors_of_a_kind_are_gone() {
     all.iter().for_each(|conn| conn.kill());
     let is_named = (0..15).any(|_| {
         all[..10].iter().for_each(|conn| drop(conn.watch().wait()));
-        shop.next().text.starts_with("Conn fails requests")
+        shop.next().text.starts_with("Conn refuses requests")
     });
     assert!(is_named);
 }

@@ -152,7 +152,7 @@ fn failures_of_a_recipient_are_a_problem_and_a_series() {
     bank.stop();
     eventually(|| {
         let _ = notes.tell(String::new());
-        (client.inspector.health().text == "Clerk fails requests").then_some(())
+        (client.inspector.health().text == "Clerk refuses requests").then_some(())
     });
     let series = r#"{protocol="Clerk",message="(unknown)",kind="refused"}"#;
     assert!(client.request("GET /metrics").body.contains(series));
