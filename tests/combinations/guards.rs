@@ -463,6 +463,8 @@ enum Counter {
     #[reply(())]
     #[limit(1, per = "1s", overflow = wait)]
     Paced,
+    #[limit(1, per = "1s", overflow = wait)]
+    Nudge,
     #[reply(())]
     Serve(Duration),
 }
@@ -472,6 +474,8 @@ struct CounterState;
 #[handlers]
 impl CounterActor for CounterState {
     fn paced(&self) {}
+
+    fn nudge(&self) {}
 
     async fn serve(&mut self, time: Duration, ctx: &mut Context<Counter>) {
         ctx.system().sleep(time).await;
@@ -494,6 +498,31 @@ fn sender_keeps_its_position_at_a_full_mailbox_while_it_waits_for_a_new_permit()
     let (answer, waited) = sim.block_on(all).unwrap().0.remove(2);
     // Only the ask that has taken that slot is handled before it.
     assert_eq!((answer.is_ok(), waited), (true, 30 * SECOND - 2 * MS));
+}
+
+#[test]
+fn sender_that_a_full_mailbox_has_refused_keeps_no_position_at_the_limit() {
+    let sim = Sim::builder(0).quiet().build();
+    for kind in [CounterKind::Paced, CounterKind::Nudge] {
+        let configured = sim
+            .system()
+            .configure_limit::<Counter>(kind, Rate::new(1, MS));
+        configured.unwrap();
+    }
+    let counter = Counter::spawn(sim.system(), CounterState);
+    let serves = join_all([0, 1].map(|at| after(&sim, at * MS, counter.serve(SECOND))));
+    let refused = after(&sim, 2 * MS, async {
+        let asked = counter.paced().send().await;
+        assert!(matches!(asked, Err(AskError::Full { .. })));
+        assert!(counter.nudge().try_now().unwrap_err().is_full());
+    });
+    sim.block_on(join(serves, refused)).unwrap();
+
+    // Behind such a position, the second and the third sender would each wait 4 ms.
+    let asks = join_all([(); 3].map(|()| after(&sim, SECOND, counter.paced())));
+    assert_eq!(sim.block_on(asks).unwrap()[2].1, 2 * MS);
+    let tells = join_all([(); 3].map(|()| after(&sim, SECOND, counter.nudge())));
+    assert_eq!(sim.block_on(tells).unwrap()[2].1, 2 * MS);
 }
 
 #[test]

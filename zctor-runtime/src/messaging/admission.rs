@@ -187,11 +187,11 @@ impl Call {
 
     /// Returns the permit of a message that the mailbox has not taken.
     #[cold]
-    pub(crate) fn put_back(&mut self, actor: &dyn AnyActor) {
+    pub(crate) fn put_back(&mut self, actor: &dyn AnyActor, waits: bool) {
         let admission = self.judge.as_deref().map(HasAdmission::admission);
         self.throttle
             .iter_mut()
-            .for_each(|it| it.bounce(admission, actor));
+            .for_each(|it| it.bounce(admission, actor, waits));
     }
 
     /// Frees all that the ask has at the rate limit, because its caller waits no longer. Returns the judge.

@@ -490,7 +490,7 @@ fn queue_guarded<T, E>(
             guard.call().stop_watching();
             return Poll::Ready(Ok(()));
         }
-        guard.call().put_back(delivery.actor());
+        guard.call().put_back(delivery.actor(), queued.is_pending());
     }
     match guard.call().watch_breaker(queued.is_pending(), cx.waker()) {
         Ok(()) => queued,

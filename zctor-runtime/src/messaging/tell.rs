@@ -92,11 +92,11 @@ impl TellGuards {
         Poll::Ready(Ok(()))
     }
 
-    fn bounce(&mut self, actor: &dyn AnyActor) {
+    fn bounce(&mut self, actor: &dyn AnyActor, waits: bool) {
         let admission = self.admission.as_deref();
         self.throttle
             .iter_mut()
-            .for_each(|it| it.bounce(admission, actor));
+            .for_each(|it| it.bounce(admission, actor, waits));
     }
 }
 
@@ -179,7 +179,7 @@ impl<P: Protocol> Tell<P> {
             Poll::Ready(Ok(())) => {
                 let told = self.poll_queue(cx);
                 if !matches!(told, Poll::Ready(Ok(()))) {
-                    guards.bounce(self.delivery.actor());
+                    guards.bounce(self.delivery.actor(), told.is_pending());
                 }
                 told
             }

@@ -11,7 +11,6 @@ use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::mailbox::refused::Refused;
 use crate::messaging::send::AnyDelivery;
-use crate::protocol::Overflow;
 use crate::resilience::pass::Admission;
 use crate::resilience::rate_limiter::{LimitSlot, Limited, Waiter};
 use crate::system::registry::AnyActor;
@@ -172,15 +171,21 @@ impl Throttle {
         }
     }
 
-    /// Returns the permit and the slot of a message that the mailbox has not taken.
+    /// Returns the permit and the slot of a message that the mailbox has not taken. A sender that `waits` for the
+    /// mailbox keeps its position in the line.
     #[cold]
-    pub(crate) fn bounce(&mut self, admission: Option<&Admission>, actor: &dyn AnyActor) {
+    pub(crate) fn bounce(
+        &mut self,
+        admission: Option<&Admission>,
+        actor: &dyn AnyActor,
+        waits: bool,
+    ) {
         match actor.limit_if_made(self.variant).filter(|_| self.may_wait) {
             Some(limit) => self
                 .wait
                 .get_or_insert_with(|| Wait::new(limit))
                 .waiter
-                .put_back(actor.overflow == Overflow::Wait),
+                .put_back(waits),
             None => self.put_back(actor),
         }
         admission.into_iter().for_each(Admission::leave_backlog);
@@ -194,7 +199,7 @@ impl Throttle {
         delivery: &mut dyn AnyDelivery,
     ) {
         if delivery.actor().would_drop(self.variant) {
-            self.bounce(admission, delivery.actor());
+            self.bounce(admission, delivery.actor(), false);
             delivery.drop_as_newest();
         }
     }
