@@ -88,53 +88,54 @@ impl Records {
 }
 
 impl ChildTable {
-    /// Wakes the children that wait for a restart, so that they see that the table is closed. Each child is a
-    /// step, which keeps the turns short.
-    pub(crate) fn wake_paused(self: Arc<Self>) -> impl Iterator<Item = Next> {
+    /// Maps the children, the last one first, and locks the table for one turn of them at a time. Each child
+    /// first learns whether it ends because a supervisor was dropped.
+    fn map_last_first<T>(
+        self: Arc<Self>,
+        mut map: impl FnMut(&Records, Key, &ChildRecord) -> T,
+    ) -> impl Iterator<Item = T> {
         let mut keys = ALL_KEYS;
-        let pieces = std::iter::from_fn(move || {
-            let (mut steps, mut paused) = (0, Vec::new());
-            self.records(|records| {
-                for (key, child) in records.all.range(&keys).rev().take(TURN) {
-                    (keys.end, steps) = (key, steps + 1);
-                    if child.actor.is_paused() {
-                        self.pass_on_dropped_supervisor(&*child.actor);
-                        paused.push(Arc::clone(&child.actor));
-                    }
-                }
-            });
-            paused.iter().for_each(|child| child.core().wake());
-            (steps > 0).then_some(0..steps)
-        });
-        pieces.flatten().map(|_| Next::Ended)
-    }
-
-    /// Returns all children, the last one first, to be stopped: for good, or until the supervisor
-    /// has its next state. Consecutive children of one kind are stopped together.
-    pub(crate) fn stop_order(self: Arc<Self>, keep: bool) -> impl Iterator<Item = Next> {
-        let (mut keys, mut last_kind) = (ALL_KEYS, None);
         let pieces = std::iter::from_fn(move || {
             let mut piece = Vec::new();
             self.records(|records| {
                 for (key, child) in records.all.range(&keys).rev().take(TURN) {
                     keys.end = key;
                     self.pass_on_dropped_supervisor(&*child.actor);
-                    if child.actor.has_ended() {
-                        piece.push(Next::Ended);
-                        continue;
-                    }
-                    let kind = child.spec.rules.kind;
-                    let entry = child.entry(keep && records.outlasts_incarnation(key, child));
-                    piece.push(match kind.is_some() && kind == last_kind {
-                        true => Next::Together(entry),
-                        false => Next::Afterwards(entry),
-                    });
-                    last_kind = kind;
+                    piece.push(map(records, key, child));
                 }
             });
             (!piece.is_empty()).then_some(piece)
         });
         pieces.flatten()
+    }
+
+    /// Wakes the children that wait for a restart, so that they see that the table is closed. Each child is a
+    /// step, which keeps the turns short.
+    pub(crate) fn wake_paused(self: Arc<Self>) -> impl Iterator<Item = Next> {
+        self.map_last_first(|_, _, child| child.actor.is_paused().then(|| Arc::clone(&child.actor)))
+            .map(|paused| {
+                if let Some(child) = paused {
+                    child.core().wake();
+                }
+                Next::Ended
+            })
+    }
+
+    /// Returns all children, the last one first, to be stopped: for good, or until the supervisor
+    /// has its next state. Consecutive children of one kind are stopped together.
+    pub(crate) fn stop_order(self: Arc<Self>, keep: bool) -> impl Iterator<Item = Next> {
+        let mut last_kind = None;
+        self.map_last_first(move |records, key, child| {
+            if child.actor.has_ended() {
+                return Next::Ended;
+            }
+            let kind = child.spec.rules.kind;
+            let entry = child.entry(keep && records.outlasts_incarnation(key, child));
+            match std::mem::replace(&mut last_kind, kind) == kind && kind.is_some() {
+                true => Next::Together(entry),
+                false => Next::Afterwards(entry),
+            }
+        })
     }
 
     /// Ends all children for good without waiting for them, as their supervisor has no task that
