@@ -152,6 +152,7 @@ impl Retries {
     ) -> Option<(&'static str, Arc<str>)> {
         lock(&self.variants)
             .iter()
+            .filter(|((kind, _), _)| *kind == actor.kind)
             .find_map(|((_, variant), failing)| {
                 let mut messages = failing.messages.values();
                 let stuck = messages.find(|it| it.to == *actor && it.is_current(now))?;
