@@ -89,7 +89,11 @@ strict_crate_has_no_warnings() {
     echo "syn has the feature full, which the macros do not enable"
     return 1
   fi
+  # Twice, because one member turns on the macros' feature `durable` for all.
+  cargo clippy "${strict[@]}" --workspace --all-targets --exclude strict-beside-durable || return 1
   cargo clippy "${strict[@]}" --workspace --all-targets || return 1
+  # Some copies of handlers are hidden from Clippy.
+  cargo check "${strict[@]}" --workspace --all-targets || return 1
   local pages=$target/doc/strict_2024
   cargo doc "${strict[@]}" -p strict-2024 --no-deps --document-private-items || return 1
   # Pages of private items are left over from the command above.

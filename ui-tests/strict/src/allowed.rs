@@ -1,6 +1,7 @@
 //! Lints that the user has allowed or expects, and parts.
 
 use core::cell::Cell;
+use core::future::ready;
 
 use zctor::prelude::*;
 
@@ -29,6 +30,10 @@ pub enum Shelf<#[cfg(false)] Absent> {
     #[part(Counts)]
     #[reply(u8)]
     Count(u8),
+    /// Counts later.
+    #[part(Counts)]
+    #[reply(u8)]
+    Later,
     /// The opposite of [`Count`].
     ///
     /// [`Count`]: Self::Count
@@ -44,6 +49,12 @@ pub struct ShelfState(Cell<u8>);
 impl Counts for ShelfState {
     #[inline]
     fn count(&self, #[expect(unused_variables, reason = "there is one aisle")] aisle: u8) -> u8 {
+        self.0.get()
+    }
+
+    #[inline]
+    async fn later(&self) -> u8 {
+        ready(()).await;
         self.0.get()
     }
 }
