@@ -20,6 +20,14 @@ pub enum Visit {
     Next,
 }
 
+/// A key that has used its permit stays in memory for an hour, even after its actor has stopped.
+#[actor(key = String, idle = "1h")]
+pub enum Login {
+    #[reply(u64)]
+    #[limit(1, per = "1h")]
+    Next,
+}
+
 #[actor]
 pub enum Plain {
     #[reply(u64)]
@@ -38,6 +46,14 @@ impl VisitActor for Count {
 }
 
 #[handlers]
+impl LoginActor for Count {
+    fn next(&mut self) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+}
+
+#[handlers]
 impl PlainActor for Count {
     fn next(&mut self) -> u64 {
         self.0 += 1;
@@ -46,6 +62,12 @@ impl PlainActor for Count {
 }
 
 impl Counters for Keyed<Visit> {
+    async fn next(&self, _: usize, key: &str) -> u64 {
+        self.get(key).next().await.unwrap()
+    }
+}
+
+impl Counters for Keyed<Login> {
     async fn next(&self, _: usize, key: &str) -> u64 {
         self.get(key).next().await.unwrap()
     }

@@ -17,7 +17,7 @@ use std::time::Instant;
 use zctor::prelude::*;
 use zctor_keyed::prelude::*;
 
-use crate::counters::{Count, Counters, KameoMap, Plain, Spawns, TaskMap, Visit};
+use crate::counters::{Count, Counters, KameoMap, Login, Plain, Spawns, TaskMap, Visit};
 
 const TASKS: usize = 16;
 const ASKS: usize = 400_000;
@@ -53,6 +53,8 @@ fn main() {
             1,
             &all,
         );
+        let title = "resident bytes for each inactive key with a used rate limit";
+        compare(title, "memory", 200_000, 1, &["logins"]);
     }
     if wants("curve") {
         for (keys, rounds) in [(10_000, 7), (100_000, 7), (MILLION, 3)] {
@@ -108,6 +110,10 @@ fn measure(contender: &str, row: &str, keys: usize) {
             "keyed" => run(keyed(), row, keys).await,
             "limited" => {
                 let builder = Visit::keyed_builder().max_active(100_000);
+                run(builder.build(&system, |_| Count(0)), row, keys).await;
+            }
+            "logins" => {
+                let builder = Login::keyed_builder().max_active(100);
                 run(builder.build(&system, |_| Count(0)), row, keys).await;
             }
             "kept" => {
