@@ -29,13 +29,16 @@ pub(super) fn shared(handlers: &Handlers) -> Option<TokenStream> {
         };
         arms.extend(arm(handlers, handler)?);
     }
+    if arms.is_empty() {
+        return None;
+    }
     let body = quote! {
         use #zp::{ReturnedFuture as _, ReturnedLocalFuture as _, ReturnedResult as _, ReturnedValue as _};
         match __zctor_method { #arms _ => #zp::None }
     };
     let method = shared_method(zp, &protocol.to_token_stream(), &body);
     // Clippy checks each handler in its ordinary method. In this copy it would report a future that need not be `Send`.
-    (!arms.is_empty()).then(|| quote!(#[cfg(not(clippy))] #method))
+    Some(quote!(#[cfg(not(clippy))] #method))
 }
 
 fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
