@@ -121,7 +121,7 @@ impl ChildTable {
             })
     }
 
-    /// Returns all children, the last one first, to be stopped: for good, or until the supervisor
+    /// Returns all children, the last one first, to be stopped: permanently, or until the supervisor
     /// has its next state. Consecutive children of one kind are stopped together.
     pub(crate) fn stop_order(self: Arc<Self>, keep: bool) -> impl Iterator<Item = Next> {
         let mut last_kind = None;
