@@ -136,54 +136,61 @@ fn lock_free_mailbox_changes_nothing() {
 }
 
 /// Checks a limit that does matter: it holds, keeps the order, opens no breaker, and forgets the callers who have left.
-fn explore_tight_limit(variant: Variant) {
-    explore(move |traffic| {
-        let (interval, burst) = (
-            [5, 20][traffic.seed as usize % 2] * MS,
-            1 + traffic.seed as u32 / 2 % 5,
-        );
-        let record = run(
-            traffic,
-            Options {
-                variant,
-                rate: Rate::new(1, interval).burst(burst),
-            },
-        );
-        let of_one_bucket = |a: u64, b: u64| a == b || variant != Variant::Waiting;
-        for (index, start) in record.starts.iter().enumerate() {
-            let earlier = || record.starts[..index].iter();
-            let permits = burst as usize + start.at.div_duration_f64(interval) as usize;
-            if earlier()
-                .filter(|it| of_one_bucket(it.actor, start.actor))
-                .count()
-                >= permits
-            {
-                return Some(format!("the limit is exceeded by {start:?}"));
-            }
-            // `.send()` does not wait, and so may pass a sender that waits for a slot of the mailbox.
-            let waits =
-                |call: usize| !matches!(traffic.calls[call].patience, Patience::ReadsLate(_));
-            // Senders that are woken in one instant run in any order, so the later one may be queued in that instant.
-            let is_tie = |call: usize| {
-                record.polls[call]
+fn fault_of_tight_limit(traffic: &Traffic, variant: Variant) -> Option<String> {
+    let (interval, burst) = (
+        [5, 20][traffic.seed as usize % 2] * MS,
+        1 + traffic.seed as u32 / 2 % 5,
+    );
+    let record = run(
+        traffic,
+        Options {
+            variant,
+            rate: Rate::new(1, interval).burst(burst),
+        },
+    );
+    let of_one_bucket = |a: u64, b: u64| a == b || variant != Variant::Waiting;
+    for (index, start) in record.starts.iter().enumerate() {
+        let earlier = || record.starts[..index].iter();
+        let permits = burst as usize + start.at.div_duration_f64(interval) as usize;
+        if earlier()
+            .filter(|it| of_one_bucket(it.actor, start.actor))
+            .count()
+            >= permits
+        {
+            return Some(format!("the limit is exceeded by {start:?}"));
+        }
+        // `.send()` does not wait, and so may pass a sender that waits for a slot of the mailbox.
+        let waits = |call: usize| !matches!(traffic.calls[call].patience, Patience::ReadsLate(_));
+        // Two tasks that are woken in one instant run in any order. One task polls its calls in the order of their wakes.
+        let is_tie = |call: usize| {
+            (traffic.calls[call].is_from_actor || traffic.calls[start.call].is_from_actor)
+                && record.polls[call]
                     .last()
                     .is_some_and(|at| record.polls[start.call].contains(at))
-            };
-            if let Some(later) = earlier().find(|it| {
-                it.actor == start.actor
-                    && it.call > start.call
-                    && waits(it.call)
-                    && !is_tie(it.call)
-            }) {
-                return Some(format!("{later:?} has overtaken {start:?}"));
-            }
+        };
+        if let Some(later) = earlier().find(|it| {
+            it.actor == start.actor && it.call > start.call && waits(it.call) && !is_tie(it.call)
+        }) {
+            return Some(format!("{later:?} has overtaken {start:?}"));
         }
-        let is_wrong = |(end, _): &&(End, Duration)| matches!(end, End::CircuitOpen | End::Other);
-        match record.ends.iter().find(is_wrong) {
-            Some(end) => Some(format!("a call ends as {end:?}")),
-            None => (record.idle_permits != burst as usize)
-                .then(|| format!("the idle limit has {} permits", record.idle_permits)),
+    }
+    let is_wrong = |(end, _): &&(End, Duration)| matches!(end, End::CircuitOpen | End::Other);
+    match record.ends.iter().find(is_wrong) {
+        Some(end) => Some(format!("a call ends as {end:?}")),
+        None => (record.idle_permits != burst as usize)
+            .then(|| format!("the idle limit has {} permits", record.idle_permits)),
+    }
+}
+
+/// Runs each traffic a second time from one task, where the order has no exception.
+fn explore_tight_limit(variant: Variant) {
+    explore(move |traffic| fault_of_tight_limit(traffic, variant));
+    explore(move |traffic| {
+        let mut traffic = traffic.clone();
+        for call in &mut traffic.calls {
+            call.is_from_actor = false;
         }
+        fault_of_tight_limit(&traffic, variant).map(|fault| format!("from one task, {fault}"))
     });
 }
 
