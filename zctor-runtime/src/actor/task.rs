@@ -372,7 +372,7 @@ fn take_state(core: &Core, state: &mut State) -> State {
     std::mem::replace(state, State::Ended)
 }
 
-/// Drops the values of an actor that ends for good. A panic in that is only a line on stderr.
+/// Drops the values of an actor that ends permanently. A panic in that is only a line on stderr.
 #[inline(always)]
 fn drop_state_and_mail(actor: &dyn AnyActor, state: State, reason: &ExitReason) {
     actor.begin_end(reason);

@@ -27,7 +27,7 @@ pub(crate) const IN_REQUEST: u16 = 1 << 7;
 pub(crate) const FAILED: u16 = 1 << 8;
 /// The incarnation ends after the current message, and leaves the mail to the next one.
 pub(crate) const SUSPENDED: u16 = 1 << 9;
-/// The supervisor has stopped the actor for good.
+/// The supervisor has stopped the actor permanently.
 pub(crate) const FINAL: u16 = 1 << 10;
 /// A relay passes messages to the actor, and is told of its progress: see `remote/hosted.rs`.
 pub(crate) const HOSTED: u16 = 1 << 11;

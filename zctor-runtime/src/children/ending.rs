@@ -14,14 +14,14 @@ use crate::system::registry::AnyActor;
 
 /// The work on a table that is left when its children were stopped.
 pub(crate) struct Cleanup {
-    /// The children that are ended for good, without a wait for them.
+    /// The children that are ended permanently, without a wait for them.
     abandon: Range<Key>,
     /// The children that are forgotten unless they outlast the incarnation.
     forget: Range<Key>,
 }
 
 impl Cleanup {
-    /// Returns the cleanup for a supervisor that `goes_on` with another state, or ends for good.
+    /// Returns the cleanup for a supervisor that `goes_on` with another state, or ends permanently.
     pub(crate) fn new(goes_on: bool) -> Cleanup {
         Cleanup {
             abandon: if goes_on { 0..0 } else { ALL_KEYS },
@@ -138,7 +138,7 @@ impl ChildTable {
         })
     }
 
-    /// Ends all children for good without waiting for them, as their supervisor has no task that
+    /// Ends all children permanently without waiting for them, as their supervisor has no task that
     /// could wait.
     pub(crate) fn abandon(&self) {
         let mut cleanup = Cleanup::new(false);

@@ -22,7 +22,7 @@ pub(crate) enum Queued {
 }
 
 /// The report of a child that its incarnation has ended. The actor may be started again if it has
-/// not ended for good.
+/// not ended permanently.
 pub(crate) struct ChildExit {
     pub(crate) child: Key,
     /// The number of the start that is over.

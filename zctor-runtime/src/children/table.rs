@@ -294,7 +294,7 @@ impl ChildTable {
         lock(&self.records).all.pick(pick)
     }
 
-    /// Makes another actor for a child whose actor has ended for good, or still blocks its thread.
+    /// Makes another actor for a child whose actor has ended permanently, or still blocks its thread.
     pub(crate) fn replace(&self, key: Key) -> Option<Arc<dyn AnyActor>> {
         let (spec, name, old) = self.record(key, |child| {
             let name = (!child.spec.dynamic).then(|| child.name.clone());
@@ -352,7 +352,7 @@ impl ChildTable {
         false
     }
 
-    /// Drops the start arguments of a child that ends for good by itself, unless it can be started
+    /// Drops the start arguments of a child that permanently ends by itself, unless it can be started
     /// again.
     pub(crate) fn drop_unneeded_origin(&self, key: Key, start: u64, kind: ExitKind) {
         let unneeded = self.record(key, |child| {

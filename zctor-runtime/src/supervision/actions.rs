@@ -220,7 +220,7 @@ impl Engine {
         self.step = Step::Stop(StopChildren::new(Box::new(order), &self.table.system));
     }
 
-    /// Ends the actor of a child for good that has ended and is not restarted for now.
+    /// Permanently ends the actor of a child that has ended and is not restarted for now.
     fn release(&mut self, child: Key) {
         let entry = self.table.record(child, |child| {
             child.state = ChildState::Stopped;

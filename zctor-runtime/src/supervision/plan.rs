@@ -62,7 +62,7 @@ pub(crate) enum Action {
     /// Stops children at once, and waits until they have ended. With `keep` they keep their mail,
     /// as they are started again.
     Stop { children: Vec<Key>, keep: bool },
-    /// Ends the actor of a child for good. The child has ended, and is not restarted for now.
+    /// Ends the actor of a child permanently. The child has ended, and is not restarted for now.
     Release(Key),
     /// Removes a child that has ended.
     Forget(Key),
@@ -113,7 +113,7 @@ pub(crate) enum Part {
         ended: Key,
         batch: Option<Batch>,
     },
-    /// Stops children at once and for good. The list has those that were found running.
+    /// Stops children immediately and permanently. The list has those that were found running.
     StopAll(Range<Key>, Vec<Key>),
     /// Forgets children, the last one first.
     Forget(Range<Key>),

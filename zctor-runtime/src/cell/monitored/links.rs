@@ -21,10 +21,10 @@ impl Links {
 }
 
 impl Core {
-    /// Tells the monitors and links of the actor that it has ended: for good, or in the
+    /// Tells the monitors and links of the actor that it has ended: permanently, or in the
     /// scope of an incarnation only the one that ran. Links do not outlive an incarnation.
     ///
-    /// An end for good is announced after it can be seen, since a new monitor looks for it
+    /// A permanent end is announced after it can be seen, since a new monitor looks for it
     /// under the same lock. All monitors are told in one turn (50,000 take some ten
     /// milliseconds), so that each is told exactly once without a list that outlives the actor.
     pub(crate) fn announce(&self, scope: Scope, exit: &Exit) {

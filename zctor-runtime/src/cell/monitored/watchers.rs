@@ -27,7 +27,7 @@ impl Key for Peer {
 /// The ends that a monitor is told of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// The end for good.
+    /// The permanent end.
     Actor,
     /// The end of the current incarnation as well.
     Incarnation,
@@ -43,7 +43,7 @@ pub(crate) enum Watcher {
     Actor(Weak<dyn AnyActor>, Tag),
     /// The subscription of the monitored actor to a topic.
     Topic(Waker),
-    /// A transport, which stays until the end for good.
+    /// A transport, which stays until the permanent end.
     #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     Observer(Arc<dyn Observer>),
 }

@@ -236,7 +236,7 @@ impl<P: Protocol> Cell<P> {
                 }
             }
         };
-        // Only an actor that has ended for good refuses it.
+        // Only an actor that has ended permanently refuses it.
         if let Some(Err((_, envelope))) = envelope.map(|it| self.deliver_unobserved(it)) {
             self.discard(envelope, Fault::Stopped);
         }
@@ -366,7 +366,7 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Drops the parked messages of an actor that has ended for good.
+    /// Drops the parked messages of an actor that has ended permanently.
     pub(crate) fn discard_parked(&self, parked: Option<Parked>) {
         for (_, envelope) in Queue::<P>::messages(parked) {
             self.discard(envelope, Fault::Stopped);

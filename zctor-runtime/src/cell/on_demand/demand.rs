@@ -400,7 +400,7 @@ impl Demand {
         }
     }
 
-    /// Called when the actor ends for good. If it is active, its system has ended.
+    /// Called when the actor ends permanently. If it is active, its system has ended.
     pub(crate) fn end(&self, core: &Core, reason: &ExitReason) {
         let mut state = self.state();
         if std::mem::replace(&mut state.phase, Phase::Ended) != Phase::Active {

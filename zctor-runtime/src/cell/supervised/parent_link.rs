@@ -70,7 +70,7 @@ pub(crate) enum StartPhase {
     /// The child has no state: it has not begun, or its end was reported.
     #[default]
     Stateless,
-    /// The actor has ended for good, and takes no other state.
+    /// The actor has ended permanently, and takes no other state.
     Ended,
 }
 
@@ -238,7 +238,7 @@ impl ParentLink {
         self.is_restarting.load(Acquire)
     }
 
-    /// Ends the actor for good: `by_itself`, or because its supervisor has stopped it.
+    /// Ends the actor permanently: `by_itself`, or because its supervisor has stopped it.
     pub(crate) fn report_end(&self, reason: &ExitReason, by_itself: bool) {
         let Some(report) = self.end(StartPhase::Ended, None, reason.clone()) else {
             return;

@@ -194,7 +194,7 @@ pub(crate) fn least_loaded<P: Protocol>(
     Some(least)
 }
 
-/// Returns the worker of a key. If it has ended for good, another worker replaces it, always the
+/// Returns the worker of a key. If it has ended permanently, another worker replaces it, always the
 /// same one for a key, until it has a successor.
 pub(crate) fn of_key<P: Protocol>(workers: &[Handle<P>], key: u64) -> Option<&Handle<P>> {
     let position = bucket(key, workers.len());
