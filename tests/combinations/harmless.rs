@@ -182,7 +182,7 @@ fn fault_of_tight_limit(traffic: &Traffic, variant: Variant) -> Option<String> {
     }
 }
 
-/// Runs each traffic a second time from one task, where the order has no exception.
+/// Runs each traffic a second time from one task, where calls that are woken in one instant keep their order too.
 fn explore_tight_limit(variant: Variant) {
     explore(move |traffic| fault_of_tight_limit(traffic, variant));
     explore(move |traffic| {
@@ -190,7 +190,8 @@ fn explore_tight_limit(variant: Variant) {
         for call in &mut traffic.calls {
             call.is_from_actor = false;
         }
-        fault_of_tight_limit(&traffic, variant).map(|fault| format!("from one task, {fault}"))
+        fault_of_tight_limit(&traffic, variant)
+            .map(|fault| format!("with `is_from_actor: false` in all calls, {fault}"))
     });
 }
 

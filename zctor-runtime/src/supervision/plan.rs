@@ -113,7 +113,7 @@ pub(crate) enum Part {
         ended: Key,
         batch: Option<Batch>,
     },
-    /// Stops children immediately and permanently. The list has those that were found running.
+    /// Stops children together and permanently. The list has those that were found running.
     StopAll(Range<Key>, Vec<Key>),
     /// Forgets children, the last one first.
     Forget(Range<Key>),
