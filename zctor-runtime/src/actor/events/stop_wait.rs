@@ -55,8 +55,10 @@ impl StopWait {
             true => "the shutdown has no time left for its background work".to_owned(),
             false => format!("its background work has not answered them within {waited:.1?}"),
         };
-        let text = format_args!("stops although callers still wait: {why}");
-        actor.system.report_cut_short(&actor.label(), text);
+        actor.system.report_cut_short(
+            &actor.label(),
+            format_args!("stops although callers still wait: {why}"),
+        );
         false
     }
 }

@@ -13,8 +13,10 @@ pub(crate) fn report_held(actor: &Core, held: usize) {
     let held = held.saturating_sub(actor.held_for_relay());
     // If there is a next incarnation, it handles the held messages.
     if held > 0 && !actor.is_over() && !actor.may_go_on(actor.orderly_reason().kind()) {
-        let text = format_args!("stops, so the messages that `ready` holds are dropped: {held}");
-        actor.system.report_cut_short(&actor.label(), text);
+        actor.system.report_cut_short(
+            &actor.label(),
+            format_args!("stops, so the messages that `ready` holds are dropped: {held}"),
+        );
     }
 }
 

@@ -92,8 +92,12 @@ impl Core {
                 true => (FailureKind::Refused, "failed"),
                 false => (FailureKind::Crashed, "crashed"),
             };
-            let text = format_args!("the actor {} {verb} {crash}", crash.actor());
-            self.count_failures(Some(tell.name()), kind, count, &text);
+            self.count_failures(
+                Some(tell.name()),
+                kind,
+                count,
+                &format_args!("the actor {} {verb} {crash}", crash.actor()),
+            );
         }
     }
 

@@ -288,10 +288,12 @@ fn budget_period(relay: &Core) -> Option<Duration> {
 fn report_lost_queue<P: Protocol>(relay: &Cell<P>, reason: &ExitReason) {
     let queued = relay.queued();
     if queued > 0 && reason.is_orderly() && !relay.may_go_on(reason.kind()) {
-        let text = format_args!(
-            "has exited before it has begun these messages, which are dropped: {queued}"
+        relay.system.report_cut_short(
+            &relay.label(),
+            format_args!(
+                "has exited before it has begun these messages, which are dropped: {queued}"
+            ),
         );
-        relay.system.report_cut_short(&relay.label(), text);
     }
 }
 
