@@ -161,16 +161,9 @@ fn fault_of_tight_limit(traffic: &Traffic, variant: Variant) -> Option<String> {
         }
         // `.send()` does not wait, and so may pass a sender that waits for a slot of the mailbox.
         let waits = |call: usize| !matches!(traffic.calls[call].patience, Patience::ReadsLate(_));
-        // Two tasks that are woken in one instant run in any order. One task polls its calls in the order of their wakes.
-        let is_tie = |call: usize| {
-            (traffic.calls[call].is_from_actor || traffic.calls[start.call].is_from_actor)
-                && record.polls[call]
-                    .last()
-                    .is_some_and(|at| record.polls[start.call].contains(at))
-        };
-        if let Some(later) = earlier().find(|it| {
-            it.actor == start.actor && it.call > start.call && waits(it.call) && !is_tie(it.call)
-        }) {
+        if let Some(later) =
+            earlier().find(|it| it.actor == start.actor && it.call > start.call && waits(it.call))
+        {
             return Some(format!("{later:?} has overtaken {start:?}"));
         }
     }
@@ -182,9 +175,8 @@ fn fault_of_tight_limit(traffic: &Traffic, variant: Variant) -> Option<String> {
     }
 }
 
-/// Runs each traffic a second time from one task, where calls that are woken in one instant keep their order too.
+/// Runs each traffic from one task first, where the order does not depend on the simulation's schedule.
 fn explore_tight_limit(variant: Variant) {
-    explore(move |traffic| fault_of_tight_limit(traffic, variant));
     explore(move |traffic| {
         let mut traffic = traffic.clone();
         for call in &mut traffic.calls {
@@ -193,6 +185,7 @@ fn explore_tight_limit(variant: Variant) {
         fault_of_tight_limit(&traffic, variant)
             .map(|fault| format!("with `is_from_actor: false` in all calls, {fault}"))
     });
+    explore(move |traffic| fault_of_tight_limit(traffic, variant));
 }
 
 #[test]
