@@ -149,7 +149,7 @@ fn start() -> (Sim, ApiHandle, Keyed<Api>) {
 }
 
 /// Returns the output of `call`, which begins after `delay`, and the time that it has taken.
-async fn after<T>(sim: &Sim, delay: Duration, call: impl Future<Output = T>) -> (T, Duration) {
+pub async fn after<T>(sim: &Sim, delay: Duration, call: impl Future<Output = T>) -> (T, Duration) {
     sim.system().sleep(delay).await;
     let began = sim.elapsed();
     (call.await, sim.elapsed() - began)

@@ -30,6 +30,7 @@ mod harmless;
 mod history;
 mod judge;
 mod ledger;
+mod limit_order;
 mod local_states;
 mod local_work;
 mod nodes;

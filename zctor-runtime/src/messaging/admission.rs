@@ -185,13 +185,13 @@ impl Call {
         }
     }
 
-    /// Returns the permit of a message that the mailbox has not taken.
+    /// Returns the permit of a message that the mailbox has not taken. An ask that waits for it has a `waker`.
     #[cold]
-    pub(crate) fn put_back(&mut self, actor: &dyn AnyActor, waits: bool) {
+    pub(crate) fn put_back(&mut self, actor: &dyn AnyActor, waker: Option<&Waker>) {
         let admission = self.judge.as_deref().map(HasAdmission::admission);
         self.throttle
             .iter_mut()
-            .for_each(|it| it.bounce(admission, actor, waits));
+            .for_each(|it| it.bounce(admission, actor, waker));
     }
 
     /// Frees all that the ask has at the rate limit, because its caller waits no longer. Returns the judge.

@@ -490,7 +490,8 @@ fn queue_guarded<T, E>(
             guard.call().stop_watching();
             return Poll::Ready(Ok(()));
         }
-        guard.call().put_back(delivery.actor(), queued.is_pending());
+        let waker = queued.is_pending().then(|| cx.waker());
+        guard.call().put_back(delivery.actor(), waker);
     }
     match guard.call().watch_breaker(queued.is_pending(), cx.waker()) {
         Ok(()) => queued,

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 
 use crate::cell::Core;
 use crate::cell::ends::MessageEnd;
@@ -92,11 +92,11 @@ impl TellGuards {
         Poll::Ready(Ok(()))
     }
 
-    fn bounce(&mut self, actor: &dyn AnyActor, waits: bool) {
+    fn bounce(&mut self, actor: &dyn AnyActor, waker: Option<&Waker>) {
         let admission = self.admission.as_deref();
         self.throttle
             .iter_mut()
-            .for_each(|it| it.bounce(admission, actor, waits));
+            .for_each(|it| it.bounce(admission, actor, waker));
     }
 }
 
@@ -179,7 +179,8 @@ impl<P: Protocol> Tell<P> {
             Poll::Ready(Ok(())) => {
                 let told = self.poll_queue(cx);
                 if !matches!(told, Poll::Ready(Ok(()))) {
-                    guards.bounce(self.delivery.actor(), told.is_pending());
+                    let waker = cx.filter(|_| told.is_pending()).map(Context::waker);
+                    guards.bounce(self.delivery.actor(), waker);
                 }
                 told
             }

@@ -3,7 +3,7 @@
 //! A permit is spent only on a message that gets in. So a sender takes its permit and tries the mailbox in one poll, and
 //! puts the permit back if that fails. While it waits for capacity it has no permit, and afterwards it needs a new one.
 
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 
 use crate::cell::options::guards::{Gate, Limit};
 use crate::cell::options::traffic::Waiting;
@@ -54,7 +54,8 @@ impl Wait {
         if actor.is_current() || self.note.verdict().is_some() {
             self.waiter.move_to_open_lane();
         }
-        let polled = self.waiter.poll(takes_slot, now, cx);
+        let has_room = !self.waiter.is_in_open_lane() && actor.has_room();
+        let polled = self.waiter.poll(takes_slot, has_room, now, cx);
         self.counted = polled
             .is_pending()
             .then(|| self.counted.take().unwrap_or_else(|| actor.wait_outside()));
@@ -143,8 +144,8 @@ impl Throttle {
             Some(cx) => {
                 // Most senders find a free permit, and need no `Wait`.
                 let is_first_try = self.wait.is_none() && !actor.is_current();
-                let taken =
-                    is_first_try.then(|| limiter.take(limit.lane.as_ref(), takes_slot, now));
+                let taken = is_first_try
+                    .then(|| limiter.take_in_turn(limit.lane.as_ref(), takes_slot, now));
                 match taken {
                     Some(Ok(slot)) => Ok(slot),
                     _ => ready!(self.wait.get_or_insert_with(|| Wait::new(limit)).poll(
@@ -171,21 +172,21 @@ impl Throttle {
         }
     }
 
-    /// Returns the permit and the slot of a message that the mailbox has not taken. A sender that `waits` for the
-    /// mailbox keeps its position in the line.
+    /// Returns the permit and the slot of a message that the mailbox has not taken. A sender has a `waker` if it waits
+    /// for the mailbox, and then keeps its position in the line.
     #[cold]
     pub(crate) fn bounce(
         &mut self,
         admission: Option<&Admission>,
         actor: &dyn AnyActor,
-        waits: bool,
+        waker: Option<&Waker>,
     ) {
         match actor.limit_if_made(self.variant).filter(|_| self.may_wait) {
             Some(limit) => self
                 .wait
                 .get_or_insert_with(|| Wait::new(limit))
                 .waiter
-                .put_back(waits),
+                .put_back(waker),
             None => self.put_back(actor),
         }
         admission.into_iter().for_each(Admission::leave_backlog);
@@ -199,7 +200,7 @@ impl Throttle {
         delivery: &mut dyn AnyDelivery,
     ) {
         if delivery.actor().would_drop(self.variant) {
-            self.bounce(admission, delivery.actor(), false);
+            self.bounce(admission, delivery.actor(), None);
             delivery.drop_as_newest();
         }
     }

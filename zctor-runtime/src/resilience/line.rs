@@ -2,12 +2,19 @@
 //!
 //! A waiting sender holds nothing. [`serve`](Line::serve) *grants* each permit when it is due, and the sender
 //! *collects* it in its next poll. So a sender that leaves needs no refund, and a new rate moves no permit. No sender
-//! waits for the poll of another: after [`TOLERANCE`] a grant keeps no slot for its sender, and is not taken back. The
-//! sender can still collect it, or a busy machine would let no sender pass.
+//! waits longer than [`TOLERANCE`] for the poll of another: after that a grant is no longer *recent*, and keeps no slot
+//! for its sender. It is not taken back, or a busy machine would let no sender pass.
 //!
 //! Each actor has a *lane* in the line, and the lanes take turns. A lane is passed over while `burst` of its messages
 //! are admitted and not started. Otherwise a stalled actor would collect them, and then call its provider with all
 //! together.
+//!
+//! Senders that are woken together are polled in any order. Two rules keep their order:
+//!
+//! - A sender [hands its grant on](Line::hand_on) to an earlier one that a full mailbox has sent back. The lane's next
+//!   grant waits until this one is collected.
+//! - At a *slow* rate, whose permits are at least [`TOLERANCE`] apart, each grant waits for the one before it. At a
+//!   faster rate, senders that are never polled would then hold the lane below its rate.
 
 use std::collections::VecDeque;
 use std::task::Waker;
@@ -38,9 +45,10 @@ struct Lane {
     grants: VecDeque<(Ticket, Nanos)>,
     /// The end of the pause after the actor's mailbox was full. Without it, all senders would be woken in vain.
     paused_until: Option<Nanos>,
-    /// The last sender that waits at that mailbox. The start of a handler wakes such a sender and frees a slot of the
-    /// lane, so the senders behind it get a pause then, or they would take its slot of the mailbox.
-    away: Option<Ticket>,
+    /// The senders that have put back their permits, and wait at that mailbox.
+    at_mailbox: WaitQueue,
+    /// The last sender to which a grant was handed on.
+    handed_to: Option<Ticket>,
     is_in_turns: bool,
 }
 
@@ -63,12 +71,21 @@ impl Lane {
         self.unstarted as usize + self.grants.len() < capacity as usize
     }
 
-    /// Returns the end of the pause, or 0 without one. Begins one if the first sender is behind one that is away.
-    fn pause_of_first(&mut self, now: Nanos) -> Nanos {
-        if self.away.is_some() && self.waiting.first() > self.away {
-            self.paused_until.get_or_insert(now + TOLERANCE);
-        }
-        self.paused_until.unwrap_or(0)
+    /// Returns the expiry of a recent grant that is to be collected before the first sender gets one, or else 0.
+    fn grant_ahead(&self, is_slow: bool) -> Nanos {
+        let mut grants = self.grants.iter();
+        let grant = match is_slow {
+            true => grants.find(|it| Some(it.0) < self.waiting.first()),
+            false => grants.next_back().filter(|it| Some(it.0) == self.handed_to),
+        };
+        grant.map_or(0, |(_, expiry)| *expiry)
+    }
+
+    /// Removes the earliest sender that has no grant, if it is ahead of `ticket`.
+    fn pop_ahead_of(&mut self, ticket: Ticket) -> Option<(Ticket, Waker)> {
+        let queues = [&mut self.waiting, &mut self.at_mailbox].into_iter();
+        let ahead = queues.filter(|queue| queue.first().is_some_and(|first| first < ticket));
+        ahead.min_by_key(|queue| queue.first())?.pop()
     }
 
     /// Removes a grant. Returns false if it has expired.
@@ -123,6 +140,12 @@ impl Line {
         !self.turns.is_empty()
     }
 
+    /// Returns true if senders of this lane wait at its actor's mailbox.
+    #[inline]
+    pub(crate) fn has_senders_at_mailbox(&self, index: usize) -> bool {
+        self.lanes[index].at_mailbox.len() > 0
+    }
+
     /// Takes a permit for a sender that has not waited. Serve the line first, so that this overtakes no other lane.
     /// With `takes_slot` the message counts as unstarted. The error estimates the time until there is a permit.
     #[inline]
@@ -144,23 +167,41 @@ impl Line {
         })
     }
 
-    /// Puts a sender into a lane. One that has a ticket already gets its former position. It comes back from a full
-    /// mailbox, which it has seen to have room again, or has lost its slot.
+    /// Puts a sender into a lane. One that has a ticket already gets its former position.
     pub(crate) fn join(&mut self, index: usize, ticket: &mut Option<Ticket>) {
         let lane = &mut self.lanes[index];
-        if ticket.is_some() {
-            lane.paused_until = None;
-            lane.away.take_if(|away| Some(*away) == *ticket);
-        }
         // The sender leaves its own waker only if it has to wait.
         let _ = lane.waiting.register(ticket, Waker::noop().clone());
         self.give_turn(index);
+    }
+
+    /// Puts a sender that waits at the mailbox into its lane again. Returns its waker for the caller to drop, or None if
+    /// it is not at the mailbox.
+    pub(crate) fn come_back(&mut self, index: usize, ticket: Ticket) -> Option<Waker> {
+        let lane = &mut self.lanes[index];
+        let waker = lane.at_mailbox.leave(ticket)?;
+        lane.paused_until = None;
+        self.join(index, &mut Some(ticket));
+        Some(waker)
     }
 
     /// Swaps `waker` with the one that a waiting sender has left. Returns false if the sender has its grant.
     pub(crate) fn is_waiting(&mut self, index: usize, ticket: Ticket, waker: &mut Waker) -> bool {
         let stored = self.lanes[index].waiting.waker_mut(ticket);
         stored.map(|stored| std::mem::swap(stored, waker)).is_some()
+    }
+
+    /// Gives a recent grant to an earlier sender that has none, so that the mailbox's free slot goes to the earlier one.
+    /// Returns its waker, or None if the grant stays with `ticket`.
+    pub(crate) fn hand_on(&mut self, index: usize, ticket: Ticket, now: Nanos) -> Option<Waker> {
+        let lane = &mut self.lanes[index];
+        lane.expire_grants(now);
+        let position = lane.grants.iter().position(|it| it.0 == ticket)?;
+        let (ahead, waker) = lane.pop_ahead_of(ticket)?;
+        lane.grants.remove(position);
+        lane.grants.push_back((ahead, now + TOLERANCE));
+        lane.handed_to = Some(ahead);
+        Some(waker)
     }
 
     /// Collects a grant. Returns false if its slot has gone to another sender meanwhile.
@@ -184,7 +225,7 @@ impl Line {
     /// Removes a sender, with its grant if it has one. Returns its waker for the caller to drop.
     pub(crate) fn leave(&mut self, index: usize, ticket: Ticket, now: Nanos) -> Option<Waker> {
         let lane = &mut self.lanes[index];
-        let waker = lane.waiting.leave(ticket);
+        let waker = (lane.waiting.leave(ticket)).or_else(|| lane.at_mailbox.leave(ticket));
         if waker.is_none() && lane.remove_grant(ticket, now) {
             self.bucket.put_back();
         }
@@ -192,19 +233,22 @@ impl Line {
     }
 
     /// Pauses a lane, because its actor's mailbox is full. The sender that has found that gets a ticket if it has
-    /// none, so that it stays ahead of later senders if it `waits` for the mailbox.
+    /// none. It has a `waker` if it waits for the mailbox, and then stays ahead of later senders until it
+    /// [comes back](Line::come_back) or leaves. The open lane takes no waker.
     pub(crate) fn pause(
         &mut self,
         index: usize,
         ticket: &mut Option<Ticket>,
-        waits: bool,
+        waker: Option<Waker>,
         now: Nanos,
     ) {
         let lane = &mut self.lanes[index];
         lane.waiting.give_ticket(ticket);
         if index != OPEN_LANE {
             lane.paused_until = Some(now + TOLERANCE);
-            lane.away = lane.away.max(ticket.filter(|_| waits));
+        }
+        if let Some(waker) = waker {
+            let _ = lane.at_mailbox.register(ticket, waker);
         }
     }
 
@@ -234,25 +278,19 @@ impl Line {
         while let Some(&index) = self.turns.front() {
             let (capacity, lane) = (self.capacity(index), &mut self.lanes[index]);
             let has_slot = lane.has_slot(capacity, now);
-            let promised_until = lane
-                .grants
-                .front()
-                .filter(|_| !has_slot)
-                .map_or(0, |(_, expiry)| *expiry);
-            let blocked_until = promised_until.max(lane.pause_of_first(now));
+            let promised_until = match has_slot {
+                true => lane.grant_ahead(index != OPEN_LANE && self.bucket.interval() >= TOLERANCE),
+                false => lane.grants.front().map_or(0, |(_, expiry)| *expiry),
+            };
+            let blocked_until = promised_until.max(lane.paused_until.unwrap_or(0));
             if lane.waiting.len() == 0 || lane.unstarted >= capacity {
                 // The next sender or the next free slot gives it a turn again.
                 lane.is_in_turns = false;
-                lane.paused_until.take_if(|_| lane.away.is_some());
             } else if now < blocked_until {
                 next = next.min(blocked_until);
                 passed_over.push(index);
             } else if self.bucket.take(now) {
                 if let Some((ticket, waker)) = lane.waiting.pop() {
-                    // The mailbox is probably still full, so this sender tries it alone.
-                    if lane.away.take_if(|away| *away < ticket).is_some() {
-                        lane.paused_until = Some(now + TOLERANCE);
-                    }
                     lane.grants.push_back((ticket, now + TOLERANCE));
                     woken.push(waker);
                 }

@@ -214,37 +214,41 @@ fn old_grants_are_not_returned_beside_a_fresh_one() {
 #[test]
 fn sender_at_a_full_mailbox_is_passed_only_after_the_tolerance() {
     for comes_back in [true, false] {
-        let mut real = Real::new(Rate::new(1, Duration::from_millis(1)).burst(1));
+        let mut real = Real::new(Rate::new(1, Duration::from_millis(1)).burst(2));
         let (mut away, start) = (None, 1_000 * MS);
-        real.line.pause(1, &mut away, true, 0);
-        real.line.take(1, true, 0).unwrap();
+        real.line
+            .pause(1, &mut away, Some(Waker::noop().clone()), 0);
+        (0..2).for_each(|_| real.line.take(1, true, 0).unwrap());
         real.join(0, 0);
         assert_eq!(real.serve(0), 0);
-        // The start of a handler frees a slot of the lane and one of the mailbox.
-        real.line.free_slot(1);
+        // The starts of handlers free slots of the lane and of the mailbox, and the later sender is polled first.
+        (0..2).for_each(|_| real.line.free_slot(1));
+        assert_eq!(real.serve(start), 1);
+        let later = real.senders[0].ticket;
+        assert!(real.line.hand_on(1, later, start).is_some());
+        real.line.join(1, &mut Some(later));
         assert_eq!(
             (real.serve(start), real.alarm),
             (0, Some(start + TOLERANCE))
         );
-        if comes_back {
-            real.line.join(1, &mut away);
-        }
+        assert!(!comes_back || real.line.collect(1, away.unwrap(), true, start));
         let now = start + if comes_back { 0 } else { TOLERANCE };
         assert_eq!(real.serve(now), 1);
-        let later_one_waits = real.line.leave(1, real.senders[0].ticket, now).is_some();
-        assert_eq!(later_one_waits, comes_back);
+        assert!(real.line.hand_on(1, later, now).is_none());
     }
 }
 
 #[test]
 fn sender_that_a_full_mailbox_has_rejected_causes_no_later_pause() {
     let mut real = Real::new(Rate::new(1, Duration::from_millis(1)).burst(1));
-    real.line.pause(1, &mut None, false, 0);
+    real.line.pause(1, &mut None, None, 0);
     real.line.take(1, true, 0).unwrap();
     real.join(0, 0);
     assert_eq!(real.serve(0), 0);
     real.line.free_slot(1);
     assert_eq!(real.serve(1_000 * MS), 1);
+    let later = real.senders[0].ticket;
+    assert!(real.line.hand_on(1, later, 1_000 * MS).is_none());
 }
 
 #[test]
@@ -252,10 +256,8 @@ fn paused_lane_keeps_its_turn() {
     let mut real = Real::new(Rate::new(1, Duration::from_secs(1)).burst(2));
     (0..2).for_each(|_| real.line.take(3, false, 0).unwrap());
     (0..2).for_each(|number| real.join(number, 0));
-    real.line.pause(2, &mut None, true, 0);
     real.join(2, 1);
-    // The pause begins anew when the lane is reached.
-    real.line.lanes[2].paused_until = None;
+    real.line.pause(2, &mut None, None, 1_000 * MS);
     assert_eq!(real.admit(1_000 * MS), [0]);
     assert_eq!(real.admit(2_000 * MS), [2]);
 }

@@ -118,6 +118,30 @@ impl RateLimiter {
         takes_slot: bool,
         now: Instant,
     ) -> Result<Option<LimitSlot>, Limited> {
+        self.take_if(lane, takes_slot, now, |_| true)
+    }
+
+    /// Like [`take`](Self::take), for a sender that can wait. It passes no sender that waits at the mailbox.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn take_in_turn(
+        &self,
+        lane: Option<&Arc<Lane>>,
+        takes_slot: bool,
+        now: Instant,
+    ) -> Result<Option<LimitSlot>, Limited> {
+        self.take_if(lane, takes_slot, now, |line| {
+            !line.has_senders_at_mailbox(index_of(lane))
+        })
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn take_if(
+        &self,
+        lane: Option<&Arc<Lane>>,
+        takes_slot: bool,
+        now: Instant,
+        is_its_turn: impl FnOnce(&Line) -> bool,
+    ) -> Result<Option<LimitSlot>, Limited> {
         let (now, lane_with_slot) = (self.0.nanos(now), lane.filter(|_| takes_slot));
         let mut state = spin_lock(&self.0.state);
         if state.has_ended {
@@ -128,9 +152,11 @@ impl RateLimiter {
             self.serve(now, &mut |_, _| {});
             state = spin_lock(&self.0.state);
         }
-        let taken = state
-            .line
-            .take(index_of(lane), lane_with_slot.is_some(), now);
+        let line = &mut state.line;
+        let taken = match is_its_turn(line) {
+            true => line.take(index_of(lane), lane_with_slot.is_some(), now),
+            false => Err(line.bucket.interval()),
+        };
         drop(state);
         match taken {
             Ok(()) => Ok(lane_with_slot.cloned().map(LimitSlot)),
@@ -306,7 +332,7 @@ pub(crate) struct Waiter {
     lane: Option<Arc<Lane>>,
     /// Kept after a grant, because the sender may come back from a full mailbox.
     ticket: Option<Ticket>,
-    /// The sender waits, or has a grant to collect.
+    /// The sender waits, in its lane or at its actor's mailbox, or has a grant to collect.
     has_joined: bool,
 }
 
@@ -320,15 +346,22 @@ impl Waiter {
         }
     }
 
-    /// Waits for a permit, like [`RateLimiter::take`]. Fails only if the system has shut down.
+    /// Waits for a permit, like [`RateLimiter::take`]. Fails only if the system has shut down. `has_room` is true if the
+    /// lane has an actor, whose mailbox is bounded and has a free slot.
     pub(crate) fn poll(
         &mut self,
         takes_slot: bool,
+        has_room: bool,
         now: Instant,
         cx: &Context<'_>,
     ) -> Poll<Result<Option<LimitSlot>, Limited>> {
+        // At a full mailbox, a new sender only takes its permit to join the senders that wait there.
+        let take = match has_room {
+            true => RateLimiter::take_in_turn,
+            false => RateLimiter::take,
+        };
         if self.ticket.is_none()
-            && let Ok(slot) = self.limiter.take(self.lane.as_ref(), takes_slot, now)
+            && let Ok(slot) = take(&self.limiter, self.lane.as_ref(), takes_slot, now)
         {
             return Poll::Ready(Ok(slot));
         }
@@ -344,24 +377,36 @@ impl Waiter {
         );
         // Cloned and dropped without the lock.
         let (now, mut waker, mut polled) = (limiter.0.nanos(now), cx.waker().clone(), None);
+        let mut at_mailbox = None;
         while polled.is_none() {
-            limiter.serve(now, &mut |state, _| match ticket.filter(|_| *has_joined) {
-                _ if state.has_ended => polled = Some(Poll::Ready(None)),
-                None => {
-                    state.line.join(index, ticket);
-                    *has_joined = true;
-                }
-                Some(ticket) if state.line.is_waiting(index, ticket, &mut waker) => {
-                    polled = Some(Poll::Pending)
-                }
-                Some(ticket) => {
-                    *has_joined = false;
-                    if state.line.collect(index, ticket, lane.is_some(), now) {
-                        polled = Some(Poll::Ready(lane.cloned().map(LimitSlot)));
+            limiter.serve(now, &mut |state, woken| {
+                let line = &mut state.line;
+                match ticket.filter(|_| *has_joined) {
+                    _ if state.has_ended => polled = Some(Poll::Ready(None)),
+                    None => {
+                        line.join(index, ticket);
+                        *has_joined = true;
+                    }
+                    Some(ticket) if line.is_waiting(index, ticket, &mut waker) => {
+                        polled = Some(Poll::Pending)
+                    }
+                    Some(ticket) => {
+                        if let Some(waker) = line.come_back(index, ticket) {
+                            at_mailbox = Some(waker);
+                        } else if has_room && let Some(ahead) = line.hand_on(index, ticket, now) {
+                            woken.push(ahead);
+                            line.join(index, &mut Some(ticket));
+                        } else {
+                            *has_joined = false;
+                            if line.collect(index, ticket, lane.is_some(), now) {
+                                polled = Some(Poll::Ready(lane.cloned().map(LimitSlot)));
+                            }
+                        }
                     }
                 }
             });
         }
+        drop(at_mailbox);
         match polled {
             Some(Poll::Ready(slot)) => Poll::Ready(Ok(slot)),
             _ if limiter.0.executor.is_terminated() => Poll::Ready(Err(Limited {
@@ -371,14 +416,18 @@ impl Waiter {
         }
     }
 
-    /// Like [`RateLimiter::put_back`], because the actor's mailbox has refused the message. The sender comes
-    /// back if it `waits` for that mailbox.
+    /// Like [`RateLimiter::put_back`], because the actor's mailbox has refused the message. The sender has a
+    /// `waker` if it waits for that mailbox.
     #[cold]
-    pub(crate) fn put_back(&mut self, waits: bool) {
+    pub(crate) fn put_back(&mut self, waker: Option<&Waker>) {
         let (index, now) = (index_of(self.lane.as_ref()), self.limiter.now());
+        // A sender is still in the line if it has passed because the limit has ended.
+        let keeps_position = !self.is_in_open_lane() && !self.has_joined;
+        let mut waker = waker.filter(|_| keeps_position).cloned();
+        self.has_joined |= waker.is_some();
         self.limiter.serve(now, &mut |state, _| {
             state.line.bucket.put_back();
-            state.line.pause(index, &mut self.ticket, waits, now);
+            state.line.pause(index, &mut self.ticket, waker.take(), now);
         });
     }
 
@@ -416,7 +465,7 @@ impl Future for Acquire {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let waiter = &mut self.get_mut().0;
         let now = waiter.limiter.0.executor.now();
-        waiter.poll(false, now, cx).map_ok(drop)
+        waiter.poll(false, false, now, cx).map_ok(drop)
     }
 }
 

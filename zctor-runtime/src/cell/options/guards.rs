@@ -249,6 +249,13 @@ impl dyn AnyActor + '_ {
             is_full && !state.is_closed() && !variant.is_high() && !variant.is_latest()
         }
     }
+
+    /// Returns true if the mailbox is bounded, and would take a message now.
+    pub(crate) fn has_room(&self) -> bool {
+        let state = self.mailbox_state();
+        self.room()
+            .is_some_and(|room| state.ordinary() < room.slots() && !state.is_closed())
+    }
 }
 
 impl<P: Protocol> Cell<P> {
