@@ -104,22 +104,31 @@ fn sender_that_leaves_returns_the_permit_that_was_handed_to_it() {
 }
 
 #[test]
-fn senders_whose_permits_are_due_together_are_queued_in_order() {
-    let (sim, printer, printed) = start(Rate::new(1, SECOND).burst(2));
-    stall(&sim, &printer);
-    let (mut first, mut second) = (pin!(printer.print(1)), pin!(printer.print(2)));
-    assert!(!is_ready(first.as_mut()) && !is_ready(second.as_mut()));
-    sim.advance(11 * SECOND);
+fn permit_that_is_due_with_an_earlier_one_waits_a_moment_for_its_use() {
+    for (is_first_polled, delay) in [(true, Duration::ZERO), (false, 3 * MS)] {
+        let (sim, printer, _) = start(Rate::new(1, SECOND).burst(2));
+        sim.block_on(async {
+            printer.work(10 * SECOND).await.unwrap();
+            sim.system().sleep(MS).await;
+            printer.print(1).await.unwrap();
+            printer.print(2).await.unwrap();
+        })
+        .unwrap();
+        let (mut first, mut second) = (pin!(printer.print(3)), pin!(printer.print(4)));
+        assert!(!is_ready(first.as_mut()) && !is_ready(second.as_mut()));
+        // The handlers of the two admitted messages have started a millisecond ago.
+        sim.advance(10 * SECOND);
 
-    assert!(!is_ready(second.as_mut()));
-    assert!(is_ready(first) && is_ready(second));
-    sim.advance(MS);
-    assert_eq!(*printed.lock().unwrap(), [1, 2]);
+        assert!(!is_ready(second.as_mut()));
+        assert!(!is_first_polled || is_ready(first.as_mut()));
+        let (sent, waited) = sim.block_on(after(&sim, Duration::ZERO, second)).unwrap();
+        assert_eq!((sent.is_ok(), waited), (true, delay));
+    }
 }
 
 #[test]
-fn sender_that_is_not_polled_keeps_its_permit_and_delays_the_next_by_a_moment() {
-    for (burst, delay) in [(2, 4 * MS), (1, SECOND)] {
+fn sender_that_is_not_polled_delays_the_next_only_if_it_has_the_last_permit() {
+    for (burst, delay) in [(2, Duration::ZERO), (1, SECOND)] {
         let (sim, printer, _) = start(Rate::new(1, SECOND).burst(burst));
         stall(&sim, &printer);
         let (mut kept, mut second) = (pin!(printer.print(1)), pin!(printer.print(2)));

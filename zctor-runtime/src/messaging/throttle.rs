@@ -54,8 +54,11 @@ impl Wait {
         if actor.is_current() || self.note.verdict().is_some() {
             self.waiter.move_to_open_lane();
         }
-        let has_room = !self.waiter.is_in_open_lane() && actor.has_room();
-        let polled = self.waiter.poll(takes_slot, has_room, now, cx);
+        let room = match self.waiter.is_in_open_lane() {
+            true => 0,
+            false => actor.free_slots(),
+        };
+        let polled = self.waiter.poll(takes_slot, room, now, cx);
         self.counted = polled
             .is_pending()
             .then(|| self.counted.take().unwrap_or_else(|| actor.wait_outside()));

@@ -11,8 +11,8 @@
 //!
 //! Senders that are woken together are polled in any order. Two rules keep their order:
 //!
-//! - A sender [hands its grant on](Line::hand_on) to an earlier one that a full mailbox has sent back. The lane's next
-//!   grant waits until this one is collected.
+//! - A sender [hands its grant on](Line::hand_on) to an earlier one that a full mailbox has sent back, unless the
+//!   mailbox has woken both and the limit admits both. The lane's next grant waits until this one is collected.
 //! - At a *slow* rate, whose permits are at least [`TOLERANCE`] apart, each grant waits for the one before it. At a
 //!   faster rate, senders that are never polled would then hold the lane below its rate.
 
@@ -183,6 +183,15 @@ impl Line {
         lane.paused_until = None;
         self.join(index, &mut Some(ticket));
         Some(waker)
+    }
+
+    /// Returns true if there are permits and slots for all senders of a lane, and for those at the mailbox that its
+    /// `room` can take.
+    pub(crate) fn admits_all_woken(&self, index: usize, room: usize, now: Nanos) -> bool {
+        let lane = &self.lanes[index];
+        let senders = lane.waiting.len() + lane.at_mailbox.len().min(room);
+        let taken = lane.unstarted as usize + lane.grants.len();
+        taken + senders <= self.capacity(index) as usize && self.bucket.has(senders, now)
     }
 
     /// Swaps `waker` with the one that a waiting sender has left. Returns false if the sender has its grant.

@@ -346,17 +346,17 @@ impl Waiter {
         }
     }
 
-    /// Waits for a permit, like [`RateLimiter::take`]. Fails only if the system has shut down. `has_room` is true if the
-    /// lane has an actor, whose mailbox is bounded and has a free slot.
+    /// Waits for a permit, like [`RateLimiter::take`]. Fails only if the system has shut down. `room` is the number of
+    /// free slots in the mailbox of the lane's actor, and 0 without an actor or a bound.
     pub(crate) fn poll(
         &mut self,
         takes_slot: bool,
-        has_room: bool,
+        room: usize,
         now: Instant,
         cx: &Context<'_>,
     ) -> Poll<Result<Option<LimitSlot>, Limited>> {
         // At a full mailbox, a new sender only takes its permit to join the senders that wait there.
-        let take = match has_room {
+        let take = match room > 0 {
             true => RateLimiter::take_in_turn,
             false => RateLimiter::take,
         };
@@ -377,7 +377,7 @@ impl Waiter {
         );
         // Cloned and dropped without the lock.
         let (now, mut waker, mut polled) = (limiter.0.nanos(now), cx.waker().clone(), None);
-        let mut at_mailbox = None;
+        let (mut at_mailbox, mut may_hand_on) = (None, room > 0);
         while polled.is_none() {
             limiter.serve(now, &mut |state, woken| {
                 let line = &mut state.line;
@@ -393,7 +393,10 @@ impl Waiter {
                     Some(ticket) => {
                         if let Some(waker) = line.come_back(index, ticket) {
                             at_mailbox = Some(waker);
-                        } else if has_room && let Some(ahead) = line.hand_on(index, ticket, now) {
+                            // A limit that holds back none of them leaves their order to the mailbox.
+                            may_hand_on &= !line.admits_all_woken(index, room, now);
+                        } else if may_hand_on && let Some(ahead) = line.hand_on(index, ticket, now)
+                        {
                             woken.push(ahead);
                             line.join(index, &mut Some(ticket));
                         } else {
@@ -465,7 +468,7 @@ impl Future for Acquire {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let waiter = &mut self.get_mut().0;
         let now = waiter.limiter.0.executor.now();
-        waiter.poll(false, false, now, cx).map_ok(drop)
+        waiter.poll(false, 0, now, cx).map_ok(drop)
     }
 }
 

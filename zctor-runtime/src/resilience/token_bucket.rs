@@ -95,6 +95,12 @@ impl Bucket {
         self.level.due()
     }
 
+    /// Returns true if there are at least `count` permits.
+    pub(crate) fn has(&self, count: usize, now: Nanos) -> bool {
+        let interval = self.level.interval;
+        self.level.left(interval, now.max(self.now)) >= count as u128 * u128::from(interval)
+    }
+
     /// Takes a permit, if there is one.
     #[inline]
     pub(crate) fn take(&mut self, now: Nanos) -> bool {

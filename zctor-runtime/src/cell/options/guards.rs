@@ -250,11 +250,11 @@ impl dyn AnyActor + '_ {
         }
     }
 
-    /// Returns true if the mailbox is bounded, and would take a message now.
-    pub(crate) fn has_room(&self) -> bool {
+    /// Returns the number of messages that a bounded mailbox would take now, or 0 for an unbounded one.
+    pub(crate) fn free_slots(&self) -> usize {
         let state = self.mailbox_state();
-        self.room()
-            .is_some_and(|room| state.ordinary() < room.slots() && !state.is_closed())
+        let room = self.room().filter(|_| !state.is_closed());
+        room.map_or(0, |room| room.slots().saturating_sub(state.ordinary()))
     }
 }
 
