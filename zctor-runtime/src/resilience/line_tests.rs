@@ -239,6 +239,35 @@ fn sender_at_a_full_mailbox_is_passed_only_after_the_tolerance() {
 }
 
 #[test]
+fn sender_at_a_full_mailbox_keeps_the_only_slot_if_it_comes_back() {
+    for comes_back in [true, false] {
+        let mut real = Real::new(Rate::new(1, Duration::from_millis(1)).burst(1));
+        let (mut away, start) = (None, 1_000 * MS);
+        real.line
+            .pause(1, &mut away, Some(Waker::noop().clone()), 0);
+        real.line.take(1, true, 0).unwrap();
+        real.join(0, 0);
+        assert_eq!(real.serve(0), 0);
+        real.line.free_slot(1);
+        assert_eq!(real.serve(start), 1);
+        let later = real.senders[0].ticket;
+        // It finds the slot promised to the later sender.
+        assert!(!comes_back || real.line.come_back(1, away.unwrap()).is_some());
+        assert!(real.line.hand_on(1, later, start).is_some());
+        real.line.join(1, &mut Some(later));
+        assert_eq!(
+            (real.serve(start), real.alarm),
+            (0, Some(start + TOLERANCE))
+        );
+        assert!(!comes_back || real.line.collect(1, away.unwrap(), true, start));
+        let now = start + TOLERANCE;
+        assert_eq!(real.serve(now), usize::from(!comes_back));
+        let later_one_waits = real.line.leave(1, later, now).is_some();
+        assert_eq!(later_one_waits, comes_back);
+    }
+}
+
+#[test]
 fn sender_that_a_full_mailbox_has_rejected_causes_no_later_pause() {
     let mut real = Real::new(Rate::new(1, Duration::from_millis(1)).burst(1));
     real.line.pause(1, &mut None, None, 0);
