@@ -7,8 +7,8 @@
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
 //! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_TICKETS`, `ZCTOR_RELEASED_BANK` (version 0.1.2),
-//! `ZCTOR_0_1_3_BANK`, `ZCTOR_0_1_3_TICKETS`, `ZCTOR_0_1_4_BANK`, `ZCTOR_0_1_4_TICKETS`, `ZCTOR_LAST_BANK` and
-//! `ZCTOR_LAST_TICKETS` name them.
+//! `ZCTOR_0_1_3_BANK`, `ZCTOR_0_1_3_TICKETS`, `ZCTOR_0_1_4_BANK`, `ZCTOR_0_1_4_TICKETS`, `ZCTOR_0_1_5_BANK`,
+//! `ZCTOR_LAST_BANK` and `ZCTOR_LAST_TICKETS` name them.
 //! A test that builds a release ends the reason in its `#[ignore]` with "the Git history", by which
 //! `.ci/run` puts it into the group `releases`.
 //! `faults/mod.rs`, and `tests/rig` in the root of the repository, list more variables.

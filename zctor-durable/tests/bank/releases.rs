@@ -8,8 +8,8 @@ use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server};
 
 use crate::setup::{
-    File, current, first_release, last_release, release_0_1_3, release_0_1_4, service_role,
-    start_all,
+    File, current, first_release, last_release, release_0_1_3, release_0_1_4, release_0_1_5,
+    service_role, start_all,
 };
 
 #[test]
@@ -28,6 +28,12 @@ fn rollback_and_update_on_current_schema_keep_balances() {
 #[ignore = "needs PostgreSQL and the Git history"]
 fn update_from_last_release_and_rollback_keep_balances() {
     roll_there_and_back(last_release(), current(), Node::linked);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn update_from_0_1_5_and_rollback_keep_balances() {
+    roll_there_and_back(release_0_1_5(), current(), Node::linked);
 }
 
 #[test]
@@ -87,6 +93,12 @@ fn current_file_survives_rollback_and_update() {
 #[ignore = "needs the Git history"]
 fn file_of_last_release_survives_update_and_rollback() {
     take_turns_on_one_file(last_release(), current());
+}
+
+#[test]
+#[ignore = "needs the Git history"]
+fn file_of_0_1_5_survives_update_and_rollback() {
+    take_turns_on_one_file(release_0_1_5(), current());
 }
 
 #[test]

@@ -15,6 +15,8 @@ const FIRST_RELEASE: &str = "66d0c4b";
 pub const RELEASE_0_1_3: &str = "db44560";
 /// Nodes of this release have no intake, and do not keep unknown fields.
 pub const RELEASE_0_1_4: &str = "3790557";
+/// Nodes of this release take from the intake without its index of receivers.
+pub const RELEASE_0_1_5: &str = "ac4dc81";
 pub const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 
 const BANK: Example = Example {
@@ -42,6 +44,12 @@ pub fn release_0_1_3() -> &'static Path {
 pub fn release_0_1_4() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
         LazyLock::new(|| BANK.released(RELEASE_0_1_4, &["tickets"], "ZCTOR_0_1_4_BANK"));
+    &PROGRAM
+}
+
+pub fn release_0_1_5() -> &'static Path {
+    static PROGRAM: LazyLock<PathBuf> =
+        LazyLock::new(|| BANK.released(RELEASE_0_1_5, &["tickets"], "ZCTOR_0_1_5_BANK"));
     &PROGRAM
 }
 

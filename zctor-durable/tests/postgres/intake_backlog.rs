@@ -174,7 +174,7 @@ fn purge_does_not_wait_for_rows_of_others() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn store_of_the_last_release_gets_its_index_and_keeps_the_order_of_its_rows() {
+fn store_of_0_1_5_gets_its_index_and_keeps_the_order_of_its_rows() {
     let server = Server::start();
     let caller = caller(&server);
     server.sql(
