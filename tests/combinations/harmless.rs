@@ -6,7 +6,9 @@ use std::time::Duration;
 use zctor::Rate;
 
 use crate::programs::MS;
-use crate::service::{End, Mailbox, Options, Patience, Record, Traffic, Variant, run};
+use crate::service::{
+    End, LONGEST_CALL, Mailbox, Options, Patience, Record, SLOW_START, Traffic, Variant, run,
+};
 use crate::support::{rounds, within};
 
 const BARE: Options = Options {
@@ -135,7 +137,22 @@ fn lock_free_mailbox_changes_nothing() {
     });
 }
 
-/// Checks a limit that does matter: it holds, keeps the order, opens no breaker, and forgets the callers who have left.
+/// Returns true if a call has taken longer than the calls ahead of it explain. Each of them may wait for a start of its
+/// actor, for a turn of all three keys at the limit, and for the longest handler.
+fn starves(traffic: &Traffic, record: &Record, call: usize, interval: Duration) -> bool {
+    let (began, ended) = (traffic.calls[call].at, record.ends[call].1);
+    let is_ahead = |other: &usize| match traffic.calls[*other].patience {
+        // It may pass a sender that waits for the mailbox, and its end is only the reading of its reply.
+        Patience::ReadsLate(_) => traffic.calls[*other].at < ended,
+        _ => *other < call && record.ends[*other].1 + LONGEST_CALL > began,
+    };
+    let turns = 1 + (0..traffic.calls.len()).filter(is_ahead).count() as u32;
+    traffic.calls[call].patience == Patience::Waits
+        && ended - began > turns * (SLOW_START + 3 * interval + LONGEST_CALL)
+}
+
+/// Checks a limit that does matter: it holds, keeps the order, lets no sender starve, opens no breaker, and forgets
+/// the callers who have left.
 fn fault_of_tight_limit(traffic: &Traffic, variant: Variant) -> Option<String> {
     let (interval, burst) = (
         [5, 20][traffic.seed as usize % 2] * MS,
@@ -161,11 +178,25 @@ fn fault_of_tight_limit(traffic: &Traffic, variant: Variant) -> Option<String> {
         }
         // `.send()` does not wait, and so may pass a sender that waits for a slot of the mailbox.
         let waits = |call: usize| !matches!(traffic.calls[call].patience, Patience::ReadsLate(_));
-        if let Some(later) =
-            earlier().find(|it| it.actor == start.actor && it.call > start.call && waits(it.call))
-        {
-            return Some(format!("{later:?} has overtaken {start:?}"));
+        // Two tasks that are woken together reach the mailbox in any order. One task polls its calls in the order of
+        // their wakes. `limit_order` checks that the permits of such senders keep their order.
+        let is_tie = |call: usize| {
+            let (polls, other_polls) = (&record.polls[call], &record.polls[start.call]);
+            (traffic.calls[call].is_from_actor || traffic.calls[start.call].is_from_actor)
+                && polls.iter().any(|at| other_polls.contains(at))
+        };
+        if let Some(later) = earlier().find(|it| {
+            it.actor == start.actor && it.call > start.call && waits(it.call) && !is_tie(it.call)
+        }) {
+            let polls = [later, start].map(|it| &record.polls[it.call]);
+            return Some(format!(
+                "{later:?} has overtaken {start:?}, with the polls {polls:?}"
+            ));
         }
+    }
+    if let Some(call) = (0..traffic.calls.len()).find(|it| starves(traffic, &record, *it, interval))
+    {
+        return Some(format!("call {call} starves: {:?}", record.ends[call]));
     }
     let is_wrong = |(end, _): &&(End, Duration)| matches!(end, End::CircuitOpen | End::Other);
     match record.ends.iter().find(is_wrong) {

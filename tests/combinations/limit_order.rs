@@ -104,26 +104,23 @@ fn sender_that_leaves_returns_the_permit_that_was_handed_to_it() {
 }
 
 #[test]
-fn permit_that_is_due_with_an_earlier_one_waits_a_moment_for_its_use() {
-    for (is_first_polled, delay) in [(true, Duration::ZERO), (false, 3 * MS)] {
-        let (sim, printer, _) = start(Rate::new(1, SECOND).burst(2));
-        sim.block_on(async {
-            printer.work(10 * SECOND).await.unwrap();
-            sim.system().sleep(MS).await;
-            printer.print(1).await.unwrap();
-            printer.print(2).await.unwrap();
-        })
-        .unwrap();
-        let (mut first, mut second) = (pin!(printer.print(3)), pin!(printer.print(4)));
-        assert!(!is_ready(first.as_mut()) && !is_ready(second.as_mut()));
-        // The handlers of the two admitted messages have started a millisecond ago.
-        sim.advance(10 * SECOND);
+fn permit_that_is_due_with_an_earlier_one_does_not_wait_for_its_use() {
+    let (sim, printer, printed) = start(Rate::new(1, SECOND).burst(2));
+    sim.block_on(async {
+        printer.work(10 * SECOND).await.unwrap();
+        sim.system().sleep(MS).await;
+        printer.print(1).await.unwrap();
+        printer.print(2).await.unwrap();
+    })
+    .unwrap();
+    let (mut first, mut second) = (pin!(printer.print(3)), pin!(printer.print(4)));
+    assert!(!is_ready(first.as_mut()) && !is_ready(second.as_mut()));
+    // The handlers of the two admitted messages have started a millisecond ago.
+    sim.advance(10 * SECOND);
 
-        assert!(!is_ready(second.as_mut()));
-        assert!(!is_first_polled || is_ready(first.as_mut()));
-        let (sent, waited) = sim.block_on(after(&sim, Duration::ZERO, second)).unwrap();
-        assert_eq!((sent.is_ok(), waited), (true, delay));
-    }
+    assert!(is_ready(second) && is_ready(first));
+    sim.advance(MS);
+    assert_eq!(*printed.lock().unwrap(), [1, 2, 4, 3]);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! No two events of the traffic fall into one instant, so the outcomes do not depend on the simulation's schedule. The
 //! exception is an actor that skips an abandoned ask, and so frees two slots of its mailbox together.
 
+use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -20,7 +21,7 @@ use crate::programs::MS;
 /// No call takes half as long as the shortest timeout, even with the start of its actor.
 const TIMEOUT: Duration = Duration::from_millis(100);
 pub const LONGEST_CALL: Duration = Duration::from_millis(35);
-const SLOW_START: Duration = Duration::from_millis(10);
+pub const SLOW_START: Duration = Duration::from_millis(10);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Variant {
@@ -163,6 +164,8 @@ pub struct Record {
     /// The end of each call, with its time.
     pub ends: Vec<(End, Duration)>,
     pub starts: Vec<Start>,
+    /// The times at which each call was polled without a result.
+    pub polls: Vec<Vec<Duration>>,
     /// The permits that the limit had after an idle hour.
     pub idle_permits: usize,
 }
@@ -374,6 +377,7 @@ async fn serve<P: Service>(system: &System, traffic: &Traffic, options: Options)
             Box::new(move |key| keys.get(key))
         }
     };
+    let polls = Arc::new(Mutex::new(vec![Vec::new(); traffic.calls.len()]));
     let calls = traffic
         .calls
         .iter()
@@ -385,8 +389,18 @@ async fn serve<P: Service>(system: &System, traffic: &Traffic, options: Options)
                 P::stop(&actor);
                 return (End::Stopped, call.at);
             }
+            let (polls, clock, began) = (Arc::clone(&polls), system.unowned(), state.began);
             let send = Box::new(move || {
-                P::ask(&actor, options.variant, (number, call.takes), call.patience)
+                let mut reply =
+                    P::ask(&actor, options.variant, (number, call.takes), call.patience);
+                poll_fn(move |cx| {
+                    let polled = reply.poll_unpin(cx);
+                    if polled.is_pending() {
+                        polls.lock().unwrap()[number].push(clock.now() - began);
+                    }
+                    polled
+                })
+                .boxed()
             });
             let end = await_reply(system.unowned(), call, send).boxed();
             let end = match call.is_from_actor {
@@ -403,9 +417,11 @@ async fn serve<P: Service>(system: &System, traffic: &Traffic, options: Options)
         .filter(|_| limiter.as_ref().is_some_and(|it| it.try_acquire().is_ok()))
         .count();
     let starts = state.starts.lock().unwrap().clone();
+    let polls = polls.lock().unwrap().clone();
     Record {
         ends,
         starts,
+        polls,
         idle_permits,
     }
 }

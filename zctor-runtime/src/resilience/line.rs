@@ -9,12 +9,9 @@
 //! are admitted and not started. Otherwise a stalled actor would collect them, and then call its provider with all
 //! together.
 //!
-//! Senders that are woken together are polled in any order. Two rules keep their order:
-//!
-//! - A sender [hands its grant on](Line::hand_on) to an earlier one that a full mailbox has sent back, unless the
-//!   mailbox has woken both and the limit admits both. The lane's next grant waits until this one is collected.
-//! - At a *slow* rate, whose permits are at least [`TOLERANCE`] apart, each grant waits for the one before it. At a
-//!   faster rate, senders that are never polled would then hold the lane below its rate.
+//! Senders that are woken together are polled, and so queued, in any order. Their permits keep their order all the
+//! same: a sender [hands its grant on](Line::hand_on) to an earlier one that a full mailbox has sent back, unless the
+//! mailbox has woken both and the limit admits both. The lane's next grant waits until this one is collected.
 
 use std::collections::VecDeque;
 use std::task::Waker;
@@ -71,13 +68,9 @@ impl Lane {
         self.unstarted as usize + self.grants.len() < capacity as usize
     }
 
-    /// Returns the expiry of a recent grant that is to be collected before the first sender gets one, or else 0.
-    fn grant_ahead(&self, is_slow: bool) -> Nanos {
-        let mut grants = self.grants.iter();
-        let grant = match is_slow {
-            true => grants.find(|it| Some(it.0) < self.waiting.first()),
-            false => grants.next_back().filter(|it| Some(it.0) == self.handed_to),
-        };
+    /// Returns the expiry of a grant that was handed on, and is to be collected before the next one, or else 0.
+    fn grant_ahead(&self) -> Nanos {
+        let grant = self.grants.back().filter(|it| Some(it.0) == self.handed_to);
         grant.map_or(0, |(_, expiry)| *expiry)
     }
 
@@ -288,7 +281,7 @@ impl Line {
             let (capacity, lane) = (self.capacity(index), &mut self.lanes[index]);
             let has_slot = lane.has_slot(capacity, now);
             let promised_until = match has_slot {
-                true => lane.grant_ahead(index != OPEN_LANE && self.bucket.interval() >= TOLERANCE),
+                true => lane.grant_ahead(),
                 false => lane.grants.front().map_or(0, |(_, expiry)| *expiry),
             };
             let blocked_until = promised_until.max(lane.paused_until.unwrap_or(0));
