@@ -549,10 +549,13 @@ fn end_while_a_leaf_starts(end: impl FnOnce(&TreeHandle) + Send + 'static) {
         let (dropped, is_dropped) = channel();
         let starts = Arc::default();
         let slow = Slow { starts, dropped };
-        let tree = Tree::start(&system, slow.clone()).wait().unwrap();
+        let tree = Tree::start(&system, slow).wait().unwrap();
         let leaf = tree.branch().stock();
         leaf.r#break().unwrap();
-        eventually("it starts again", || slow.starts.load(SeqCst) == 2);
+        // The call of the factory is too early: until the start begins, a kill has no effect.
+        eventually("it starts again", || {
+            tree.branch().which_children()[0].incarnation() == 2
+        });
         leaf.put(3).unwrap();
         end(&tree);
         assert_eq!(is_dropped.recv(), Ok("dropped"));

@@ -43,9 +43,10 @@ fn restarted_worker_keeps_its_handle_and_messages() {
         assert_eq!(books.made.load(SeqCst), 4);
         // The worker is permanent: it is restarted after a stop and a kill.
         second.stop();
-        eventually("restarted", || pool.which_children()[1].restarts() == 2);
+        eventually("restarted", || pool.which_children()[1].incarnation() == 3);
         second.kill();
-        eventually("restarted", || pool.which_children()[1].restarts() == 3);
+        eventually("restarted", || pool.which_children()[1].incarnation() == 4);
+        assert_eq!(pool.which_children()[1].restarts(), 3);
         assert_eq!(second.who().wait().unwrap(), (1, 4));
         system.shutdown().wait().unwrap();
         let mut starts = Vec::new();

@@ -126,18 +126,19 @@ fn restart_policy_decides_by_the_kind_of_end() {
         let stock = shop.stock();
         stock.stop();
         eventually("restarted after a stop", || {
-            shop.which_children()[0].restarts() == 1
+            shop.which_children()[0].incarnation() == 2
         });
         assert_eq!(incarnation(&stock), 2);
         stock.kill();
         eventually("restarted after a kill", || {
-            shop.which_children()[0].restarts() == 2
+            shop.which_children()[0].incarnation() == 3
         });
         assert_eq!(incarnation(&stock), 3);
         stock.leave_for("home".into()).unwrap();
         eventually("restarted after a shutdown", || {
-            shop.which_children()[0].restarts() == 3
+            shop.which_children()[0].incarnation() == 4
         });
+        assert_eq!(shop.which_children()[0].restarts(), 3);
         // A transient child is not restarted after an orderly end.
         let till = shop.till();
         till.fail().unwrap();
@@ -240,8 +241,9 @@ fn child_stopped_before_its_start_stops_after_it() {
         let third = stall.third();
         // A permanent child is restarted, a transient one has ended.
         eventually("it is restarted", || {
-            stall.which_children()[2].restarts() == 1
+            stall.which_children()[2].incarnation() == 2
         });
+        assert_eq!(stall.which_children()[2].restarts(), 1);
         assert_eq!(incarnation(&third), 2);
         stall.second().stopped().wait().unwrap();
         let of = |name: &str| {

@@ -78,6 +78,9 @@ impl ChildInfo {
 
     /// Returns how many times this supervisor has restarted the child, including requested
     /// restarts.
+    ///
+    /// A restart is counted a moment before it begins. To wait until the child accepts messages, a stop or a kill
+    /// again, wait for its next [`incarnation`](ChildInfo::incarnation).
     #[must_use]
     pub fn restarts(&self) -> u64 {
         self.restarts
