@@ -9,7 +9,7 @@
 //! On Ctrl-C or SIGTERM it finishes the open requests, and then stops the actors.
 //!
 //! The map in `Shop` keeps this example to one crate, but never frees a cart or replaces one that
-//! has crashed. In your service use the crate `zctor-keyed`, which does both: see `docs/keyed.md`.
+//! has crashed. In your service use the crate `zctor-keyed`, which does both: see `docs/actors/keyed.md`.
 
 use std::collections::HashMap;
 

@@ -384,61 +384,61 @@ pub mod guide {
     // Links between the files are relative. Here these definitions go before
     // those at the end of each file.
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/messages.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/messages.md"))]
     pub mod messages {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/lifecycle.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/lifecycle.md"))]
     pub mod lifecycle {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/supervision.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/supervision.md"))]
     pub mod supervision {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/web-service.md"))]
+    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/actors/web-service.md"))]
     pub mod web_service {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/routing.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/routing.md"))]
     pub mod routing {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/flow-control.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/flow-control.md"))]
     pub mod flow_control {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/plain-recipes.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/plain-recipes.md"))]
     pub mod plain_recipes {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/local-states.md")]
+    #[doc = include_str!("../docs/actors/local-states.md")]
     pub mod local_states {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/browser.md")]
+    #[doc = include_str!("../docs/actors/browser.md")]
     pub mod browser {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/tokio.md"))]
     pub mod tokio {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "test"), doc = include_str!("../docs/testing.md"))]
+    #[cfg_attr(any(not(doctest), feature = "test"), doc = include_str!("../docs/actors/testing.md"))]
     pub mod testing {}
 
-    #[cfg_attr(any(not(doctest), all(feature = "arena", feature = "tokio")), doc = include_str!("../docs/memory.md"))]
+    #[cfg_attr(any(not(doctest), all(feature = "arena", feature = "tokio")), doc = include_str!("../docs/actors/memory.md"))]
     pub mod memory {}
 
-    #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/tracing.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/observing/tracing.md"))]
     pub mod tracing {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/errors.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/errors.md"))]
     pub mod errors {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/common-mistakes.md")]
+    #[doc = include_str!("../docs/actors/common-mistakes.md")]
     pub mod common_mistakes {}
 
     #[doc = include_str!("guide/links.md")]
@@ -446,7 +446,7 @@ pub mod guide {
     pub mod platforms {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/troubleshooting.md")]
+    #[doc = include_str!("../docs/actors/troubleshooting.md")]
     pub mod troubleshooting {}
 
     #[doc = include_str!("guide/links.md")]
@@ -458,11 +458,11 @@ pub mod guide {
     pub mod speed {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/concepts.md")]
+    #[doc = include_str!("../docs/actors/concepts.md")]
     pub mod concepts {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/coming-from.md")]
+    #[doc = include_str!("../docs/actors/coming-from.md")]
     pub mod coming_from {}
 
     #[doc = include_str!("guide/links.md")]

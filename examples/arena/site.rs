@@ -2,7 +2,11 @@
 
 use std::fmt;
 
-pub(crate) const DOCUMENTS: [&str; 3] = ["README.md", "docs/messages.md", "docs/errors.md"];
+pub(crate) const DOCUMENTS: [&str; 3] = [
+    "README.md",
+    "docs/actors/messages.md",
+    "docs/actors/errors.md",
+];
 
 /// The documents, and requests for their lines.
 pub(crate) struct Site {

@@ -1,4 +1,4 @@
-//! The gateway of `docs/supervision.md` under load, on tokio's paused clock. Its provider takes half a second for a
+//! The gateway of `docs/actors/supervision.md` under load, on tokio's paused clock. Its provider takes half a second for a
 //! call, unless that hangs.
 
 use std::io;

@@ -1,4 +1,4 @@
-//! Checks the rules of `docs/promises.md` in combinations of options, places and faults.
+//! Checks the rules of `docs/actors/promises.md` in combinations of options, places and faults.
 //! `internals/promises.md` has their exact conditions.
 //!
 //! - `programs.rs` declares enums that have each option, and every allowed pair of options on a variant, which `coverage.rs` checks.

@@ -90,9 +90,10 @@ impl Project {
         }
     }
 
-    /// Applies the edits of a page, and returns the code of its test.
-    fn follow(&mut self, page: &str) -> String {
-        let text = fs::read_to_string(format!("{DOCS}/tutorial/{page}.md")).unwrap();
+    /// Applies the edits of a page in a part of the book, and returns the code of its test.
+    fn follow(&mut self, part: &str, page: &str) -> String {
+        let path = format!("{part}/tutorial/{page}.md");
+        let text = fs::read_to_string(format!("{DOCS}/{path}")).unwrap();
         let mut lines = text.lines().zip(1..);
         let (mut file, mut steps) = ("", String::new());
         while let Some((line, number)) = lines.next() {
@@ -107,7 +108,7 @@ impl Project {
             };
             let block = lines.by_ref().map(|(line, _)| line);
             let block: Vec<_> = block.take_while(|line| *line != "```").collect();
-            let place = format!("docs/tutorial/{page}.md:{number}");
+            let place = format!("docs/{path}:{number}");
             match language {
                 "rust" => _ = self.files.insert(file.to_owned(), block.join("\n") + "\n"),
                 "diff" => self.patch(file, &block, &place),
@@ -151,11 +152,14 @@ fn adapt(code: &str) -> String {
 
 fn main() {
     println!("cargo::rerun-if-changed={DOCS}/SUMMARY.md");
-    println!("cargo::rerun-if-changed={DOCS}/tutorial");
     let summary = fs::read_to_string(format!("{DOCS}/SUMMARY.md")).unwrap();
     let (mut project, mut code) = (Project::default(), String::new());
-    for link in summary.split("](tutorial/").skip(1) {
-        code += &project.follow(link.split_once(".md").unwrap().0);
+    for link in summary.split("](").skip(1) {
+        let path = link.split_once(".md").unwrap().0;
+        if let Some((part, page)) = path.split_once("/tutorial/") {
+            println!("cargo::rerun-if-changed={DOCS}/{path}.md");
+            code += &project.follow(part, page);
+        }
     }
     // It runs in this package's folder, and so reads the committed `shapes.txt`.
     let shapes = project.first_shapes.expect("a page tests the shapes");

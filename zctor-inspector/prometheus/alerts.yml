@@ -1,4 +1,4 @@
-# Alert rules for zctor systems, explained in docs/inspector-checks.md. After a change, run
+# Alert rules for zctor systems, explained in docs/observing/inspector-checks.md. After a change, run
 # `promtool test rules alerts.test.yml` in this folder.
 groups:
   - name: zctor

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! Then open <http://127.0.0.1:3000> in two tabs. Stop the server and start it again, and watch the console.
-//! docs/browser.md says how to install the target and `wasm-bindgen`.
+//! docs/actors/browser.md says how to install the target and `wasm-bindgen`.
 
 #[cfg(target_family = "wasm")]
 mod page;

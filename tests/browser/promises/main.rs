@@ -1,4 +1,4 @@
-//! The promises of docs/promises.md and docs/browser.md, in Node.js and in Chromium.
+//! The promises of docs/actors/promises.md and docs/actors/browser.md, in Node.js and in Chromium.
 
 #![forbid(unsafe_code)]
 

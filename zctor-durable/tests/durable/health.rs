@@ -100,7 +100,7 @@ fn manual_names_all_series_and_no_others() {
         let _wallets = wallets(&Database::new().join(&cluster).await.unwrap()).await;
         let samples = rig.report().await.samples;
         let exported = samples.iter().map(|sample| sample.series.name);
-        let documented = include_str!("../../../docs/metrics.md").split('`');
+        let documented = include_str!("../../../docs/observing/metrics.md").split('`');
         let is_ours = |name: &&str| name.starts_with("zctor_durable_");
         assert_eq!(
             BTreeSet::from_iter(documented.filter(is_ours)),

@@ -191,7 +191,7 @@ fn documented_partitioning_keeps_rights_and_a_lost_grant_is_named() {
         ));
         let node = Node::start(url_as("service", &[server.port()]));
         let shelves = start_with_notes(&node);
-        let recipe = documented("docs/rows.md", "PARTITION BY")
+        let recipe = documented("docs/durable/rows.md", "PARTITION BY")
             .replace("order_steps", "notes")
             .replace("at)", "number)")
             .replace("(at,", "(number,")

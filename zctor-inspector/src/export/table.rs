@@ -1,4 +1,4 @@
-//! The table of the system's metrics. Tests compare it with docs/metrics.md and the Grafana dashboard.
+//! The table of the system's metrics. Tests compare it with docs/observing/metrics.md and the Grafana dashboard.
 
 use std::time::Duration;
 

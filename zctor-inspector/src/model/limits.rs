@@ -1,4 +1,4 @@
-//! The thresholds that both the recorder and the checks use. `docs/inspector-checks.md` and
+//! The thresholds that both the recorder and the checks use. `docs/observing/inspector-checks.md` and
 //! `internals/inspector-checks.md` state them.
 
 use super::share::Rule;

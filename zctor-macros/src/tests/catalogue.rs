@@ -314,7 +314,7 @@ fn every_quote_of_the_guide_occurs_in_ui_tests() {
         .chain(files(&workspace().join("ui-tests/remote/fail"), "stderr"))
         .map(|path| text(&path).replace("evaluation panicked: ", ""))
         .collect();
-    let page = text(&workspace().join("docs/common-mistakes.md"));
+    let page = text(&workspace().join("docs/actors/common-mistakes.md"));
     let quotes = page.split("```text\n").skip(1);
     let quotes = quotes.filter_map(|block| block.split("```").next());
     let lines: Vec<_> = quotes.flat_map(str::lines).collect();

@@ -1,4 +1,4 @@
-//! The guarantees of docs/cluster.md: in simulation, and in `threads` with real threads and sockets.
+//! The guarantees of docs/clusters/cluster.md: in simulation, and in `threads` with real threads and sockets.
 
 mod backlog;
 mod bad_input;

@@ -1,4 +1,4 @@
-//! The set-up of `docs/deploying.md`: a namespace is a pod, and a hosts file the headless service.
+//! The set-up of `docs/clusters/deploying.md`: a namespace is a pod, and a hosts file the headless service.
 
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -17,7 +17,7 @@ const SERVICE: &str = "shop-nodes.production.svc.cluster.local";
 
 #[test]
 fn page_shows_the_program_and_the_seed_that_are_tested() {
-    let page = include_str!("../../../../docs/deploying.md");
+    let page = include_str!("../../../../docs/clusters/deploying.md");
     let (_, program) = include_str!("service.rs").split_once("\n\n").unwrap();
     assert!(page.contains(program));
     assert!(page.contains(&SERVICE.replace("production", "$(NAMESPACE)")));

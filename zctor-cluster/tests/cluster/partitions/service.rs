@@ -1,4 +1,4 @@
-//! The program of `docs/deploying.md`, letter for letter.
+//! The program of `docs/clusters/deploying.md`, letter for letter.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

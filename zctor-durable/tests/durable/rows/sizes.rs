@@ -70,7 +70,7 @@ fn row_takes_what_it_takes_in_a_plain_table() {
 
 #[test]
 fn table_without_rowid_works_and_the_manual_converts_it() {
-    let mut blocks = include_str!("../../../../docs/durable-storage.md").split("```");
+    let mut blocks = include_str!("../../../../docs/durable/durable-storage.md").split("```");
     let script = blocks.find(|block| block.contains("TABLE former")).unwrap();
     let script = script.trim_start_matches("sql");
     on_file(async |rig| {

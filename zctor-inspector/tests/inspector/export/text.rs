@@ -161,7 +161,7 @@ fn manual_names_all_metrics_and_dashboard_no_others() {
     let system = system("bakery", Metrics::Sampled);
     let _oven = Oven::spawn(&system, Stone);
     let _rooms = crate::keyed::idle_rooms(&system);
-    let mut manual = names(include_str!("../../../../docs/metrics.md"));
+    let mut manual = names(include_str!("../../../../docs/observing/metrics.md"));
     // The tests of zctor-durable compare its series with the manual.
     manual.retain(|name| !name.starts_with("zctor_durable_"));
     assert_eq!(manual, names(&prometheus_text_by_actor(&system)));
