@@ -63,13 +63,14 @@ pub mod durable_testing {}
 pub mod durable_changes {}
 
 #[doc = include_str!("links.md")]
-#[doc = include_str!("durable-versions.md")]
-pub mod durable_versions {}
-
-#[doc = include_str!("links.md")]
 #[doc = include_str!("durable-support.md")]
 pub mod durable_support {}
 
+// This page is not in the book, so it is a file and no symbolic link.
 #[doc = include_str!("links.md")]
-#[doc = include_str!("durable-reference.md")]
+#[doc = std::include_str!("durable-reference.md")]
 pub mod durable_reference {}
+
+// An earlier release had this page, and links to it must keep working.
+/// Moved to [Changing a running service](crate::guide::durable_changes#versions-of-a-state).
+pub mod durable_versions {}
