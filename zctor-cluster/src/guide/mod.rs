@@ -18,19 +18,18 @@ macro_rules! include_str {
 #[doc = include_str!("cluster.md")]
 pub mod cluster {}
 
+// Its first program is an `rs` block, which the tests of partitions compile and run.
 #[doc = include_str!("links.md")]
-#[doc = include_str!("cluster-messages.md")]
-pub mod cluster_messages {}
-
-#[doc = include_str!("links.md")]
-#[cfg_attr(any(not(doctest), feature = "nats"), doc = include_str!("cluster-links.md"))]
-pub mod cluster_links {}
-
-// Its program is compiled and run by the tests of partitions.
-#[doc = include_str!("links.md")]
-#[cfg_attr(not(doctest), doc = include_str!("deploying.md"))]
+#[cfg_attr(any(not(doctest), feature = "nats"), doc = include_str!("deploying.md"))]
 pub mod deploying {}
 
-// An earlier release had this page, and links to it must keep working.
+// Earlier releases had these pages, and links to them must keep working.
+
 /// Moved to [Clusters](crate::guide::cluster#joining-and-leaving).
 pub mod cluster_protocol {}
+
+/// Moved to [Clusters](crate::guide::cluster#messages-between-nodes).
+pub mod cluster_messages {}
+
+/// Moved to [Deploying](crate::guide::deploying#links-between-nodes).
+pub mod cluster_links {}

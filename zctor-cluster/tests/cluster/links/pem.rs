@@ -138,7 +138,7 @@ fn key_in_place_of_a_path_is_not_quoted() {
 #[test]
 #[ignore = "needs openssl"]
 fn commands_of_the_manual_make_working_certificates() {
-    let manual = std::fs::read_to_string("../docs/clusters/cluster-links.md").unwrap();
+    let manual = std::fs::read_to_string("../docs/clusters/deploying.md").unwrap();
     let commands = manual
         .split("```")
         .find_map(|block| block.strip_prefix("sh\n"))
