@@ -67,7 +67,7 @@
 //! | keep states, messages and timers across a restart of the process | `#[actor(durable, key = …)]`, with the crate [zctor-durable](https://docs.rs/zctor-durable) | [durable actors](https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html) |
 //! | share a load among actors, or publish to subscribers | [`ActorPool`] and [`Topic`] in [`pools_and_topics`] | [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`] and [`Batch`] in [`flow_control`] | [flow control](guide::flow_control) |
-//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html), [snapshots](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots) |
+//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html), [snapshots](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots) |
 //! | use tokio | `System::on_tokio` | [tokio](guide::tokio) |
 //! | reuse memory | [`object_pooling`] | [memory](guide::memory) |
 //! | handle errors | [`AskError`], [`TellError`], [`Failure`] | [errors](guide::errors) |
@@ -477,7 +477,7 @@ pub mod guide {
     /// Moved to [Metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html).
     pub mod metrics {}
 
-    /// Moved to [Scripts and your own tools](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots).
+    /// Moved to [The inspector](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots).
     pub mod snapshots {}
 }
 

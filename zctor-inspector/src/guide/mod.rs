@@ -26,10 +26,6 @@ pub mod inspector_checks {}
 #[cfg_attr(any(not(doctest), feature = "metrics"), doc = include_str!("metrics.md"))]
 pub mod metrics {}
 
-#[doc = include_str!("links.md")]
-#[doc = include_str!("tools.md")]
-pub mod tools {}
-
 // Earlier releases had these pages, and links to them must keep working.
 
 /// Moved to [Checks, probes and alerts](crate::guide::inspector_checks#kubernetes-probes).
@@ -38,8 +34,11 @@ pub mod health {}
 /// Moved to [The inspector](crate::guide::inspector#access).
 pub mod inspector_access {}
 
-/// Moved to [Scripts and your own tools](crate::guide::tools#the-http-api).
+/// Moved to [The inspector](crate::guide::inspector#the-http-api).
 pub mod inspector_api {}
 
 /// Moved to [Metrics](crate::guide::metrics#prometheus).
 pub mod prometheus {}
+
+/// Moved to [The inspector](crate::guide::inspector#scripts-and-your-own-tools).
+pub mod tools {}
