@@ -60,7 +60,7 @@
 //! |---|---|---|
 //! | declare messages and their options | [`#[actor]`](macro@actor), [`#[handlers]`](macro@handlers) | [messages and mailboxes](guide::messages) |
 //! | send messages | [`Handle`], [`Recipient`], [`sending`] | [tells and asks](guide::messages#tells-and-asks) |
-//! | work in a handler: timers, background work, children | [`Context`], [`timers_and_tasks`] | [timers and background work](guide::messages#timers-and-background-work) |
+//! | work in a handler: timers, background work, children | [`Context`], [`timers_and_tasks`] | [timers and background work](guide::timers) |
 //! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [`spawning`], [`stopping`] | [lifecycle](guide::lifecycle) |
 //! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [`supervising`] | [supervision](guide::supervision) |
 //! | have an actor for each customer, session or room | `#[actor(key = …)]`, with the crate [zctor-keyed](https://docs.rs/zctor-keyed) | [keyed actors](https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html) |
@@ -85,7 +85,7 @@
 //! | feature | what it adds |
 //! |---|---|
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
-//! | `signals` | `System::shutdown_on_signal` [stops a service](guide::web_service#stopping-on-a-signal) at SIGTERM or Ctrl-C; includes `tokio` |
+//! | `signals` | `System::shutdown_on_signal` [stops a service](guide::lifecycle#stopping-on-a-signal) at SIGTERM or Ctrl-C; includes `tokio` |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
 //! | `extend` | the module `extend`, for crates that add a [kind of actor](guide::concepts) |
@@ -388,6 +388,10 @@ pub mod guide {
     pub mod messages {}
 
     #[doc = include_str!("guide/links.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/timers.md"))]
+    pub mod timers {}
+
+    #[doc = include_str!("guide/links.md")]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/lifecycle.md"))]
     pub mod lifecycle {}
 
@@ -442,12 +446,12 @@ pub mod guide {
     pub mod common_mistakes {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/platforms.md")]
+    #[doc = include_str!("../docs/durable/platforms.md")]
     pub mod platforms {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/actors/troubleshooting.md")]
-    pub mod troubleshooting {}
+    #[doc = include_str!("../docs/actors/production.md")]
+    pub mod production {}
 
     #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/upgrading.md")]
@@ -479,6 +483,9 @@ pub mod guide {
 
     /// Moved to [The inspector](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots).
     pub mod snapshots {}
+
+    /// Moved to [Production](crate::guide::production#troubleshooting).
+    pub mod troubleshooting {}
 }
 
 // So that links to `zctor::common_mistakes` work as well.

@@ -5,7 +5,7 @@
 //! and [`Context::pipe`](crate::Context::pipe) for a future that runs in the background. Their
 //! keys, [`TimerKey`] and [`PipeKey`], cancel them. [`Sleep`] and [`Timeout`] follow the system's
 //! clock, so they also work in a simulation. The guide has a [table of these
-//! methods](crate::guide::messages#timers-and-background-work).
+//! methods](crate::guide::timers).
 
 pub use zctor_runtime::{
     Blocking, BlockingError, NamedTimer, PipeKey, Sleep, Stream, TimedOut, Timeout, TimerKey,

@@ -66,6 +66,10 @@ pub mod durable_changes {}
 #[doc = include_str!("durable-support.md")]
 pub mod durable_support {}
 
+#[doc = include_str!("links.md")]
+#[doc = include_str!("durable-production.md")]
+pub mod durable_production {}
+
 // This page is not in the book, so it is a file and no symbolic link.
 #[doc = include_str!("links.md")]
 #[doc = std::include_str!("durable-reference.md")]
