@@ -1,5 +1,5 @@
-//! The gateway of `docs/actors/supervision.md` under load, on tokio's paused clock. Its provider takes half a second for a
-//! call, unless that hangs.
+//! The gateway of `docs/actors/supervision.md` under load, on tokio's paused clock. Its provider takes half a second
+//! for a call, unless that hangs.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Compares a record with the rules of `docs/actors/promises.md`, whose exact conditions are in `internals/promises.md`.
+//! Compares a record with the rules of `internals/promises.md`.
 //! It knows nothing of how zctor keeps them.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,5 +1,4 @@
-//! Checks the rules of `docs/actors/promises.md` in combinations of options, places and faults.
-//! `internals/promises.md` has their exact conditions.
+//! Checks the rules of `internals/promises.md` in combinations of options, places and faults.
 //!
 //! - `programs.rs` declares enums that have each option, and every allowed pair of options on a variant, which `coverage.rs` checks.
 //! - `places.rs` runs an enum alone, supervised, as a dynamic child, in a pool or by key.
