@@ -538,9 +538,11 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 ///
 /// If several children are restarted together, each running child finishes its current message, and
 /// keeps its queued messages. A child that is stopped without a restart handles all its queued
-/// messages, within its shutdown timeout. While children are stopping for a restart, an ask to a
-/// child that has already stopped fails with `Stopped`, because otherwise the two children would
-/// wait for each other. Restarting a supervisor keeps all mailboxes in its tree.
+/// messages, within its shutdown timeout. If a child that is stopping for a restart asks a
+/// child that has already stopped, its ask fails with `Stopped`, because otherwise the two children
+/// would wait for each other. The asks of all other callers wait for the restart. That includes the
+/// requests of a web server, which run in separate tasks, so do not put a server into one group with
+/// the actors that it asks. Restarting a supervisor keeps all mailboxes in its tree.
 ///
 /// After `terminate_child`, or if a child has exited without a restart, a later start creates a new
 /// actor: old handles stay dead, and the accessor returns a handle to the new actor. The same

@@ -76,7 +76,9 @@ impl Task {
     ///
     /// The child is considered started before the future is first polled, so its supervisor does not wait until a
     /// server listens. The future runs where handlers run, and must not block its thread: move
-    /// blocking work to `tokio::task::spawn_blocking`.
+    /// blocking work to [`System::spawn_blocking`](crate::System::spawn_blocking). Avoid
+    /// `tokio::task::spawn_blocking` for work that may still block at a shutdown, because tokio then waits for it at
+    /// the end of `main`, and the process ignores all further signals.
     pub fn child<F>(make: impl FnOnce(StopSignal) -> F + Send + 'static) -> Child<Task>
     where
         F: Future<Output = Result<()>> + Send + 'static,
