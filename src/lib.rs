@@ -60,14 +60,14 @@
 //! |---|---|---|
 //! | declare messages and their options | [`#[actor]`](macro@actor), [`#[handlers]`](macro@handlers) | [messages and mailboxes](guide::messages) |
 //! | send messages | [`Handle`], [`Recipient`], [`sending`] | [tells and asks](guide::messages#tells-and-asks) |
-//! | work in a handler: timers, background work, children | [`Context`], [`timers_and_tasks`] | [timers and background work](guide::messages#timers-and-background-work) |
+//! | work in a handler: timers, background work, children | [`Context`], [`timers_and_tasks`] | [timers and background work](guide::timers) |
 //! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [`spawning`], [`stopping`] | [lifecycle](guide::lifecycle) |
 //! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [`supervising`] | [supervision](guide::supervision) |
 //! | have an actor for each customer, session or room | `#[actor(key = …)]`, with the crate [zctor-keyed](https://docs.rs/zctor-keyed) | [keyed actors](https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html) |
 //! | keep states, messages and timers across a restart of the process | `#[actor(durable, key = …)]`, with the crate [zctor-durable](https://docs.rs/zctor-durable) | [durable actors](https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html) |
 //! | share a load among actors, or publish to subscribers | [`ActorPool`] and [`Topic`] in [`pools_and_topics`] | [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`] and [`Batch`] in [`flow_control`] | [flow control](guide::flow_control) |
-//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html), [snapshots](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots) |
+//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html), [snapshots](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots) |
 //! | use tokio | `System::on_tokio` | [tokio](guide::tokio) |
 //! | reuse memory | [`object_pooling`] | [memory](guide::memory) |
 //! | handle errors | [`AskError`], [`TellError`], [`Failure`] | [errors](guide::errors) |
@@ -85,7 +85,7 @@
 //! | feature | what it adds |
 //! |---|---|
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
-//! | `signals` | `System::shutdown_on_signal` [stops a service](guide::web_service#stopping-on-a-signal) at SIGTERM or Ctrl-C; includes `tokio` |
+//! | `signals` | `System::shutdown_on_signal` [stops a service](guide::lifecycle#stopping-on-a-signal) at SIGTERM or Ctrl-C; includes `tokio` |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
 //! | `extend` | the module `extend`, for crates that add a [kind of actor](guide::concepts) |
@@ -384,70 +384,74 @@ pub mod guide {
     // Links between the files are relative. Here these definitions go before
     // those at the end of each file.
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/messages.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/messages.md"))]
     pub mod messages {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/lifecycle.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/timers.md"))]
+    pub mod timers {}
+
+    #[doc = include_str!("guide/links.md")]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/lifecycle.md"))]
     pub mod lifecycle {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/supervision.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/supervision.md"))]
     pub mod supervision {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/web-service.md"))]
+    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/actors/web-service.md"))]
     pub mod web_service {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/routing.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/routing.md"))]
     pub mod routing {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/flow-control.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/flow-control.md"))]
     pub mod flow_control {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/plain-recipes.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/plain-recipes.md"))]
     pub mod plain_recipes {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/local-states.md")]
+    #[doc = include_str!("../docs/actors/local-states.md")]
     pub mod local_states {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/browser.md")]
+    #[doc = include_str!("../docs/actors/browser.md")]
     pub mod browser {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/tokio.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/tokio.md"))]
     pub mod tokio {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "test"), doc = include_str!("../docs/testing.md"))]
+    #[cfg_attr(any(not(doctest), feature = "test"), doc = include_str!("../docs/actors/testing.md"))]
     pub mod testing {}
 
-    #[cfg_attr(any(not(doctest), all(feature = "arena", feature = "tokio")), doc = include_str!("../docs/memory.md"))]
+    #[cfg_attr(any(not(doctest), all(feature = "arena", feature = "tokio")), doc = include_str!("../docs/actors/memory.md"))]
     pub mod memory {}
 
-    #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/tracing.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tracing"), doc = include_str!("../docs/observing/tracing.md"))]
     pub mod tracing {}
 
     #[doc = include_str!("guide/links.md")]
-    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/errors.md"))]
+    #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/errors.md"))]
     pub mod errors {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/common-mistakes.md")]
+    #[doc = include_str!("../docs/actors/common-mistakes.md")]
     pub mod common_mistakes {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/platforms.md")]
+    #[doc = include_str!("../docs/durable/platforms.md")]
     pub mod platforms {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/troubleshooting.md")]
-    pub mod troubleshooting {}
+    #[doc = include_str!("../docs/actors/production.md")]
+    pub mod production {}
 
     #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/upgrading.md")]
@@ -458,11 +462,11 @@ pub mod guide {
     pub mod speed {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/concepts.md")]
+    #[doc = include_str!("../docs/actors/concepts.md")]
     pub mod concepts {}
 
     #[doc = include_str!("guide/links.md")]
-    #[doc = include_str!("../docs/coming-from.md")]
+    #[doc = include_str!("../docs/actors/coming-from.md")]
     pub mod coming_from {}
 
     #[doc = include_str!("guide/links.md")]
@@ -477,8 +481,11 @@ pub mod guide {
     /// Moved to [Metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html).
     pub mod metrics {}
 
-    /// Moved to [Scripts and your own tools](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/tools/index.html#snapshots).
+    /// Moved to [The inspector](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots).
     pub mod snapshots {}
+
+    /// Moved to [Production](crate::guide::production#troubleshooting).
+    pub mod troubleshooting {}
 }
 
 // So that links to `zctor::common_mistakes` work as well.
