@@ -3,9 +3,12 @@
 use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, quote};
 use syn::spanned::Spanned;
-use syn::{Attribute, GenericArgument, GenericParam, PathArguments, ReturnType, Type, parse_quote};
+use syn::{
+    Attribute, GenericArgument, GenericParam, Path, PathArguments, PathSegment, ReturnType, Type,
+    parse_quote,
+};
 
-use super::context::{context, is_context};
+use super::context::{context, is_context, last_name};
 use super::hooks::{self, HOOKS};
 use super::model::{Arguments, Broken, Handler, Handlers, Item, Parameters, Replying};
 use super::ready::ready;
@@ -30,7 +33,7 @@ pub(crate) fn check(mut head: ItemImpl, arguments: Arguments, report: &mut Repor
         !again
     });
     super::lifetimes::remove(&mut head, report);
-    let protocol = protocol(&mut head, &arguments, report);
+    let mut protocol = protocol(&mut head, &arguments, report);
     let state = head.self_ty.clone();
     let private = match arguments.root {
         Some((_, Some(path))) => quote!(#path::__private),
@@ -84,6 +87,16 @@ pub(crate) fn check(mut head: ItemImpl, arguments: Arguments, report: &mut Repor
         items.push(item);
     }
     items.append(&mut unread);
+    if arguments.protocol.is_some()
+        && let Some(last) = own_trait(&head, &protocol)
+        && uses_protocol(&head, &items)
+    {
+        let written = compact(&last.to_token_stream());
+        let generics = written.trim_start_matches(|letter| letter != '<');
+        let message = say::trait_as_protocol(&unraw(&last.ident), generics, &last_name(&state));
+        report.on(&protocol, message);
+        protocol = report.latest_error_type();
+    }
     let concrete = head.generics.params.is_empty() && !matches!(protocol, Type::Verbatim(_));
     Handlers {
         private,
@@ -177,6 +190,32 @@ fn protocol(head: &mut ItemImpl, arguments: &Arguments, report: &mut Report) -> 
         qself: None,
         path,
     })
+}
+
+/// Returns the last segment of the impl's trait if `protocol` has the same path, because one path cannot name both
+/// an enum and a trait. The last name alone proves nothing: the enum `a::Peers` may have the part `b::Peers`.
+fn own_trait<'a>(head: &'a ItemImpl, protocol: &Type) -> Option<&'a PathSegment> {
+    let (Some((of_trait, _)), Type::Path(given)) = (&head.trait_, protocol) else {
+        return None;
+    };
+    let names = |path: &Path| Vec::from_iter(path.segments.iter().map(|it| unraw(&it.ident)));
+    let written = names(of_trait);
+    let is_same = given.qself.is_none()
+        && given.path.leading_colon.is_some() == of_trait.leading_colon.is_some()
+        && names(&given.path) == written
+        // Each `$crate` may stand for another crate.
+        && !written.iter().any(|name| name == "$crate");
+    of_trait.segments.last().filter(|_| is_same)
+}
+
+/// Returns true if the expansion certainly has the protocol as a type. A generic impl whose handlers all declare
+/// their context, or are removed by `cfg`, may compile with any argument.
+fn uses_protocol(head: &ItemImpl, items: &[Item]) -> bool {
+    let is_doc = |attr: &Attribute| attr.path().is_ident("doc");
+    head.generics.params.is_empty()
+        || items.iter().any(|item| {
+            matches!(item, Item::Handler(it) if !it.takes_context && it.function.attrs.iter().all(is_doc))
+        })
 }
 
 /// Returns true if a name looks like that of a trait, and not like that of an actor.

@@ -186,7 +186,7 @@ fn argument(ty: &Type) -> Option<&Type> {
     })
 }
 
-fn last_name(ty: &Type) -> String {
+pub(super) fn last_name(ty: &Type) -> String {
     match ungrouped(ty) {
         Type::Path(path) => path
             .path

@@ -100,6 +100,24 @@ pub(crate) fn not_an_actor_trait(name: &str, state: &str) -> Message {
     .note("without that, the actor of `CounterActor` is `Counter`")
 }
 
+/// The macro does not see the enum, so the help guesses its name from that of the trait or of the state.
+pub(crate) fn trait_as_protocol(name: &str, generics: &str, state: &str) -> Message {
+    let stems = [name.strip_suffix("Actor"), state.strip_suffix("State")];
+    let mut stems = stems.into_iter().flatten();
+    let actor = stems.find(|stem| !stem.is_empty()).unwrap_or("Counter");
+    let help = match actor == name {
+        true => format!(
+            "if the enum is `{name}`, implement `{name}Actor{generics}`; otherwise name the enum here"
+        ),
+        false => format!("if the enum is `{actor}`, write `#[handlers({actor}{generics})]`"),
+    };
+    Message::new(format!(
+        "`#[handlers]` takes the actor's enum, but `{name}` is the trait of this impl"
+    ))
+    .help(help)
+    .note("the name in `#[part(…)]` is a trait, so it goes only after `impl`")
+}
+
 pub(crate) fn factories(name: &str) -> Message {
     Message::new(format!("the factories of `{name}` are no handlers"))
         .help("remove `#[handlers]`")
