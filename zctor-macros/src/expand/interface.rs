@@ -7,7 +7,7 @@ use super::as_written;
 use super::locals::{allow_many, holds, link, list, parameters};
 use crate::editor::rust_analyzer;
 use crate::model::actor::{Actor, Ask, Variant};
-use crate::model::names::{definition_span, fixed_name, with_span};
+use crate::model::names::{call_site_at, definition_span, fixed_name, with_span};
 use crate::tokens;
 use crate::wording::traits::{self as say, Unimplemented};
 
@@ -76,18 +76,25 @@ fn part(actor: &Actor, name: &Ident) -> TokenStream {
         methods(actor, Some(name)),
         super::worker::declaration(actor),
     );
+    let items = quote! {
+        #methods
+        #[doc(hidden)]
+        const #holds: #zp::Holds<Self> = #zp::Holds::MAYBE;
+        #shared
+    };
+    // If the module has another item of this name, the compiler reports that before any error of a macro. It shows
+    // the trait from its first token to its last, so those are located at the name in `#[part]`.
+    let at = call_site_at(name.span());
+    let vis = tokens::located_at(quote!(#vis), at);
     let name = with_span(name, definition_span(name.span()));
+    let head = quote!(#name #declaration: #zp::Sized #send + 'static #clause);
+    let item = quote_spanned!(at=> #vis trait #head { #items });
     quote! {
         #[doc = #doc]
         #cfg
         #allow
         #[diagnostic::on_unimplemented(message = #message, label = #label, note = #note)]
-        #vis trait #name #declaration: #zp::Sized #send + 'static #clause {
-            #methods
-            #[doc(hidden)]
-            const #holds: #zp::Holds<Self> = #zp::Holds::MAYBE;
-            #shared
-        }
+        #item
     }
 }
 
