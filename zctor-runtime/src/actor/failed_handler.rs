@@ -1,7 +1,7 @@
 //! Decides whether the error of a handler or of `on_stop` crashes its actor.
 //!
-//! Two kinds of error do not crash: that of a handler with `on_error = resume`, and the refusal by a stop while this
-//! actor stops too. In a shutdown many actors stop together, so the first `?` would otherwise drop the rest of the
+//! Two kinds of error do not crash: that of a handler with `on_error = resume`, and a refusal by another actor while
+//! this one stops. In a shutdown many actors stop together, so the first `?` would otherwise drop the rest of the
 //! queue, and skip `on_stop`.
 
 use std::sync::Arc;
@@ -38,10 +38,7 @@ pub(crate) fn unless_survived(actor: &Core, mut failure: Failure) -> Option<Fail
     }
     match resumes {
         true => actor.system.report_resumed(&crash),
-        false => actor.system.report_cut_short(
-            crash.actor(),
-            format_args!("continues its stop, although it has failed {crash}"),
-        ),
+        false => actor.system.report_refused(&crash),
     }
     errors.report(&crash);
     None

@@ -65,11 +65,9 @@ impl Core {
         reason
     }
 
-    /// Records the refusal of a message, unless the actor has failed.
+    /// Records the refusal of a message, whatever has ended the actor.
     pub(crate) fn note_refusal(&self, reason: Option<&ExitReason>) {
-        if reason.is_none_or(ExitReason::is_stop) {
-            self.system.note_refusal(&HasExited(&self.label(), reason));
-        }
+        self.system.note_refusal(&HasExited(&self.label(), reason));
     }
 
     /// Returns the reason of a kill: by a link, or by a call.

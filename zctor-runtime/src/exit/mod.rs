@@ -4,6 +4,7 @@
 pub(crate) mod crash;
 pub(crate) mod poll_errors;
 
+use std::cell::Cell;
 use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
@@ -126,6 +127,7 @@ impl ExitReason {
     /// Returns the `source()` of an error by which an actor refuses something, because it has exited for this reason
     /// or is stopping.
     pub(crate) fn as_cause_of_refusal(reason: Option<&ExitReason>) -> &(dyn Error + 'static) {
+        HAS_PASSED_REFUSAL.set(true);
         reason
             .and_then(ExitReason::as_source)
             .unwrap_or(&RefusedByStop)
@@ -154,12 +156,21 @@ impl ExitReason {
     }
 }
 
-/// Returns true if the cause of `error` is that a stop has refused something.
+thread_local! {
+    /// Set by the `source()` of a refusal. Its error is generic, so no downcast finds it, and its source may be the crash
+    /// of the actor that has refused.
+    static HAS_PASSED_REFUSAL: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Returns true if the cause of `error` is that an actor or a system has refused something, because it stops or has
+/// exited.
 pub(crate) fn is_refusal(error: &(dyn Error + 'static)) -> bool {
     let verdict = |cause: &(dyn Error + 'static)| match cause.downcast_ref::<ExitReason>() {
+        _ if HAS_PASSED_REFUSAL.get() => Some(true),
         Some(reason) => Some(reason.is_stop()),
         None => cause.is::<RefusedByStop>().then_some(true),
     };
+    HAS_PASSED_REFUSAL.set(false);
     // `source` is the user's code.
     let search = || std::iter::successors(error.source(), |&it| it.source()).find_map(verdict);
     // A handler that returns an exit reason itself was refused nothing.

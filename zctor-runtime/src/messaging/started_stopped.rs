@@ -239,6 +239,7 @@ impl std::error::Error for StartError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
             Self::Crashed(crash) => Some(crash.as_source()),
+            Self::Ended { reason, .. } if !reason.is_stop() => reason.as_source(),
             Self::Ended { reason, .. } => Some(ExitReason::as_cause_of_refusal(Some(reason))),
             Self::WaitInHandler(error) => Some(error),
             Self::Deadlock { .. } => None,

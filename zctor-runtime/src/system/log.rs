@@ -39,7 +39,7 @@ pub(crate) struct Log {
     stderr: Option<Destination>,
     #[cfg(feature = "tracing")]
     tracing: Destination,
-    limits: Mutex<BTreeMap<&'static str, LineLimit>>,
+    limits: Mutex<BTreeMap<(&'static str, bool), LineLimit>>,
     /// A timer is set that writes the numbers of the reports that were left out.
     has_timer: AtomicBool,
 }
@@ -111,7 +111,9 @@ impl Log {
             _ => PER_SECOND,
         };
         let mut limits = lock(&self.limits);
-        let limit = limits.entry(entry.kind).or_default();
+        let limit = limits
+            .entry((entry.kind, entry.is_per_message))
+            .or_default();
         limit.on_stderr = entry.on_stderr;
         let admitted = limit.admit(second, allowance);
         drop(limits);
@@ -140,7 +142,7 @@ impl Log {
 
     fn write_counts(self: &Arc<Log>) {
         let mut counts = Vec::new();
-        for (kind, limit) in &mut *lock(&self.limits) {
+        for ((kind, _), limit) in &mut *lock(&self.limits) {
             counts.push((*kind, limit.on_stderr, limit.take_left_out()));
         }
         for (kind, on_stderr, count) in counts {

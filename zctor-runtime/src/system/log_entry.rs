@@ -26,6 +26,8 @@ pub struct LogEntry<'a> {
     pub(crate) level: Level,
     /// The word by which programs filter, and by which reports are limited.
     pub(crate) kind: &'static str,
+    /// There may be one such report for each message. These are limited apart, so that they hide no other of their kind.
+    pub(crate) is_per_message: bool,
     pub(crate) on_stderr: bool,
     pub(crate) actor: Option<&'a ActorLabel>,
     pub(crate) node: Option<&'a str>,
@@ -40,6 +42,7 @@ impl<'a> LogEntry<'a> {
         LogEntry {
             level: Level::Error,
             kind,
+            is_per_message: false,
             on_stderr: true,
             actor: None,
             node: None,

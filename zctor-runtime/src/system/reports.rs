@@ -104,6 +104,18 @@ impl SystemInner {
         );
     }
 
+    /// Reports a handler or hook that has returned a refusal while its actor stops.
+    pub(crate) fn report_refused(&self, crash: &Crash) {
+        let (actor, entry) = (crash.actor(), LogEntry::warn("stop"));
+        self.report(
+            LogEntry {
+                is_per_message: true,
+                ..entry.actor(actor)
+            },
+            format_args!("actor {actor} continues its stop, although it has failed {crash}"),
+        );
+    }
+
     /// Reports an aborted future or stream that was not dropped within the grace period.
     pub(crate) fn report_blocked_work(&self, actor: &ActorLabel) {
         if self.must_report() {

@@ -27,7 +27,7 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
                 write!(f, "{actor} took longer than {limit:?}")
             }
             AskError::Stopped { actor, reason, .. } => {
-                HasExited(actor, exit_of(actor, reason)).fmt(f)
+                HasExited(actor, failure_of(actor).or(reason.as_ref())).fmt(f)
             }
             // This may be another actor, which had the reply.
             AskError::Crashed {
@@ -79,10 +79,9 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
     }
 }
 
-/// Returns the reason why the actor of a `Stopped` has given no reply.
-fn exit_of<'a>(actor: &'a ActorLabel, reason: &'a Option<ExitReason>) -> Option<&'a ExitReason> {
-    let failure = || actor.note()?.failure.as_ref()?.downcast_ref();
-    failure().or(reason.as_ref())
+/// Returns the failure of the state that had the reply of a `Stopped`. Such an ask was not refused.
+fn failure_of(actor: &ActorLabel) -> Option<&ExitReason> {
+    actor.note()?.failure.as_ref()?.downcast_ref()
 }
 
 impl<E: fmt::Debug> fmt::Debug for AskError<E> {
@@ -97,9 +96,10 @@ impl<E: fmt::Debug> std::error::Error for AskError<E> {
             return Some(error.as_error());
         }
         match self {
-            AskError::Stopped { actor, reason, .. } => {
-                Some(ExitReason::as_cause_of_refusal(exit_of(actor, reason)))
-            }
+            AskError::Stopped { actor, reason, .. } => match failure_of(actor) {
+                Some(failure) => failure.as_source(),
+                None => Some(ExitReason::as_cause_of_refusal(reason.as_ref())),
+            },
             AskError::NoReply { .. } if self.has_note(|note| note.was_given_up) => {
                 Some(&RefusedByStop)
             }
