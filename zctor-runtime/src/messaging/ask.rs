@@ -140,6 +140,11 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         self.delivery.envelope()
     }
 
+    /// Returns the name of the message's variant.
+    pub(crate) fn message(&self) -> &'static str {
+        self.answer.message
+    }
+
     #[inline]
     fn add_guard(&mut self, kind: P::Kind, ignores: Ignores<E>)
     where

@@ -24,6 +24,7 @@ pub(crate) mod reply_channel;
 pub(crate) mod reply_future;
 pub(crate) mod reply_slot;
 pub(crate) mod retry_ask;
+mod retry_delay;
 pub(crate) mod send;
 pub(crate) mod started_stopped;
 pub(crate) mod tell;

@@ -11,11 +11,13 @@ use std::time::Duration;
 use crate::executor::Executor;
 use crate::executor::block_on::wait;
 use crate::executor::deadline::Deadline;
+use crate::mailbox::refused::Refused;
 use crate::messaging::ask::{Ask, Sent};
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::passing_on::ForwardedError;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::Reply;
+use crate::messaging::retry_delay::Delay;
 use crate::protocol::Protocol;
 use crate::request::Request;
 use crate::resilience::retry::Retry;
@@ -216,7 +218,7 @@ enum State<P: Protocol, T, E> {
     Trying(Box<Ask<P, T, E>>),
     /// The first try failed before this was polled.
     Failed(AskError<E>),
-    Waiting(Deadline),
+    Waiting(Delay<P>),
 }
 
 // Nothing in it is pinned.
@@ -432,10 +434,16 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
                     this.state = State::Trying(this.try_once());
                     continue;
                 }
-                State::Waiting(deadline) => {
-                    ready!(deadline.poll_passed(cx));
+                State::Waiting(delay) => {
+                    let has_exited = ready!(delay.poll(cx));
                     this.state = State::Before;
-                    continue;
+                    if !has_exited {
+                        continue;
+                    }
+                    // No further attempt, because an open breaker would answer it first.
+                    let (message, actor) = (this.ask.make().message(), this.ask.handle.cell());
+                    let error = AskError::refused(Refused::Closed, &**actor, message);
+                    return Poll::Ready(Err(error.counted(actor).handled(this.maybe_handled)));
                 }
                 State::Trying(ask) => match ready!(Pin::new(&mut **ask).poll(cx)) {
                     Ok(answer) => {
@@ -451,7 +459,9 @@ impl<P: Protocol, T, E> Future for Retrying<P, T, E> {
             };
             this.maybe_handled |= error.may_have_been_handled();
             match this.after(&error) {
-                Some(deadline) => this.state = State::Waiting(deadline),
+                Some(deadline) => {
+                    this.state = State::Waiting(Delay::new(this.ask.handle.cell(), deadline))
+                }
                 None => return Poll::Ready(Err(error.handled(this.maybe_handled))),
             }
         }

@@ -12,8 +12,10 @@ use crossbeam_utils::CachePadded;
 
 use crate::executor::Executor;
 use crate::executor::ticker::Ticker;
+use crate::exit::ExitReason;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
+use crate::lifecycle::state::Stage;
 use crate::metrics::Metrics;
 use crate::metrics::clock::MeterClock;
 use crate::metrics::system::SystemMeter;
@@ -57,6 +59,8 @@ pub(crate) struct SystemInner {
     pub(crate) refusals: Refusals,
     pub(crate) spawners: Spawners,
     pub(crate) limits: Groups<RateLimiter>,
+    /// Ends when the shutdown begins.
+    pub(crate) lifetime: Stage,
     pub(crate) breakers: Groups<CircuitBreaker>,
     #[cfg(feature = "extend")]
     pub(crate) phases: Arc<Phases>,
@@ -106,6 +110,7 @@ impl SystemInner {
             refusals: Refusals::default(),
             spawners: Spawners::default(),
             limits: Groups::new(),
+            lifetime: Stage::default(),
             breakers: Groups::new(),
             #[cfg(feature = "extend")]
             phases: Arc::default(),
@@ -141,6 +146,7 @@ impl SystemInner {
         if !self.is_shutting_down.swap(true, SeqCst) {
             // A key without a state refuses messages from now on, and no stop comes to it.
             self.limits.interrupt();
+            self.lifetime.set_ended(ExitReason::Shutdown);
         }
     }
 
