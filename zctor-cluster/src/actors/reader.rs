@@ -439,6 +439,9 @@ fn apply_order(peer: &Peer, actor: u64, order: Order<'_>) -> Result<(), String> 
         (Order::Recall(tag), Some(export)) => export
             .target
             .recall(tag.map_or(Recall::All, Recall::Variant)),
+        (Order::RecallWhenLate(seals), Some(export)) => {
+            export.target.recall(Recall::WhenLate(seals))
+        }
         (Order::RecallAtLeave, Some(export)) => export.target.recall(Recall::AtLeave),
         (Order::Batch { tag, plan }, Some(export)) => export.target.batch(tag, plan),
         (Order::Link { with, label }, Some(_)) => {

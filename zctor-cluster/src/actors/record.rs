@@ -13,8 +13,8 @@ use zctor::extend::remote::{Intake, Progress};
 use zctor::extend::{RouteError, Unanswered};
 
 /// The records that this release reads. It is the body of the first record of a session, a [`Record::Taken`].
-/// Version 0.1.4 sends no body and ignores it, so its level is 0. Version 0.1.5 has level 1.
-pub(crate) const LEVEL: u8 = 2;
+/// Version 0.1.4 sends no body and ignores it, so its level is 0. Version 0.1.5 has level 1, and 0.1.6 level 2.
+pub(crate) const LEVEL: u8 = 3;
 
 /// The most bytes of the name of an actor, a group or a kind.
 pub(crate) const MAX_NAME: usize = 255;
@@ -179,6 +179,9 @@ pub(crate) enum Order<'a> {
     Recall(#[serde(borrow)] Option<&'a str>),
     /// Like `Recall(None)`, once the actor's node leaves.
     RecallAtLeave,
+    /// Like `Recall(None)`, in the last third of the shutdown of the actor's node. False withdraws that. It needs
+    /// [`LEVEL`] 3.
+    RecallWhenLate(bool),
 }
 
 /// The number of an actor, and the proof that its node has lent a handle of it.

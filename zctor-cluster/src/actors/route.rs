@@ -220,6 +220,9 @@ impl RemoteActor {
             }
             Command::Recall(Recall::All) => self.order(Order::Recall(None)),
             Command::Recall(Recall::AtLeave) => self.order(Order::RecallAtLeave),
+            Command::Recall(Recall::WhenLate(seals)) if self.peer.has_level(3) => {
+                self.order(Order::RecallWhenLate(seals))
+            }
             Command::Recall(Recall::Variant(message)) => {
                 if let Some(tag) = self.tag(message) {
                     self.order(Order::Recall(Some(tag)));

@@ -174,7 +174,7 @@ fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
     let Some(actor) = judge.actor() else {
         return admission.settle(|| Outcome::Ignored);
     };
-    let silence = || admission.judge_silence(actor.executor().now(), actor.is_proxy());
+    let silence = || admission.judge_silence(actor.executor().now());
     let failed = match failed.ok_or_else(silence) {
         Ok(failed) => failed,
         Err(Silence::TimedOut) => Failed::Timeout,

@@ -102,6 +102,8 @@ struct State {
     call: Option<Admitted>,
     sent: Sent,
     has_started: bool,
+    /// The time of a call that waits on another node. It is not in `call` meanwhile, so that the call cannot be slow.
+    behind_since: Option<Instant>,
     /// The run of a handler whose outcome the call shares with others.
     run: Option<u64>,
     /// The breaker's answer, if it has refused the ask in the queue.
@@ -212,12 +214,30 @@ impl Admission {
                 })?;
                 state = spin_lock(&self.state);
             }
-            if let Some(began) = state.call.as_mut().and_then(|call| call.began.as_mut()) {
-                *began = breaker.now();
-            }
+            state.time_from_now(breaker);
         }
         (state.has_started, state.run) = (true, batch);
         Ok(())
+    }
+
+    /// Notes that a call which a relay has started waits on the other node, as in a mailbox.
+    #[cfg(feature = "extend")]
+    pub(crate) fn wait_elsewhere(&self) {
+        let state = &mut *spin_lock(&self.state);
+        if std::mem::take(&mut state.has_started) {
+            state.behind_since = state.call.as_mut().and_then(|call| call.began.take());
+        }
+    }
+
+    /// Ends [that wait](Admission::wait_elsewhere).
+    #[cfg(feature = "extend")]
+    pub(crate) fn start_elsewhere(&self) {
+        let mut state = spin_lock(&self.state);
+        if let Some(breaker) = self.breaker()
+            && !std::mem::replace(&mut state.has_started, true)
+        {
+            state.time_from_now(breaker);
+        }
     }
 
     /// Counts a started call as refused, because the breaker has opened before another node has begun it.
@@ -278,16 +298,11 @@ impl Admission {
 
     /// Judges a call whose caller has stopped waiting, and that will have no result: it was still queued, or its
     /// handler has dropped the reply. Its time says something of the service only if that has answered no call since.
-    ///
-    /// A call to another node `is_remote`, and may have started there.
-    pub(crate) fn judge_silence(&self, now: Instant, is_remote: bool) -> Silence {
+    pub(crate) fn judge_silence(&self, now: Instant) -> Silence {
         let state = spin_lock(&self.state);
-        // Under overload each ask gets its turn just before its timeout, and the service has no time to answer. So a call
-        // is not to blame if it has had less of the timeout than the wait before it.
-        let began = state
-            .call
-            .and_then(|call| call.began)
-            .filter(|_| state.has_started || is_remote);
+        // Under overload each ask gets its permit or its turn just before its timeout, and the service has no time to
+        // answer. So a call is not to blame if it has had less of the timeout than the wait before it.
+        let began = state.call.and_then(|it| it.began).or(state.behind_since);
         let is_cut_short =
             began
                 .zip(state.sent.timeout)
@@ -353,6 +368,15 @@ impl Admission {
 }
 
 impl State {
+    /// Restarts the time of a call that is timed.
+    #[inline]
+    fn time_from_now(&mut self, breaker: &CircuitBreaker) {
+        if let Some(call) = &mut self.call {
+            let was_timed = call.began.or(self.behind_since.take());
+            call.began = was_timed.map(|_| breaker.now());
+        }
+    }
+
     fn overdue_at(&self) -> Option<Instant> {
         let (began, (timeout, _)) = self.call?.began.zip(self.sent.timeout)?;
         began.checked_add(timeout).filter(|_| self.has_started)

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::future::join;
 use zctor::prelude::*;
 use zctor::{ActorPool, Batch, PoolOf};
 use zctor_cluster::Cluster;
@@ -355,10 +356,29 @@ fn worker_on_the_last_node_finishes_what_its_time_allows() {
         let pool = a.pool::<Worker>("worker", ()).size(1).spawn(a.system())?;
         (0..4).try_for_each(|number| pool.next().job(number, SECOND * 4))?;
         net.pass(SECOND);
-        assert!(b.system().shutdown().wait().is_err());
-        assert_eq!(world.begun(), [0, 1, 2]);
+        b.system().shutdown().wait()?;
+        assert_eq!(world.begun(), [0, 1]);
         world.offer(&net.node("c"));
-        net.pass(SECOND * 10);
+        net.pass(SECOND * 15);
+        assert_eq!(world.begun(), [0, 1, 2, 3]);
+        Ok(())
+    });
+}
+
+#[test]
+fn worker_on_the_last_node_uses_the_last_third_if_its_pool_stops_meanwhile() {
+    simulate(|net, a, b| {
+        let world = World::default();
+        world.offer(b);
+        let builder = a.pool::<Worker>("worker", ()).size(1).shutdown(SECOND * 60);
+        let pool = builder.spawn(a.system())?;
+        (0..4).try_for_each(|number| pool.next().job(number, SECOND * 5 / 2))?;
+        net.pass(SECOND / 2);
+        let stop = async {
+            a.system().sleep(SECOND).await;
+            pool.stop();
+        };
+        zctor::wait(join(b.system().shutdown().into_future(), stop))?.0?;
         assert_eq!(world.begun(), [0, 1, 2, 3]);
         Ok(())
     });

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use zctor::prelude::*;
 use zctor::{ActorPool, Batch};
 use zctor_cluster::Cluster;
@@ -28,6 +29,10 @@ enum Worker {
     #[reply((), error = String)]
     #[breaker(failures = 3, recovery = "1h")]
     Charge,
+    /// Takes this time.
+    #[reply(())]
+    #[breaker(failures = 3, recovery = "1h", slow = "2s")]
+    Fetch(Duration),
 }
 
 /// Counts the jobs, saves and rows of all workers.
@@ -50,6 +55,10 @@ impl WorkerActor for Done {
     async fn charge(&mut self, ctx: &mut Context<Worker>) -> Result<(), String> {
         self.job(ctx).await;
         Err("the provider is down".to_owned())
+    }
+
+    async fn fetch(&mut self, takes: Duration, ctx: &mut Context<Worker>) {
+        ctx.system().sleep(takes).await;
     }
 
     fn ready(&self, next: WorkerKind) -> bool {
@@ -222,6 +231,60 @@ fn open_breaker_refuses_the_asks_in_the_window() {
             errors[4..].iter().all(|it| it.retry_after().is_some()),
             "{errors:?}"
         );
+        Ok(())
+    });
+}
+
+/// Sends an ask that `takes` some time after each `gap`. Returns true if the breaker has refused one.
+fn opens(
+    home: &Cluster,
+    worker: &WorkerHandle,
+    takes: Duration,
+    gap: Duration,
+    timeout: Duration,
+) -> bool {
+    let system = home.system();
+    let asks = (0..60).map(async |number| {
+        system.sleep(number * gap).await;
+        worker.fetch(takes).timeout(timeout).await
+    });
+    let results = zctor::wait(join_all(asks)).unwrap();
+    (results.iter()).any(|it| it.as_ref().is_err_and(AskError::is_circuit_open))
+}
+
+#[test]
+fn backlog_in_the_window_opens_no_breaker() {
+    simulate(|_, a, b| {
+        offer(b, &Done::default());
+        let pool = pool(a, 1);
+        assert!(!opens(
+            a,
+            &pool.next(),
+            9 * JOB,
+            Duration::ZERO,
+            100 * SECOND
+        ));
+        // Twice the load that the worker can take, so that each call begins just before its timeout.
+        assert!(!opens(a, &pool.next(), 6 * JOB, 3 * JOB, 2 * SECOND));
+        Ok(())
+    });
+}
+
+#[test]
+fn slow_hanging_or_silent_worker_opens_its_breaker() {
+    simulate(|net, a, b| {
+        offer(b, &Done::default());
+        let (slow, hanging, silent) = (pool(a, 1), pool(a, 1), pool(a, 1));
+        assert!(opens(
+            a,
+            &slow.next(),
+            3 * SECOND,
+            Duration::ZERO,
+            200 * SECOND
+        ));
+        assert!(opens(a, &hanging.next(), 3_600 * SECOND, 3 * JOB, SECOND));
+        net.freeze(b);
+        assert!(opens(a, &silent.next(), JOB, JOB / 2, SECOND));
         Ok(())
     });
 }

@@ -42,6 +42,8 @@ pub(crate) struct Hosted {
     is_leaving: AtomicBool,
     /// The relay has asked for its messages in the case that this node leaves the cluster.
     seals_at_leave: AtomicBool,
+    /// The relay has asked for the messages that would begin in the last third of the shutdown.
+    seals_when_late: AtomicBool,
     /// The relay's messages: all, those that the mailbox has accepted, and the other asks. Only the reader writes them.
     arrived: AtomicU64,
     accepted: AtomicU64,
@@ -92,6 +94,14 @@ impl Hosted {
     /// Notes that this node leaves the cluster, so that the next report is the last.
     pub(crate) fn leave(&self) {
         if self.seals_at_leave.load(Acquire) {
+            self.journal().seal();
+        }
+    }
+
+    /// Called before a message begins. So late in a shutdown, the timeout would kill the actor in its handler.
+    #[inline]
+    pub(super) fn seal_if_late(&self, core: &Core) {
+        if self.seals_when_late.load(Acquire) && core.is_late_in_shutdown() {
             self.journal().seal();
         }
     }
@@ -149,6 +159,7 @@ impl Core {
         };
         match recall {
             Recall::AtLeave => return hosted.seals_at_leave.store(true, Release),
+            Recall::WhenLate(seals) => return hosted.seals_when_late.store(seals, Release),
             Recall::All => hosted.journal().seal(),
             Recall::Variant(name) => {
                 if let Some(variant) = self.variants().iter().position(|it| it.name() == name) {
@@ -188,6 +199,7 @@ impl<P: Protocol> Cell<P> {
             has_news: AtomicBool::new(true),
             is_leaving: AtomicBool::new(false),
             seals_at_leave: AtomicBool::new(false),
+            seals_when_late: AtomicBool::new(false),
             arrived: AtomicU64::new(0),
             accepted: AtomicU64::new(0),
             refused_asks: AtomicU64::new(0),

@@ -90,6 +90,7 @@ impl<P: Protocol> Cell<P> {
     pub(crate) fn begin_numbered(&self, envelope: &mut P::Envelope) -> bool {
         let (variant, waits) = (P::kind(envelope).index(), caller_waits::<P>(envelope));
         self.numbered(envelope).is_none_or(|(hosted, field)| {
+            hosted.seal_if_late(self);
             hosted.journal().begin(field, variant, waits == Some(false))
         })
     }

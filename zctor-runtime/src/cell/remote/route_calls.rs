@@ -65,6 +65,8 @@ pub enum Recall<'a> {
     All,
     /// All, from the time at which its node leaves the cluster. It is too late for a recall then.
     AtLeave,
+    /// All, in the last third of the shutdown of its system. False withdraws that.
+    WhenLate(bool),
     /// The messages of the variant with this name that have arrived.
     Variant(&'a str),
 }

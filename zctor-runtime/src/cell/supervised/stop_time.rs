@@ -5,7 +5,6 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use crate::cell::core::Core;
-use crate::protocol::Variant;
 
 /// The wait of an actor that nothing will kill, as after `stop()`.
 const WITHOUT_KILL: Duration = Duration::from_secs(5);
@@ -33,13 +32,17 @@ impl Core {
     }
 
     fn set_killed_at(&self, at: Duration) {
-        // An actor with neither `Rare` nor a deferred reply has no children, and no background work that a caller
-        // could wait for. It does not need the time, which saves the allocation of `Rare`.
-        if self.rare.get().is_some() || self.variants().iter().any(Variant::is_deferred) {
-            let at = self.killed_at().map_or(at, |earlier| earlier.min(at));
-            let nanos = u64::try_from(at.as_nanos()).unwrap_or(0);
-            self.rare().killed_at.store(nanos, Relaxed);
-        }
+        let at = self.killed_at().map_or(at, |earlier| earlier.min(at));
+        let nanos = u64::try_from(at.as_nanos()).unwrap_or(0);
+        self.rare().killed_at.store(nanos, Relaxed);
+    }
+
+    /// Returns true if the last third of a shutdown has begun, which is reserved for `on_stop`.
+    #[cfg(feature = "extend")]
+    pub(crate) fn is_late_in_shutdown(&self) -> bool {
+        let last_third = self.system.shutdown_limit / 3;
+        let deadline = self.system.shutdown.deadline();
+        deadline.is_some_and(|at| at.saturating_sub(self.system.events.since_start()) <= last_third)
     }
 
     /// Returns the end of a wait that has begun at `since`. Both are times since the start of the system.

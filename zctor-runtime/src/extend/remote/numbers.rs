@@ -91,6 +91,9 @@ impl<P: Protocol> Numbers<P> {
     pub(super) fn add(&mut self, kind: P::Kind, sent: Sent<P>, bytes: usize) {
         let (relay, variant) = (&self.relay, &P::VARIANTS[kind.index()]);
         let now = || relay.executor().now();
+        if self.window.len() > self.window.held() {
+            sent.admission.iter().for_each(|it| it.wait_elsewhere());
+        }
         self.window
             .add((kind.index(), variant.is_high()), (sent, bytes), now);
         relay.set_own_waiting(self.window.len());
@@ -132,12 +135,23 @@ impl<P: Protocol> Numbers<P> {
         let (mut handled, mut dropped) = (0, 0);
         let marks = news.marks.unwrap_or_default();
         let now = relay.executor().now();
+        let mut last_handled = None;
         self.window.update(&marks, now, |entry, mark| {
+            if let Some(admission) = admission_of(entry) {
+                match mark {
+                    Mark::Held | Mark::Collected => admission.wait_elsewhere(),
+                    Mark::Begun | Mark::Handled => admission.start_elsewhere(),
+                    Mark::Dropped | Mark::Refused | Mark::Recalled => {}
+                }
+            }
             let name = P::VARIANTS[entry.variant].name();
             match mark {
                 Mark::Held | Mark::Collected => return,
                 Mark::Begun => {}
-                Mark::Handled => handled += 1,
+                Mark::Handled => {
+                    handled += 1;
+                    last_handled = last_handled.max(Some(entry.number));
+                }
                 Mark::Dropped => dropped += 1,
                 Mark::Refused => {
                     let reason = self.refusals.get(name).map_or("it was refused", |it| it);
@@ -150,6 +164,9 @@ impl<P: Protocol> Numbers<P> {
             }
             release(entry);
         });
+        // A handler that blocks its thread reports no beginning, so the next call is timed from the end of the last.
+        let next = last_handled.and_then(|last| self.window.unseen(last + 1));
+        (next.and_then(admission_of).into_iter()).for_each(|it| it.start_elsewhere());
         // A deferred reply can fail long after its handler has finished, so these two are totals.
         let (last, mut new) = (self.last, news.progress);
         new.failed = new.failed.clamp(last.failed, self.window.sent());
@@ -190,6 +207,10 @@ impl<P: Protocol> Numbers<P> {
         self.relay.put_back(back);
         self.publish();
     }
+}
+
+fn admission_of<P: Protocol>(entry: &Entry<Sent<P>>) -> Option<&Arc<dyn HasAdmission>> {
+    entry.kept.as_ref()?.admission.as_ref()
 }
 
 /// Drops what the relay has kept of a message that will not come back.

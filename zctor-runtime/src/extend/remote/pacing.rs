@@ -34,6 +34,8 @@ pub(super) struct Pacing<P: Protocol> {
     is_moving: bool,
     /// None once it has answered, or if the child will not be restarted.
     other_node: Option<OtherNode>,
+    /// The target is to hand back the messages that it cannot begin in time.
+    recalls_when_late: bool,
 }
 
 enum Source<P: Protocol> {
@@ -83,6 +85,7 @@ impl<P: Protocol> Pacing<P> {
             is_draining: false,
             is_moving: false,
             other_node: may_move.then_some(other_node),
+            recalls_when_late: false,
         };
         // The actor of a node that has left exits with `NodeLeft`, after which a transient child is restarted too.
         if relay.may_go_on(ExitKind::Error) {
@@ -149,12 +152,15 @@ impl<P: Protocol> Pacing<P> {
         }
     }
 
+    /// Returns false for a relay that is stopping itself. It has no next incarnation, and uses the time that is left.
+    fn has_future(&self) -> bool {
+        !self.relay.is_final() && !self.relay.system.is_shutting_down()
+    }
+
     fn follow(&mut self, progress: Progress) {
-        // A relay that is stopping itself has no next incarnation, and uses the time that is left.
-        let has_future = !self.relay.is_final() && !self.relay.system.is_shutting_down();
         if !matches!(progress.intake, Intake::Open | Intake::Stalled) {
             self.drain();
-        } else if progress.is_leaving && has_future && !self.is_draining {
+        } else if progress.is_leaving && self.has_future() && !self.is_draining {
             self.drain();
             // The stop follows all messages, so the target refuses none.
             self.target.stop();
@@ -162,9 +168,14 @@ impl<P: Protocol> Pacing<P> {
         }
     }
 
-    /// Recalls the window if another node can take it. Otherwise the target finishes it, as far as its time allows.
+    /// Recalls the window if another node can take it. Otherwise the target finishes it, as far as its time allows, and
+    /// leaves the rest to a next incarnation.
     #[cold]
     fn recall_if_it_moves(&mut self) {
+        let takes_rest = self.has_future() && self.relay.may_go_on(ExitKind::Shutdown);
+        if std::mem::replace(&mut self.recalls_when_late, takes_rest) != takes_rest {
+            self.recall(Recall::WhenLate(takes_rest));
+        }
         if let Some(other_node) = &mut self.other_node
             && let Poll::Ready(exists) = other_node.as_mut().poll(&mut self.relay.task_context())
         {

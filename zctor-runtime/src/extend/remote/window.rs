@@ -80,6 +80,12 @@ impl<T> Window<T> {
         Some(self.entries.front()?.number)
     }
 
+    /// Returns the message with this number, unless the target has looked at it.
+    pub(super) fn unseen(&self, number: u64) -> Option<&Entry<T>> {
+        let position = self.entries.binary_search_by_key(&number, |it| it.number);
+        Some(&self.entries[position.ok()?]).filter(|it| it.mark.is_none())
+    }
+
     pub(super) fn on_the_way(&self) -> u64 {
         self.sent - self.arrived
     }
