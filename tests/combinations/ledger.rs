@@ -78,6 +78,8 @@ pub struct Entries {
     pub stops: usize,
     /// The number of messages of a stream that were handled after a newer one had been waiting for long.
     pub stale_items: usize,
+    /// The streams that have made their last items, by job and time. A stop polls no stream, so the others may never.
+    pub whole_feeds: Vec<(usize, Duration)>,
     /// The shutdown of a node with remote children has returned an error.
     pub has_failed_shutdown: bool,
     /// The providers of each system that has run.

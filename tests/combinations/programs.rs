@@ -530,14 +530,16 @@ macro_rules! program {
                     let ledger = ledger.clone();
                     async move {
                         ledger.system.sleep(MS).await;
-                        last.saturating_sub(ledger.now())
+                        let early = last.saturating_sub(ledger.now());
+                        ledger.entries().whole_feeds.extend(early.is_zero().then_some((job.id, last)));
+                        early
                     }
                 });
                 // An item has the time by which the stream's last item will have been made.
                 ctx.attach(times, move |early| Subject::Item(job.id, if early.is_zero() { Duration::MAX } else { last }));
             }
-            async fn item(&mut self, _: usize, outdated_at: Duration) {
-                let is_stale = self.ledger.now() > outdated_at;
+            async fn item(&mut self, feed: usize, outdated_at: Duration) {
+                let is_stale = self.ledger.now() > outdated_at && self.ledger.entries().whole_feeds.contains(&(feed, outdated_at));
                 self.ledger.entries().own_messages += 1;
                 self.ledger.entries().stale_items += usize::from(is_stale);
                 self.ledger.system.sleep(5 * MS).await;

@@ -12,7 +12,7 @@
 //! `gateway.rs` runs a recipe of the manual under load.
 //!
 //! `cases.rs`, `commands.rs`, `counts.rs` and `ends.rs` check exact times, texts and counts, and `traces.rs` the spans.
-//! `guards.rs`, `local_states.rs`, `recipients.rs` and `settings.rs` do the same for one feature each.
+//! `guards.rs`, `local_states.rs`, `recipients.rs`, `settings.rs` and `stops.rs` do the same for one feature each.
 //! `replicas.rs` has the histories of a replicated actor.
 //!
 //! A failure prints the shortest history that breaks the same rule. `ZCTOR_SIM_SEED=7` repeats one seed.
@@ -37,9 +37,11 @@ mod places;
 mod programs;
 mod recipients;
 mod replicas;
+mod reports;
 mod run;
 mod service;
 mod settings;
+mod stops;
 #[path = "../support/mod.rs"]
 mod support;
 mod traces;

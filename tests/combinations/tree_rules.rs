@@ -12,8 +12,9 @@ use zctor::sim::Sim;
 use zctor::{AskError, System};
 
 use crate::programs::MS;
+use crate::reports;
 use crate::support::{rounds, within};
-use crate::trees::{self, At, BAD_JOB, Job, Root, Task, Way, World};
+use crate::trees::{self, At, BAD_JOB, Feed, Job, Root, Source, Task, Way, World};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -214,6 +215,73 @@ async fn stop_under_load(run: &mut Run) -> Verdict {
     Ok(())
 }
 
+/// The tree or the system stops while its actors have streams and marked futures, and one of them may crash.
+async fn stop_with_background_work(run: &mut Run) -> Verdict {
+    use Source::*;
+    let (is_shutdown, is_virtual) = (run.rng.bool(), run.world.hooks_take > Duration::ZERO);
+    let places = &At::ALL[if is_shutdown { 0 } else { At::Spawned as usize }..];
+    // Only a simulation has its reports in time, so the other runs must lose nothing.
+    let (is_slow, crashes) = (is_virtual && run.rng.u8(..4) == 0, run.rng.bool());
+    let crashed = crashes.then(|| run.pick(&[At::Pool, At::Outer]));
+    run.tell(&(is_shutdown, is_slow, crashed));
+    run.settle(&At::ALL).await;
+    reports::take();
+    let mut feeds = Vec::new();
+    for &at in places {
+        let feed = Feed {
+            source: run.pick(&[Stream, BatchedStream, LatestStream, MarkedFuture]),
+            pause: run.up_to(5) + MS,
+            // The handler that begins last must fit into the rest of the time, which a spawned child shares with its parent.
+            takes: match is_slow && at != At::Spawned {
+                true => 400 * MS,
+                false => run.up_to(2),
+            },
+            tells: run.pick(&SUPERVISED),
+        };
+        run.tell(&(at, feed));
+        run.world.peer(at).feed(feed);
+        feeds.push((at, feed.source, run.world.peer(at).id()));
+    }
+    let pause = run.up_to(8);
+    run.world.system.sleep(pause).await;
+    crashed.iter().for_each(|at| run.world.peer(*at).crash());
+    if is_shutdown {
+        let result = run.world.system.shutdown().await;
+        rule!(result.is_ok(), "no item causes a kill: {result:?}");
+    } else {
+        (run.root.stop)();
+        (&mut run.root.stopped).await;
+    }
+    let reports = reports::take();
+    for (at, source, id) in feeds {
+        let (seen, has_crashed) = (run.world.seen()[at as usize].clone(), crashed == Some(at));
+        rule!(
+            has_crashed || (seen.starts, seen.stops) == (1, 1),
+            "a crashed sibling crashes no stop: {at:?} {seen:?}"
+        );
+        let names_actor = |it: &&String| match at {
+            At::Key => it.starts_with("actor Node[0] "),
+            _ => it.starts_with(&format!("actor Node#{} ", id.get())),
+        };
+        let count = |it: &String| it.rsplit_once("are dropped: ")?.1.parse::<usize>().ok();
+        let reported: usize = reports.iter().filter(names_actor).filter_map(count).sum();
+        let lost = seen.fed - seen.eaten;
+        let is_right = match source {
+            _ if !is_slow && !has_crashed => lost == 0 && reported == 0,
+            // The report of its crash names that loss.
+            _ if has_crashed && (source == MarkedFuture || !is_virtual) => true,
+            LatestStream => lost == 0 || reported > 0,
+            // A crashed child also reports its queue.
+            _ => reported == lost || has_crashed && reported > lost,
+        };
+        rule!(
+            is_right,
+            "each item is handled, replaced or reported: {at:?} {seen:?}, reported {reported}"
+        );
+    }
+    Ok(())
+}
+
 /// A job fails while the actors on its route stop.
 async fn failure_in_a_stop(run: &mut Run) -> Verdict {
     let mut job = run.job(
@@ -347,7 +415,8 @@ fn explore(scenario: Scenario) {
 
 /// Runs the scenarios whose rules hold at any speed.
 fn on_threads(system: impl Fn() -> System + Send + 'static) {
-    let scenarios: [Scenario; 4] = [
+    let scenarios: [Scenario; 5] = [
+        |run| stop_with_background_work(run).boxed_local(),
         |run| bad_job(run).boxed_local(),
         |run| stop_under_load(run).boxed_local(),
         |run| failure_in_a_stop(run).boxed_local(),
@@ -375,6 +444,13 @@ fn bad_job_keeps_its_cause_and_costs_one_of_four_restarts() {
 #[test]
 fn stop_under_load_crashes_no_actor() {
     explore(|run| stop_under_load(run).boxed_local());
+}
+
+#[test]
+fn stop_loses_no_background_work_silently() {
+    reports::collect(100, || {
+        explore(|run| stop_with_background_work(run).boxed_local());
+    });
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures_util::future::{self, BoxFuture, FutureExt};
-use futures_util::stream;
+use futures_util::stream::{self, StreamExt};
 use zctor::prelude::*;
 use zctor::{ActorId, ActorPool, Batch, ExitReason, PoolOf, Retry, supervising};
 use zctor_keyed::prelude::*;
@@ -99,6 +99,29 @@ pub struct Seen {
     pub successes: Vec<Duration>,
     /// A state has started while the work of the one before still had its lease.
     pub has_met_old_work: bool,
+    /// The items that have left the source of a stream, and the futures that were marked.
+    pub fed: usize,
+    /// Those of them that were handled, or replaced by one that was.
+    pub eaten: usize,
+}
+
+/// The messages that an actor makes of its background work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    Stream,
+    BatchedStream,
+    LatestStream,
+    MarkedFuture,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Feed {
+    pub source: Source,
+    /// The time of a future, or between the bursts of a stream.
+    pub pause: Duration,
+    /// The time of each handler, which then tells an actor, and returns its refusal.
+    pub takes: Duration,
+    pub tells: At,
 }
 
 type Answer = BoxFuture<'static, Result<(), AskError>>;
@@ -112,6 +135,7 @@ pub trait Peer: Send + Sync {
     /// Makes a long poll with retries, which is never answered.
     fn watch(&self) -> Answer;
     fn count(&self) -> zctor::Result<()>;
+    fn feed(&self, feed: Feed);
     fn crash(&self);
     fn kill(&self);
     fn id(&self) -> ActorId;
@@ -273,6 +297,14 @@ macro_rules! program {
             Watch,
             Count,
             Crash,
+            Feed(Feed),
+            #[internal]
+            Item(Feed),
+            #[internal] #[batch(max = 4, within = "1ms")]
+            Row(Feed),
+            /// With the number of items so far.
+            #[latest]
+            Newest(Feed, usize),
             #[internal]
             Resume(Job, Reply<()>),
             #[internal]
@@ -317,6 +349,12 @@ macro_rules! program {
                     Task::TellOuter => world.peer(At::Outer).count().and_then(|()| Ok(self.uncount(At::Outer)))?,
                 }
                 Ok(())
+            }
+
+            async fn eat(&mut self, feed: Feed, eaten: impl FnOnce(usize) -> usize) -> zctor::Result<()> {
+                self.note(|seen| seen.eaten = eaten(seen.eaten));
+                self.world.system.sleep(feed.takes).await;
+                self.world.peer(feed.tells).count()
             }
 
             /// Keeps a `Count` of an actor out of the counts of the test's own.
@@ -411,6 +449,33 @@ macro_rules! program {
                 reply.send(result?);
                 Ok(())
             }
+            fn feed(&mut self, feed: Feed, ctx: &mut Context<Node>) {
+                let (world, at, system) = (Arc::clone(&self.world), self.at, ctx.system().clone());
+                if feed.source == Source::MarkedFuture {
+                    self.note(|seen| seen.fed += 1);
+                    let key = ctx.pipe(system.sleep(feed.pause), move |()| Node::Item(feed));
+                    return ctx.finish_before_stop(key);
+                }
+                let bursts = stream::repeat(()).then(move |()| system.sleep(feed.pause));
+                ctx.attach(bursts.flat_map(|()| stream::iter(0..7)), move |_| {
+                    let fed = &mut world.seen()[at as usize].fed;
+                    *fed += 1;
+                    match feed.source {
+                        Source::BatchedStream => Node::Row(feed),
+                        Source::LatestStream => Node::Newest(feed, *fed),
+                        _ => Node::Item(feed),
+                    }
+                });
+            }
+            async fn item(&mut self, feed: Feed) -> zctor::Result<()> {
+                self.eat(feed, |eaten| eaten + 1).await
+            }
+            async fn row(&mut self, rows: Batch<Feed>) -> zctor::Result<()> {
+                self.eat(*rows.iter().next().unwrap(), |eaten| eaten + rows.len()).await
+            }
+            async fn newest(&mut self, feed: Feed, fed: usize) -> zctor::Result<()> {
+                self.eat(feed, |_| fed).await
+            }
             fn watch(&mut self, reply: Reply<()>) {
                 self.watchers.push(reply);
             }
@@ -447,6 +512,9 @@ macro_rules! program {
             }
             fn count(&self) -> zctor::Result<()> {
                 Ok(NodeHandle::count(self)?)
+            }
+            fn feed(&self, feed: Feed) {
+                NodeHandle::feed(self, feed).unwrap();
             }
             fn crash(&self) {
                 NodeHandle::crash(self).or_drop();

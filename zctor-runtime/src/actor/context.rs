@@ -172,9 +172,18 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Stops this actor gracefully. Later messages are refused, but the actor still handles its
-    /// queued messages, and then runs `on_stop`.
+    /// queued messages, and then runs `on_stop`. It handles no further item of its [streams](Context::attach).
     pub fn stop(&self) {
         not_replicated!("stop", end);
+        self.stop_itself();
+    }
+
+    fn stop_itself(&self) {
+        if let Some(own) = &self.own
+            && let Some(events) = &mut crate::util::lock::lock(own).events
+        {
+            events.all().stops_itself = true;
+        }
         self.cell.note_own_stop();
         self.cell.any().stop();
     }
@@ -208,8 +217,7 @@ impl<P: Protocol> Context<P> {
         let (_, own) = self.parts();
         own.shutdown_reason
             .get_or_insert_with(|| Box::new(ShutdownReason::Said(reason.into())));
-        self.cell.note_own_stop();
-        self.cell.any().stop();
+        self.stop_itself();
     }
 
     /// Takes the reason for which the actor shuts itself down, if it does.

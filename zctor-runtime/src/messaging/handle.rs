@@ -147,8 +147,9 @@ impl<P: Protocol> Handle<P> {
     ///
     /// # Work that is left
     ///
-    /// After its last message, a stopping actor waits for the futures of `ctx.spawn` and `ctx.pipe`,
-    /// but only while the caller of a deferred or held ask still waits. The wait ends before any
+    /// After its last message, a stopping actor handles the items that its [streams](crate::Context::attach) have read
+    /// ahead, and waits for its [marked](crate::Context::finish_before_stop) futures. It waits for the other futures of
+    /// `ctx.spawn` and `ctx.pipe` only while the caller of a deferred or held ask still waits. All that ends before any
     /// kill, so that `on_stop` still runs:
     ///
     /// | the actor is stopped by | it waits at most |
@@ -158,7 +159,8 @@ impl<P: Protocol> Handle<P> {
     /// | the shutdown of the system | half of the remaining `shutdown_limit`, but not into its last third, or less if the row above applies |
     ///
     /// The caller of a deferred ask that still waits then gets `AskError::NoReply`, and the caller of
-    /// a held ask gets `Stopped`. That is reported, but the stop is still orderly. A child that is
+    /// a held ask gets `Stopped`. That is reported, and so are the items and marked futures that are left,
+    /// but the stop is still orderly. A handler that has begun in time is not interrupted. A child that is
     /// stopped for the restart of its group does not wait.
     ///
     /// In a shutdown many actors stop together, and refuse one another's messages. If a handler or `on_stop` returns

@@ -1,6 +1,8 @@
 //! Spawns, exits and what waits for them: monitors, names, reservations and background work.
 
+use std::pin::Pin;
 use std::sync::{Arc, Unchecked};
+use std::task::{self, Poll};
 use std::thread;
 
 use checker::{advance, coin, pause, pick, saw, settle};
@@ -19,6 +21,7 @@ pub(super) const ALL: &[Scenario] = &[
     ("last_handle", last_handle),
     ("watch", watch),
     ("background", background),
+    ("stream", stream),
     ("spawn", spawn),
     ("name", name),
     ("reservation", reservation),
@@ -132,6 +135,36 @@ fn background() {
     check(
         actor.stats().queued() == 0,
         &format!("nothing stays queued: {}", actor.stats()),
+    );
+    stage.shut_down();
+}
+
+/// Yields so many items, and takes its time for each after it has left the source.
+struct Items(usize);
+
+impl zctor::Stream for Items {
+    type Item = Item;
+
+    fn poll_next(mut self: Pin<&mut Self>, _: &mut task::Context<'_>) -> Poll<Option<Item>> {
+        let item = (self.0 > 0).then(|| Item::of(0));
+        self.0 = self.0.saturating_sub(1);
+        pause(200);
+        Poll::Ready(item)
+    }
+}
+
+/// An actor is stopped while its stream is polled. It handles each item that has left the source, and exits.
+fn stream() {
+    let stage = Stage::new();
+    let actor = agent(&stage);
+    let deed = |ctx: &mut Context<Agent>| _ = ctx.attach(Items(3), Agent::Put);
+    actor.act(Box::new(deed)).unwrap();
+    pause(600);
+    actor.stop();
+    finish(0, Clock::Stands, Ledger::all_handled);
+    check(
+        !actor.is_alive(),
+        "a stop waits for no timer after the last item",
     );
     stage.shut_down();
 }

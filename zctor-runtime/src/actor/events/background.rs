@@ -52,7 +52,8 @@ impl<P: Protocol> Context<P> {
     ///
     /// The future runs on the system's workers, so it must not block its thread. It is aborted when
     /// this actor exits, and does not keep the actor alive. Its message does not count against the
-    /// mailbox's capacity, and can overtake the messages that wait there.
+    /// mailbox's capacity, and can overtake the messages that wait there. To let a graceful stop wait for
+    /// it, call [`finish_before_stop`](Context::finish_before_stop).
     ///
     /// If the future panics, so does this actor, instead of handling the message. Otherwise the
     /// actor would wait forever for the output.
@@ -116,10 +117,8 @@ impl<P: Protocol> Context<P> {
     /// actor, spawn it from an actor that lives longer. The exit or the restart waits until the future is dropped, at
     /// most for the system's [`grace`](crate::SystemBuilder::grace).
     ///
-    /// A graceful stop waits for the futures of `spawn` and `pipe` while the caller of a deferred or held ask
-    /// waits. The wait ends after four fifths of the time until the parent would kill this actor, or half of the
-    /// time until the shutdown would, whichever is sooner, and before the last third of a shutdown. If nothing would kill it, the wait takes 5 s at most.
-    /// The callers of deferred asks then get [`NoReply`](crate::AskError::NoReply), which is reported.
+    /// A graceful stop waits for the future only if it is [marked](Context::finish_before_stop), or while the caller of a
+    /// deferred or held ask waits. [`Handle::stop`](crate::Handle::stop) has the limit of that wait.
     ///
     /// If the future panics, so does this actor: otherwise the panic would go unnoticed.
     ///
@@ -235,6 +234,12 @@ impl<P: Protocol> Context<P> {
     /// keep the actor alive. If the stream panics, so does this actor, as with
     /// [`pipe`](Context::pipe).
     ///
+    /// Once the actor begins to stop, the stream is not polled again. If the stop comes from outside, the actor handles
+    /// the pending items after its queued messages, within the [time for background work](crate::Handle::stop). Items that
+    /// are left then, held by `ready`, or pending at a restart are dropped, counted and reported. After the actor's own
+    /// [`stop`](Context::stop) or [`shut_down`](Context::shut_down), the pending items are dropped and counted, because a
+    /// session that has refused its client must not run the next line.
+    ///
     /// ```
     /// use std::pin::Pin;
     /// use std::task::{Context as TaskContext, Poll};
@@ -285,7 +290,8 @@ impl<P: Protocol> Context<P> {
         })
     }
 
-    /// Like [`attach`](Context::attach), with a message `end` after the last item.
+    /// Like [`attach`](Context::attach), with a message `end` after the last item. A stop sends `end` only if the
+    /// stream had ended before.
     pub fn attach_then<S>(
         &mut self,
         stream: S,
@@ -325,6 +331,61 @@ impl<P: Protocol> Context<P> {
         not_replicated!("abort", effect);
         not_durable!("abort", task);
         self.parts_if_any()
-            .is_some_and(|(_, own)| own.pipes.abort(pipe.0))
+            .is_some_and(|(cell, own)| own.pipes.abort(cell, pipe.0))
+    }
+
+    /// Marks a future of [`pipe`](Context::pipe) or [`spawn`](Context::spawn) as work that must finish. A graceful stop,
+    /// [`ctx.stop()`](Context::stop) included, then waits for the future, and handles its message before `on_stop`.
+    ///
+    /// Without the mark, a stop drops a future for which no caller waits, and that cancels the ask inside it. An accept
+    /// loop needs that, but a write would be lost.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor] enum Store { #[reply(())] Write(u32), #[reply(usize)] Rows }
+    /// struct StoreState(Vec<u32>);
+    /// #[handlers]
+    /// impl StoreActor for StoreState {
+    ///     fn write(&mut self, row: u32) { self.0.push(row) }
+    ///     fn rows(&self) -> usize { self.0.len() }
+    /// }
+    ///
+    /// #[actor]
+    /// enum Session { Publish(u32), #[internal] Written(Result<(), AskError>) }
+    /// struct SessionState { store: StoreHandle }
+    /// #[handlers]
+    /// impl SessionActor for SessionState {
+    ///     fn publish(&mut self, row: u32, ctx: &mut Context<Session>) {
+    ///         let key = ctx.pipe(self.store.write(row).send(), Session::Written);
+    ///         ctx.finish_before_stop(key);
+    ///     }
+    ///     fn written(&mut self, result: Result<(), AskError>) -> zctor::Result<()> { Ok(result?) }
+    /// }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let store = Store::spawn(&system, StoreState(Vec::new()));
+    /// let session = Session::spawn(&system, SessionState { store: store.clone() });
+    /// for row in 0..100 {
+    ///     session.publish(row)?;
+    /// }
+    /// session.stop();
+    /// session.stopped().await;
+    /// assert_eq!(store.rows().await?, 100);
+    /// # system.shutdown().await }
+    /// ```
+    ///
+    /// The wait has the limit that [`Handle::stop`](crate::Handle::stop) describes, 5 s at most by default. A marked
+    /// future that this limit or a restart cuts short is dropped and reported. A crash or a kill drops it like any other.
+    /// The call does nothing for a stream, or for a future that has finished.
+    #[doc(alias = "TaskTracker")]
+    #[doc(alias = "graceful")]
+    pub fn finish_before_stop(&mut self, pipe: PipeKey) {
+        not_replicated!("finish_before_stop", effect);
+        not_durable!("finish_before_stop", task);
+        if let Some((_, own)) = self.parts_if_any() {
+            own.pipes.mark(pipe.0);
+        }
     }
 }

@@ -9,9 +9,9 @@ use std::panic::resume_unwind;
 use std::sync::{Arc, Weak};
 
 use crate::actor::events::own_messages::{OwnMessages, Ready};
-use crate::actor::events::pipe_results::PIPED;
-use crate::actor::events::pipes::Pipes;
-use crate::actor::events::stop_wait::StopWait;
+use crate::actor::events::pipe_results::{Loss, PIPED};
+use crate::actor::events::pipes::{Pipes, Role};
+use crate::actor::events::stop_wait::{StopWait, report_marked};
 use crate::actor::events::timers::Timers;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
@@ -34,10 +34,11 @@ use crate::util::shrink;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SignalFilter {
     All,
-    /// The actor stops, but a caller waits. Timers, streams and monitors are ignored.
-    OfFutures,
-    /// The actor stops.
-    None,
+    /// The actor stops, so timers and monitors are ignored. The other futures than marked ones matter only if it
+    /// `is_awaited` by a caller, and the items of streams have their turn after the last mail.
+    Stopping {
+        is_awaited: bool,
+    },
 }
 
 /// The local events of one incarnation.
@@ -53,6 +54,8 @@ pub(crate) struct LocalEvents<P: Protocol> {
     /// The reason of [`Context::shut_down`](crate::Context::shut_down), or of a supervisor that ends itself.
     pub(crate) shutdown_reason: Option<Box<ShutdownReason>>,
     pub(crate) stop_wait: StopWait,
+    /// [`Context::stop`](crate::Context::stop) was called, so no further item of a stream is handled.
+    pub(crate) stops_itself: bool,
     /// The current message is one that the actor has sent to itself.
     pub(crate) handles_own: bool,
     tags: u64,
@@ -114,14 +117,13 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         if std::mem::take(&mut self.signal_last) {
             next = self.next_sent(cell, &mut ready);
         }
-        let may_wait = !matches!(self.stop_wait, StopWait::Expired);
-        if next.is_none()
-            && (signals == SignalFilter::All || signals == SignalFilter::OfFutures && may_wait)
-        {
-            let message = match &mut ready {
-                ready if signals == SignalFilter::OfFutures => self.next_of_futures(cell, ready),
-                Some(ready) => self.next_ready_signal(cell, no_mail, ready),
-                None => self.next_signal(cell, no_mail),
+        if next.is_none() {
+            let message = match (signals, &mut ready) {
+                (SignalFilter::Stopping { is_awaited }, ready) => {
+                    self.next_in_stop(cell, is_awaited, ready)
+                }
+                (SignalFilter::All, Some(ready)) => self.next_ready_signal(cell, no_mail, ready),
+                (SignalFilter::All, None) => self.next_signal(cell, no_mail),
             };
             self.signal_last = message.is_some();
             next = message.map(P::seal);
@@ -145,26 +147,27 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             monitoring.remove();
         }
         self.signals.extend(links.arrivals.close());
-        let is_orderly = cell.place() == Place::Stop;
+        let is_orderly = cell.place() == Place::Stop && !cell.is_killed();
+        if is_orderly {
+            report_marked(cell, self.pipes.marked());
+        }
         for signal in std::mem::take(&mut self.signals) {
-            let is_unwanted = is_orderly && matches!(signal, Signal::StreamItem(..));
-            let message = match signal {
+            let output = match signal {
                 Signal::PipeDone(tag) => self.pipes.take_piped(tag),
-                Signal::StreamItem(tag, number) => self.pipes.take_item(tag, number),
                 other => {
                     catch_panic::dispose(other);
                     None
                 }
             };
-            match message {
-                Some(message) if is_unwanted => {
-                    cell.discard_own(message.seal(), MessageEnd::Unwanted)
-                }
-                Some(message) => cell.discard_own(message.seal(), MessageEnd::Abandoned),
-                None => {}
+            if let Some(output) = output {
+                cell.discard_own(output.seal(), MessageEnd::Abandoned);
             }
         }
-        self.pipes.close(cell);
+        let loss = match is_orderly && self.stops_itself {
+            true => Loss::Unwanted,
+            false => Loss::Abandoned,
+        };
+        self.pipes.close(cell, loss);
         while let Some((envelope, _)) = self.sent.next(&mut None) {
             cell.discard_own(envelope, MessageEnd::Abandoned);
         }
@@ -186,6 +189,7 @@ impl<P: Protocol> LocalEvents<P> {
             failure: None,
             shutdown_reason: None,
             stop_wait: StopWait::NotBegun,
+            stops_itself: false,
             handles_own: false,
             tags: 0,
             signals: VecDeque::new(),
@@ -267,26 +271,56 @@ impl<P: Protocol> LocalEvents<P> {
         None
     }
 
-    /// Returns the next result of a pipe. The other signals stay, and end with the actor.
-    fn next_of_futures(
+    /// Returns true if a stopping actor has to handle an item or the end of a stream, now or in a moment.
+    pub(crate) fn has_items(&mut self, cell: &Cell<P>) -> bool {
+        !self.stops_itself
+            && (self.pipes.is_reading() || {
+                // Only now, because a stream signals its last item before it stops reading.
+                self.take_signals(cell);
+                self.signals
+                    .iter()
+                    .any(|it| self.role_of(it) == Some(Role::Stream))
+            })
+    }
+
+    /// Returns the role of the pipe of a signal. The panic of a stream has none: it must not crash a stopping actor.
+    fn role_of(&self, signal: &Signal) -> Option<Role> {
+        match *signal {
+            Signal::PipeDone(tag) | Signal::StreamItem(tag, _) | Signal::StreamEnded(tag) => {
+                self.pipes.role_of(tag)
+            }
+            Signal::Panicked(tag, _) => self.pipes.role_of(tag).filter(|it| *it != Role::Stream),
+            Signal::TimerFired(_) | Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
+        }
+    }
+
+    /// Returns the next result of a pipe that a stopping actor still handles. The other signals stay, and end with it.
+    fn next_in_stop(
         &mut self,
         cell: &Arc<Cell<P>>,
+        is_awaited: bool,
         ready: &mut Option<Ready<'_, P>>,
     ) -> Option<P> {
+        let takes_items = matches!(self.stop_wait, StopWait::Waiting(_)) && !self.stops_itself;
+        if matches!(self.stop_wait, StopWait::Expired)
+            || !(is_awaited || takes_items || self.pipes.marked() > 0)
+        {
+            return None;
+        }
         self.take_signals(cell);
         let mut at = 0;
-        while let Some(signal) = self.signals.remove(at) {
-            let is_of_future = match signal {
-                Signal::PipeDone(tag) | Signal::StreamEnded(tag) | Signal::Panicked(tag, _) => {
-                    self.pipes.is_future(tag)
-                }
-                _ => false,
-            };
-            if !is_of_future
-                || ready
-                    .as_mut()
-                    .is_some_and(|ready| self.must_wait(cell, at, &signal, *ready))
-            {
+        while let Some(signal) = self.signals.get(at) {
+            let is_taken = self.role_of(signal).is_some_and(|role| match role {
+                Role::Future => is_awaited,
+                Role::Marked => true,
+                Role::Stream => takes_items,
+            });
+            if !is_taken {
+                at += 1;
+                continue;
+            }
+            let signal = self.signals.remove(at)?;
+            if (ready.as_mut()).is_some_and(|ready| self.must_wait(cell, at, &signal, *ready)) {
                 self.signals.insert(at, signal);
                 at += 1;
             } else if let Some(message) = self.message_of(cell, signal) {
@@ -390,7 +424,7 @@ impl<P: Protocol> LocalEvents<P> {
             Signal::StreamItem(tag, number) => self.pipes.take_item(tag, number),
             Signal::StreamEnded(tag) => self.pipes.finish(tag),
             Signal::Panicked(tag, panic) => {
-                if self.pipes.abort(tag) {
+                if self.pipes.abort(cell, tag) {
                     cell.at_pipe();
                     resume_unwind(panic);
                 }

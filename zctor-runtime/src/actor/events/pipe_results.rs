@@ -5,12 +5,12 @@
 //! also paused after many items in a row, until the actor has handled one.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
-use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::options::traffic::Waiting;
+use crate::cell::{Cell, Core};
 use crate::mailbox::conflate::{Latest, Put};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Protocol, with_kind};
@@ -25,6 +25,32 @@ const WINDOW: usize = 16;
 /// that waits. It also limits the items in a row.
 const LATEST_WINDOW: usize = 1024;
 
+/// The reason why the results of a pipe are dropped.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Loss {
+    Aborted,
+    /// The actor has stopped itself, and so wants no further item.
+    Unwanted,
+    /// The incarnation has ended for any other reason.
+    Abandoned,
+}
+
+impl Loss {
+    pub(super) fn report(self, actor: &Core, items: usize) {
+        if self == Loss::Abandoned {
+            actor.report_dropped("the items that its streams have read ahead", items);
+        }
+    }
+
+    fn drop_item<P: Protocol>(self, actor: &Cell<P>, item: P) {
+        match self {
+            Loss::Aborted => catch_panic::dispose(item),
+            Loss::Unwanted => actor.discard_own(item.seal(), MessageEnd::Unwanted),
+            Loss::Abandoned => actor.discard_own(item.seal(), MessageEnd::Abandoned),
+        }
+    }
+}
+
 pub(super) struct Results<P: Protocol> {
     queue: Mutex<Queue<P>>,
     latest: Latest<P::Latest, P::Envelope>,
@@ -33,13 +59,12 @@ pub(super) struct Results<P: Protocol> {
 struct Queue<P: Protocol> {
     messages: VecDeque<(u64, P)>,
     next: u64,
-    /// Counts the output of a future as waiting for this actor.
-    counted: Option<(Waiting, Weak<Cell<P>>)>,
+    /// Counts the output of a future as waiting for its actor.
+    counted: Option<Waiting>,
     /// Set while the stream is paused: it continues when at most so many items are left.
     resumes_at: Option<usize>,
     waker: Option<Waker>,
-    /// The pipe was aborted.
-    closed: bool,
+    closed: Option<Loss>,
 }
 
 impl<P: Protocol> Results<P> {
@@ -50,7 +75,7 @@ impl<P: Protocol> Results<P> {
             counted: None,
             resumes_at: None,
             waker: None,
-            closed: false,
+            closed: None,
         });
         Results {
             queue,
@@ -58,11 +83,11 @@ impl<P: Protocol> Results<P> {
         }
     }
 
-    /// Returns the number of the message, or the message if the pipe was aborted.
-    fn push(&self, message: P, counted: Option<(Waiting, Weak<Cell<P>>)>) -> Result<u64, P> {
+    /// Returns the number of the message, or the message if the pipe is closed.
+    fn push(&self, message: P, counted: Option<Waiting>) -> Result<u64, (P, Loss)> {
         let mut queue = lock(&self.queue);
-        if queue.closed {
-            return Err(message);
+        if let Some(loss) = queue.closed {
+            return Err((message, loss));
         }
         let number = queue.next;
         queue.next += 1;
@@ -73,7 +98,7 @@ impl<P: Protocol> Results<P> {
 
     /// Stores the output of a future. Returns false, and drops it, if the pipe was aborted.
     pub(super) fn put_output(&self, actor: &Arc<Cell<P>>, message: P) -> bool {
-        let pushed = self.push(message, Some((actor.wait_outside(), Arc::downgrade(actor))));
+        let pushed = self.push(message, Some(actor.wait_outside()));
         pushed.map_err(catch_panic::dispose).is_ok()
     }
 
@@ -86,6 +111,11 @@ impl<P: Protocol> Results<P> {
         in_a_row: &mut usize,
         queued: &dyn Fn(u64),
     ) -> bool {
+        // The stream was in this poll when its pipe was closed.
+        let drop_late = |(item, loss): (P, Loss)| {
+            loss.drop_item(actor, item);
+            loss.report(actor, 1);
+        };
         if const { used_options(P::VARIANTS).latest } {
             let envelope = message.seal();
             if let Some(key) = P::latest(&envelope) {
@@ -96,7 +126,7 @@ impl<P: Protocol> Results<P> {
                 {
                     Put::Queued(number) => queued(number),
                     Put::Replaced(older) => actor.replaced_own(kind, older),
-                    Put::Refused(message) => catch_panic::dispose(message),
+                    Put::Refused(late) => drop_late(late),
                 }
                 let is_spinning = *in_a_row >= LATEST_WINDOW;
                 if is_spinning {
@@ -106,8 +136,7 @@ impl<P: Protocol> Results<P> {
             }
             message = P::open(envelope);
         }
-        self.push(message, None)
-            .map_or_else(catch_panic::dispose, queued);
+        self.push(message, None).map_or_else(drop_late, queued);
         self.may_continue(WINDOW, false)
     }
 
@@ -115,7 +144,7 @@ impl<P: Protocol> Results<P> {
     fn may_continue(&self, window: usize, is_spinning: bool) -> bool {
         let mut queue = lock(&self.queue);
         queue.resumes_at = match queue.messages.len() {
-            _ if queue.closed => Some(0),
+            _ if queue.closed.is_some() => Some(0),
             waiting if waiting >= window => Some(window / 2),
             waiting if is_spinning => waiting.checked_sub(1),
             _ => None,
@@ -148,12 +177,17 @@ impl<P: Protocol> Results<P> {
         );
         drop(queue);
         drop(counted);
-        let message = match const { used_options(P::VARIANTS).latest } {
-            true => P::open(self.latest.newest(message.seal(), P::latest)),
-            false => message,
-        };
+        let message = self.newest(message);
         waker.into_iter().for_each(catch_panic::wake);
         Some(message)
+    }
+
+    /// Returns the item that has replaced `message`, or else `message`.
+    fn newest(&self, message: P) -> P {
+        match const { used_options(P::VARIANTS).latest } {
+            true => P::open(self.latest.newest(message.seal(), P::latest)),
+            false => message,
+        }
     }
 
     pub(super) fn kind_of(&self, number: u64) -> Option<P::Kind> {
@@ -165,17 +199,22 @@ impl<P: Protocol> Results<P> {
         Some(kind)
     }
 
-    pub(super) fn close(&self) {
+    /// Drops the results that wait, and all later ones. Returns the number of items of a stream among them.
+    pub(super) fn close(&self, actor: &Cell<P>, loss: Loss) -> usize {
         let mut queue = lock(&self.queue);
-        queue.closed = true;
+        queue.closed = Some(loss);
         let (mut messages, counted) = (std::mem::take(&mut queue.messages), queue.counted.take());
         drop(queue);
-        if let Some(actor) = counted.and_then(|(_, actor)| actor.upgrade())
+        if counted.is_some()
             && let Some((_, output)) = messages.pop_front()
         {
             actor.discard_own(output.seal(), MessageEnd::Unwanted);
         }
-        catch_panic::drop_each(messages);
+        let items = messages.len();
+        for (_, item) in messages {
+            loss.drop_item(actor, self.newest(item));
+        }
+        items
     }
 }
 

@@ -12,8 +12,9 @@ use std::task::Poll;
 
 use futures_core::Stream;
 
-use crate::actor::events::pipe_results::{PIPED, Results};
-use crate::actor::events::work::{self, Tasks};
+use crate::actor::events::pipe_results::{Loss, PIPED, Results};
+use crate::actor::events::readers::Readers;
+use crate::actor::events::work::{self, BoxedWork, Tasks};
 use crate::cell::Cell;
 use crate::deadlock::tracker;
 use crate::executor::background::BackgroundTask;
@@ -32,6 +33,9 @@ pub(crate) struct Pipes<P: Protocol> {
     running: OrderedMap<Tag, Running<P>>,
     /// The number of streams among them.
     streams: usize,
+    /// The number of futures among them that must finish before a stop.
+    marked: usize,
+    readers: Readers,
     tasks: Tasks,
 }
 
@@ -39,13 +43,22 @@ struct Running<P: Protocol> {
     #[expect(dead_code, reason = "dropped to abort it")]
     task: BackgroundTask,
     results: Arc<Results<P>>,
-    is_stream: bool,
+    role: Role,
     /// The message at the end of a stream.
     then: Option<P>,
     request: Option<Request>,
     /// The cause of its messages.
     #[cfg(feature = "tracing")]
     cause: Trace,
+}
+
+/// The kinds of pipes that a stop treats differently.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Role {
+    Future,
+    /// A future that was given to `finish_before_stop`.
+    Marked,
+    Stream,
 }
 
 /// A pipe that is about to start.
@@ -61,6 +74,8 @@ impl<P: Protocol> Pipes<P> {
         Pipes {
             running: OrderedMap::new(),
             streams: 0,
+            marked: 0,
+            readers: Readers::default(),
             tasks: Tasks::default(),
         }
     }
@@ -91,7 +106,7 @@ impl<P: Protocol> Pipes<P> {
         };
         #[cfg(feature = "tracing")]
         let work = cell.scope_with(current_trace()).around(work);
-        self.run(new, results, None, work);
+        self.run(new, results, None, signalling(cell, work));
         #[cfg(feature = "tracing")]
         self.set_cause(tag, current_trace());
     }
@@ -108,7 +123,7 @@ impl<P: Protocol> Pipes<P> {
             .cell
             .scope_with(current_trace().without_span())
             .around(future);
-        let work = finished(new.tag, future);
+        let work = signalling(new.cell, finished(new.tag, future));
         self.run(new, results, None, work);
     }
 
@@ -128,6 +143,9 @@ impl<P: Protocol> Pipes<P> {
             // The number of items that were ready in a row, without a wait of the stream.
             let mut in_a_row = 0;
             while let Some(message) = poll_fn(|cx| {
+                if actor.mailbox.is_closed() {
+                    return Poll::Pending;
+                }
                 let next = stream.as_mut().as_pin_mut().poll_next(cx);
                 in_a_row = if next.is_ready() { in_a_row + 1 } else { 0 };
                 next.map(|item| item.map(&mut *make))
@@ -145,7 +163,9 @@ impl<P: Protocol> Pipes<P> {
             .scope_with(current_trace().without_span().unfollowed())
             .around(items);
         self.streams += 1;
-        self.run(new, results, Some(then), finished(tag, items));
+        let work = signalling(cell, finished(tag, items));
+        let work = self.readers.count(Arc::clone(cell) as _, work);
+        self.run(new, results, Some(then), work);
         #[cfg(feature = "tracing")]
         self.set_cause(tag, cell.source_trace(Source::Stream, None));
     }
@@ -163,27 +183,20 @@ impl<P: Protocol> Pipes<P> {
         Some(&self.running.get(&tag)?.cause)
     }
 
-    /// Starts a background task, which tells the actor of its end by a signal.
+    /// Starts a background task.
     fn run(
         &mut self,
         new: NewPipe<'_, P>,
         results: Arc<Results<P>>,
         // For a stream, the message at its end.
         stream: Option<Option<P>>,
-        work: impl Future<Output = Option<Signal>> + Send + 'static,
+        work: BoxedWork,
     ) {
         let NewPipe { cell, tag, task } = new;
-        let actor = Arc::clone(cell);
-        let work = async move {
-            if let Some(signal) = work.await {
-                work::finish(&actor, signal);
-            }
-        };
-        let task = self.tasks.spawn(cell, task, Box::pin(work));
         let running = Running {
-            task,
+            task: self.tasks.spawn(cell, task, work),
             results,
-            is_stream: stream.is_some(),
+            role: stream.as_ref().map_or(Role::Future, |_| Role::Stream),
             then: stream.flatten(),
             request: tracker::request(),
             #[cfg(feature = "tracing")]
@@ -194,13 +207,33 @@ impl<P: Protocol> Pipes<P> {
 
     fn remove(&mut self, tag: Tag) -> Option<Running<P>> {
         let running = self.running.remove(&tag)?;
-        self.streams -= usize::from(running.is_stream);
+        self.streams -= usize::from(running.role == Role::Stream);
+        self.marked -= usize::from(running.role == Role::Marked);
         Some(running)
     }
 
-    /// Returns true if this is a future of `pipe` or `spawn`, and no stream.
-    pub(crate) fn is_future(&self, tag: Tag) -> bool {
-        self.running.get(&tag).is_some_and(|it| !it.is_stream)
+    /// Returns None if the pipe has finished or was aborted.
+    pub(crate) fn role_of(&self, tag: Tag) -> Option<Role> {
+        Some(self.running.get(&tag)?.role)
+    }
+
+    /// Marks a future as one that must finish before a stop.
+    pub(crate) fn mark(&mut self, tag: Tag) {
+        if let Some(running) = self.running.get_mut(&tag)
+            && running.role == Role::Future
+        {
+            running.role = Role::Marked;
+            self.marked += 1;
+        }
+    }
+
+    pub(crate) fn marked(&self) -> usize {
+        self.marked
+    }
+
+    /// Returns true if a stream may still yield an item, although the mailbox is closed.
+    pub(crate) fn is_reading(&self) -> bool {
+        self.streams > 0 && self.readers.are_reading()
     }
 
     pub(crate) fn has_futures(&self) -> bool {
@@ -208,14 +241,16 @@ impl<P: Protocol> Pipes<P> {
     }
 
     /// Returns false if there is no such pipe.
-    pub(crate) fn abort(&mut self, tag: Tag) -> bool {
-        let Some(aborted) = self.remove(tag) else {
-            return false;
-        };
-        // Drops the results that are waiting, because the actor will not handle them.
-        aborted.results.close();
-        catch_panic::dispose(aborted);
-        true
+    pub(crate) fn abort(&mut self, cell: &Cell<P>, tag: Tag) -> bool {
+        self.end(cell, tag, Loss::Aborted).is_some()
+    }
+
+    /// Drops a pipe and the results that wait. Returns the number of items of a stream among them.
+    fn end(&mut self, cell: &Cell<P>, tag: Tag, loss: Loss) -> Option<usize> {
+        let ended = self.remove(tag)?;
+        let items = ended.results.close(cell, loss);
+        catch_panic::dispose(ended);
+        Some(items)
     }
 
     #[cfg(feature = "extend")]
@@ -228,12 +263,14 @@ impl<P: Protocol> Pipes<P> {
         self.running.get(&tag)?.request.clone()
     }
 
-    /// Aborts all pipes.
-    pub(crate) fn close(&mut self, cell: &Cell<P>) {
+    /// Drops all pipes, because the incarnation ends.
+    pub(crate) fn close(&mut self, cell: &Cell<P>, loss: Loss) {
         self.tasks.end(cell);
+        let mut items = 0;
         for tag in self.running.keys() {
-            self.abort(tag);
+            items += self.end(cell, tag, loss).unwrap_or(0);
         }
+        loss.report(cell, items);
     }
 
     /// Returns the kind of a result that waits.
@@ -269,6 +306,19 @@ impl<P: Protocol> Pipes<P> {
         catch_panic::dispose(running);
         then
     }
+}
+
+/// Returns a task that tells the actor of its end by the signal of `work`.
+fn signalling<P: Protocol>(
+    cell: &Arc<Cell<P>>,
+    work: impl Future<Output = Option<Signal>> + Send + 'static,
+) -> BoxedWork {
+    let actor = Arc::clone(cell);
+    Box::pin(async move {
+        if let Some(signal) = work.await {
+            work::finish(&actor, signal);
+        }
+    })
 }
 
 /// Returns the signal at the end of work without a result.

@@ -20,8 +20,8 @@ pub(crate) struct Wait {
 }
 
 impl StopWait {
-    /// Begins or continues the wait. Returns false once it has expired.
-    pub(super) fn lasts(&mut self, actor: &Core) -> bool {
+    /// Begins or continues the wait. Returns false once it has expired, which is reported if the actor `is_awaited`.
+    pub(super) fn lasts(&mut self, actor: &Core, is_awaited: bool) -> bool {
         let now = actor.system.events.since_start();
         let since = match self {
             StopWait::NotBegun => now,
@@ -49,6 +49,9 @@ impl StopWait {
             *self = StopWait::Waiting(wait);
             return true;
         }
+        if !is_awaited {
+            return false;
+        }
         actor.give_up_replies();
         let waited = until.saturating_sub(since);
         let why = match waited.is_zero() {
@@ -60,5 +63,20 @@ impl StopWait {
             format_args!("stops although callers still wait: {why}"),
         );
         false
+    }
+}
+
+/// Reports the futures that were to finish before an orderly exit or restart, and have not.
+#[cold]
+pub(super) fn report_marked(actor: &Core, marked: usize) {
+    if marked > 0 {
+        let why = match actor.is_suspended() {
+            true => "is restarted",
+            false => "stops and can wait no longer",
+        };
+        actor.system.report_cut_short(
+            &actor.label(),
+            format_args!("{why}, so the futures of `finish_before_stop` are dropped: {marked}"),
+        );
     }
 }

@@ -1,9 +1,10 @@
-//! The wait of a stopping actor for its background work. It waits after its last message, if a caller still waits for
-//! a reply.
+//! The wait of a stopping actor for its background work. After its last message it handles the items that its streams
+//! have read ahead, and waits for its marked futures. It waits for the other futures only while a caller waits for a reply.
 
 use crate::actor::context::Context;
 use crate::actor::events::stop_wait::StopWait;
 use crate::cell::Core;
+use crate::cell::flags::ARRIVED;
 use crate::exit::{ExitReason, Place};
 use crate::protocol::Protocol;
 
@@ -65,10 +66,13 @@ impl<P: Protocol> Context<P> {
         })
     }
 
-    /// Called after the last mail while a caller waits. Returns true if there is work that may still answer it.
-    pub(crate) fn may_wait_for_work(&mut self) -> bool {
+    /// Called after the last mail. Begins or continues the wait if there is work left, and returns true while it lasts.
+    #[inline(never)]
+    pub(crate) fn may_wait_for_work(&mut self, is_awaited: bool) -> bool {
         self.parts_if_any().is_some_and(|(cell, own)| {
-            (own.pipes.has_futures() || !own.sent.is_empty()) && own.stop_wait.lasts(cell)
+            let may_answer = is_awaited && (own.pipes.has_futures() || !own.sent.is_empty());
+            (may_answer || own.pipes.marked() > 0 || own.has_items(cell))
+                && own.stop_wait.lasts(cell, is_awaited)
         })
     }
 
@@ -76,13 +80,18 @@ impl<P: Protocol> Context<P> {
     pub(crate) fn waits_for_forwards(&mut self) -> bool {
         self.cell().is_told_to_end() && self.cell().has_waiting_forward() && {
             let (cell, own) = self.parts();
-            own.stop_wait.lasts(cell)
+            own.stop_wait.lasts(cell, true)
         }
     }
 
-    pub(crate) fn has_futures(&mut self) -> bool {
-        self.parts_if_any()
-            .is_some_and(|(_, own)| own.pipes.has_futures())
+    /// Called in that wait when no message is ready. Returns true if one may still come.
+    pub(crate) fn expects_work(&mut self, is_awaited: bool) -> bool {
+        self.parts_if_any().is_some_and(|(cell, own)| {
+            is_awaited && own.pipes.has_futures()
+                || own.pipes.marked() > 0
+                // The last item may have arrived since the actor has looked, and has then woken it.
+                || !own.stops_itself && (own.pipes.is_reading() || cell.has_flag(ARRIVED))
+        })
     }
 
     /// Returns true if the stopping actor still handles a message that it sends to itself now. Mail is finite,

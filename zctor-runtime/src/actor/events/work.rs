@@ -19,7 +19,7 @@ use crate::lifecycle::signals::Signal;
 use crate::messaging::reply_channel::ended_with;
 use crate::request::Request;
 
-type BoxedWork = Pin<Box<dyn Future<Output = ()> + Send>>;
+pub(super) type BoxedWork = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// The tasks of one incarnation. Empty until it has started one.
 #[derive(Default)]

@@ -408,6 +408,7 @@ impl<P: Protocol> Drop for Collecting<P> {
             return;
         }
         // Mail is kept for the next incarnation. Messages to itself end with this one.
+        let all = self.items.len() + self.waiting.len();
         let keep = |(envelope, is_own)| match is_own {
             true => {
                 self.cell.discard(envelope, Fault::Stopped);
@@ -421,8 +422,9 @@ impl<P: Protocol> Drop for Collecting<P> {
         let waiting = mem::take(&mut self.waiting).into_iter();
         let waiting = waiting.map(|(envelope, from, _)| (envelope, from == Origin::Local));
         let waiting: VecDeque<_> = waiting.filter_map(keep).collect();
-        let batches = self.cell.batches();
-        self.cell.set_collected(items.len() + waiting.len());
+        let (batches, kept) = (self.cell.batches(), items.len() + waiting.len());
+        (self.cell).report_dropped("its own messages and stream items in a batch", all - kept);
+        self.cell.set_collected(kept);
         batches.keep(Kept {
             open: self.open.take().filter(|_| !items.is_empty()),
             items,

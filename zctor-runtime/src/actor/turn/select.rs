@@ -129,12 +129,12 @@ impl<P: Protocol> Turn<'_, P> {
         {
             stop
         } else {
-            let may_wait =
-                ctx.has_own() && Self::is_awaited::<S>(ctx.cell()) && ctx.may_wait_for_work();
+            let is_awaited = ctx.has_own() && Self::is_awaited::<S>(ctx.cell());
+            let may_wait = ctx.has_own() && ctx.may_wait_for_work(is_awaited);
             // An open batch is handed over first.
             match !fill(message, self.own(state, ctx, true))
                 && !self.collecting
-                && (may_wait && ctx.has_futures()
+                && (may_wait && ctx.expects_work(is_awaited)
                     || const { used_options(P::VARIANTS).start } && ctx.waits_for_forwards())
             {
                 true => Poll::Pending,
@@ -174,8 +174,9 @@ impl<P: Protocol> Turn<'_, P> {
     {
         let outside = match ctx.cell().mailbox.is_closed() {
             false => SignalFilter::All,
-            true if Self::is_awaited::<S>(ctx.cell()) => SignalFilter::OfFutures,
-            true => SignalFilter::None,
+            true => SignalFilter::Stopping {
+                is_awaited: Self::is_awaited::<S>(ctx.cell()),
+            },
         };
         let envelope = if S::HOLDS {
             let cell = Arc::clone(ctx.cell());
