@@ -575,6 +575,57 @@ fn shared_breaker_counts_for_all_actors_and_outlasts_them() {
 }
 
 #[test]
+fn asks_that_time_out_in_the_mailbox_after_a_long_wait_for_their_permits_open_no_breaker() {
+    let (sim, alone, _) = start();
+    let (system, rate) = (sim.system().clone(), Rate::new(10, SECOND).burst(2));
+    system.configure_limit::<Api>(ApiKind::Text, rate).unwrap();
+    let keys = Api::keyed_from(sim.system(), move |_: u32| {
+        system.sleep(100 * MS).map(|()| Ok::<_, Failure>(ApiState))
+    });
+    let asks = (0..200).map(|key| {
+        let ask = keys.get(key).text(Ok(())).timeout(2 * SECOND);
+        after(&sim, key * 50 * MS, ask)
+    });
+    let ends = sim.block_on(join_all(asks)).unwrap();
+    assert!(
+        ends.iter()
+            .any(|(end, _)| end.as_ref().is_err_and(AskError::is_timeout))
+    );
+    assert_eq!(alone.breaker(ApiKind::Text).unwrap().metrics().opened, 0);
+}
+
+#[test]
+fn open_shared_breaker_gives_a_new_worker_no_more_than_its_turn() {
+    let (sim, ..) = start();
+    let pool = Api::pool(sim.system(), 3, |_| ApiState);
+    for _ in 0..3 {
+        pool.next().text(Err(())).wait().unwrap_err();
+    }
+    pool.resize(4).wait().unwrap();
+    let newest = pool.workers().last().unwrap();
+    assert_eq!((0..40).filter(|_| pool.next() == newest).count(), 10);
+}
+
+#[test]
+fn senders_that_wait_for_a_removed_worker_are_counted_as_returned() {
+    let (sim, ..) = start();
+    let pool = Api::pool(sim.system(), 4, |_| ApiState);
+    let asks = join_all((0..500).map(|_| pool.next().pooled()));
+    let resize = after(&sim, SECOND, pool.resize(2).into_future());
+    let (ends, (resized, _)) = sim.block_on(join(asks, resize)).unwrap();
+    resized.unwrap();
+    let (stats, refused) = (
+        pool.stats(),
+        ends.iter().filter(|it| it.is_err()).count() as u64,
+    );
+    assert!(refused > 0);
+    assert_eq!(
+        (stats.queued(), stats.handled(), stats.returned()),
+        (0, 500 - refused, refused)
+    );
+}
+
+#[test]
 fn stalled_key_does_not_keep_a_shared_breaker_open() {
     let (sim, _, keys) = start();
     let (stalled, healthy) = (keys.get(0), keys.get(1));

@@ -211,7 +211,9 @@ impl Runner {
             else {
                 continue;
             };
-            let mut states = actor.breakers.iter().map(|(_, state)| *state);
+            // The breaker of `Pooled` is shared, and so says nothing about one worker.
+            let own = actor.breakers.iter().filter(|(name, _)| *name != "Pooled");
+            let mut states = own.map(|(_, state)| *state);
             // A remote worker is in no hook while it starts.
             if actor.state == ActorState::Restarting && actor.hook.is_none() && !self.is_remote
                 || states.clone().any(|state| state == CircuitState::Open)

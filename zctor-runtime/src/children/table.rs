@@ -305,7 +305,7 @@ impl ChildTable {
         old.stop_as_child(false);
         let mut past = lock(&self.past);
         self.record(key, |child| child.actor = Arc::clone(&actor))?;
-        past.add(&old.stats());
+        past.add_exited(&old.stats());
         drop(past);
         self.invalidate_list(key);
         old.release();
@@ -317,7 +317,7 @@ impl ChildTable {
         let mut past = lock(&self.past);
         let gone = lock(&self.records).forget(key);
         if let Some(worker) = gone.as_ref().filter(|gone| gone.spec.together) {
-            past.add(&worker.actor.stats());
+            past.add_exited(&worker.actor.stats());
             lock(&self.restart_times).forget(key);
         }
         drop(past);

@@ -90,6 +90,16 @@ impl Stats {
         self.age = self.age.max(other.age);
     }
 
+    /// Adds the last counts of an actor that has exited. The senders that still wait for its permits are about to be
+    /// refused.
+    pub(crate) fn add_exited(&mut self, other: &Stats) {
+        self.add(&Stats {
+            queued: 0,
+            returned: other.returned + other.queued,
+            ..*other
+        });
+    }
+
     /// Returns the number of messages that wait: in the mailbox, deferred by `ready`, in a batch that is being
     /// collected, for a permit of a rate limit, as the output of a pipe, or after `ctx.send`. The message in a
     /// handler is not among them, nor is one that the actor has just taken in order to hold it or add it to a batch.

@@ -125,16 +125,18 @@ impl Core {
     }
 
     pub(crate) fn breakers_are_closed(&self) -> bool {
-        self.used_guards()
-            .iter()
-            .filter_map(Guards::breaker)
-            .all(CircuitBreaker::is_closed)
+        self.own_breakers().all(|it| it.member.guard.is_closed())
     }
 
-    /// Returns true if each breaker would let a call through now.
+    /// Returns true if each of them would let a call through now.
     pub(crate) fn breakers_admit(&self) -> bool {
-        let mut breakers = self.used_guards().iter().filter_map(|it| it.breaker.get());
-        breakers.all(|breaker| breaker.would_admit())
+        self.own_breakers().all(|breaker| breaker.would_admit())
+    }
+
+    /// Leaves out the shared breakers, which are the same for all workers, even for one that has not used them yet.
+    fn own_breakers(&self) -> impl Iterator<Item = &Arc<ActorBreaker>> {
+        let breakers = self.used_guards().iter().filter_map(|it| it.breaker.get());
+        breakers.filter(|it| !it.member.is_shared())
     }
 
     /// Returns how much longer a guard is in a state that a new one would not have.
