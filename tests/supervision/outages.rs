@@ -102,6 +102,34 @@ fn stop_during_an_outage_waits_for_no_restart() {
 }
 
 #[test]
+fn slow_reconnect_delays_no_restart_of_a_sibling() {
+    /// Each connection fails after two minutes.
+    struct Unreachable(System);
+
+    impl FeedsChildren for Unreachable {
+        fn feed(&mut self, _: &FeedsHandle) -> Child<Hand> {
+            let connect = self.0.sleep(120 * SECOND);
+            Hand::child_from(async move {
+                connect.await;
+                Err::<Worker, _>("no route")
+            })
+        }
+        fn other(&mut self, _: &FeedsHandle) -> Child<Hand> {
+            Hand::child(Worker::new("other", &Log::default()))
+        }
+    }
+
+    let sim = Sim::builder(1).quiet().build();
+    let feeds = Feeds::start(sim.system(), Unreachable(sim.system().clone()));
+    let feeds = feeds.wait().unwrap();
+    sim.advance(10 * SECOND);
+    let began = sim.elapsed();
+    feeds.other().fail().unwrap();
+    assert_eq!(feeds.other().incarnation().wait().unwrap(), 2);
+    assert!(sim.elapsed() - began <= SECOND, "{:?}", sim.elapsed());
+}
+
+#[test]
 fn retried_starts_use_up_a_limited_budget() {
     for seed in 0..20 {
         let (sim, plan) = (Sim::new(seed), Plan::failing(u32::MAX));

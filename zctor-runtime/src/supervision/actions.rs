@@ -141,8 +141,9 @@ impl Engine {
         let is_relay = actor
             .parent_link()
             .is_some_and(|link| link.is_relay.load(Relaxed));
+        let may_be_slow = self.table.record(key, |it| it.spec.retries_start) == Some(true);
         // The start of a child may need the plan that its restart has interrupted.
-        let restarts_alone = is_worker || is_relay || self.interrupted.is_some();
+        let restarts_alone = is_worker || is_relay || may_be_slow || self.interrupted.is_some();
         let is_independent = is_passing || restarts_alone && self.planner.is_restarting();
         let is_alone =
             is_independent && (self.planner.starts_one_child() || self.is_being_added(key));

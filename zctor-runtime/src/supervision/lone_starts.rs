@@ -4,7 +4,8 @@
 //! that was added at run time, say for a connection, may wait for its client in `on_start`. So the engine
 //! continues with its next event, and the child reports its start. A restart of a group still waits for each
 //! child that had started before. The workers of a pool do not depend on one another, so they restart alone too.
-//! Under `one_for_one` so does a child on another node, because it may have to wait for that node.
+//! Under `one_for_one` so does a child on another node or with `retry_start`, because it may have to wait for that node
+//! or for its server.
 
 use std::sync::Arc;
 
