@@ -251,3 +251,41 @@ fn resumed_error_on_another_node_names_its_cause() {
         Ok(())
     });
 }
+
+#[test]
+fn variant_that_the_other_node_lacks_gets_status_503_and_a_bad_value_400() {
+    mod old {
+        use zctor::prelude::*;
+
+        #[actor(remote, evolvable)]
+        pub enum Meter {
+            #[reply(())]
+            Set { level: bool },
+        }
+
+        #[handlers]
+        impl MeterActor for () {
+            fn set(&mut self, _level: bool) {}
+        }
+    }
+
+    #[actor(remote, evolvable)]
+    enum Meter {
+        #[reply(())]
+        Set { level: u8 },
+        #[reply(())]
+        Reset,
+    }
+
+    simulate(|_, a, b| {
+        b.register("meter", &old::Meter::spawn(b.system(), ()))?;
+        let meter = a.lookup::<Meter>("meter").wait()?;
+        let errors = [meter.reset().wait(), meter.set(7).wait()].map(Result::unwrap_err);
+        assert_eq!(
+            errors.each_ref().map(AskError::http_status),
+            [503, 400],
+            "{errors:?}"
+        );
+        Ok(())
+    });
+}

@@ -2,6 +2,9 @@
 
 use crate::messaging::ask_error::AskError;
 
+/// The words by which zctor-codec refuses a variant. Only that message says so, because it comes from nodes of any release.
+const UNKNOWN_VARIANT: &str = "` has no remote variant `";
+
 impl<E> AskError<E> {
     /// Converts the declared error, and keeps every other variant.
     ///
@@ -23,7 +26,7 @@ impl<E> AskError<E> {
     /// |---|---|
     /// | 429 | not handled: `Limited` |
     /// | 400 | not handled: `Encoding`, for example because the message is too large |
-    /// | 503 | not handled: `Full`, `CircuitOpen`, `Stopped`, `Timeout`, `Unreachable`, `Unavailable` |
+    /// | 503 | not handled: `Full`, `CircuitOpen`, `Stopped`, `Timeout`, `Unreachable`, `Unavailable`, and `Encoding` of a variant that an older node does not know |
     /// | 504 | `Timeout` of a message that may still be handled |
     /// | 500 | all others |
     ///
@@ -35,7 +38,7 @@ impl<E> AskError<E> {
             AskError::Timeout { .. } if self.may_have_been_handled() => 504,
             _ if self.may_have_been_handled() => 500,
             AskError::Limited { .. } => 429,
-            AskError::Encoding { .. } => 400,
+            AskError::Encoding { problem, .. } if !problem.contains(UNKNOWN_VARIANT) => 400,
             AskError::Deadlock { .. }
             | AskError::WaitInHandler { .. }
             | AskError::WaitInRuntime { .. } => 500,
