@@ -32,7 +32,15 @@ const BACKLOG_DELAY: Millis = 1_000;
 const NEWER_DELAY: Millis = 60_000;
 
 /// A waiting message keeps so many bytes of its error, which may quote a whole response.
-pub(crate) const MAX_ERROR: usize = 2_000;
+const MAX_ERROR: usize = 2_000;
+
+/// Returns the error of a failed attempt as it is stored. An empty one would mean that no attempt has failed.
+pub(crate) fn stored_error(error: &str) -> &str {
+    match error.is_empty() {
+        true => "an error without a message",
+        false => prefix(error, MAX_ERROR),
+    }
+}
 
 /// The reply `()`, as a `ReplyCodec` writes it.
 const UNIT_REPLY: &[u8] = &[0, 0xc0];
@@ -329,7 +337,7 @@ impl<'a> StoredAttempt<'a> {
             crashes: 0,
             running_on: RunningOn::Nowhere,
             uptime: 0,
-            error: prefix(error, MAX_ERROR).into(),
+            error: stored_error(error).into(),
             ..earlier.unwrap_or_else(|| Failure::first(message, self.begun))
         };
         let waiting = Message {
@@ -383,7 +391,7 @@ impl<'a> StoredAttempt<'a> {
             "`{}` of {} has given up {after}: {}",
             plain(self.body.variant()),
             message.lane.to,
-            prefix(&error, MAX_ERROR),
+            stored_error(&error),
         );
         let (remains, consequence) = if let Some(filled) = self.body.fill(Err(&text)) {
             (Remains::Answer(self.wrap(filled)), "gives up")

@@ -67,6 +67,28 @@ fn retry_of_a_cause_runs_its_jobs_now_and_nothing_else() {
 }
 
 #[test]
+fn job_with_an_empty_error_is_listed_and_can_be_retried() {
+    on_both(async |rig| {
+        let office = rig.office().await;
+        office.plan(&[job(0, MS, End::FailSilently)]).await;
+        rig.sleep(MINUTE).await;
+        let causes = office.store.failing_jobs().await.unwrap().causes;
+        assert!(
+            matches!(&causes[..], [it] if it.error.contains("without a message")),
+            "{causes:?}"
+        );
+        assert_eq!(
+            office
+                .store
+                .retry_failing_jobs(&causes[0].id)
+                .await
+                .unwrap(),
+            1
+        );
+    });
+}
+
+#[test]
 fn inspector_retries_each_job_once_although_it_fails_again() {
     in_memory_once(async |rig| {
         let office = rig.office().await;

@@ -31,6 +31,8 @@ pub enum End {
     Decline,
     Fail,
     FailIfBroken,
+    /// Fails with an empty string.
+    FailSilently,
     Panic,
     /// Fails like a call of an actor that has stopped.
     FailInShutdown,
@@ -134,6 +136,7 @@ impl Running<'_> {
             End::Fail | End::FailIfBroken | End::FailInShutdown | End::FailAtFirst(..) => {
                 Err("the tool is broken".into())
             }
+            End::FailSilently => Err("".into()),
             End::Panic => panic!("as ordered"),
             End::Crash => {
                 node.kill();

@@ -4,14 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::ending;
-use crate::actor::attempts::{FailedAttempt, MAX_ERROR, StoredAttempt};
+use crate::actor::attempts::{FailedAttempt, StoredAttempt, stored_error};
 use crate::actor::shared::KindState;
 use crate::actor::staged::Staged;
 use crate::backend::jobs::NodeSet;
 use crate::backend::jobs::change::Action;
 use crate::backend::lookup::{Listed, Lookup};
 use crate::backend::records::{Failure, MessageKey};
-use crate::base::backports::prefix;
 use crate::base::time::{Millis, WallTime, millis_up};
 use crate::engine::call::traffic::Metered;
 use crate::engine::tenure::Tenure;
@@ -199,7 +198,7 @@ impl<'a> JobAttempt<'a> {
             due: now + delay,
             crashes: 0,
             uptime: 0,
-            error: prefix(&error, MAX_ERROR).into(),
+            error: stored_error(&error).into(),
             ..record
         };
         self.report(Some(&FailedAttempt::waits(delay, error)));
