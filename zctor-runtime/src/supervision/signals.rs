@@ -30,7 +30,7 @@ impl System {
     /// #[tokio::main]
     /// async fn main() -> zctor::Result<()> {
     ///     let system = System::on_tokio()?;
-    ///     let app = App::start(&system, AppState).await?;
+    ///     let app = App::spawn(&system, AppState);
     ///     system.shutdown_on_signal(&app).await
     /// }
     /// ```
@@ -41,8 +41,9 @@ impl System {
     /// [`grace`](crate::SystemBuilder::grace) period before they are killed.
     ///
     /// The signal handlers are installed by this call, before the future is polled. They stay for the life of the
-    /// process, so a second signal has no effect. Before this call a signal ends the process immediately. On Windows
-    /// only Ctrl-C is handled.
+    /// process, so a second signal has no effect. Before this call a signal ends the process immediately, or is lost if the
+    /// process has PID 1, so start the tree with `spawn` and not with `start`. On Windows only Ctrl-C is handled, and a
+    /// second one ends the process.
     ///
     /// # Errors
     /// If `root` has given up, crashed or been killed; if the [shutdown](System::shutdown) had to kill actors; or if
