@@ -7,6 +7,7 @@ use tokio::time::sleep;
 use tokio_postgres::Client;
 
 use super::contender::Contender;
+use super::service::WORKER;
 use crate::postgres::{Delay, Postgres, Tables, connect};
 use crate::servers::Server;
 
@@ -53,7 +54,7 @@ impl<'a> Fleet<'a> {
         }
         server.sum("POST /prepare").await;
         if contender.is_zctor() {
-            tables.until_balanced(place.nodes).await;
+            tables.until_balanced_with(&[WORKER], place.nodes).await;
         }
         let mut fleet = Fleet {
             server,

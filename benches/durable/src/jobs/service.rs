@@ -17,6 +17,9 @@ const JOBS_OF_SENDER: u64 = 10;
 /// The keys that send single jobs.
 pub const SENDERS: u64 = 16;
 
+/// The name of [`Mailer`] in the store.
+pub const WORKER: &str = "Mailer";
+
 #[actor(durable, worker)]
 enum Mailer {
     Mail { number: u64 },

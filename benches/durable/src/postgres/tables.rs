@@ -16,15 +16,27 @@ impl Tables {
         Tables(connect(url).await)
     }
 
-    /// Waits until the 256 shards of each enum are spread evenly over this many nodes.
+    /// Waits until the 256 shards of each enum are spread evenly over this many nodes. That includes
+    /// an enum that a node has announced, and that has no shards yet.
     pub async fn until_balanced(&self, nodes: usize) {
+        self.until_balanced_with(&[], nodes).await;
+    }
+
+    /// Like [`Tables::until_balanced`], but also waits for these enums. A node announces an enum
+    /// only after its start has returned, so until then no table shows that it is missing.
+    pub async fn until_balanced_with(&self, kinds: &[&str], nodes: usize) {
+        let kinds = kinds.join(",");
         let is_balanced = format!(
             "WITH owned AS (
                 SELECT kind, count(*) FILTER (WHERE node <> 0) AS shards
                 FROM zctor.zctor_shards GROUP BY kind, node
+            ), expected AS (
+                SELECT kind FROM owned
+                UNION SELECT unnest(kinds) FROM zctor.zctor_nodes WHERE NOT revoked
+                UNION SELECT unnest('{{{kinds}}}'::text[])
             ), kinds AS (
-                SELECT count(*) = {nodes} AND sum(shards) = 256 AND max(shards) - min(shards) <= 1 AS is_even
-                FROM owned GROUP BY kind
+                SELECT count(shards) = {nodes} AND sum(shards) = 256 AND max(shards) - min(shards) <= 1 AS is_even
+                FROM expected LEFT JOIN owned USING (kind) GROUP BY kind
             ) SELECT coalesce(bool_and(is_even), false) FROM kinds"
         );
         self.until(&is_balanced, Duration::from_millis(100)).await;
