@@ -1,4 +1,4 @@
-//! Faults on PostgreSQL that wait for long timeouts. CI leaves them out.
+//! Faults on PostgreSQL that wait for long timeouts. The weekly group `slow-faults` runs them.
 
 use zctor_rig::bank::Node;
 use zctor_rig::fastrand;
