@@ -21,15 +21,18 @@ jobs:
     uses: ./.github/workflows/group.yml
     with:
       group: ${{ matrix.group }}
+      minutes: 90
 
-  # The commands of README.md, with the latest stable Rust, as a newcomer runs them.
+  # The commands of README.md, with the latest stable Rust, as a newcomer runs them. They share no build, because
+  # their features differ, so each is a job. The second takes 25 minutes on 2 cores with Linux.
   systems:
     runs-on: ${{ matrix.system }}
-    timeout-minutes: 60
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         system: [windows-latest, macos-latest]
+        command: [cargo test, cargo test --workspace]
     steps:
       - name: Check out as Git for Windows does by default
         if: runner.os == 'Windows'
@@ -42,6 +45,6 @@ jobs:
       - run: rustup update stable --no-self-update
       - uses: Swatinem/rust-cache@v2
         with:
+          key: ${{ matrix.command }}
           save-if: ${{ github.ref == 'refs/heads/main' }}
-      - run: cargo test --no-fail-fast
-      - run: cargo test --workspace --no-fail-fast
+      - run: ${{ matrix.command }} --no-fail-fast

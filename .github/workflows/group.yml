@@ -6,6 +6,10 @@ on:
       group:
         required: true
         type: string
+      minutes:
+        description: The timeout, which must allow for a first run without a cache
+        required: true
+        type: number
 
 permissions:
   contents: read
@@ -14,12 +18,17 @@ jobs:
   run:
     runs-on: ubuntu-24.04
     name: ${{ inputs.group }}
-    timeout-minutes: ${{ inputs.group == 'long' && 120 || 60 }}
+    timeout-minutes: ${{ inputs.minutes }}
     # .ci/run installs Debian's packages as root. This image also has Node.js 20, Python 3.11 and a C compiler.
     container:
       image: node:20-bookworm
-      # The tests of a full disk mount a tmpfs.
-      options: --init --shm-size=1g --cap-add SYS_ADMIN --security-opt apparmor=unconfined
+      # The tests of a full disk, of pods and of partitions need more than Docker allows by default:
+      # - SYS_ADMIN, and no AppArmor, to mount a tmpfs and to create namespaces;
+      # - NET_ADMIN for the bridges, routes and packet filters in them;
+      # - `systempaths`, because a pod sets its range of ports in /proc/sys, which is read-only otherwise.
+      options: >-
+        --init --shm-size=1g --cap-add SYS_ADMIN --cap-add NET_ADMIN
+        --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     env:
       ZCTOR_ADVISORIES: 1
     steps:

@@ -17,3 +17,4 @@ jobs:
     uses: ./.github/workflows/group.yml
     with:
       group: ${{ matrix.group }}
+      minutes: 240
