@@ -10,7 +10,10 @@
 //!
 //! - *library*: a clean build of the library with its dependencies;
 //! - *program*: a build of the program alone, with `check`, the profile `dev` and the profile
-//!   `release`. The fastest of several rounds counts.
+//!   `release`. The fastest of several rounds counts;
+//! - *save*: an incremental `check` of the program, after an edit in the body of one handler.
+//!
+//! With `--unit instructions` it counts the instructions of `rustc` for the program instead.
 //!
 //! Two modes build no rivals: [`counts`] checks the lines of LLVM IR for each further actor, and
 //! [`crates`] compares the time to build zctor's own crates with another checkout.
@@ -26,11 +29,12 @@ mod programs;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use measure::{Cost, Work};
-use programs::PROGRAMS;
+use measure::{Cost, Unit, Work};
+use programs::{PROGRAMS, Types};
 
 const USAGE: &str = "\
-usage: compile-time [--actors n] [--messages n] [--rounds n] [--only row] [--folder path]
+usage: compile-time [--actors n] [--messages n] [--types kind] [--unit unit] [--rounds n]
+                    [--only rows] [--folder path]
        compile-time counts [--folder path]
        compile-time crates checkout [--rounds n] [--folder path]
 
@@ -38,16 +42,19 @@ usage: compile-time [--actors n] [--messages n] [--rounds n] [--only row] [--fol
   crates         times zctor's crates in a release build, here and in another checkout
   --actors n     actors of a program (50)
   --messages n   messages of an actor, half of them asks (10)
+  --types kind   the fields of messages: own for structs, or standard for u64 and String (own)
+  --unit unit    seconds, or instructions, which needs valgrind and has no row library (seconds)
   --rounds n     rounds of builds, of which the least counts (3)
-  --only row     one row: library, check, dev or release (all)
+  --only rows    some of library, check, save, dev and release, with commas (all)
   --folder path  where the programs are made and built (in the folder for temporary files)";
 
 /// A row of the table: its word for `--only`, its title, and the build of the program, if any.
 type Row = (&'static str, &'static str, Option<Work>);
 
-const ROWS: [Row; 4] = [
+const ROWS: [Row; 5] = [
     ("library", "library, clean", None),
     ("check", "program, check", Some(Work::Check)),
+    ("save", "program, save", Some(Work::Save)),
     ("dev", "program, dev", Some(Work::Debug)),
     ("release", "program, release", Some(Work::Release)),
 ];
@@ -63,6 +70,8 @@ struct Options {
     rows: Vec<Row>,
     actors: usize,
     messages: usize,
+    types: Types,
+    unit: Unit,
     rounds: usize,
     folder: PathBuf,
 }
@@ -83,6 +92,8 @@ fn options() -> Result<Options, String> {
         rows: ROWS.to_vec(),
         actors: 50,
         messages: 10,
+        types: Types::Own,
+        unit: Unit::Seconds,
         rounds: 3,
         folder: std::env::temp_dir().join("zctor-compile-time"),
     };
@@ -94,21 +105,48 @@ fn options() -> Result<Options, String> {
             Ok(number) => Ok(number),
         };
         match argument.as_str() {
-            "--actors" | "--messages" | "--only" if !matches!(options.mode, Mode::Rivals) => {
+            "--actors" | "--messages" | "--types" | "--unit" | "--only"
+                if !matches!(options.mode, Mode::Rivals) =>
+            {
                 return Err(format!("`{argument}` does not apply to this mode\n{USAGE}"));
             }
             "--actors" => options.actors = number()?,
             "--messages" => options.messages = number()?,
             "--rounds" => options.rounds = number()?,
+            "--types" => {
+                options.types = match value.as_str() {
+                    "own" => Types::Own,
+                    "standard" => Types::Standard,
+                    _ => return Err(format!("`{value}` is no kind of types\n{USAGE}")),
+                }
+            }
+            "--unit" => {
+                options.unit = match value.as_str() {
+                    "seconds" => Unit::Seconds,
+                    "instructions" => Unit::Instructions,
+                    _ => return Err(format!("`{value}` is no unit\n{USAGE}")),
+                }
+            }
             "--only" => {
-                let row = ROWS.into_iter().find(|(word, ..)| *word == value);
-                options.rows = vec![row.ok_or_else(|| format!("`{value}` is no row\n{USAGE}"))?];
+                let rows = value.split(',').map(|name| {
+                    let row = ROWS.into_iter().find(|(word, ..)| *word == name);
+                    row.ok_or_else(|| format!("`{name}` is no row\n{USAGE}"))
+                });
+                options.rows = rows.collect::<Result<_, _>>()?;
+                // The row of the library deletes the builds that the others have prepared.
+                options.rows.sort_by_key(|(.., work)| work.is_some());
             }
             "--folder" => {
                 options.folder =
                     std::path::absolute(value).map_err(|error| format!("--folder: {error}"))?
             }
             _ => return Err(format!("`{argument}` is unknown\n{USAGE}")),
+        }
+    }
+    if options.unit == Unit::Instructions {
+        options.rows.retain(|(.., work)| work.is_some());
+        if options.rows.is_empty() {
+            return Err(format!("the library is measured only in seconds\n{USAGE}"));
         }
     }
     Ok(options)
@@ -130,7 +168,13 @@ fn beside_rivals(options: &Options) -> Result<bool, String> {
     let mut costs: Vec<Vec<Cost>> = Vec::new();
     for program in PROGRAMS {
         let folder = options.folder.join(program.name);
-        measure::write(program, &folder, options.actors, options.messages)?;
+        measure::write(
+            program,
+            &folder,
+            options.actors,
+            options.messages,
+            options.types,
+        )?;
         eprintln!("{}: the library and what it needs", program.name);
         let mut column = vec![Cost::MOST; options.rows.len()];
         for (cost, (.., work)) in column.iter_mut().zip(&options.rows) {
@@ -147,13 +191,21 @@ fn beside_rivals(options: &Options) -> Result<bool, String> {
             let folder = options.folder.join(program.name);
             for (cost, (.., work)) in costs.iter_mut().zip(&options.rows) {
                 if let Some(work) = work {
-                    *cost = cost.least(measure::program(&folder, *work)?);
+                    *cost = cost.least(measure::program(&folder, *work, options.unit)?);
                 }
             }
         }
     }
+    let types = match options.types {
+        Types::Standard => "standard",
+        Types::Own => "own",
+    };
+    let unit = match options.unit {
+        Unit::Seconds => "seconds of the processor (on the clock)",
+        Unit::Instructions => "billions of instructions of rustc",
+    };
     println!(
-        "{} actors of {} messages; seconds of the processor (on the clock)\n",
+        "{} actors of {} messages with {types} types; {unit}\n",
         options.actors, options.messages
     );
     let head: String = PROGRAMS

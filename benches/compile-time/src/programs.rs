@@ -4,10 +4,59 @@
 
 use std::fmt::Write;
 
+/// The types of the two fields of each message.
+#[derive(Clone, Copy)]
+pub enum Types {
+    /// `u64` and `String`, for which zctor's macros generate less code.
+    Standard,
+    /// A struct around each of them, declared beside each actor.
+    Own,
+}
+
+impl Types {
+    /// Returns the declarations in the module of an actor.
+    fn declarations(self) -> &'static str {
+        match self {
+            Types::Standard => "",
+            Types::Own => "pub struct Amount(pub u64);\npub struct Text(pub String);",
+        }
+    }
+
+    /// Returns the types of the fields `amount` and `text`.
+    fn names(self) -> [&'static str; 2] {
+        match self {
+            Types::Standard => ["u64", "String"],
+            Types::Own => ["Amount", "Text"],
+        }
+    }
+
+    /// Returns the values that a sender passes for both fields.
+    fn values(self) -> [&'static str; 2] {
+        match self {
+            Types::Standard => ["1", "String::new()"],
+            Types::Own => ["Amount(1)", "Text(String::new())"],
+        }
+    }
+
+    /// Returns the statements of a handler, which change `state`.
+    fn statements(self, state: &str, message: usize) -> String {
+        let inner = match self {
+            Types::Standard => "",
+            Types::Own => ".0",
+        };
+        format!("{state}.sum += amount{inner} + {message}; {state}.last = text{inner};")
+    }
+}
+
+/// Returns the source with another constant in the body of its first handler.
+pub fn edited(source: &str) -> String {
+    source.replacen(" + 0;", " + 1000;", 1)
+}
+
 pub struct Program {
     pub name: &'static str,
     pub dependencies: &'static str,
-    pub source: fn(actors: usize, messages: usize) -> String,
+    pub source: fn(actors: usize, messages: usize, types: Types) -> String,
 }
 
 pub const PLAIN: Program = Program {
@@ -16,7 +65,7 @@ pub const PLAIN: Program = Program {
     source: zctor,
 };
 
-/// Like [`PLAIN`], with durable actors in SQLite.
+/// Like [`PLAIN`], with durable actors in SQLite. It compiles only with [`Types::Standard`].
 pub const DURABLE: Program = Program {
     name: "zctor-durable",
     dependencies: "serde = { version = \"1\", features = [\"derive\"] }\n\
@@ -57,13 +106,25 @@ const ZCTOR_MAIN: &str = "pub fn main() -> zctor::Result<()> { let system = zcto
                           zctor::wait(drive(&system))??; system.shutdown().wait() }";
 
 /// Appends an enum, its state and its handlers.
-fn zctor_actor(text: &mut String, attribute: &str, name: &str, derives: &str, messages: usize) {
+fn zctor_actor(
+    text: &mut String,
+    attribute: &str,
+    name: &str,
+    derives: &str,
+    messages: usize,
+    types: Types,
+) {
+    let [amount_type, text_type] = types.names();
+    put!(text, "{}", types.declarations());
     put!(text, "{attribute}\npub enum {name} {{");
     for message in 0..messages {
         if is_ask(message) {
             put!(text, "#[reply(u64)]");
         }
-        put!(text, "Message{message} {{ amount: u64, text: String }},");
+        put!(
+            text,
+            "Message{message} {{ amount: {amount_type}, text: {text_type} }},"
+        );
     }
     put!(text, "}}");
     put!(
@@ -77,21 +138,23 @@ fn zctor_actor(text: &mut String, attribute: &str, name: &str, derives: &str, me
         } else {
             ("", "")
         };
+        let statements = types.statements("self", message);
         put!(
             text,
-            "fn message{message}(&mut self, amount: u64, text: String){reply} {{ self.sum += \
-                 amount + {message}; self.last = text; {value} }}"
+            "fn message{message}(&mut self, amount: {amount_type}, text: {text_type}){reply} \
+             {{ {statements} {value} }}"
         );
     }
     put!(text, "}}");
 }
 
-fn zctor(actors: usize, messages: usize) -> String {
+fn zctor(actors: usize, messages: usize, types: Types) -> String {
+    let values = types.values().join(", ");
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     for actor in 0..actors {
         put!(text, "pub mod actor{actor} {{");
         put!(text, "use zctor::prelude::*;");
-        zctor_actor(&mut text, "#[actor]", "Account", "Default", messages);
+        zctor_actor(&mut text, "#[actor]", "Account", "Default", messages, types);
         put!(
             text,
             "pub async fn drive(system: &System) -> zctor::Result<u64> {{"
@@ -102,12 +165,9 @@ fn zctor(actors: usize, messages: usize) -> String {
         );
         for message in 0..messages {
             if is_ask(message) {
-                put!(
-                    text,
-                    "sum += account.message{message}(1, String::new()).await?;"
-                );
+                put!(text, "sum += account.message{message}({values}).await?;");
             } else {
-                put!(text, "account.message{message}(1, String::new())?;");
+                put!(text, "account.message{message}({values})?;");
             }
         }
         put!(text, "Ok(sum)\n}}\n}}");
@@ -124,7 +184,8 @@ fn zctor(actors: usize, messages: usize) -> String {
     text
 }
 
-fn durable(actors: usize, messages: usize) -> String {
+fn durable(actors: usize, messages: usize, types: Types) -> String {
+    let values = types.values().join(", ");
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     let attribute = "#[actor(durable, key = String)]";
     let derives = "Default, serde::Serialize, serde::Deserialize";
@@ -136,7 +197,7 @@ fn durable(actors: usize, messages: usize) -> String {
             text,
             "use zctor::prelude::*;\nuse zctor_durable::prelude::*;"
         );
-        zctor_actor(&mut text, attribute, &name, derives, messages);
+        zctor_actor(&mut text, attribute, &name, derives, messages, types);
         put!(
             text,
             "pub async fn drive(store: &Store) -> zctor::Result<u64> {{"
@@ -150,7 +211,7 @@ fn durable(actors: usize, messages: usize) -> String {
             let add = if is_ask(message) { "sum += " } else { "" };
             put!(
                 text,
-                "{add}account.message{message}(1, String::new()).id(\"{message}\").await?;"
+                "{add}account.message{message}({values}).id(\"{message}\").await?;"
             );
         }
         put!(text, "Ok(sum)\n}}\n}}");
@@ -171,11 +232,14 @@ fn durable(actors: usize, messages: usize) -> String {
     text
 }
 
-fn kameo(actors: usize, messages: usize) -> String {
+fn kameo(actors: usize, messages: usize, types: Types) -> String {
+    let [amount, words] = types.values();
+    let [amount_type, text_type] = types.names();
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     for actor in 0..actors {
         put!(text, "pub mod actor{actor} {{");
         put!(text, "use kameo::prelude::*;");
+        put!(text, "{}", types.declarations());
         put!(
             text,
             "#[derive(Actor, Default)]\npub struct Book {{ sum: u64, last: String }}"
@@ -187,10 +251,11 @@ fn kameo(actors: usize, messages: usize) -> String {
             } else {
                 ("", "")
             };
+            let statements = types.statements("self", message);
             put!(
                 text,
-                "#[message]\npub fn message{message}(&mut self, amount: u64, text: \
-                 String){reply} {{ self.sum += amount + {message}; self.last = text; {value} }}"
+                "#[message]\npub fn message{message}(&mut self, amount: {amount_type}, text: \
+                 {text_type}){reply} {{ {statements} {value} }}"
             );
         }
         put!(text, "}}");
@@ -203,7 +268,7 @@ fn kameo(actors: usize, messages: usize) -> String {
             "let account = Book::spawn(Book::default());\nlet mut sum = 0;"
         );
         for message in 0..messages {
-            let fields = "amount: 1, text: String::new()";
+            let fields = format!("amount: {amount}, text: {words}");
             if is_ask(message) {
                 put!(
                     text,
@@ -222,7 +287,9 @@ fn kameo(actors: usize, messages: usize) -> String {
     text
 }
 
-fn ractor(actors: usize, messages: usize) -> String {
+fn ractor(actors: usize, messages: usize, types: Types) -> String {
+    let values = types.values().join(", ");
+    let [amount_type, text_type] = types.names();
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     for actor in 0..actors {
         put!(text, "pub mod actor{actor} {{");
@@ -230,6 +297,7 @@ fn ractor(actors: usize, messages: usize) -> String {
             text,
             "use ractor::{{Actor, ActorProcessingErr, ActorRef, RpcReplyPort, call, cast}};"
         );
+        put!(text, "{}", types.declarations());
         put!(text, "pub enum Account {{");
         for message in 0..messages {
             let port = if is_ask(message) {
@@ -237,7 +305,7 @@ fn ractor(actors: usize, messages: usize) -> String {
             } else {
                 ""
             };
-            put!(text, "Message{message}(u64, String{port}),");
+            put!(text, "Message{message}({amount_type}, {text_type}{port}),");
         }
         put!(text, "}}");
         put!(text, "pub struct Book {{ sum: u64, last: String }}");
@@ -263,10 +331,10 @@ fn ractor(actors: usize, messages: usize) -> String {
             } else {
                 ("", "")
             };
+            let statements = types.statements("book", message);
             put!(
                 text,
-                "Account::Message{message}(amount, text{port}) => {{ book.sum += amount + \
-                 {message}; book.last = text; {send} }}"
+                "Account::Message{message}(amount, text{port}) => {{ {statements} {send} }}"
             );
         }
         put!(text, "}}\nOk(())\n}}\n}}");
@@ -282,12 +350,12 @@ fn ractor(actors: usize, messages: usize) -> String {
             if is_ask(message) {
                 put!(
                     text,
-                    "sum += call!(account, Account::Message{message}, 1, String::new())?;"
+                    "sum += call!(account, Account::Message{message}, {values})?;"
                 );
             } else {
                 put!(
                     text,
-                    "cast!(account, Account::Message{message}(1, String::new()))?;"
+                    "cast!(account, Account::Message{message}({values}))?;"
                 );
             }
         }
@@ -312,4 +380,21 @@ fn finish(text: &mut String, actors: usize) {
         "pub fn main() -> Result<(), Box<dyn std::error::Error>> {{ \
          tokio::runtime::Runtime::new()?.block_on(drive())?; Ok(()) }}"
     );
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn edit_changes_one_line_of_each_program() {
+        for program in PROGRAMS {
+            for types in [Types::Standard, Types::Own] {
+                let before = (program.source)(2, 2, types);
+                let after = edited(&before);
+                let lines = before.lines().zip(after.lines());
+                assert_eq!(lines.filter(|(old, new)| old != new).count(), 1);
+            }
+        }
+    }
 }
