@@ -247,7 +247,10 @@ mod tests {
         in_use.lock().unwrap();
         remove_leftovers(&scratch.0.join("b"), now);
         assert_eq!(names(&scratch.0).len(), kept.len() + 1);
-        in_use.unlock().unwrap();
+        // Closing is not enough while another test forks. On Windows `unlock` makes two calls, and
+        // Wine fails the second with an unexpected code, so the removal below checks the result.
+        let _ = in_use.unlock();
+        drop(in_use);
         remove_leftovers(&scratch.0.join("b"), now);
         assert_eq!(names(&scratch.0), kept.map(|it| it.0));
     }

@@ -181,8 +181,10 @@ pub(super) fn on_memory_and_sqlite(case: fn(Join)) {
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir(&folder).unwrap();
     case(&|| {
-        // Without its lock file, only the fence protects the store.
-        let _ = std::fs::remove_file(folder.join("db-lock"));
+        // Without its lock file, only the fence protects the store. The file is renamed, because under
+        // Wine and on older Windows a deleted file keeps its name while it is open.
+        let aside = folder.join(format!("db-lock-{}", NEXT.fetch_add(1, Relaxed)));
+        let _ = std::fs::rename(folder.join("db-lock"), aside);
         let (sqlite, session) = Sqlite::open(system(), &folder.join("db"), WallTime(0)).unwrap();
         let backend = Box::new(sqlite);
         Node {
