@@ -220,14 +220,13 @@ pub(super) fn caller_left(judge: &Arc<dyn AnyJudge>) {
         return settle(&**judge, None);
     }
     admission.abandon();
-    set_alarm(
-        judge,
-        admission
-            .overdue_at()
-            .into_iter()
-            .chain(admission.slow_at())
-            .min(),
-    );
+    set_alarm(judge, first_late_at(admission));
+}
+
+/// Returns the time at which a running call becomes overdue or slow.
+fn first_late_at(admission: &Admission) -> Option<Instant> {
+    let overdue_at = admission.overdue_at();
+    overdue_at.into_iter().chain(admission.slow_at()).min()
 }
 
 /// Counts a running call at this time, unless its handler replies before.
@@ -263,7 +262,11 @@ impl TimerTarget for Alarm {
                 .is_some_and(|it| !it.executor().is_terminated())
         };
         if let Some(judge) = self.0.upgrade().filter(is_due) {
-            count_late(&*judge, timer.at);
+            match first_late_at(judge.admission()).filter(|at| *at > timer.at) {
+                // Another node has reported a later start meanwhile.
+                Some(at) => set_alarm(&judge, Some(at)),
+                None => count_late(&*judge, timer.at),
+            }
         }
     }
 }

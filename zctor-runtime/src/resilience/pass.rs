@@ -229,12 +229,13 @@ impl Admission {
         }
     }
 
-    /// Ends [that wait](Admission::wait_elsewhere).
+    /// Ends [that wait](Admission::wait_elsewhere). A call that `begins_now` is timed from now, even if its start was
+    /// guessed before.
     #[cfg(feature = "extend")]
-    pub(crate) fn start_elsewhere(&self) {
+    pub(crate) fn start_elsewhere(&self, begins_now: bool) {
         let mut state = spin_lock(&self.state);
         if let Some(breaker) = self.breaker()
-            && !std::mem::replace(&mut state.has_started, true)
+            && (!std::mem::replace(&mut state.has_started, true) || begins_now)
         {
             state.time_from_now(breaker);
         }

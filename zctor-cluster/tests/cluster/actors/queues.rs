@@ -271,6 +271,22 @@ fn backlog_in_the_window_opens_no_breaker() {
 }
 
 #[test]
+fn message_with_high_priority_starts_the_time_of_no_later_call() {
+    simulate(|_, a, b| {
+        offer(b, &Done::default());
+        let pool = pool(a, 1);
+        let worker = pool.next();
+        let asks = Vec::from_iter((0..12).map(|_| {
+            worker.urgent_job().unwrap();
+            worker.fetch(12 * JOB).send()
+        }));
+        asks.into_iter().try_for_each(|ask| ask.wait())?;
+        assert_eq!(worker.breaker(WorkerKind::Fetch).unwrap().metrics().slow, 0);
+        Ok(())
+    });
+}
+
+#[test]
 fn slow_hanging_or_silent_worker_opens_its_breaker() {
     simulate(|net, a, b| {
         offer(b, &Done::default());

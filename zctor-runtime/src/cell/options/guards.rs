@@ -128,7 +128,7 @@ impl Core {
         self.own_breakers().all(|it| it.member.guard.is_closed())
     }
 
-    /// Returns true if each of them would let a call through now.
+    /// Returns true if each breaker that is not shared would let a call through now.
     pub(crate) fn breakers_admit(&self) -> bool {
         self.own_breakers().all(|breaker| breaker.would_admit())
     }

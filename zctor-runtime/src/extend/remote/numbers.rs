@@ -2,7 +2,7 @@
 //!
 //! It counts those ends, and puts the messages that the target has not begun back into the relay's mailbox.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::cell::Cell;
@@ -135,12 +135,13 @@ impl<P: Protocol> Numbers<P> {
         let (mut handled, mut dropped) = (0, 0);
         let marks = news.marks.unwrap_or_default();
         let now = relay.executor().now();
-        let mut last_handled = None;
+        let (mut begun, mut served) = (Vec::new(), BTreeSet::new());
         self.window.update(&marks, now, |entry, mark| {
             if let Some(admission) = admission_of(entry) {
                 match mark {
                     Mark::Held | Mark::Collected => admission.wait_elsewhere(),
-                    Mark::Begun | Mark::Handled => admission.start_elsewhere(),
+                    Mark::Begun => begun.push((entry.number, Arc::clone(admission))),
+                    Mark::Handled => admission.start_elsewhere(false),
                     Mark::Dropped | Mark::Refused | Mark::Recalled => {}
                 }
             }
@@ -150,7 +151,9 @@ impl<P: Protocol> Numbers<P> {
                 Mark::Begun => {}
                 Mark::Handled => {
                     handled += 1;
-                    last_handled = last_handled.max(Some(entry.number));
+                    if self.breakers.contains_key(&entry.variant) {
+                        served.insert(entry.variant);
+                    }
                 }
                 Mark::Dropped => dropped += 1,
                 Mark::Refused => {
@@ -164,15 +167,25 @@ impl<P: Protocol> Numbers<P> {
             }
             release(entry);
         });
+        for (number, admission) in begun {
+            admission.start_elsewhere(self.window.is_running(number));
+        }
         // A handler that blocks its thread reports no beginning, so the next call is timed from the end of the last.
-        let next = last_handled.and_then(|last| self.window.unseen(last + 1));
-        (next.and_then(admission_of).into_iter()).for_each(|it| it.start_elsewhere());
+        if const { used_options(P::VARIANTS).breaker } && handled > 0 {
+            let next = self.window.next_to_begin().and_then(admission_of);
+            next.into_iter().for_each(|it| it.start_elsewhere(false));
+        }
         // A deferred reply can fail long after its handler has finished, so these two are totals.
         let (last, mut new) = (self.last, news.progress);
         new.failed = new.failed.clamp(last.failed, self.window.sent());
         new.skipped = new.skipped.clamp(last.skipped, self.window.sent());
         self.last = new;
         let (failed, skipped) = (new.failed - last.failed, new.skipped - last.skipped);
+        // A reply that is too late for its caller does not travel, but its service has not been silent.
+        served.retain(|it| failed == 0 && !P::VARIANTS[*it].is_deferred());
+        for variant in served {
+            self.breakers[&variant].breaker.member.guard.note_answer();
+        }
         relay.count_remote_ends(handled, failed, skipped, dropped);
         self.publish();
     }

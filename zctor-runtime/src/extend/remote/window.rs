@@ -43,6 +43,10 @@ pub(super) struct Window<T> {
     unseen_bytes: usize,
     /// The ordinary messages that `ready` holds.
     held: usize,
+    /// The messages whose handlers have begun, and not ended.
+    running: usize,
+    /// The target has looked at all messages up to this number, and perhaps at more.
+    seen_up_to: u64,
     is_sealed: bool,
     pace: Pace,
 }
@@ -57,6 +61,8 @@ impl<T> Window<T> {
             unseen: [0; 2],
             unseen_bytes: 0,
             held: 0,
+            running: 0,
+            seen_up_to: 0,
             is_sealed: false,
             pace,
         }
@@ -80,10 +86,20 @@ impl<T> Window<T> {
         Some(self.entries.front()?.number)
     }
 
-    /// Returns the message with this number, unless the target has looked at it.
-    pub(super) fn unseen(&self, number: u64) -> Option<&Entry<T>> {
+    /// Returns true if the handler of this message has begun, and not ended.
+    pub(super) fn is_running(&self, number: u64) -> bool {
         let position = self.entries.binary_search_by_key(&number, |it| it.number);
-        Some(&self.entries[position.ok()?]).filter(|it| it.mark.is_none())
+        position.is_ok_and(|it| self.entries[it].mark == Some(Mark::Begun))
+    }
+
+    /// Returns the oldest message that the target has not looked at, unless a handler is known to run.
+    pub(super) fn next_to_begin(&mut self) -> Option<&Entry<T>> {
+        let first = self
+            .entries
+            .partition_point(|it| it.number <= self.seen_up_to);
+        let next = self.entries.range(first..).find(|it| it.mark.is_none());
+        self.seen_up_to = next.map_or(self.sent, |it| it.number - 1);
+        next.filter(|_| self.running == 0)
     }
 
     pub(super) fn on_the_way(&self) -> u64 {
@@ -154,6 +170,8 @@ impl<T> Window<T> {
                     self.held += usize::from(run.mark == Mark::Held);
                     self.held -= usize::from(before == Some(Mark::Held));
                 }
+                self.running += usize::from(run.mark == Mark::Begun);
+                self.running -= usize::from(before == Some(Mark::Begun));
                 self.len -= usize::from(entry.has_ended());
                 each(entry, run.mark);
             }
