@@ -1,4 +1,4 @@
-//! Collects the reports of simulated systems, for tests that run in a process of their own.
+//! Collects the reports of simulated systems, for tests that run in a separate process.
 
 use std::fmt::Debug;
 use std::sync::Mutex;

@@ -34,6 +34,10 @@ enum Reader {
     #[breaker(failures = 1)]
     Charge,
     Crash,
+    #[reply(())]
+    Fail,
+    /// Returns the error of `Fail`, perhaps as a string.
+    Depend(ReaderHandle, bool),
 }
 
 const STOPPED: u32 = 1_000;
@@ -85,6 +89,18 @@ impl ReaderActor for Log {
     }
     fn crash(&mut self) -> zctor::Result<()> {
         Err("no disk".into())
+    }
+    fn fail(&mut self) -> zctor::Result<()> {
+        Err("no disk".into())
+    }
+    async fn depend(&mut self, other: ReaderHandle, quotes: bool) -> zctor::Result<()> {
+        // The second ask and the tell are refused.
+        let (crashed, _) = join(other.fail().send(), other.fail().send()).await;
+        other.held(0).unwrap_err();
+        match quotes {
+            true => Ok(crashed.map_err(|error| error.to_string())?),
+            false => Ok(crashed?),
+        }
     }
     fn on_stop(&mut self) {
         self.add(STOPPED);
@@ -208,15 +224,31 @@ fn stop_sends_the_end_of_a_stream_that_had_ended() {
 }
 
 #[test]
-fn slow_items_are_reported_and_cause_no_kill() {
+fn items_that_would_outlast_the_wait_are_reported_and_cause_no_kill() {
     simulate(async |system, log| {
-        let library = Library::start(system, log.clone()).await.unwrap();
-        let reader = library.second();
-        attach(system, &reader, 10, |it| Reader::Item(it, 900 * MS)).await;
-        system.shutdown().await.unwrap();
-        // After the first item, four fifths of the remaining 4.1 s let four more begin.
-        assert_eq!((log.take(), reader.dropped()), (then_stopped(0..5), 5));
-        assert_reports(&["the items that its streams have read ahead are dropped: 5"]);
+        // After the first item, four fifths of the rest of the child's 5 s remain for the others.
+        for (takes, handled) in [(900, 4), (1_800, 2), (3_000, 1)] {
+            let library = Library::start(system, log.clone()).await.unwrap();
+            let reader = library.second();
+            attach(system, &reader, 10, move |it| Reader::Item(it, takes * MS)).await;
+            library.stop();
+            library.stopped().await;
+            assert_eq!(log.take(), then_stopped(0..handled));
+            assert_eq!(reader.dropped(), u64::from(10 - handled));
+            assert_reports(&[&format!("read ahead are dropped: {}", 10 - handled)]);
+        }
+    });
+}
+
+#[test]
+fn result_of_marked_work_does_not_wait_behind_items() {
+    simulate(async |system, log| {
+        let reader = Reader::spawn(system, log.clone());
+        pipe(&reader, 77, 1_500 * MS, true);
+        attach(system, &reader, 10, |it| Reader::Item(it, SECOND)).await;
+        reader.stop();
+        reader.stopped().await;
+        assert_eq!(log.take(), [0, 1, 77, 2, 3, 4, 5, STOPPED]);
     });
 }
 
@@ -283,6 +315,12 @@ fn items_in_a_batch_are_handled_at_a_stop_and_reported_at_a_restart() {
 fn restart_reports_items_and_marked_work() {
     simulate(async |system, log| {
         let library = Library::start(system, log.clone()).await.unwrap();
+        pipe(&library.second(), 7, 60 * SECOND, true);
+        library.second().crash().unwrap();
+        system.sleep(MS).await;
+        assert_reports(&["`finish_before_stop` are dropped: 1", "no disk"]);
+
+        let library = Library::start(system, log.clone()).await.unwrap();
         let reader = library.second();
         pipe(&reader, 7, 60 * SECOND, true);
         attach(system, &reader, 4, |it| Reader::Item(it, SECOND)).await;
@@ -290,7 +328,7 @@ fn restart_reports_items_and_marked_work() {
         system.sleep(2 * SECOND).await;
         assert_eq!((log.take(), reader.dropped()), (then_stopped([0]), 3));
         assert_reports(&[
-            "is restarted, so the futures of `finish_before_stop` are dropped: 1",
+            "the futures of `finish_before_stop` are dropped: 1",
             "have read ahead are dropped: 3",
         ]);
     });
@@ -338,9 +376,7 @@ fn marked_work_that_hangs_is_reported_and_causes_no_kill() {
         parent.stopped().await;
         assert_eq!(log.take(), [0, STOPPED]);
         assert_eq!(system.now() - began, 4_200 * MS);
-        assert_reports(&[
-            "can wait no longer, so the futures of `finish_before_stop` are dropped: 1",
-        ]);
+        assert_reports(&["the futures of `finish_before_stop` are dropped: 1"]);
     });
 }
 
@@ -384,6 +420,18 @@ fn refusal_by_a_crashed_sibling_crashes_no_stopping_actor() {
         let outsider = Reader::spawn(system, log);
         outsider.notify(crashed).unwrap();
         assert!(!outsider.stopped().await.is_orderly());
+    });
+}
+
+#[test]
+fn ask_whose_own_handler_crashes_is_no_refusal_although_others_are_refused() {
+    simulate(async |system, log| {
+        for quotes in [false, true] {
+            let [caller, other] = [(); 2].map(|()| Reader::spawn(system, log.clone()));
+            caller.depend(other, quotes).unwrap();
+            caller.stop();
+            assert!(!caller.stopped().await.is_orderly());
+        }
     });
 }
 

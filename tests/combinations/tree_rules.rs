@@ -231,11 +231,7 @@ async fn stop_with_background_work(run: &mut Run) -> Verdict {
         let feed = Feed {
             source: run.pick(&[Stream, BatchedStream, LatestStream, MarkedFuture]),
             pause: run.up_to(5) + MS,
-            // The handler that begins last must fit into the rest of the time, which a spawned child shares with its parent.
-            takes: match is_slow && at != At::Spawned {
-                true => 400 * MS,
-                false => run.up_to(2),
-            },
+            takes: if is_slow { 400 * MS } else { run.up_to(2) },
             tells: run.pick(&SUPERVISED),
         };
         run.tell(&(at, feed));

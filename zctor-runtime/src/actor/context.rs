@@ -172,14 +172,17 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Stops this actor gracefully. Later messages are refused, but the actor still handles its
-    /// queued messages, and then runs `on_stop`. It handles no further item of its [streams](Context::attach).
+    /// queued messages, and then runs `on_stop`. It handles no further item of its [streams](Context::attach),
+    /// except those that a batch has collected already.
     pub fn stop(&self) {
         not_replicated!("stop", end);
         self.stop_itself();
     }
 
     fn stop_itself(&self) {
+        // In `on_stop` it is too late to disown the items that a stop from outside has left.
         if let Some(own) = &self.own
+            && self.cell.place() != crate::exit::Place::Stop
             && let Some(events) = &mut crate::util::lock::lock(own).events
         {
             events.all().stops_itself = true;
@@ -361,8 +364,8 @@ impl<P: Protocol> Context<P> {
     /// Called before messages from the mailbox are handled.
     #[inline]
     pub(crate) fn count_mail(&mut self, messages: u64) {
-        if let Some((_, own)) = self.parts_if_any() {
-            own.count_mail(messages);
+        if let Some((cell, own)) = self.parts_if_any() {
+            own.count_mail(cell, messages);
         }
     }
 

@@ -9,7 +9,6 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
 use crate::cell::flags::HOSTED;
-use crate::exit::ExitKind;
 use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::metrics::actor::ActorMeter;
@@ -87,17 +86,6 @@ impl Core {
             },
             None => EventKind::Skipped { message, count },
         });
-    }
-
-    /// Reports `count` messages that the actor has made for itself, and that end with its state. After the last kill,
-    /// that kill explains the loss.
-    pub(crate) fn report_dropped(&self, what: &str, count: usize) {
-        if count > 0 && (!self.is_killed() || self.may_go_on(ExitKind::Killed)) {
-            self.system.report_cut_short(
-                &self.label(),
-                format_args!("ends its state, so {what} are dropped: {count}"),
-            );
-        }
     }
 
     fn measure_end(&self, meter: &ActorMeter, message: Option<&str>, end: MessageEnd) {

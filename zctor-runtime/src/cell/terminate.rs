@@ -8,7 +8,7 @@ use crate::cell::flags::RESERVED;
 use crate::cell::monitored::watchers::Scope;
 #[cfg(feature = "test")]
 use crate::executor::message_hooks;
-use crate::exit::{Exit, ExitReason, HasExited, ShutdownReason};
+use crate::exit::{Exit, ExitReason, HasExited, Place, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::lock::lock;
@@ -58,16 +58,29 @@ impl Core {
         reason.map(ExitReason::truncated)
     }
 
-    /// Like [`end_reason`](Core::end_reason), for an error that refuses a message now.
-    pub(crate) fn reason_of_refusal(&self) -> Option<ExitReason> {
+    /// Like [`end_reason`](Core::end_reason), for an error that refuses a tell, or the ask with this name, now.
+    pub(crate) fn reason_of_refusal(&self, ask: Option<&str>) -> Option<ExitReason> {
         let reason = self.end_reason();
-        self.note_refusal(reason.as_ref());
+        self.note_refusal(ask, reason.as_ref());
         reason
     }
 
-    /// Records the refusal of a message, whatever has ended the actor.
-    pub(crate) fn note_refusal(&self, reason: Option<&ExitReason>) {
-        self.system.note_refusal(&HasExited(&self.label(), reason));
+    /// Records the words of that refusal, whatever has ended the actor.
+    pub(crate) fn note_refusal(&self, ask: Option<&str>, reason: Option<&ExitReason>) {
+        let label = self.label();
+        let exit = HasExited(&label, reason);
+        // The caller of a handler that has crashed gets the same words about the crash, so more of them must match.
+        match (reason, ask) {
+            (Some(ExitReason::Crashed(crash)), Some(ask)) if matches!(crash.place(), Place::Message(it) if it == ask) =>
+                {}
+            (Some(ExitReason::Crashed(_)), Some(ask)) => {
+                (self.system).note_refusal(&format_args!("`{ask}` was not answered: {exit}"))
+            }
+            (Some(ExitReason::Crashed(_)), None) => {
+                (self.system).note_refusal(&format_args!("was not delivered: {exit}"))
+            }
+            _ => self.system.note_refusal(&exit),
+        }
     }
 
     /// Returns the reason of a kill: by a link, or by a call.

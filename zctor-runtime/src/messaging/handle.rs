@@ -160,8 +160,8 @@ impl<P: Protocol> Handle<P> {
     ///
     /// The caller of a deferred ask that still waits then gets `AskError::NoReply`, and the caller of
     /// a held ask gets `Stopped`. That is reported, and so are the items and marked futures that are left,
-    /// but the stop is still orderly. A handler that has begun in time is not interrupted. A child that is
-    /// stopped for the restart of its group does not wait.
+    /// but the stop is still orderly. An item is not begun if the previous one took longer than the time that is left.
+    /// A child that is stopped for the restart of its group does not wait.
     ///
     /// In a shutdown many actors stop together, and refuse one another's messages. If a handler or `on_stop` returns
     /// such a refusal while its actor or any parent above it stops, that is reported, and the actor continues instead of

@@ -417,7 +417,7 @@ impl<T, E> Answer<T, E> {
             }
             #[cfg(feature = "extend")]
             Some(Err(NoReply::NotStarted(reason))) => {
-                actor.note_refusal(Some(&reason));
+                actor.note_refusal(Some(self.message), Some(&reason));
                 let (actor, message, reason) = (actor.label(), self.message, Some(*reason));
                 AskError::Stopped {
                     actor,

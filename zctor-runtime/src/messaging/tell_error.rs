@@ -233,7 +233,7 @@ impl Refusal {
         Refusal {
             actor: cell.core().label(),
             ended: match refused {
-                Refused::Closed => cell.core().reason_of_refusal(),
+                Refused::Closed => cell.core().reason_of_refusal(None),
                 _ => None,
             },
             refused,

@@ -376,8 +376,8 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().await }
     /// ```
     ///
-    /// The wait has the limit that [`Handle::stop`](crate::Handle::stop) describes, 5 s at most by default. A marked
-    /// future that this limit or a restart cuts short is dropped and reported. A crash or a kill drops it like any other.
+    /// The wait has the limit that [`Handle::stop`](crate::Handle::stop) describes, 5 s at most by default. A crash or
+    /// a kill drops a marked future like any other. One that this limit or any restart cuts short is reported.
     /// The call does nothing for a stream, or for a future that has finished.
     #[doc(alias = "TaskTracker")]
     #[doc(alias = "graceful")]

@@ -11,18 +11,18 @@ use std::sync::{Arc, Weak};
 use crate::actor::events::own_messages::{OwnMessages, Ready};
 use crate::actor::events::pipe_results::{Loss, PIPED};
 use crate::actor::events::pipes::{Pipes, Role};
-use crate::actor::events::stop_wait::{StopWait, report_marked};
+use crate::actor::events::stop_wait::{ItemTime, StopWait, report_dropped};
 use crate::actor::events::timers::Timers;
-use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::monitored::watchers::Ticket;
+use crate::cell::{Cell, Core};
 #[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::exit::ShutdownReason;
 use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
-use crate::protocol::Protocol;
+use crate::protocol::{Kind, Protocol, with_kind};
 use crate::system::registry::AnyActor;
 #[cfg(feature = "tracing")]
 use crate::trace::Trace;
@@ -58,6 +58,7 @@ pub(crate) struct LocalEvents<P: Protocol> {
     pub(crate) stops_itself: bool,
     /// The current message is one that the actor has sent to itself.
     pub(crate) handles_own: bool,
+    item_time: ItemTime,
     tags: u64,
     /// Signals that are not handled yet, except for `notices`.
     signals: VecDeque<Signal>,
@@ -110,6 +111,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         no_mail: bool,
         mut ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {
+        self.item_time.end(cell);
         if std::mem::take(&mut self.active) {
             self.timers.restart_receive_timeout(cell);
         }
@@ -147,10 +149,11 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             monitoring.remove();
         }
         self.signals.extend(links.arrivals.close());
-        let is_orderly = cell.place() == Place::Stop && !cell.is_killed();
-        if is_orderly {
-            report_marked(cell, self.pipes.marked());
-        }
+        report_dropped(
+            cell,
+            "the futures of `finish_before_stop`",
+            self.pipes.marked(),
+        );
         for signal in std::mem::take(&mut self.signals) {
             let output = match signal {
                 Signal::PipeDone(tag) => self.pipes.take_piped(tag),
@@ -163,7 +166,7 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                 cell.discard_own(output.seal(), MessageEnd::Abandoned);
             }
         }
-        let loss = match is_orderly && self.stops_itself {
+        let loss = match self.stops_itself && cell.place() == Place::Stop {
             true => Loss::Unwanted,
             false => Loss::Abandoned,
         };
@@ -191,6 +194,7 @@ impl<P: Protocol> LocalEvents<P> {
             stop_wait: StopWait::NotBegun,
             stops_itself: false,
             handles_own: false,
+            item_time: ItemTime::default(),
             tags: 0,
             signals: VecDeque::new(),
             notices: VecDeque::new(),
@@ -214,7 +218,12 @@ impl<P: Protocol> LocalEvents<P> {
         !self.notices.is_empty()
     }
 
-    pub(crate) fn count_mail(&mut self, messages: u64) {
+    /// Called before a handler gets so many mails. They are none for a batch of the actor's own messages.
+    pub(crate) fn count_mail(&mut self, actor: &Core, messages: u64) {
+        self.item_time.end(actor);
+        if messages == 0 && self.pipes.has_streams() {
+            self.item_time.begin(actor);
+        }
         self.mails += messages;
         self.handles_own &= messages == 0;
         self.active = true;
@@ -283,6 +292,11 @@ impl<P: Protocol> LocalEvents<P> {
             })
     }
 
+    /// Returns true if it is the turn of those items, and one more would end in time.
+    pub(crate) fn takes_items(&self, actor: &Core) -> bool {
+        !self.stops_itself && self.stop_wait.has_time(actor, self.item_time.took)
+    }
+
     /// Returns the role of the pipe of a signal. The panic of a stream has none: it must not crash a stopping actor.
     fn role_of(&self, signal: &Signal) -> Option<Role> {
         match *signal {
@@ -301,21 +315,33 @@ impl<P: Protocol> LocalEvents<P> {
         is_awaited: bool,
         ready: &mut Option<Ready<'_, P>>,
     ) -> Option<P> {
-        let takes_items = matches!(self.stop_wait, StopWait::Waiting(_)) && !self.stops_itself;
+        let takes_items = self.takes_items(cell);
         if matches!(self.stop_wait, StopWait::Expired)
             || !(is_awaited || takes_items || self.pipes.marked() > 0)
         {
             return None;
         }
         self.take_signals(cell);
+        // Futures come first, because their work is done, and the items may use up the time.
+        let is_due = |role| role == Role::Marked || role == Role::Future && is_awaited;
+        if (is_awaited || self.pipes.marked() > 0)
+            && let Some(output) = self.next_of(cell, &is_due, ready)
+        {
+            return Some(output);
+        }
+        takes_items.then(|| self.next_of(cell, &|role| role == Role::Stream, ready))?
+    }
+
+    /// Returns the first message that is ready, from a pipe whose role `is_due`.
+    fn next_of(
+        &mut self,
+        cell: &Arc<Cell<P>>,
+        is_due: &dyn Fn(Role) -> bool,
+        ready: &mut Option<Ready<'_, P>>,
+    ) -> Option<P> {
         let mut at = 0;
         while let Some(signal) = self.signals.get(at) {
-            let is_taken = self.role_of(signal).is_some_and(|role| match role {
-                Role::Future => is_awaited,
-                Role::Marked => true,
-                Role::Stream => takes_items,
-            });
-            if !is_taken {
+            if !self.role_of(signal).is_some_and(is_due) {
                 at += 1;
                 continue;
             }
@@ -421,7 +447,13 @@ impl<P: Protocol> LocalEvents<P> {
         match signal {
             Signal::TimerFired(timer) => self.timers.fire(cell, timer),
             Signal::PipeDone(tag) => self.pipes.take_piped(tag),
-            Signal::StreamItem(tag, number) => self.pipes.take_item(tag, number),
+            Signal::StreamItem(tag, number) => {
+                let (item, kind) = with_kind(self.pipes.take_item(tag, number)?);
+                if P::VARIANTS[kind.index()].batch().is_none() {
+                    self.item_time.begin(cell);
+                }
+                Some(item)
+            }
             Signal::StreamEnded(tag) => self.pipes.finish(tag),
             Signal::Panicked(tag, panic) => {
                 if self.pipes.abort(cell, tag) {

@@ -10,7 +10,7 @@ pub(crate) mod own_messages;
 mod pipe_results;
 pub(crate) mod pipes;
 mod readers;
-mod stop_wait;
+pub(super) mod stop_wait;
 pub(super) mod stopping;
 pub(crate) mod timer_name;
 pub(crate) mod timers;

@@ -8,12 +8,14 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
+use crate::actor::events::stop_wait::report_dropped;
+use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::options::traffic::Waiting;
-use crate::cell::{Cell, Core};
 use crate::mailbox::conflate::{Latest, Put};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Protocol, with_kind};
+use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
@@ -36,9 +38,9 @@ pub(crate) enum Loss {
 }
 
 impl Loss {
-    pub(super) fn report(self, actor: &Core, items: usize) {
+    pub(super) fn report(self, actor: &dyn AnyActor, items: usize) {
         if self == Loss::Abandoned {
-            actor.report_dropped("the items that its streams have read ahead", items);
+            report_dropped(actor, "the items that its streams have read ahead", items);
         }
     }
 

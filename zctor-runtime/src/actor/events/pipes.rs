@@ -233,7 +233,11 @@ impl<P: Protocol> Pipes<P> {
 
     /// Returns true if a stream may still yield an item, although the mailbox is closed.
     pub(crate) fn is_reading(&self) -> bool {
-        self.streams > 0 && self.readers.are_reading()
+        self.has_streams() && self.readers.are_reading()
+    }
+
+    pub(crate) fn has_streams(&self) -> bool {
+        self.streams > 0
     }
 
     pub(crate) fn has_futures(&self) -> bool {

@@ -1,9 +1,11 @@
-//! [`StopWait`]: how long a stopping actor still waits for its background work.
+//! [`StopWait`]: how long a stopping actor still waits for its background work, and the report of what is left.
 
 use std::time::Duration;
 
 use crate::cell::Core;
 use crate::executor::deadline::Deadline;
+use crate::exit::ExitKind;
+use crate::system::registry::AnyActor;
 
 /// The wait of a stopping actor for its background work.
 pub(crate) enum StopWait {
@@ -20,6 +22,11 @@ pub(crate) struct Wait {
 }
 
 impl StopWait {
+    /// Returns true if the wait has begun, and lasts for this time.
+    pub(super) fn has_time(&self, actor: &Core, time: Duration) -> bool {
+        matches!(self, StopWait::Waiting(wait) if actor.system.events.since_start() + time <= wait.until)
+    }
+
     /// Begins or continues the wait. Returns false once it has expired, which is reported if the actor `is_awaited`.
     pub(super) fn lasts(&mut self, actor: &Core, is_awaited: bool) -> bool {
         let now = actor.system.events.since_start();
@@ -66,17 +73,35 @@ impl StopWait {
     }
 }
 
-/// Reports the futures that were to finish before an orderly exit or restart, and have not.
-#[cold]
-pub(super) fn report_marked(actor: &Core, marked: usize) {
-    if marked > 0 {
-        let why = match actor.is_suspended() {
-            true => "is restarted",
-            false => "stops and can wait no longer",
-        };
+/// The time of the last handler for the items of a stream. A stopping actor begins no item that would outlast its wait,
+/// because the kill comes soon after that.
+#[derive(Default)]
+pub(super) struct ItemTime {
+    began: Option<Duration>,
+    pub(super) took: Duration,
+}
+
+impl ItemTime {
+    pub(super) fn begin(&mut self, actor: &Core) {
+        self.began = Some(actor.system.events.since_start());
+    }
+
+    /// Called when the actor looks for its next message.
+    #[inline]
+    pub(super) fn end(&mut self, actor: &Core) {
+        if let Some(began) = self.began.take() {
+            self.took = actor.system.events.since_start().saturating_sub(began);
+        }
+    }
+}
+
+/// Reports the work of its own that a stop or a restart drops. Any other crash or kill explains the loss itself.
+pub(crate) fn report_dropped(actor: &dyn AnyActor, what: &str, count: usize) {
+    let is_stopping = actor.mailbox_state().is_closed() && !actor.is_killed();
+    if count > 0 && (is_stopping || actor.is_told_to_end() || actor.may_go_on(ExitKind::Killed)) {
         actor.system.report_cut_short(
             &actor.label(),
-            format_args!("{why}, so the futures of `finish_before_stop` are dropped: {marked}"),
+            format_args!("exits or is restarted, so {what} are dropped: {count}"),
         );
     }
 }

@@ -21,6 +21,10 @@ pub(crate) fn report_held(actor: &Core, held: usize) {
     }
 }
 
+fn has_forwards(actor: &Core) -> bool {
+    actor.is_told_to_end() && actor.has_waiting_forward()
+}
+
 impl<P: Protocol> Context<P> {
     /// Returns the reason with which this actor will exit, or `None` unless it is stopping. Use it in `on_stop`.
     ///
@@ -72,13 +76,13 @@ impl<P: Protocol> Context<P> {
         self.parts_if_any().is_some_and(|(cell, own)| {
             let may_answer = is_awaited && (own.pipes.has_futures() || !own.sent.is_empty());
             (may_answer || own.pipes.marked() > 0 || own.has_items(cell))
-                && own.stop_wait.lasts(cell, is_awaited)
+                && own.stop_wait.lasts(cell, is_awaited || has_forwards(cell))
         })
     }
 
     /// Called after the last message. Returns true while the actor has to outlast an ask that it has forwarded.
     pub(crate) fn waits_for_forwards(&mut self) -> bool {
-        self.cell().is_told_to_end() && self.cell().has_waiting_forward() && {
+        has_forwards(self.cell()) && {
             let (cell, own) = self.parts();
             own.stop_wait.lasts(cell, true)
         }
@@ -90,7 +94,7 @@ impl<P: Protocol> Context<P> {
             is_awaited && own.pipes.has_futures()
                 || own.pipes.marked() > 0
                 // The last item may have arrived since the actor has looked, and has then woken it.
-                || !own.stops_itself && (own.pipes.is_reading() || cell.has_flag(ARRIVED))
+                || own.takes_items(cell) && (own.pipes.is_reading() || cell.has_flag(ARRIVED))
         })
     }
 

@@ -25,6 +25,7 @@ use std::mem;
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, ready};
 
+use crate::actor::events::stop_wait::report_dropped;
 use crate::cell::Cell;
 #[cfg(feature = "tracing")]
 use crate::cell::observed::traces::BatchCauses;
@@ -423,7 +424,11 @@ impl<P: Protocol> Drop for Collecting<P> {
         let waiting = waiting.map(|(envelope, from, _)| (envelope, from == Origin::Local));
         let waiting: VecDeque<_> = waiting.filter_map(keep).collect();
         let (batches, kept) = (self.cell.batches(), items.len() + waiting.len());
-        (self.cell).report_dropped("its own messages and stream items in a batch", all - kept);
+        report_dropped(
+            &*self.cell,
+            "its own messages and stream items in a batch",
+            all - kept,
+        );
         self.cell.set_collected(kept);
         batches.keep(Kept {
             open: self.open.take().filter(|_| !items.is_empty()),

@@ -15,7 +15,7 @@ impl<E> AskError<E> {
     #[cold]
     pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
         let reason = match refused {
-            Refused::Closed => actor.reason_of_refusal(),
+            Refused::Closed => actor.reason_of_refusal(Some(message)),
             _ => None,
         };
         let actor = actor.label();
@@ -101,7 +101,7 @@ impl<E> AskError<E> {
     /// Returns the error of an ask whose reply a stopping actor has waited for in vain.
     pub(crate) fn given_up(actor: &dyn AnyActor, message: &'static str) -> Self {
         // The message of this error begins with the same words.
-        actor.note_refusal(None);
+        actor.note_refusal(Some(message), None);
         let mut actor = actor.label();
         actor.edit_note(&mut |note| note.was_given_up = true);
         AskError::NoReply { actor, message }

@@ -76,7 +76,7 @@ impl<E> AskError<E> {
                 let reason = report
                     .map(|report| report.reason_of(asked))
                     .or_else(|| asked.end_reason());
-                asked.note_refusal(reason.as_ref());
+                asked.note_refusal(Some(message), reason.as_ref());
                 AskError::Stopped {
                     actor,
                     message,
