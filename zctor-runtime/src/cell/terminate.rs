@@ -73,12 +73,12 @@ impl Core {
         match (reason, ask) {
             (Some(ExitReason::Crashed(crash)), Some(ask)) if matches!(crash.place(), Place::Message(it) if it == ask) =>
                 {}
-            (Some(ExitReason::Crashed(_)), Some(ask)) => {
-                (self.system).note_refusal(&format_args!("`{ask}` was not answered: {exit}"))
-            }
-            (Some(ExitReason::Crashed(_)), None) => {
-                (self.system).note_refusal(&format_args!("was not delivered: {exit}"))
-            }
+            (Some(ExitReason::Crashed(_)), Some(ask)) => self
+                .system
+                .note_refusal(&format_args!("`{ask}` was not answered: {exit}")),
+            (Some(ExitReason::Crashed(_)), None) => self
+                .system
+                .note_refusal(&format_args!("was not delivered: {exit}")),
             _ => self.system.note_refusal(&exit),
         }
     }
