@@ -120,7 +120,7 @@ fn slow_reconnect_delays_no_restart_of_a_sibling() {
     }
 
     let sim = Sim::builder(1).quiet().build();
-    let feeds = Feeds::start(sim.system(), Unreachable(sim.system().clone()));
+    let feeds = Feeds::start(sim.system(), Unreachable(System::clone(sim.system())));
     let feeds = feeds.wait().unwrap();
     sim.advance(10 * SECOND);
     let began = sim.elapsed();
