@@ -26,6 +26,7 @@ enum Job {
     #[reply(())]
     Ping,
     Later,
+    Quit,
     Read,
     Crash,
 }
@@ -62,6 +63,9 @@ impl JobActor for Worker {
     }
     fn read(&mut self, ctx: &mut Context<Job>) {
         ctx.attach(Endless, Job::Sleep);
+    }
+    fn quit(&mut self, ctx: &mut Context<Job>) {
+        ctx.stop();
     }
     fn crash(&mut self) -> Result<(), Failure> {
         Err(Failure::msg("on purpose"))
@@ -326,19 +330,23 @@ fn blocked_worker_is_counted_and_an_idle_one_is_not_busy() {
 }
 
 #[test]
-fn pending_stream_items_are_lost_only_without_an_orderly_stop() {
-    for is_killed in [false, true] {
+fn pending_stream_items_are_lost_unless_a_stop_handles_them_or_is_the_actors_own() {
+    for (way, is_dropped, is_lost) in [
+        ("stop", false, false),
+        ("quit", true, false),
+        ("kill", true, true),
+    ] {
         let sim = Sim::new(1);
         let job = Job::spawn(sim.system(), Worker);
         job.read().unwrap();
         sim.advance(15 * MS);
-        if is_killed {
-            job.kill();
-        } else {
-            job.stop();
+        match way {
+            "stop" => job.stop(),
+            "quit" => job.quit().unwrap(),
+            _ => job.kill(),
         }
         job.stopped().wait().unwrap();
-        assert!(job.stats().dropped() > 0);
-        assert_eq!(of(sim.system(), "Sleep").dropped > 0, is_killed);
+        assert_eq!(job.stats().dropped() > 0, is_dropped, "{way}");
+        assert_eq!(of(sim.system(), "Sleep").dropped > 0, is_lost, "{way}");
     }
 }
