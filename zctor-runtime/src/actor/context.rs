@@ -348,6 +348,12 @@ impl<P: Protocol> Context<P> {
         Some((&self.cell, inside(own).events.as_mut()?.all()))
     }
 
+    /// Like [`parts_if_any`](Context::parts_if_any), for code that is to be compiled only for actors with such events.
+    pub(crate) fn events_if_any(&mut self) -> Option<(&Cell<P>, &mut dyn AnyLocalEvents<P>)> {
+        let own = self.own.as_mut()?;
+        Some((&self.cell, &mut **inside(own).events.as_mut()?))
+    }
+
     /// Returns whether there may be a message that does not come from the mailbox.
     #[inline]
     pub(crate) fn has_own(&self) -> bool {

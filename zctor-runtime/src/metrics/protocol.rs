@@ -49,7 +49,7 @@ pub struct MessageMetrics {
     /// The number of handlers that crashed, or answered with their declared error.
     pub failed: u64,
     /// The number of messages that were accepted and dropped: by an overflow policy, or because
-    /// their actor exited. Stream items that are dropped at an orderly stop do not count.
+    /// their actor exited. The stream items that an actor drops by its own `ctx.stop()` do not count.
     pub dropped: u64,
     /// The number of `#[latest]` messages that a newer one has replaced.
     pub replaced: u64,

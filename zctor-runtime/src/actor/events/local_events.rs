@@ -13,9 +13,10 @@ use std::sync::{Arc, Weak};
 use crate::actor::events::own_messages::{OwnMessages, Ready};
 use crate::actor::events::pipe_results::{Loss, PIPED};
 use crate::actor::events::pipes::Pipes;
-use crate::actor::events::stop_wait::{ItemTime, StopWait, report_dropped};
+use crate::actor::events::stop_wait::{ItemTime, StopWait, has_forwards, report_dropped};
 use crate::actor::events::timers::Timers;
 use crate::cell::ends::MessageEnd;
+use crate::cell::flags::ARRIVED;
 use crate::cell::monitored::watchers::Ticket;
 use crate::cell::{Cell, Core};
 #[cfg(feature = "test")]
@@ -97,6 +98,12 @@ pub(crate) trait AnyLocalEvents<P: Protocol>: Send {
         ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope>;
 
+    /// See [`Context::may_wait_for_work`](crate::Context::may_wait_for_work).
+    fn may_wait_for_work(&mut self, cell: &Cell<P>, is_awaited: bool) -> bool;
+
+    /// See [`Context::expects_work`](crate::Context::expects_work).
+    fn expects_work(&self, cell: &Cell<P>, is_awaited: bool) -> bool;
+
     /// Removes timers, pipes and monitors, and drops the messages that were not handled.
     fn close(self: Box<Self>, cell: &Cell<P>);
 }
@@ -141,6 +148,19 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         cell.set_own_waiting(self.sent.len());
         (self.active, self.handles_own) = (true, !self.signal_last);
         Some(next)
+    }
+
+    fn may_wait_for_work(&mut self, cell: &Cell<P>, is_awaited: bool) -> bool {
+        let may_answer = is_awaited && (self.pipes.has_futures() || !self.sent.is_empty());
+        (may_answer || self.pipes.marked() > 0 || self.has_items(cell))
+            && self.stop_wait.lasts(cell, is_awaited || has_forwards(cell))
+    }
+
+    fn expects_work(&self, cell: &Cell<P>, is_awaited: bool) -> bool {
+        is_awaited && self.pipes.has_futures()
+            || self.pipes.marked() > 0
+            // The last item may have arrived since the actor has looked, and has then woken it.
+            || self.takes_items(cell) && (self.pipes.is_reading() || cell.has_flag(ARRIVED))
     }
 
     fn close(mut self: Box<Self>, cell: &Cell<P>) {

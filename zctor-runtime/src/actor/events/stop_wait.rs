@@ -95,6 +95,11 @@ impl ItemTime {
     }
 }
 
+/// Returns true if the actor has to outlast an ask that it has forwarded.
+pub(super) fn has_forwards(actor: &Core) -> bool {
+    actor.is_told_to_end() && actor.has_waiting_forward()
+}
+
 /// Reports the work of its own that a stop or a restart drops. Any other crash or kill explains the loss itself.
 pub(crate) fn report_dropped(actor: &dyn AnyActor, what: &str, count: usize) {
     let is_stopping = actor.mailbox_state().is_closed() && !actor.is_killed();

@@ -2,9 +2,8 @@
 //! have read ahead, and waits for its marked futures. It waits for the other futures only while a caller waits for a reply.
 
 use crate::actor::context::Context;
-use crate::actor::events::stop_wait::StopWait;
+use crate::actor::events::stop_wait::{StopWait, has_forwards};
 use crate::cell::Core;
-use crate::cell::flags::ARRIVED;
 use crate::exit::{ExitReason, Place};
 use crate::protocol::Protocol;
 
@@ -19,10 +18,6 @@ pub(crate) fn report_held(actor: &Core, held: usize) {
             format_args!("stops, so the messages that `ready` holds are dropped: {held}"),
         );
     }
-}
-
-fn has_forwards(actor: &Core) -> bool {
-    actor.is_told_to_end() && actor.has_waiting_forward()
 }
 
 impl<P: Protocol> Context<P> {
@@ -71,13 +66,11 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Called after the last mail. Begins or continues the wait if there is work left, and returns true while it lasts.
-    #[inline(never)]
     pub(crate) fn may_wait_for_work(&mut self, is_awaited: bool) -> bool {
-        self.parts_if_any().is_some_and(|(cell, own)| {
-            let may_answer = is_awaited && (own.pipes.has_futures() || !own.sent.is_empty());
-            (may_answer || own.pipes.marked() > 0 || own.has_items(cell))
-                && own.stop_wait.lasts(cell, is_awaited || has_forwards(cell))
-        })
+        match self.events_if_any() {
+            Some((cell, events)) => events.may_wait_for_work(cell, is_awaited),
+            None => false,
+        }
     }
 
     /// Called after the last message. Returns true while the actor has to outlast an ask that it has forwarded.
@@ -90,12 +83,10 @@ impl<P: Protocol> Context<P> {
 
     /// Called in that wait when no message is ready. Returns true if one may still come.
     pub(crate) fn expects_work(&mut self, is_awaited: bool) -> bool {
-        self.parts_if_any().is_some_and(|(cell, own)| {
-            is_awaited && own.pipes.has_futures()
-                || own.pipes.marked() > 0
-                // The last item may have arrived since the actor has looked, and has then woken it.
-                || own.takes_items(cell) && (own.pipes.is_reading() || cell.has_flag(ARRIVED))
-        })
+        match self.events_if_any() {
+            Some((cell, events)) => events.expects_work(cell, is_awaited),
+            None => false,
+        }
     }
 
     /// Returns true if the stopping actor still handles a message that it sends to itself now. Mail is finite,

@@ -12,7 +12,7 @@ use crate::protocol::Protocol;
 
 impl<P: Protocol> LocalEvents<P> {
     /// Returns true if a stopping actor has to handle an item or the end of a stream, now or in a moment.
-    pub(crate) fn has_items(&mut self, cell: &Cell<P>) -> bool {
+    pub(super) fn has_items(&mut self, cell: &Cell<P>) -> bool {
         !self.stops_itself
             && (self.pipes.is_reading() || {
                 // Only now, because a stream signals its last item before it stops reading.
@@ -24,7 +24,7 @@ impl<P: Protocol> LocalEvents<P> {
     }
 
     /// Returns true if it is the turn of those items, and one more would end in time.
-    pub(crate) fn takes_items(&self, actor: &Core) -> bool {
+    pub(super) fn takes_items(&self, actor: &Core) -> bool {
         !self.stops_itself && self.stop_wait.has_time(actor, self.item_time.took)
     }
 
