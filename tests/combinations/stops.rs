@@ -241,6 +241,24 @@ fn items_that_would_outlast_the_wait_are_reported_and_cause_no_kill() {
 }
 
 #[test]
+fn items_of_spawned_children_leave_time_for_those_that_stop_last() {
+    simulate(async |system, log| {
+        let library = Library::start(system, Log::default()).await.unwrap();
+        for child in [(); 5].map(|()| Reader::child(log.clone())) {
+            act(&library.second(), |ctx| {
+                act(&ctx.spawn_child(child).unwrap(), |ctx| {
+                    ctx.attach(stream::iter(0..100), |it| Reader::Item(it, 190 * MS));
+                });
+            });
+        }
+        system.sleep(MS).await;
+        library.stop();
+        library.stopped().await;
+        assert_eq!(log.take().iter().filter(|it| **it == STOPPED).count(), 5);
+    });
+}
+
+#[test]
 fn result_of_marked_work_does_not_wait_behind_items() {
     simulate(async |system, log| {
         let reader = Reader::spawn(system, log.clone());

@@ -34,10 +34,10 @@ pub(super) fn stop_order(
 /// Returns the children of `spawn_child`, the last one first. Consecutive children with
 /// `stops_concurrently` stop together.
 fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = Next> {
-    let mut follows_concurrent = false;
+    let (since, mut follows_concurrent) = (parent.system.events.since_start(), false);
     std::iter::from_fn(move || {
         let entry = lock(&parent.links().children).take_last()?;
-        parent.share_stop_limit(entry.child.core());
+        parent.share_stop_limit(entry.child.core(), since);
         // The list keeps exited children for a while, and they must not split a concurrent stop.
         if follows_concurrent && (entry.concurrent || entry.child.has_ended()) {
             return Some(Next::Together(entry));

@@ -112,6 +112,8 @@ pub(crate) struct Rare {
     pub(crate) traffic: OnceLock<Arc<Traffic>>,
     /// The time at which its parent kills the stopping actor, or 0: see `supervised/stop_time.rs`.
     pub(super) killed_at: AtomicU64,
+    /// The time, in the same unit, by which a child of `spawn_child` must be done with the items of its streams.
+    pub(super) items_until: AtomicU64,
     /// The choices of a worker by its pool: see `routing/pool/choices.rs`.
     pub(crate) choices: AtomicU64,
     pub(crate) batches: OnceLock<Box<AnyBatches>>,

@@ -22,9 +22,12 @@ pub(crate) struct Wait {
 }
 
 impl StopWait {
-    /// Returns true if the wait has begun, and lasts for this time.
+    /// Returns true if the wait has begun, and an item that takes this time would end in it.
     pub(super) fn has_time(&self, actor: &Core, time: Duration) -> bool {
-        matches!(self, StopWait::Waiting(wait) if actor.system.events.since_start() + time <= wait.until)
+        let StopWait::Waiting(wait) = self else {
+            return false;
+        };
+        actor.system.events.since_start() + time <= wait.until.min(actor.items_until())
     }
 
     /// Begins or continues the wait. Returns false once it has expired, which is reported if the actor `is_awaited`.

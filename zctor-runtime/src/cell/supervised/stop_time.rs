@@ -15,11 +15,23 @@ impl Core {
         self.set_killed_at(self.system.events.since_start().saturating_add(limit));
     }
 
-    /// Notes that a child of `spawn_child` is killed with its parent.
-    pub(crate) fn share_stop_limit(&self, child: &Core) {
-        self.killed_at()
-            .into_iter()
-            .for_each(|at| child.set_killed_at(at));
+    /// Notes that a child of `spawn_child` is killed with its parent, which has begun to stop its children at `since`.
+    /// They stop one after another, so their items together leave the last fifth of the time to those that stop last.
+    pub(crate) fn share_stop_limit(&self, child: &Core, since: Duration) {
+        if let Some(at) = self.killed_at() {
+            child.set_killed_at(at);
+            let until = since.saturating_add(at.saturating_sub(since) / 5 * 4);
+            let nanos = u64::try_from(until.min(self.items_until()).as_nanos());
+            child.rare().items_until.store(nanos.unwrap_or(0), Relaxed);
+        }
+    }
+
+    /// Returns that limit for the items of streams, as a time since the start of the system.
+    pub(crate) fn items_until(&self) -> Duration {
+        match self.rare.get().map_or(0, |it| it.items_until.load(Relaxed)) {
+            0 => Duration::MAX,
+            nanos => Duration::from_nanos(nanos),
+        }
     }
 
     /// Returns the time until the actor or one of its supervisors is killed.
