@@ -101,7 +101,7 @@ pub struct Seen {
     pub has_met_old_work: bool,
     /// The items that have left the source of a stream, and the futures that were marked.
     pub fed: usize,
-    /// Those of them that were handled, or replaced by one that was.
+    /// The items and futures that were handled, or replaced by an item that was.
     pub eaten: usize,
 }
 

@@ -100,7 +100,7 @@ pub(crate) fn not_an_actor_trait(name: &str, state: &str) -> Message {
     .note("without that, the actor of `CounterActor` is `Counter`")
 }
 
-/// The macro does not see the enum, so the help guesses its name from that of the trait or of the state.
+/// The macro does not see the enum, so the help guesses its name from the name of the trait or of the state.
 pub(crate) fn trait_as_protocol(name: &str, generics: &str, state: &str) -> Message {
     let stems = [name.strip_suffix("Actor"), state.strip_suffix("State")];
     let mut stems = stems.into_iter().flatten();

@@ -37,7 +37,7 @@ use crate::util::shrink;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SignalFilter {
     All,
-    /// The actor stops, so timers and monitors are ignored. The other futures than marked ones matter only if it
+    /// The actor stops, so timers and monitors are ignored. Unmarked futures matter only if it
     /// `is_awaited` by a caller, and the items of streams have their turn after the last mail.
     Stopping {
         is_awaited: bool,
