@@ -16,7 +16,7 @@ usage: zctor-benches [options]
   --times n             repetitions, in place of each row's own number
   --workers n,...       worker threads, with a table for each number (2)
   --only name,...       rows, or groups: tokio, basic, programs (the default is these
-                        three), options, curve, latency, supervisor (for one worker), all
+                        three), options, busy, curve, latency, supervisor (for one worker), all
   --libraries name,...  some libraries; ratios compare the first with the others
   --instructions        instructions in place of time; needs valgrind. They include
                         the spinning of idle workers, so one worker is the most exact
@@ -70,6 +70,7 @@ impl Plan {
             },
             times: self.times.unwrap_or(times.max(1)),
             workers,
+            is_busy: row.is_busy,
         }
     }
 }

@@ -14,6 +14,8 @@ pub struct Row {
     pub work: Work,
     pub unit: Unit,
     pub times: u64,
+    /// Other tasks are always ready on tokio's workers.
+    pub is_busy: bool,
 }
 
 const fn row(name: &'static str, what: &'static str, work: Work, unit: Unit, times: u64) -> Row {
@@ -23,6 +25,16 @@ const fn row(name: &'static str, what: &'static str, work: Work, unit: Unit, tim
         work,
         unit,
         times,
+        is_busy: false,
+    }
+}
+
+/// Returns the row with busy workers, and this many repetitions.
+const fn busy(times: u64, row: Row) -> Row {
+    Row {
+        times,
+        is_busy: true,
+        ..row
     }
 }
 
@@ -43,6 +55,7 @@ const fn tokens(active: usize, alive: usize) -> Work {
 pub const GROUPS: &[(&str, &[Row])] = &[
     ("tokio", TOKIO),
     ("options", OPTIONS),
+    ("busy", BUSY),
     ("basic", BASIC),
     ("programs", PROGRAMS),
     ("curve", CURVE),
@@ -117,6 +130,49 @@ const OPTIONS: &[Row] = &[
     shared("breaker-64", "64 to 1, breaker, ns", Options::Breaker, 64),
     shared("limit-64", "64 to 1, limit, ns", Options::Limit, 64),
     shared("all-64", "64 to 1, all options, ns", Options::All, 64),
+];
+
+const BUSY: &[Row] = &[
+    busy(
+        100_000,
+        shared("busy-1", "busy, 1 to 1, ns", Options::Plain, 1),
+    ),
+    busy(
+        400_000,
+        shared("busy-8", "busy, 8 to 1, ns", Options::Plain, 8),
+    ),
+    busy(
+        1_600_000,
+        shared("busy-64", "busy, 64 to 1, ns", Options::Plain, 64),
+    ),
+    busy(
+        1_600_000,
+        shared(
+            "busy-timeout-64",
+            "busy, 64 to 1, timeout, ns",
+            Options::Timeout,
+            64,
+        ),
+    ),
+    busy(
+        1_600_000,
+        shared(
+            "busy-all-64",
+            "busy, 64 to 1, all options, ns",
+            Options::All,
+            64,
+        ),
+    ),
+    busy(
+        160_000,
+        row(
+            "busy-http-64",
+            "busy, axum asks, 64 clients, ns",
+            FromTokio(Call::Http, 64),
+            Nanoseconds,
+            0,
+        ),
+    ),
 ];
 
 const BASIC: &[Row] = &[

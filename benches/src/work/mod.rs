@@ -112,6 +112,8 @@ pub struct Trial {
     pub unit: Unit,
     pub times: u64,
     pub workers: usize,
+    /// Other tasks are always ready on tokio's workers.
+    pub is_busy: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
