@@ -706,9 +706,9 @@ fn collecting_a_large_batch_yields_to_other_actors() {
         (0..100_000).for_each(|n| busy.write(n).unwrap());
         sim.run_until_idle();
         assert_eq!((log.get().len(), busy.queued()), (0, 100_000));
-        // The messages were collected in many turns.
+        // A turn collects 128 times 128 messages.
         let turns = sim.steps() - before;
-        assert!(turns >= 500, "{turns}");
+        assert!(turns >= 6, "{turns}");
     });
 }
 

@@ -2,6 +2,7 @@
 
 mod blocking;
 mod budget;
+mod busy;
 mod fairness;
 mod mistakes;
 mod paused_clock;

@@ -152,6 +152,10 @@ pub(crate) trait Executor: Send + Sync {
     /// fill that time.
     fn back_off(&self) {}
 
+    /// Notes that the current task is about to yield after a whole turn of work. The host's sockets and
+    /// timers then go before it, and not only the tasks that are ready.
+    fn end_turn(&self) {}
+
     /// Returns true if the caller runs in the task of an actor of this system.
     fn in_actor_task(&self) -> bool {
         true

@@ -11,14 +11,17 @@ use crate::util::shrink;
 /// The length from which on a queue is taken at once, although it may still be growing.
 const MANY: usize = 512;
 
-/// The length below which a queue is taken at once as well: a pair of actors that have a few
-/// messages for each other would otherwise wait at each of them.
+/// A queue that has grown by fewer messages is taken at once as well: a pair of actors that have a few
+/// messages for each other would otherwise wait at each of them, and an ask would wait for a trickle.
 const FEW: usize = 4;
 
 /// The number of times in a row that an actor yields while its queue is between [`FEW`] and
 /// [`MANY`] and growing. Actor and sender would otherwise contend for the lock every
 /// few messages, which costs both of them several times the messages themselves.
 const PATIENCE: u8 = 16;
+
+/// The length from which on a queue is taken with its memory, under one lock instead of one for each message.
+const WORTH_DRAINING: usize = 16;
 
 /// The most messages that are handled before they are counted out together.
 const SIGHT: u8 = 128;
@@ -35,12 +38,10 @@ pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
     /// Unbounded: how many of the messages that were counted at the last look are to
     /// be received before the next; [`SIGHT`] at most.
     in_sight: u8,
-    /// Unbounded: how long the queue was when the actor last yielded to let it grow,
-    /// and how many more times it may.
+    /// Unbounded: how long the queue was at the last look, and how many more times the actor may
+    /// yield to let it grow.
     seen: u16,
     patience: u8,
-    /// Unbounded: the actor yields to a queue that grew while it was idle.
-    woke_to_queue: bool,
     /// Bounded: the greatest length of the queue since its memory was last freed.
     longest: usize,
 }
@@ -82,7 +83,6 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             taken,
             seen: 0,
             patience: PATIENCE,
-            woke_to_queue: false,
             in_sight: 0,
             longest,
         }
@@ -130,18 +130,14 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                 return nothing(view);
             }
             let mut in_sight = view.counted;
-            if view.counted >= FEW {
-                if self.lets_grow(view) {
-                    let is_first_yield = self.patience == PATIENCE - 1;
-                    self.woke_to_queue = handled == 0 && is_first_yield;
-                    return Next::Behind;
-                }
-                if shrink::is_large::<T>(view.counted) {
-                    match self.mailbox.drain() {
-                        Some(drained) => return self.receive_all(drained, slot),
-                        // The queue is drained after the messages that stand before it.
-                        None => in_sight = self.mailbox.returned(),
-                    }
+            if self.lets_grow(view, handled) {
+                return Next::Behind;
+            }
+            if view.counted >= WORTH_DRAINING || shrink::is_large::<T>(view.counted) {
+                match self.mailbox.drain() {
+                    Some(drained) => return self.receive_all(drained, slot),
+                    // The queue is drained after the messages that stand before it.
+                    None => in_sight = self.mailbox.returned(),
                 }
             }
             self.in_sight = in_sight.min(SIGHT.into()) as u8;
@@ -176,11 +172,6 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     #[inline]
     pub(crate) fn rest_after_single(&mut self) -> bool {
         self.taken.settle_one(&self.mailbox.state)
-    }
-
-    /// Called once after [`Next::Behind`]. Returns true if a sender seems to be at work right now.
-    pub(crate) fn take_back_off(&mut self) -> bool {
-        !std::mem::take(&mut self.woke_to_queue)
     }
 
     /// Like [`next`](Inbox::next), but only for messages that have left the queue already.
@@ -230,14 +221,16 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         self.taken.settle(&self.mailbox.state)
     }
 
-    /// Returns true if the queue is growing, and the actor should yield before it takes it.
-    fn lets_grow(&mut self, view: View) -> bool {
-        let grows = view.counted < MANY && view.counted > usize::from(self.seen);
+    /// Returns true if the actor should yield before it takes the queue, because that has grown while the
+    /// actor `handled` messages or yielded. A queue to which the actor wakes shows no sender that is still
+    /// at work, and a caller may be waiting in it.
+    fn lets_grow(&mut self, view: View, handled: u16) -> bool {
+        let has_waited = handled > 0 || self.patience < PATIENCE;
+        let known = usize::from(self.seen.saturating_sub(handled));
+        let grows = has_waited && (known + FEW..MANY).contains(&view.counted);
         let yields = grows && self.patience > 0 && !view.closed;
-        (self.seen, self.patience) = match yields {
-            true => (view.counted as u16, self.patience - 1),
-            false => (0, PATIENCE),
-        };
+        self.seen = view.counted.min(MANY) as u16;
+        self.patience = if yields { self.patience - 1 } else { PATIENCE };
         yields
     }
 

@@ -24,7 +24,7 @@ macro_rules! with_both_queues {
 }
 with_both_queues! {
     actor_yields_while_the_queue_grows,
-    short_queue_is_taken_at_once,
+    queue_is_taken_at_once_after_a_rest_or_a_trickle,
     long_queue_shows_each_taken_message,
     withdrawn_message_is_not_waited_for,
     drained_messages_go_back_in_order,
@@ -65,10 +65,10 @@ fn actor_yields_while_the_queue_grows<Q: MailQueue<usize>>() {
     let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
     let mut left_alone = 0;
-    (0..FEW).for_each(|_| drop(mailbox.push(0)));
+    let _ = mailbox.push(0);
+    assert!(matches!(inbox.next(), Next::Item(0)));
     let first = loop {
-        let _ = mailbox.push(left_alone);
-        let _ = mailbox.push(left_alone);
+        (0..FEW).for_each(|_| drop(mailbox.push(left_alone)));
         match inbox.next() {
             Next::Item(item) => break item,
             _ => left_alone += 1,
@@ -127,12 +127,17 @@ fn lock_free_messages_may_be_evicted_after_the_look() {
     assert!(matches!(inbox.next(), Next::Closed));
 }
 
-/// An actor that has a few messages is not made to wait for more.
-fn short_queue_is_taken_at_once<Q: MailQueue<usize>>() {
+fn queue_is_taken_at_once_after_a_rest_or_a_trickle<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
     let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
-    (0..FEW - 1).for_each(|n| drop(mailbox.push(n)));
+    for length in [2 * FEW, FEW - 1] {
+        (0..length).for_each(|n| drop(mailbox.push(n)));
+        assert!((0..length).all(|_| matches!(inbox.next(), Next::Item(_))));
+    }
+    (0..FEW).for_each(|n| drop(mailbox.push(n)));
+    assert!(matches!(inbox.next(), Next::Behind));
+    let _ = mailbox.push(FEW);
     assert!(matches!(inbox.next(), Next::Item(0)));
 }
 

@@ -122,6 +122,7 @@ impl Engine {
         let mut cx = supervisor.task_context();
         if !engine.work(supervisor, factories, &mut cx) {
             *messages_left = 1.min(*messages_left);
+            supervisor.executor().end_turn();
             cx.waker().wake_by_ref();
         }
         let waits = matches!(engine.step, Step::Start { .. } | Step::Stop(_));

@@ -17,6 +17,7 @@ pub(super) const ALL: &[Scenario] = &[
     ("blocked", blocked),
     ("blocked_on_tokio", blocked_on_tokio),
     ("fan_out", fan_out),
+    ("arrivals", arrivals),
     ("dropped_runtime", dropped_runtime),
 ];
 
@@ -101,6 +102,30 @@ fn fan_out() {
     let stage = Stage::on_tokio(2, System::builder());
     start_broker(&stage);
     finish(0, Clock::Stands, Ledger::all_handled);
+    stage.shut_down();
+}
+
+/// Threads wake actors together, perhaps while the runtime is dropped. One runner takes them all, and loses none.
+fn arrivals() {
+    let mut stage = Stage::on_tokio(1 + choose(2) as usize, System::builder());
+    let actors = [0, 1, 2].map(|number| Plain::spawn(&stage, State::new(number)));
+    settle();
+    for (target, actor) in actors.iter().cloned().enumerate() {
+        thread::spawn(move || {
+            let entry = Entry {
+                target,
+                ..Entry::of(target)
+            };
+            pause(60);
+            zctor::wait(send(&actor, entry, Tell)).unwrap();
+            sender_is_done();
+        });
+    }
+    if coin() {
+        pause(100);
+        drop(stage.runtime.take());
+    }
+    finish(3, Clock::Stands, Ledger::all_accepted_handled);
     stage.shut_down();
 }
 

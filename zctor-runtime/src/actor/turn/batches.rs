@@ -5,7 +5,7 @@
 
 use std::task::{Poll, ready};
 
-use super::{Turn, is_ready_for, must_end};
+use super::{TURN, Turn, is_ready_for, must_end};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::extras::Extras;
@@ -27,6 +27,7 @@ impl<P: Protocol> Turn<'_, P> {
         S: Behavior<P>,
     {
         batches.time_has_passed();
+        let mut collected: usize = 0;
         loop {
             // Before anything else, as in `next_message`.
             if const { Extras::<P, S>::IN_TURN } && Extras::before_flags(state, ctx, &mut self.left)
@@ -66,6 +67,10 @@ impl<P: Protocol> Turn<'_, P> {
                             let kind = P::kind(&envelope);
                             ctx.cell().measure(|meter| meter.collected(kind.index()));
                         }
+                        // A batch is one message of the turn, as for tokio's `recv_many`. Collecting counts a
+                        // little, because a batch may be of any size.
+                        collected += 1;
+                        self.left += u8::from(!collected.is_multiple_of(TURN.into()));
                         let envelope = state.collects(envelope, ctx);
                         work = batches.take_in(envelope, self.from);
                     }
@@ -96,6 +101,7 @@ impl<P: Protocol> Turn<'_, P> {
                 }
             }
             if work.is_some() {
+                self.left = self.left.saturating_sub(1);
                 self.handling::<S>();
             }
             if let Some(Work::One(_)) = &work

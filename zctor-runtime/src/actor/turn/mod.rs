@@ -250,10 +250,28 @@ impl<'a, P: Protocol> Turn<'a, P> {
     /// Schedules the task behind all others.
     #[cold]
     fn yield_now<T>(&mut self, ctx: &Context<P>) -> Poll<T> {
-        self.left = TURN;
-        ctx.cell().wake();
+        yield_turn(ctx.cell(), &mut self.left);
         Poll::Pending
     }
+}
+
+#[inline(never)]
+fn yield_turn(core: &Core, left: &mut u8) {
+    if std::mem::replace(left, TURN) == 0 {
+        core.executor().end_turn();
+    }
+    core.wake();
+}
+
+/// Yields to the senders of an actor. Its turn continues afterwards, or steady senders would keep it from ever
+/// being used up.
+#[cold]
+#[inline(never)]
+fn yield_to_senders(core: &Core, left: &mut u8) {
+    // No message was taken.
+    *left += 1;
+    core.executor().back_off();
+    core.wake();
 }
 
 /// Returns true if a tick or a dropped reply has ended the turn of an actor that has `left` messages to go.

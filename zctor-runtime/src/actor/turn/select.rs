@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::task::{Poll, ready};
 
-use super::{TURN, Turn, collects, is_ready_for, must_end, takes_mail_in_order};
+use super::{TURN, Turn, collects, is_ready_for, must_end, takes_mail_in_order, yield_to_senders};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::events::local_events::SignalFilter;
@@ -16,7 +16,6 @@ use crate::mailbox::queue::fill;
 use crate::mailbox::receiver::Next;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Protocol, caller_waits};
-use crate::util::backports::cold_path;
 
 impl<P: Protocol> Turn<'_, P> {
     /// Puts the next message into `message`: the actor's own, or from the mailbox. Ready without one
@@ -71,11 +70,8 @@ impl<P: Protocol> Turn<'_, P> {
                 }
                 Next::Closed => return self.after_last_mail(state, ctx, message),
                 Next::Behind => {
-                    cold_path();
-                    if self.inbox.take_back_off() {
-                        ctx.cell().executor().back_off();
-                    }
-                    return self.yield_now(ctx);
+                    yield_to_senders(ctx.cell(), &mut self.left);
+                    return Poll::Pending;
                 }
                 Next::Nothing if const { S::HOLDS } => Self::skip_withdrawn(ctx),
                 Next::Nothing => {}

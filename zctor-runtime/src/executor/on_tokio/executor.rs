@@ -203,6 +203,12 @@ impl Executor for TokioExecutor {
         self.own().live_threads()
     }
 
+    fn end_turn(&self) {
+        if let Some(local) = self.host.seats.local() {
+            local.is_turn_used_up.set(local.is_running.get());
+        }
+    }
+
     fn in_actor_task(&self) -> bool {
         if !on_actor_thread() {
             return false;

@@ -13,6 +13,7 @@ use tokio::task::coop;
 use crate::executor::Executor;
 use crate::executor::block_on::as_worker;
 use crate::executor::load::{handled, set_worker_index, worker_index};
+use crate::executor::on_tokio::arrivals::Arrivals;
 use crate::executor::on_tokio::runners::{Runner, Runners};
 use crate::executor::on_tokio::seat::{Local, Seat, Seats};
 use crate::executor::on_tokio::sharing::Sharing;
@@ -32,6 +33,7 @@ const POLLS_PER_DECISION: usize = 16;
 pub(super) struct Host {
     pub(super) seats: Arc<Seats>,
     runners: Runners,
+    arrivals: Arrivals,
     sharing: Sharing,
     ticker: Arc<Ticker>,
     pub(super) own: ThreadExecutor,
@@ -42,6 +44,7 @@ impl Host {
         Host {
             seats: Seats::new(runtime),
             runners: Runners::default(),
+            arrivals: Arrivals::default(),
             sharing: Sharing::new(),
             ticker: own.ticker(),
             own,
@@ -55,8 +58,7 @@ impl Host {
             return self.own.schedule(task, yielded);
         }
         let Some(local) = self.seats.local() else {
-            self.spawn_runner(task);
-            return;
+            return self.schedule_from_outside(task);
         };
         if !local.is_running.get() {
             self.hand_over(&local, task);
@@ -73,6 +75,19 @@ impl Host {
             if !self.seats.has_one_thread {
                 self.ticker.want_ticks();
             }
+        }
+    }
+
+    /// Schedules a task from a thread that has no seat.
+    #[cold]
+    fn schedule_from_outside(self: &Arc<Host>, task: Runnable) {
+        // A worker of tokio keeps a new runner for itself. If it then blocked, all arrivals would wait for it.
+        let is_in_runtime =
+            Handle::try_current().is_ok_and(|it| it.id() == self.seats.runtime.id());
+        if is_in_runtime && !self.own.runs_this_thread() {
+            self.spawn_runner(task, false);
+        } else if let Some(first) = self.arrivals.add(task) {
+            self.spawn_runner(first, true);
         }
     }
 
@@ -128,7 +143,7 @@ impl Host {
             local.seat.kept.woken(runner.number);
             return runner.wake();
         }
-        local.seat.kept.woken(self.spawn_runner(task));
+        local.seat.kept.woken(self.spawn_runner(task, false));
     }
 
     /// Puts a task into the empty hand of a runner, unless the system leaves the host just now.
@@ -144,10 +159,11 @@ impl Host {
 
     /// Gives a task to a new runner, and returns the runner's number.
     #[cold]
-    fn spawn_runner(self: &Arc<Host>, task: Runnable) -> u64 {
+    fn spawn_runner(self: &Arc<Host>, task: Runnable, takes_arrivals: bool) -> u64 {
         let task = RunnerTask {
             host: Arc::clone(self),
             runner: self.runners.add(task),
+            takes_arrivals,
             has_backlog: false,
             has_finished: false,
         };
@@ -167,6 +183,13 @@ impl Host {
         }
     }
 
+    /// Moves the arrivals to our own threads.
+    fn take_arrivals_home(&self) {
+        for task in self.arrivals.take() {
+            self.own.schedule(task, false);
+        }
+    }
+
     /// Moves all tasks to our own threads, and ends the runners.
     pub(super) fn leave(&self) {
         if !self.seats.close() {
@@ -177,6 +200,7 @@ impl Host {
             self.take_home(&runner);
             runner.retire();
         }
+        self.take_arrivals_home();
         for seat in self.seats.all() {
             seat.take_tasks()
                 .for_each(|it| self.own.schedule(it, false));
@@ -192,10 +216,13 @@ impl Host {
     }
 
     /// Polls a task, and then the tasks that it schedules one after another. Returns the next task
-    /// if the runner has to yield to tokio before it.
+    /// if the runner has to yield to tokio before it, and notes whether its turn is used up.
     #[inline]
     fn run(self: &Arc<Host>, local: &Local, mut task: Runnable) -> Option<Runnable> {
         let began = self.ticker.count();
+        let is_used_up = |polled: usize| {
+            polled == CHAIN || self.ticker.count() != began || !coop::has_budget_remaining()
+        };
         for polled in 1.. {
             self.poll_task(local, task);
             let next = match local.has_filled_slot.take() {
@@ -206,14 +233,19 @@ impl Host {
                 if let Some(next) = next {
                     self.set_aside(local, next);
                 }
+                if is_used_up(polled) {
+                    local.is_turn_used_up.set(true);
+                }
                 task = yielded;
                 break;
             }
             if next.is_none() && !local.has_backlog.get() {
                 return None;
             }
-            let must_yield =
-                polled == CHAIN || self.ticker.count() != began || !coop::has_budget_remaining();
+            let must_yield = is_used_up(polled);
+            if must_yield {
+                local.is_turn_used_up.set(true);
+            }
             task = match next {
                 Some(next) => next,
                 None if must_yield => return self.pop_backlog(local),
@@ -250,7 +282,7 @@ impl Host {
     fn rescue(self: &Arc<Host>, seat: &Seat) {
         let kept = seat.kept.take().filter_map(|it| self.runners.rob(it));
         for task in kept.flatten().chain(seat.take_tasks()) {
-            self.spawn_runner(task);
+            self.spawn_runner(task, false);
         }
     }
 }
@@ -277,6 +309,8 @@ impl BorrowedThreads for Host {
 struct RunnerTask {
     host: Arc<Host>,
     runner: Arc<Runner>,
+    /// True until it has taken the tasks that have arrived behind its own: see `arrivals.rs`.
+    takes_arrivals: bool,
     has_backlog: bool,
     has_finished: bool,
 }
@@ -287,10 +321,23 @@ impl RunnerTask {
     fn work(&mut self, cx: &mut Context<'_>) -> bool {
         let RunnerTask { host, runner, .. } = self;
         runner.begin(cx.waker());
-        let Some(task) = runner.hand.take() else {
+        let Some(mut task) = runner.hand.take() else {
             return !runner.is_retired();
         };
         let local = host.seats.sit();
+        if self.takes_arrivals {
+            self.takes_arrivals = false;
+            let arrivals = host.arrivals.take();
+            if !arrivals.is_empty() {
+                for next in arrivals {
+                    host.hand_over(&local, std::mem::replace(&mut task, next));
+                }
+                // Tokio keeps the runner that was woken last for this worker, where it would wait for `task`.
+                host.put(runner, task);
+                cx.waker().wake_by_ref();
+                return true;
+            }
+        }
         if std::mem::take(&mut self.has_backlog) {
             runner.backlog.move_to(&local.seat.backlog);
             local.has_backlog.set(true);
@@ -313,8 +360,13 @@ impl RunnerTask {
             if self.has_backlog {
                 host.ticker.want_ticks();
             }
-            // Unlike a plain wake, this lets tokio poll its sockets and timers first.
-            let _ = pin!(tokio::task::yield_now()).poll(cx);
+            if local.is_turn_used_up.take() {
+                // Unlike a plain wake, this lets tokio poll its sockets and timers first. But on a busy
+                // worker it waits for up to 61 other tasks, instead of one round of the queue.
+                let _ = pin!(tokio::task::yield_now()).poll(cx);
+            } else {
+                cx.waker().wake_by_ref();
+            }
             return true;
         }
         !host.seats.is_closed() && local.idle_runners.borrow_mut().push(runner)
@@ -340,6 +392,10 @@ impl Drop for RunnerTask {
         }
         self.host.runners.remove(&self.runner);
         self.host.take_home(&self.runner);
+        // The list may have begun after the system has left.
+        if self.takes_arrivals {
+            self.host.take_arrivals_home();
+        }
     }
 }
 

@@ -13,8 +13,10 @@
 //! timers, services, dedicated threads, blocking work, and the actors once they have left the host.
 //!
 //! Begin with `runners.rs`. `host.rs` decides where a task goes, `sharing.rs` whether other workers
-//! get any, and `seat.rs` has the state of one thread of the host.
+//! get any, `seat.rs` has the state of one thread of the host, and `arrivals.rs` the tasks that other
+//! threads have woken.
 
+mod arrivals;
 mod clock;
 mod executor;
 mod host;

@@ -102,6 +102,8 @@ pub(super) struct Local {
     pub(super) decided_at: Cell<(u32, usize)>,
     /// The current task, if it was woken while it ran.
     pub(super) yielded: Cell<Option<Runnable>>,
+    /// The runner or its task has worked for so long that tokio must poll sockets and timers before it continues.
+    pub(super) is_turn_used_up: Cell<bool>,
 }
 
 impl Drop for Local {
@@ -177,6 +179,7 @@ impl Seats {
             decision: Cell::new((false, Instant::now())),
             decided_at: Cell::default(),
             yielded: Cell::new(None),
+            is_turn_used_up: Cell::new(false),
         });
         forget_closed();
         // At the very end of a thread its storage is gone, and the seat lasts for one poll.
