@@ -64,6 +64,44 @@ use crate::key::{AsKey, KeyedActor};
 ///
 /// Active actors live until they are idle, are stopped, or their system shuts down, even if you
 /// drop this value.
+///
+/// # Methods of a key's handle
+///
+/// The time from one start of a key's actor to its next stop is an *activation*. A handle outlives
+/// the activations, so these calls refer to the current one. None removes a key permanently.
+///
+/// | call | for an active key | for an inactive key |
+/// |---|---|---|
+/// | `stop()`, `ctx.stop()` | The state handles its queued messages and runs `on_stop`. Later messages are not refused, but go to a new state. | Does nothing. |
+/// | `kill()` | The current handler is cancelled at its `.await`, and `on_stop` does not run. The queued messages go to a new state. | Does nothing. |
+/// | `stopped().await` | Waits until the state that was running when you called `stopped()` has exited. The next one may have begun by then. | Is ready immediately. |
+/// | `started().await` | Waits until `on_start` has returned, or returns the reason why the start has failed. If the key is stopping, it waits for a new state. | Starts the actor without a message. |
+/// | `is_alive()` | True. | True until the system shuts down. Use [`is_active`](Keyed::is_active) instead. |
+///
+/// To get a message when an activation ends, use `ctx.monitor_incarnation`, because `ctx.monitor`
+/// waits for a permanent exit.
+///
+/// A kill cannot interrupt a handler that blocks its thread. Such a handler blocks its key, because
+/// the next state must not run beside the old one.
+///
+/// # Memory of inactive keys
+///
+/// An inactive key is *forgotten*: it is removed from memory, and gets a new `ActorId` at its next
+/// use. `max_active` does not bound the keys that are not yet forgotten. A key keeps its mailbox and
+/// its ID:
+///
+/// - while you hold its handle, or it is subscribed to a topic;
+/// - until the buckets of its rate limits are full again, unless they are `shared`;
+/// - while its circuit breaker remembers a failure, unless it is `shared`. That is for the breaker's
+///   `recovery` or `time` after a failure, and for twice `recovery` after the breaker has opened.
+///
+/// After a crash or a kill, `on_restart` runs before `on_start`, unless the key was forgotten in
+/// between.
+///
+/// # Keys in logs and tests
+///
+/// Errors, reports and traces show a key in its `Debug` form, cut after 120 bytes. `ctx.key()` panics
+/// in an actor that has no key, so start the actor through a `Keyed` in tests too.
 #[doc(alias = "registry")]
 #[doc(alias = "sharding")]
 #[doc(alias = "virtual actor")]
