@@ -85,6 +85,7 @@ impl Database {
     /// | verdict | meaning |
     /// |---|---|
     /// | safe | old and new nodes run side by side, and a rollback works, within any condition that the report names |
+    /// | safe in place | a new field below the top of a state. It is safe if the last release only edits the value around it, and wrong or lost if that release replaces or moves the value |
     /// | two steps | safe as two releases, which the report names |
     /// | one way | the new release reads everything, but there is no way back |
     /// | breaking | stored data becomes unreadable, invisible or different |
