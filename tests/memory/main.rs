@@ -10,7 +10,6 @@ mod arena_allocations;
 mod arenas;
 mod bursts;
 mod child_handles;
-mod concurrent_stop;
 mod heap;
 mod large_supervisors;
 mod links_and_monitors;

@@ -14,7 +14,7 @@ pub(super) fn stop_order(
     actor: &Arc<dyn AnyActor>,
     goes_on: bool,
 ) -> Box<dyn Iterator<Item = Next> + Send> {
-    let (mut paused, mut supervised) = (None, None);
+    let mut supervised = Vec::new();
     if let Some(table) = actor.child_table() {
         // The engine of a supervisor that was killed or has crashed.
         let engine = lock(&table.engine).take();
@@ -24,11 +24,12 @@ pub(super) fn stop_order(
             true => table.pause(),
             false => table.close(QueueState::Closed),
         }
-        paused = (!goes_on).then(|| Arc::clone(table).wake_paused());
-        supervised = Some(Arc::clone(table).stop_order(goes_on));
+        if !goes_on {
+            table.wake_paused();
+        }
+        supervised = table.stop_order(goes_on);
     }
-    let running = spawned(Arc::clone(actor)).chain(supervised.into_iter().flatten());
-    Box::new(paused.into_iter().flatten().chain(running))
+    Box::new(spawned(Arc::clone(actor)).chain(supervised))
 }
 
 /// Returns the children of `spawn_child`, the last one first. Consecutive children with

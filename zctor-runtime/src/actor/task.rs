@@ -37,10 +37,8 @@ use crate::actor::stop_order::stop_order;
 use crate::cell::Core;
 use crate::cell::flags::WAITED;
 use crate::cell::supervised::parent_link::ParentLink;
-use crate::children::ending::Cleanup;
 use crate::children::queue::Cost;
 use crate::children::stop::StopChildren;
-use crate::children::turns::end_turn;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
 use crate::executor::load;
@@ -74,7 +72,6 @@ enum State {
 struct Stopping {
     work: Option<AbortedWork>,
     children: StopChildren,
-    cleanup: Cleanup,
     /// The reason for which the incarnation has ended.
     reason: ExitReason,
     /// The actor pauses when its children have stopped, and does not end.
@@ -149,19 +146,19 @@ impl ActorTask {
         match &mut self.state {
             State::StoppingChildren(stopping) => {
                 if core.kills_below() {
-                    stopping.children.kill_all();
+                    stopping.children.kill_all(cx);
                 }
                 ready!(stopping.children.poll(cx));
                 if let Some(work) = &mut stopping.work {
                     ready!(work.poll(core, cx));
                     stopping.work = None;
                 }
-                if let Some(table) = core.child_table()
-                    && !stopping.cleanup.advance(table)
-                {
-                    return end_turn(cx);
-                }
                 let (reason, goes_on) = (stopping.reason.clone(), stopping.goes_on);
+                match core.child_table() {
+                    Some(table) if goes_on => table.forget_passing(),
+                    Some(table) => table.abandon(),
+                    None => {}
+                }
                 self.state = State::Ended;
                 if goes_on {
                     lock(&core.links().children).forget_stopped();
@@ -411,7 +408,6 @@ fn stop_children(
     State::StoppingChildren(Box::new(Stopping {
         work,
         children: StopChildren::new(stop_order(actor, goes_on), &actor.system),
-        cleanup: Cleanup::new(goes_on),
         reason,
         goes_on,
     }))

@@ -1,80 +1,14 @@
 //! The table at the end of a supervisor's incarnation: the order in which the children stop, and
-//! the cleanup after that. Both read the table in pieces of one turn.
+//! the cleanup after that.
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use crate::children::queue::QueueState;
-use crate::children::record::{ALL_KEYS, ChildRecord, Key};
+use crate::children::record::{ChildRecord, Key};
 use crate::children::stop::Next;
 use crate::children::table::{ChildTable, Records};
-use crate::children::turns::TURN;
 use crate::id::ActorLabel;
 use crate::system::registry::AnyActor;
-
-/// The work on a table that is left when its children were stopped.
-pub(crate) struct Cleanup {
-    /// The children that are ended permanently, without a wait for them.
-    abandon: Range<Key>,
-    /// The children that are forgotten unless they outlast the incarnation.
-    forget: Range<Key>,
-}
-
-impl Cleanup {
-    /// Returns the cleanup for a supervisor that `goes_on` with another state, or ends permanently.
-    pub(crate) fn new(goes_on: bool) -> Cleanup {
-        Cleanup {
-            abandon: if goes_on { 0..0 } else { ALL_KEYS },
-            forget: ALL_KEYS,
-        }
-    }
-
-    /// Does the work of one turn. Returns true if all is done.
-    pub(crate) fn advance(&mut self, table: &ChildTable) -> bool {
-        if !self.abandon.is_empty() {
-            table.close(QueueState::Closed);
-            self.abandon_turn(table);
-        }
-        if self.abandon.is_empty() {
-            self.forget_turn(table);
-        }
-        self.forget.is_empty()
-    }
-
-    fn abandon_turn(&mut self, table: &ChildTable) {
-        let mut alive = Vec::new();
-        table.records(|records| {
-            let mut children = records.all.range(&self.abandon).rev();
-            for (_, child) in children.by_ref().take(TURN) {
-                table.pass_on_dropped_supervisor(&*child.actor);
-                if !child.actor.has_ended() {
-                    alive.push(Arc::clone(&child.actor));
-                }
-            }
-            self.abandon.end = children.next().map_or(0, |(key, _)| key + 1);
-        });
-        for actor in alive {
-            actor.stop_as_child(false);
-            actor.kill_as_child();
-        }
-    }
-
-    fn forget_turn(&mut self, table: &ChildTable) {
-        let mut passing = Vec::new();
-        table.records(|records| {
-            let mut children = records.all.range(&self.forget);
-            for (key, child) in children.by_ref().take(TURN) {
-                if !records.outlasts_incarnation(key, child) {
-                    passing.push(key);
-                }
-            }
-            self.forget.start = children.next().map_or(Key::MAX, |(key, _)| key);
-        });
-        for key in passing {
-            table.forget(key);
-        }
-    }
-}
 
 impl Records {
     /// Returns true if the next incarnation of the supervisor has a child again. A pool loses the
@@ -88,61 +22,61 @@ impl Records {
 }
 
 impl ChildTable {
-    /// Maps the children, the last one first, and locks the table for one turn of them at a time. Each child
-    /// first learns whether it ends because a supervisor was dropped.
-    fn map_last_first<T>(
-        self: Arc<Self>,
-        mut map: impl FnMut(&Records, Key, &ChildRecord) -> T,
-    ) -> impl Iterator<Item = T> {
-        let mut keys = ALL_KEYS;
-        let pieces = std::iter::from_fn(move || {
-            let mut piece = Vec::new();
-            self.records(|records| {
-                for (key, child) in records.all.range(&keys).rev().take(TURN) {
-                    keys.end = key;
-                    self.pass_on_dropped_supervisor(&*child.actor);
-                    piece.push(map(records, key, child));
-                }
-            });
-            (!piece.is_empty()).then_some(piece)
-        });
-        pieces.flatten()
-    }
-
-    /// Wakes the children that wait for a restart, so that they see that the table is closed. Each child is a
-    /// step, which keeps the turns short.
-    pub(crate) fn wake_paused(self: Arc<Self>) -> impl Iterator<Item = Next> {
-        self.map_last_first(|_, _, child| child.actor.is_paused().then(|| Arc::clone(&child.actor)))
-            .map(|paused| {
-                if let Some(child) = paused {
-                    child.core().wake();
-                }
-                Next::Ended
-            })
+    /// Wakes the children that wait for a restart, so that they see that the table is closed.
+    pub(crate) fn wake_paused(&self) {
+        for child in self.actors().iter().rev() {
+            self.pass_on_dropped_supervisor(&**child);
+            if child.is_paused() {
+                child.core().wake();
+            }
+        }
     }
 
     /// Returns all children, the last one first, to be stopped: permanently, or until the supervisor
     /// has its next state. Consecutive children of one kind are stopped together.
-    pub(crate) fn stop_order(self: Arc<Self>, keep: bool) -> impl Iterator<Item = Next> {
-        let mut last_kind = None;
-        self.map_last_first(move |records, key, child| {
-            if child.actor.has_ended() {
-                return Next::Ended;
+    pub(crate) fn stop_order(&self, keep: bool) -> Vec<Next> {
+        let (mut order, mut last_kind) = (Vec::new(), None);
+        self.records(|records| {
+            for (key, child) in records.all.iter().rev() {
+                self.pass_on_dropped_supervisor(&*child.actor);
+                if child.actor.has_ended() {
+                    continue;
+                }
+                let kind = child.spec.rules.kind;
+                let entry = child.entry(keep && records.outlasts_incarnation(key, child));
+                let follows_its_kind = std::mem::replace(&mut last_kind, kind) == kind;
+                order.push(match follows_its_kind && kind.is_some() {
+                    true => Next::Together(entry),
+                    false => Next::Afterwards(entry),
+                });
             }
-            let kind = child.spec.rules.kind;
-            let entry = child.entry(keep && records.outlasts_incarnation(key, child));
-            match std::mem::replace(&mut last_kind, kind) == kind && kind.is_some() {
-                true => Next::Together(entry),
-                false => Next::Afterwards(entry),
-            }
-        })
+        });
+        order
     }
 
-    /// Ends all children permanently without waiting for them, as their supervisor has no task that
-    /// could wait.
+    /// Ends all children permanently without waiting for them, as their supervisor has waited already, or has no
+    /// task that could.
     pub(crate) fn abandon(&self) {
-        let mut cleanup = Cleanup::new(false);
-        while !cleanup.advance(self) {}
+        self.close(QueueState::Closed);
+        for child in self.actors().iter().rev() {
+            self.pass_on_dropped_supervisor(&**child);
+            if !child.has_ended() {
+                child.stop_as_child(false);
+                child.kill_as_child();
+            }
+        }
+        self.forget_passing();
+    }
+
+    /// Forgets the children that do not outlast the incarnation of their supervisor.
+    pub(crate) fn forget_passing(&self) {
+        let passing = self.records(|records| {
+            let children = records.all.iter();
+            let passing =
+                children.filter(|(key, child)| !records.outlasts_incarnation(*key, child));
+            Vec::from_iter(passing.map(|(key, _)| key))
+        });
+        passing.into_iter().for_each(|key| self.forget(key));
     }
 
     /// Stores that all descendants end because the last handle of `supervisor` was dropped, for the

@@ -23,5 +23,4 @@ pub(crate) mod stop_time;
 pub(crate) mod table;
 pub(crate) mod tree;
 pub(crate) mod tree_format;
-pub(crate) mod turns;
 pub(crate) mod wait_node;

@@ -4,18 +4,16 @@
 //! its mailbox is closed. Only the workers that a pool begins with are listed and registered at
 //! once, so the supervisor starts them before it stops.
 //!
-//! The list is all workers below one key, so it changes in one step while the table changes in turns.
+//! The list is all workers below one key, so it changes in one step.
 
 use std::any::Any;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
-use std::task::{Context, Poll};
 
 use crate::child_name::ChildName;
 use crate::children::record::{Key, StateOrigin};
 use crate::children::table::{ChildTable, Listing};
-use crate::children::turns::{TURN, end_turn};
 use crate::lifecycle::stats::Stats;
 use crate::system::registry::NotRegistered;
 use crate::util::lock::lock;
@@ -56,17 +54,12 @@ impl ChildTable {
         self.records(|records| records.grows_to = size);
     }
 
-    /// Adds the workers that a pool begins with, in turns. Ready when it has at least `size`.
-    pub(crate) fn poll_fill(&self, size: usize, cx: &Context<'_>) -> Poll<()> {
+    /// Adds the workers that a pool begins with, until it has at least `size`.
+    pub(crate) fn fill(&self, size: usize) {
         let size = size.max(self.records(|records| records.grows_to.unwrap_or(0)));
-        let missing = size.saturating_sub(self.size());
-        self.add_workers(missing.min(TURN));
-        if missing > TURN {
-            return end_turn(cx);
-        }
+        self.add_workers(size.saturating_sub(self.size()));
         self.list_all();
         self.set_starts_before_stop(true);
-        Poll::Ready(())
     }
 
     /// Registers all workers before they begin, for a pool whose handle is there at once. If one
@@ -88,15 +81,6 @@ impl ChildTable {
         self.starts_before_stop.store(starts, Release);
     }
 
-    /// Takes the last `count` workers out of the range `keys`.
-    pub(crate) fn skip_last(&self, count: usize, keys: &mut Range<Key>) {
-        self.records(|records| {
-            if let Some((key, _)) = records.all.range(keys).rev().take(count).last() {
-                keys.end = key;
-            }
-        });
-    }
-
     pub(crate) fn list_all(&self) {
         // A pool has one declaration, so the key of a worker is its number.
         self.list_below(self.records(|records| records.made));
@@ -112,15 +96,18 @@ impl ChildTable {
         });
     }
 
-    /// Takes the workers from the key `first` on off the list.
-    pub(crate) fn unlist_from(&self, first: Key) {
+    /// Takes the last `count` workers off the list. Returns the key from which on workers are removed.
+    pub(crate) fn unlist_last(&self, count: usize) -> Key {
         self.records(|records| {
+            let first = records.all.iter().rev().take(count).last();
+            let first = first.map_or(Key::MAX, |(key, _)| key);
             if first < records.listing.below {
                 records.listing.below = first;
                 records.listing.version += 1;
                 self.changed();
             }
-        });
+            first
+        })
     }
 
     /// Invalidates the handles' copies of the list, if a replaced or removed worker is on the list.

@@ -44,8 +44,7 @@ impl RestartTimes {
         self.by_worker.remove(&worker);
     }
 
-    /// Removes the lists of all workers, and returns them to be dropped in turns.
-    pub(crate) fn take_workers(&mut self) -> OrderedMap<Key, VecDeque<Duration>> {
-        std::mem::take(&mut self.by_worker)
+    pub(crate) fn forget_workers(&mut self) {
+        self.by_worker = OrderedMap::new();
     }
 }

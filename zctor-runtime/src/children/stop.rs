@@ -1,13 +1,11 @@
 //! Stopping children: each within its limit, after which it is killed.
 
 use std::iter::Peekable;
-use std::ops::Range;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use crate::children::options::Patience;
-use crate::children::turns::{TURN, drop_in_turns, end_turn};
 use crate::deadlock::Waiter;
 use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
@@ -54,18 +52,14 @@ pub(crate) enum Next {
     Afterwards(Entry),
     /// A child that is stopped at once with the one before it.
     Together(Entry),
-    /// A child that needs no stop, but takes one step of a turn.
-    Ended,
 }
 
-/// The stop of several children, in turns.
+/// The stop of several children.
 pub(crate) struct StopChildren {
     /// The children that are not told to stop yet.
     order: Peekable<Box<dyn Iterator<Item = Next> + Send>>,
-    /// The children that were told to stop. None for one that is not waited for any more.
-    stopping: Vec<Option<Stopping>>,
-    /// The positions in `stopping` that are still to be checked after a deadline or a kill.
-    unchecked: Range<usize>,
+    /// The children that were told to stop, and are waited for.
+    stopping: Vec<Stopping>,
     /// The time at which the first child is killed or given up.
     deadline: Deadline,
     /// The parent was killed, and its children are killed with it.
@@ -91,7 +85,6 @@ impl StopChildren {
     ) -> StopChildren {
         StopChildren {
             order: order.peekable(),
-            unchecked: 0..0,
             stopping: Vec::new(),
             deadline: Deadline::new(Arc::clone(&system.executor), None),
             brutal: false,
@@ -113,7 +106,7 @@ impl StopChildren {
     /// one whose end is waited for.
     pub(crate) fn waiters(&self) -> Vec<Arc<dyn Waiter>> {
         let mut waiters = Vec::new();
-        for stopping in self.stopping.iter().rev().take(TURN).flatten().take(FEW) {
+        for stopping in self.stopping.iter().rev().take(FEW) {
             let child = &stopping.entry.child;
             // A handler that waits may delay the end of a supervised child.
             if child.parent_link().is_some() && child.has_waited() && !child.is_settled() {
@@ -123,50 +116,43 @@ impl StopChildren {
         waiters
     }
 
+    /// Ready when all children have stopped.
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        for _ in 0..TURN {
-            if ready!(self.poll_step(cx)) {
-                return Poll::Ready(());
-            }
-        }
-        end_turn(cx)
-    }
-
-    /// Works on one child, unless it has to wait. Returns true if all have stopped.
-    pub(crate) fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
-        let is_free = self.brutal || self.stopping.is_empty();
-        let is_due = |next: &Next| is_free || !matches!(next, Next::Afterwards(_));
-        if let Some(position) = self.unchecked.next() {
-            self.enforce_limit(position, cx);
-        } else if let Some(next) = self.order.next_if(is_due) {
-            if let Next::Afterwards(entry) | Next::Together(entry) = next {
+        loop {
+            let is_free = self.brutal || self.stopping.is_empty();
+            let is_due = |next: &Next| is_free || matches!(next, Next::Together(_));
+            if let Some(Next::Afterwards(entry) | Next::Together(entry)) =
+                self.order.next_if(is_due)
+            {
                 self.stop(entry);
+                continue;
             }
-        } else if self.stopping.is_empty() {
-            return Poll::Ready(true);
-        } else if self.deadline.poll_passed(cx).is_ready() {
-            self.check_all();
-        } else {
-            // All have to end, so it is enough to wait for one at a time.
-            if let Some(Some(last)) = self.stopping.last_mut() {
+            let Some(last) = self.stopping.last_mut() else {
+                return Poll::Ready(());
+            };
+            if self.deadline.poll_passed(cx).is_ready() {
+                self.enforce_limits(cx);
+            } else {
+                // All have to end, so it is enough to wait for one at a time.
                 ready!(last.entry.child.poll_settled(&mut last.ticket, cx));
+                self.stopping.pop();
             }
-            self.stopping.pop();
         }
-        Poll::Ready(false)
     }
 
-    /// Kills all children in the next polls, without a wait between them.
-    pub(crate) fn kill_all(&mut self) {
+    /// Kills the children that are stopping, and the others in the next poll, without a wait between them.
+    pub(crate) fn kill_all(&mut self, cx: &mut Context<'_>) {
         if !std::mem::replace(&mut self.brutal, true) {
-            self.check_all();
+            self.enforce_limits(cx);
         }
     }
 
-    /// Begins to check the limits of all children, which finds the next deadline.
-    fn check_all(&mut self) {
-        self.unchecked = 0..self.stopping.len();
+    /// Checks the limits of all children, which finds the next deadline.
+    fn enforce_limits(&mut self, cx: &mut Context<'_>) {
         self.deadline = Deadline::new(Arc::clone(&self.executor), None);
+        for stopping in std::mem::take(&mut self.stopping) {
+            self.enforce_limit(stopping, cx);
+        }
     }
 
     fn stop(&mut self, mut entry: Entry) {
@@ -187,20 +173,17 @@ impl StopChildren {
             Patience::Infinity => None,
         };
         self.wake_by(limit);
-        self.stopping.push(Some(Stopping {
+        self.stopping.push(Stopping {
             entry,
             limit,
             ticket: None,
             killed,
-        }));
+        });
     }
 
     /// Kills a child whose time is over, or whose parent was killed. Forgets one that was killed and
     /// has not ended in time: it blocks its thread, and cannot be waited for.
-    fn enforce_limit(&mut self, position: usize, cx: &mut Context<'_>) {
-        let Some(mut stopping) = self.stopping[position].take() else {
-            return;
-        };
+    fn enforce_limit(&mut self, mut stopping: Stopping, cx: &mut Context<'_>) {
         // A terminated executor has no clock, so no time is left.
         let (now, terminated) = (self.executor.now(), self.executor.is_terminated());
         if self.brutal && !stopping.killed {
@@ -226,7 +209,7 @@ impl StopChildren {
             stopping.kill(now.checked_add(self.grace));
         }
         self.wake_by(stopping.limit);
-        self.stopping[position] = Some(stopping);
+        self.stopping.push(stopping);
     }
 
     /// Moves the deadline to `limit`, if that is earlier.
@@ -234,15 +217,6 @@ impl StopChildren {
         if limit.is_some() && self.deadline.at().is_none_or(|first| limit < Some(first)) {
             self.deadline = Deadline::new(Arc::clone(&self.executor), limit);
         }
-    }
-}
-
-impl Drop for StopChildren {
-    fn drop(&mut self) {
-        drop_in_turns(
-            &self.executor,
-            std::mem::take(&mut self.stopping).into_iter(),
-        );
     }
 }
 

@@ -7,7 +7,6 @@
 
 use std::any::Any;
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
@@ -17,7 +16,6 @@ use crate::children::queue::Queue;
 use crate::children::record::{ChildRecord, Key, StateOrigin};
 use crate::children::restart_times::RestartTimes;
 use crate::children::spec::{ChildSpec, Supervision};
-use crate::children::turns::{TURN, run_in_turns};
 use crate::deadlock::{Wait, Waiter};
 use crate::exit::ExitKind;
 use crate::id::ActorLabel;
@@ -61,7 +59,7 @@ pub(crate) trait AnyEngine: Any + Send {
 #[derive(Default)]
 pub(crate) struct Records {
     pub(crate) all: OrderedMap<Key, ChildRecord>,
-    /// The keys by name. A hash table would move all entries in one step when it grows or shrinks.
+    /// The keys by name.
     names: BTreeMap<Arc<str>, Key>,
     /// The number of children that there have been.
     pub(super) made: u64,
@@ -110,21 +108,6 @@ impl Records {
             self.names.remove(gone.name.as_str());
         }
         Some(gone)
-    }
-}
-
-impl Drop for ChildTable {
-    fn drop(&mut self) {
-        let Records { all, names, .. } = self.records(std::mem::take);
-        let mut names = names.into_iter();
-        let drops = all.into_values().map(move |child| {
-            // One name is freed with each child. Otherwise the last turn would free all names, and delay other
-            // tasks.
-            names.next();
-            // A supervisor may take its own table with it.
-            1 + child.actor.child_table().map_or(0, |table| table.size())
-        });
-        run_in_turns(&self.system.executor, Box::new(drops));
     }
 }
 
@@ -325,31 +308,20 @@ impl ChildTable {
         drop(gone);
     }
 
-    /// Resets the first declared children in `keys` for the next incarnation of the supervisor, also
-    /// deleted ones, and calls `each` with them. Returns true if no others are left for another turn.
-    pub(crate) fn restore(
-        &self,
-        keys: &mut Range<Key>,
-        mut each: impl FnMut(Key, &ChildRecord),
-    ) -> bool {
-        let mut records = lock(&self.records);
-        let Records { all, names, .. } = &mut *records;
-        for _ in 0..TURN {
-            let Some((key, child)) = all.next_in(keys) else {
-                return true;
-            };
+    /// Resets the declared children for the next incarnation of the supervisor, also deleted ones, and
+    /// calls `each` with them. The other children wait for the commands that start them.
+    pub(crate) fn restore(&self, mut each: impl FnMut(Key, &ChildRecord)) {
+        let Records { all, names, .. } = &mut *lock(&self.records);
+        all.for_each_mut(|key, child| {
             if child.is_passing {
-                // All children of this declaration wait for the commands that start them.
-                keys.start = (key + 1).next_multiple_of(KEYS_OF_DECLARATION);
-                continue;
+                return;
             }
             child.state = ChildState::Stopped;
             if std::mem::take(&mut child.deleted) {
                 names.insert(Arc::clone(child.name.shared()), key);
             }
             each(key, child);
-        }
-        false
+        });
     }
 
     /// Drops the start arguments of a child that permanently ends by itself, unless it can be started

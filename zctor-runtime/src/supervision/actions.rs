@@ -210,15 +210,14 @@ impl Engine {
             true => ChildState::Restarting,
             false => ChildState::Stopped,
         };
-        let table = Arc::clone(&self.table);
-        let order = children.into_iter().map(move |child| {
-            let entry = table.record(child, |child| {
+        let order = children.into_iter().filter_map(|child| {
+            self.table.record(child, |child| {
                 child.state = state;
-                child.entry(keep)
-            });
-            entry.map_or(Next::Ended, Next::Together)
+                Next::Together(child.entry(keep))
+            })
         });
-        self.step = Step::Stop(StopChildren::new(Box::new(order), &self.table.system));
+        let order = Box::new(Vec::from_iter(order).into_iter());
+        self.step = Step::Stop(StopChildren::new(order, &self.table.system));
     }
 
     /// Permanently ends the actor of a child that has ended and is not restarted for now.

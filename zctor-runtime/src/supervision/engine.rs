@@ -13,7 +13,7 @@
 
 use std::any::Any;
 use std::collections::VecDeque;
-use std::mem::take;
+use std::ops::Range;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::vec;
@@ -23,9 +23,8 @@ use crate::cell::supervised::parent_link::StartPhase;
 use crate::children::factory::Factories;
 use crate::children::options::Strategy;
 use crate::children::queue::{ChildExit, Command, Cost, Queued, Request};
-use crate::children::record::{ALL_KEYS, ChildRecord, Key};
+use crate::children::record::{ChildRecord, Key};
 use crate::children::table::{AnyEngine, ChildTable};
-use crate::children::turns::{TURN, drop_in_turns};
 use crate::children::wait_node::{PlanNode, plan_key};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::detector::search;
@@ -39,15 +38,18 @@ use crate::lifecycle::state::LoopEnd;
 use crate::supervision::node_losses::NodeLosses;
 use crate::supervision::plan::{Action, Event};
 use crate::supervision::planner::Planner;
-use crate::supervision::preparation::Preparation;
 use crate::supervision::steps::{Input, Interrupted, Last, Step};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
+/// The actions and events that a supervisor works on before it yields. Without a limit, a factory that panics in
+/// each try would keep the thread.
+const TURN: usize = 128;
+
 pub(crate) struct Engine {
     pub(crate) table: Arc<ChildTable>,
     pub(crate) planner: Planner,
-    /// The rest of the current piece of the plan.
+    /// The rest of the plan.
     pub(super) plan: vec::IntoIter<Action>,
     pub(crate) step: Step,
     /// True if the plan is for a command, and no restart depends on it.
@@ -78,7 +80,7 @@ impl AnyEngine for Engine {
     fn waits(&self, home: &Arc<dyn Waiter>, of_command: bool) -> Vec<Wait> {
         const STOP: u64 = 1 << 62;
         match &self.step {
-            Step::Next | Step::Prepare(_) => Vec::new(),
+            Step::Next => Vec::new(),
             _ if self.may_be_interrupted && !of_command => Vec::new(),
             Step::Start { child, start } => {
                 // The low half of a key tells the children of a supervisor apart.
@@ -203,7 +205,8 @@ impl Engine {
             }
         }
         table.attach_engine();
-        engine.prepare(Preparation::Declare(ALL_KEYS));
+        table.restore(|key, child| engine.planner.add(key, child.spec.rules, child.start));
+        engine.plan(Event::Start);
         engine
     }
 
@@ -215,12 +218,11 @@ impl Engine {
         factories: &mut dyn Factories,
         cx: &mut Context<'_>,
     ) -> bool {
-        let mut left = TURN;
-        while self.end.is_none() {
-            while left > 0
-                && let Some(queued) = self.table.next_queued()
-            {
-                left -= 1;
+        for _ in 0..TURN {
+            if self.end.is_some() {
+                return true;
+            }
+            while let Some(queued) = self.table.next_queued() {
                 match queued {
                     Queued::Command(command) => self.inputs.push_back(Input::Command(command)),
                     Queued::Exited(report) => self.take_report(report, supervisor),
@@ -230,20 +232,10 @@ impl Engine {
                     Queued::Started { .. } => {}
                 }
             }
-            self.take_retries(&mut left, cx);
-            self.enforce_timeouts(&mut left, cx);
-            if left == 0 {
-                return false;
-            }
-            left -= 1;
+            self.take_retries(cx);
+            self.enforce_timeouts(cx);
             let waits = match &mut self.step {
                 Step::Next => false,
-                Step::Prepare(preparation) => {
-                    if let Some(event) = preparation.advance(&self.table, &mut self.planner) {
-                        self.plan(event);
-                    }
-                    return false;
-                }
                 &mut Step::Start { child, start } => {
                     let has_started = |child: &ChildRecord| {
                         let link = child.actor.parent_link();
@@ -251,14 +243,7 @@ impl Engine {
                     };
                     !self.end_start(child, supervisor, has_started)
                 }
-                Step::Stop(children) => loop {
-                    match children.poll_step(cx) {
-                        Poll::Pending => break true,
-                        Poll::Ready(true) => break false,
-                        Poll::Ready(false) if left == 0 => return false,
-                        Poll::Ready(false) => left -= 1,
-                    }
-                },
+                Step::Stop(children) => children.poll(cx).is_pending(),
             };
             if waits {
                 match self.interrupt(supervisor) {
@@ -269,19 +254,16 @@ impl Engine {
             self.step = Step::Next;
             if let Some(action) = self.plan.next() {
                 self.act(action, supervisor, factories);
-            } else if self.planner.has_more() {
-                self.plan = self.planner.next_piece().into_iter();
-                return false;
             } else if self.resume(supervisor) {
                 continue;
             } else if let Some(input) = self.next_input() {
                 self.begin_plan(input, supervisor);
             } else {
                 self.orderly = OrderedMap::new();
-                break;
+                return true;
             }
         }
-        true
+        false
     }
 
     fn next_input(&mut self) -> Option<Input> {
@@ -384,10 +366,8 @@ impl Engine {
         }
     }
 
-    fn take_retries(&mut self, left: &mut usize, cx: &mut Context<'_>) {
-        while *left > 0
-            && let Some(first) = self.retries.first_key()
-        {
+    fn take_retries(&mut self, cx: &mut Context<'_>) {
+        while let Some(first) = self.retries.first_key() {
             let at = Some(first.at);
             let alarm = self.alarm.take().filter(|alarm| alarm.at() == at);
             let executor = &self.table.system.executor;
@@ -397,7 +377,6 @@ impl Engine {
                 return;
             }
             if let Some(child) = self.retries.remove(&first) {
-                *left -= 1;
                 let (token, last) = (first.number, None);
                 self.inputs.push_back(Input::Due { child, token, last });
             }
@@ -437,13 +416,6 @@ impl Engine {
         }
     }
 
-    fn prepare(&mut self, mut preparation: Preparation) {
-        match preparation.advance(&self.table, &mut self.planner) {
-            Some(event) => self.plan(event),
-            None => self.step = Step::Prepare(preparation),
-        }
-    }
-
     pub(crate) fn plan(&mut self, event: Event) {
         self.step = Step::Next;
         let now = self.table.system.events.since_start();
@@ -474,11 +446,7 @@ impl Engine {
             }
             Request::Terminate => child().map(Event::Terminate),
             Request::Delete => child().map(Event::Delete),
-            &Request::Resize(size) => {
-                table.set_grows_to((size > table.size()).then_some(size));
-                self.command = Some(command);
-                return self.prepare(Preparation::resize(table.size(), size));
-            }
+            &Request::Resize(size) => Some(resize(table, size)),
         };
         let Some(event) = event else {
             return command.not_found(supervisor.label());
@@ -495,7 +463,7 @@ impl Engine {
         };
         let killed = matches!(last.reason, ExitReason::Killed | ExitReason::Linked(_));
         let plan = self.plan.as_slice();
-        if !killed || plan.is_empty() && !self.planner.has_more() {
+        if !killed || plan.is_empty() {
             return;
         }
         let restarted = !matches!(
@@ -511,16 +479,27 @@ impl Engine {
     }
 }
 
+/// Adds or unlists the workers of a pool, and returns the event that starts or stops them.
+fn resize(table: &ChildTable, size: usize) -> Event {
+    let before = table.size();
+    table.set_grows_to((size > before).then_some(size));
+    let Range {
+        start: from,
+        end: to,
+    } = table.add_workers(size.saturating_sub(before));
+    match table.record(from, |worker| worker.spec.rules) {
+        Some(rules) if from < to => Event::AddAll { from, to, rules },
+        _ => Event::RemoveFrom(table.unlist_last(before.saturating_sub(size))),
+    }
+}
+
 impl Drop for Engine {
     /// Puts commands that were not begun back into the queue, for the next engine, if there is one.
     /// A start that was begun is answered like one that waits.
     fn drop(&mut self) {
         let mut commands = Vec::new();
-        // The other inputs stay, in any order, to be dropped in turns.
-        for position in (0..self.inputs.len()).rev() {
-            if matches!(self.inputs[position], Input::Command(_))
-                && let Some(Input::Command(command)) = self.inputs.swap_remove_back(position)
-            {
+        for input in self.inputs.drain(..).rev() {
+            if let Input::Command(command) = input {
                 commands.push(command);
             }
         }
@@ -530,14 +509,6 @@ impl Drop for Engine {
         commands.extend(lone_starts.filter_map(|(_, (_, command))| command));
         commands.reverse();
         self.table.detach_engine(commands);
-        let executor = &self.table.system.executor;
-        drop_in_turns(executor, take(&mut self.inputs).into_iter());
-        drop_in_turns(executor, take(&mut self.retries).into_values());
-        drop_in_turns(executor, take(&mut self.planner.children).into_values());
-        if let Some(budgets) = self.planner.worker_budgets.take() {
-            let copies = lock(&self.table.restart_times).take_workers();
-            drop_in_turns(executor, budgets.into_values());
-            drop_in_turns(executor, copies.into_values());
-        }
+        lock(&self.table.restart_times).forget_workers();
     }
 }

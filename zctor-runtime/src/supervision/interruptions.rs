@@ -5,7 +5,7 @@
 //! child. The other commands keep their order, because they may concern the same child.
 
 use std::mem::{replace, take};
-use std::task::{Context, Poll};
+use std::task::Context;
 
 use crate::cell::Core;
 use crate::children::queue::ChildExit;
@@ -75,11 +75,10 @@ impl Engine {
 
     /// Kills the children of the interrupted plan whose timeout has expired. The other plan may be waiting for
     /// something that they hold.
-    pub(super) fn enforce_timeouts(&mut self, left: &mut usize, cx: &mut Context<'_>) {
+    pub(super) fn enforce_timeouts(&mut self, cx: &mut Context<'_>) {
         if let Some(Step::Stop(children)) = self.interrupted.as_mut().map(|it| &mut it.step) {
-            while *left > 0 && children.poll_step(cx) == Poll::Ready(false) {
-                *left -= 1;
-            }
+            // The plan sees their end when it continues.
+            let _ = children.poll(cx);
         }
     }
 }

@@ -15,7 +15,6 @@ mod lone_starts;
 mod node_losses;
 pub(crate) mod plan;
 pub(crate) mod planner;
-pub(crate) mod preparation;
 #[cfg(all(feature = "signals", not(target_family = "wasm")))]
 mod signals;
 pub(crate) mod starting;

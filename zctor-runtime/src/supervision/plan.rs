@@ -1,7 +1,4 @@
-//! The events that the planner of a supervisor gets, the actions that it returns, and the parts of
-//! a plan that it has not yet expanded into actions.
-
-use std::ops::Range;
+//! The events that the planner of a supervisor gets, and the actions that it returns.
 
 pub(crate) use crate::children::queue::Cost;
 use crate::children::record::Key;
@@ -97,36 +94,4 @@ pub(crate) enum Down {
     GaveUp(Key),
     /// This significant child has ended.
     AutoShutdown(Key),
-}
-
-/// A part of a plan that is not expanded yet.
-pub(crate) enum Part {
-    Action(Action),
-    /// Adds a stopped child for each key.
-    Add(Range<Key>, ChildRules),
-    /// Starts children, the first one first.
-    Start(Range<Key>),
-    /// Stops the group of a child that has `ended`, the last one first. Temporary children are
-    /// forgotten.
-    StopGroup {
-        keys: Range<Key>,
-        ended: Key,
-        batch: Option<Batch>,
-    },
-    /// Stops children together and permanently. The list has those that were found running.
-    StopAll(Range<Key>, Vec<Key>),
-    /// Forgets children, the last one first.
-    Forget(Range<Key>),
-}
-
-/// Running children with the same rules that are stopped at once, the last one first.
-pub(crate) struct Batch {
-    pub(super) rules: ChildRules,
-    pub(super) children: Vec<Key>,
-}
-
-impl Batch {
-    pub(super) fn takes(&self, rules: ChildRules) -> bool {
-        rules.kind.is_some() && rules.kind == self.rules.kind && rules.restart == self.rules.restart
-    }
 }

@@ -10,12 +10,10 @@ use crate::exit::ExitReason;
 use crate::id::ActorLabel;
 use crate::supervision::plan::Action;
 use crate::supervision::planner::Unfinished;
-use crate::supervision::preparation::Preparation;
 
 /// The action that is carried out.
 pub(crate) enum Step {
     Next,
-    Prepare(Preparation),
     Start { child: Key, start: u64 },
     Stop(StopChildren),
 }

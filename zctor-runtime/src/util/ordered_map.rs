@@ -131,13 +131,6 @@ impl<K: Key, V> OrderedMap<K, V> {
         })
     }
 
-    /// Returns the values in any order, and frees the map bit by bit.
-    pub(crate) fn into_values(self) -> impl ExactSizeIterator<Item = V> {
-        // One position goes with each value, or the iterator would free the whole tree at once.
-        let entries = self.values.into_iter().zip(self.positions);
-        entries.map(|((_, value), _)| value)
-    }
-
     /// Returns the results of `look` that are not None, in the order of the keys.
     pub(crate) fn pick<T>(&self, mut look: impl FnMut(&V) -> Option<T>) -> Vec<T> {
         let mut picked = Vec::new();
@@ -272,7 +265,6 @@ mod tests {
         let (mut copy, mut up, mut down) = (ordered.clone(), 5..15, 5..15);
         assert!(std::iter::from_fn(|| Some(copy.next_in(&mut up)?.0)).eq(inside()));
         assert!(std::iter::from_fn(|| Some(copy.next_back_in(&mut down)?.0)).eq(inside().rev()));
-        assert_eq!(copy.into_values().sum::<u32>(), map.values().sum::<u32>());
         assert_eq!(ordered.first_key(), map.keys().next().copied());
         let even = |value: &u32| value.is_multiple_of(2).then_some(*value);
         assert_eq!(

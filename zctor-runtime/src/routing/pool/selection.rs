@@ -4,12 +4,11 @@ use std::hash::{Hash, Hasher};
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{PoisonError, RwLock};
 
 use crate::cell::Cell;
 use crate::cell::supervised::parent_link::ParentLink;
 use crate::children::table::{ChildTable, Listing};
-use crate::children::turns::drop_in_turns;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::protocol::variant::used_options;
@@ -72,22 +71,9 @@ impl<P: Protocol> PoolWorkers<P> {
         }
         let result = read(&list.workers);
         drop(list);
-        drop_workers(old.unwrap_or_default());
+        // Without the lock, because it may have the last handles of workers.
+        drop(old);
         result
-    }
-}
-
-impl<P: Protocol> Drop for List<P> {
-    fn drop(&mut self) {
-        drop_workers(std::mem::take(&mut self.workers));
-    }
-}
-
-/// Drops a list in turns, since it may have the last handles of many workers.
-fn drop_workers<P: Protocol>(workers: Vec<Handle<P>>) {
-    if let Some(first) = workers.first() {
-        let executor = Arc::clone(&first.cell().system.executor);
-        drop_in_turns(&executor, workers.into_iter());
     }
 }
 

@@ -6,8 +6,7 @@
 //! on one another. Everything else is common to all supervisors.
 
 use std::convert::Infallible;
-use std::future::{poll_fn, ready};
-use std::task::Poll;
+use std::future::ready;
 use std::time::Duration;
 
 use crate::actor::context::Context;
@@ -112,13 +111,11 @@ where
     F: Send + 'static,
 {
     fn on_start<'a>(state: &'a mut PoolState<P, F>, ctx: &'a mut Context<Self>) -> impl Running {
-        let (prepared, size) = (state.prepare(ctx.cell()), state.size);
-        let table = ctx.cell().child_table();
-        hook(async move {
-            prepared?;
-            poll_fn(|cx| table.map_or(Poll::Ready(()), |table| table.poll_fill(size, cx))).await;
-            Ok::<(), Failure>(())
-        })
+        let prepared = state.prepare(ctx.cell());
+        if let (Ok(()), Some(table)) = (&prepared, ctx.cell().child_table()) {
+            table.fill(state.size);
+        }
+        hook(ready(prepared))
     }
 
     fn child(

@@ -4,22 +4,31 @@ use std::ops::Range;
 
 use crate::children::options::Restart;
 use crate::children::record::Key;
-use crate::supervision::plan::{Action, ChildRules, CommandError, Part};
+use crate::supervision::plan::{Action, ChildRules, CommandError};
 use crate::supervision::planner::{Planner, Purpose, State};
 
 impl Planner {
     pub(crate) fn command_add(&mut self, keys: Range<Key>, rules: ChildRules) {
         self.purpose = Purpose::Add { to: keys.end };
-        self.parts.push_back(Part::Add(keys.clone(), rules));
+        keys.clone().for_each(|key| self.add(key, rules, 0));
         self.start(keys);
         self.push(Action::Answer(Ok(())));
     }
 
     pub(crate) fn command_remove_from(&mut self, first: Key) {
-        let keys = first..Key::MAX;
-        self.parts
-            .push_back(Part::StopAll(keys.clone(), Vec::new()));
-        self.parts.push_back(Part::Forget(keys));
+        let (mut keys, mut children) = (first..Key::MAX, Vec::new());
+        while let Some((key, child)) = self.children.next_in(&mut keys) {
+            match child.set(State::Stopped, &mut self.significant) {
+                State::Running => children.push(key),
+                State::Restarting { .. } => self.push(Action::Release(key)),
+                State::Stopped => {}
+            }
+        }
+        if !children.is_empty() {
+            let keep = false;
+            self.push(Action::Stop { children, keep });
+        }
+        self.remove_all(first..Key::MAX);
         self.push(Action::Answer(Ok(())));
     }
 
@@ -50,8 +59,7 @@ impl Planner {
     pub(crate) fn command_delete(&mut self, key: Key) {
         let answer = self.check_stopped(key);
         if answer.is_ok() {
-            self.forget(key);
-            self.push(Action::Forget(key));
+            self.remove(key);
         }
         self.push(Action::Answer(answer));
     }
@@ -81,8 +89,7 @@ impl Planner {
             State::Stopped => {}
         }
         if rules.restart == Restart::Temporary {
-            self.forget(key);
-            self.push(Action::Forget(key));
+            self.remove(key);
         }
         self.push(Action::Answer(Ok(())));
     }

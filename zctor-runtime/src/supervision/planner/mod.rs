@@ -1,6 +1,5 @@
 //! The decisions of a supervisor, as a pure state machine: an event goes in, and a plan comes out,
-//! which is a list of actions in their order. A long plan comes in pieces (`pieces.rs`), so
-//! the time of a call does not grow with the number of children.
+//! which is a list of actions in their order.
 //!
 //! The planner has no clock, no threads and no randomness. The time comes with each event, and the
 //! engine waits for the end of each action before it begins the next. The semantics are those of
@@ -12,21 +11,20 @@ mod budget_tests;
 pub(crate) mod commands;
 #[cfg(test)]
 pub(crate) mod model;
-pub(crate) mod pieces;
 #[cfg(test)]
 pub(crate) mod schedules;
 
 use std::collections::VecDeque;
+use std::mem::take;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::children::options::{AutoShutdown, Restart, Strategy};
 use crate::children::record::{ALL_KEYS, Key};
-use crate::children::turns::TURN;
 use crate::exit::ExitKind;
 use crate::resilience::backoff::Backoff;
-use crate::supervision::plan::{Action, ChildRules, CommandError, Cost, Down, Event, Part, Rules};
+use crate::supervision::plan::{Action, ChildRules, CommandError, Cost, Down, Event, Rules};
 use crate::util::ordered_map::OrderedMap;
 
 pub(crate) struct Planner {
@@ -41,8 +39,8 @@ pub(crate) struct Planner {
     pub(crate) purpose: Purpose,
     /// The number of significant children that are not stopped.
     pub(crate) significant: usize,
-    /// The children that the last piece starts.
-    pub(crate) starts: Vec<Key>,
+    /// The children that the last plan starts.
+    starts: Vec<Key>,
     /// The number of retries that there have been.
     tokens: u64,
     down: bool,
@@ -51,17 +49,14 @@ pub(crate) struct Planner {
     has_continued: bool,
     /// The time of the last event.
     pub(crate) now: Duration,
-    /// The rest of the plan.
-    pub(crate) parts: VecDeque<Part>,
-    /// The number of steps that make a piece. A step is about one child.
-    pub(crate) piece_steps: usize,
+    /// The plan that is being made.
+    plan: Vec<Action>,
 }
 
 /// The fields of the planner that belong to an interrupted plan.
 pub(crate) struct Unfinished {
     purpose: Purpose,
     starts: Vec<Key>,
-    parts: VecDeque<Part>,
 }
 
 pub(crate) struct Child {
@@ -115,10 +110,8 @@ impl Planner {
             tokens: 0,
             down: false,
             has_continued: false,
-
             now: Duration::ZERO,
-            parts: VecDeque::new(),
-            piece_steps: TURN,
+            plan: Vec::new(),
         }
     }
 
@@ -145,7 +138,7 @@ impl Planner {
         self.children.insert(key, child);
     }
 
-    /// Returns the first piece of the plan that follows from `event`. All pieces are carried out
+    /// Returns the plan that follows from `event`. All of it is carried out
     /// before the next event. If a start fails, that is the next event.
     pub(crate) fn handle(&mut self, event: Event, now: Duration) -> Vec<Action> {
         if self.down {
@@ -153,22 +146,22 @@ impl Planner {
         }
         self.now = now;
         self.has_continued &= self.significant > 0;
+        let starts = take(&mut self.starts);
         match event {
             Event::Start => {
                 self.purpose = Purpose::First;
                 self.start(ALL_KEYS);
                 self.push(Action::Up);
             }
-            Event::StartFailed(child) => self.start_failed(child),
+            Event::StartFailed(child) => self.start_failed(child, &starts),
             Event::LoneStartFailed { child, was_added } => {
                 self.purpose = if was_added {
                     Purpose::Add { to: child + 1 }
                 } else {
                     Purpose::Restarts
                 };
-                self.starts.clear();
                 let significant = self.significant;
-                self.start_failed(child);
+                self.start_failed(child, &[]);
                 if was_added && self.has_continued && self.significant < significant {
                     self.auto_shutdown(child);
                 }
@@ -188,12 +181,12 @@ impl Planner {
             Event::Terminate(child) => self.command_terminate(child),
             Event::Delete(child) => self.command_delete(child),
         }
-        self.down = matches!(self.parts.back(), Some(Part::Action(Action::Down(_))));
-        self.extend_piece(Vec::new())
+        self.down = matches!(self.plan.last(), Some(Action::Down(_)));
+        take(&mut self.plan)
     }
 
     pub(crate) fn push(&mut self, action: Action) {
-        self.parts.push_back(Part::Action(action));
+        self.plan.push(action);
     }
 
     // ---- ends
@@ -216,8 +209,7 @@ impl Planner {
             child.set(State::Stopped, &mut self.significant);
             self.push(Action::Release(key));
         } else {
-            self.forget(key);
-            self.push(Action::Forget(key));
+            self.remove(key);
         }
         if rules.significant {
             self.auto_shutdown(key);
@@ -321,16 +313,31 @@ impl Planner {
 
     /// Stops the group of a child that has ended. Temporary children are forgotten.
     fn stop_group(&mut self, ended: Key) {
-        if let Some(child) = self.children.get_mut(&ended) {
-            child.set(State::Stopped, &mut self.significant);
-            if child.rules.restart == Restart::Temporary {
-                self.forget(ended);
+        self.set(ended, State::Stopped);
+        // The last child stops first, together with those before it that are of its kind.
+        let (mut keys, mut batch) = (self.group(ended), None::<(ChildRules, Vec<Key>)>);
+        while let Some((key, child)) = self.children.next_back_in(&mut keys) {
+            let rules = child.rules;
+            let before = child.set(State::Stopped, &mut self.significant);
+            let complete = batch.take_if(|(others, _)| !stop_together(*others, rules));
+            self.stop_batch(complete);
+            if before == State::Running {
+                batch.get_or_insert((rules, Vec::new())).1.push(key);
+            } else if rules.restart == Restart::Temporary {
+                self.forget(key);
             }
         }
-        if self.rules.strategy != Strategy::OneForOne {
-            let (keys, batch) = (self.group(ended), None);
-            self.parts.push_back(Part::StopGroup { keys, ended, batch });
-        }
+        self.stop_batch(batch);
+    }
+
+    fn stop_batch(&mut self, batch: Option<(ChildRules, Vec<Key>)>) {
+        let Some((rules, children)) = batch else {
+            return;
+        };
+        let keep = rules.restart != Restart::Temporary;
+        let temporary = if keep { Vec::new() } else { children.clone() };
+        self.push(Action::Stop { children, keep });
+        temporary.into_iter().for_each(|key| self.remove(key));
     }
 
     /// Starts the group of a child, also the children in it that had ended earlier.
@@ -341,26 +348,31 @@ impl Planner {
 
     // ---- starts
 
-    /// Starts children that are stopped when the plan comes to them.
-    pub(crate) fn start(&mut self, keys: Range<Key>) {
-        self.parts.push_back(Part::Start(keys));
+    /// Starts children that are stopped, the first one first.
+    pub(crate) fn start(&mut self, mut keys: Range<Key>) {
+        while let Some((key, child)) = self.children.next_in(&mut keys) {
+            child.set(State::Running, &mut self.significant);
+            child.start += 1;
+            child.since = self.now;
+            self.starts.push(key);
+            self.plan.push(Action::Start {
+                child: key,
+                start: child.start,
+            });
+        }
     }
 
-    /// Handles a start that failed. The children that were to start after it are not started
-    /// either.
-    fn start_failed(&mut self, key: Key) {
-        self.parts.clear();
-        let mut failed = std::mem::take(&mut self.starts);
-        let position = failed.iter().position(|start| *start == key);
-        failed.drain(..position.unwrap_or(failed.len()));
+    /// Handles a start that failed. The children that were to start after it, of the `starts` of its
+    /// plan, are not started either.
+    fn start_failed(&mut self, key: Key, starts: &[Key]) {
         self.set(key, State::Stopped);
-        for key in &failed {
-            self.set(*key, State::Stopped);
+        for later in starts.iter().skip_while(|start| **start != key) {
+            self.set(*later, State::Stopped);
         }
         match self.purpose {
             Purpose::First => self.push(Action::Down(Down::StartFailed(key))),
             Purpose::Add { to } => {
-                self.parts.push_back(Part::Forget(key..to));
+                self.remove_all(key..to);
                 self.push(Action::Answer(Err(CommandError::StartFailed)));
             }
             Purpose::Command => {
@@ -378,6 +390,18 @@ impl Planner {
     pub(crate) fn first_start(&self, key: Key) -> Option<u64> {
         let is_first = matches!(self.purpose, Purpose::First);
         Some(self.children.get(&key).filter(|_| is_first)?.start)
+    }
+
+    /// Forgets children that have ended, the last one first, and has the engine forget them.
+    fn remove_all(&mut self, mut keys: Range<Key>) {
+        while let Some((key, _)) = self.children.next_back_in(&mut keys) {
+            self.remove(key);
+        }
+    }
+
+    fn remove(&mut self, key: Key) {
+        self.forget(key);
+        self.push(Action::Forget(key));
     }
 
     pub(crate) fn forget(&mut self, key: Key) {
@@ -403,17 +427,16 @@ impl Planner {
         matches!(self.purpose, Purpose::Restarts)
     }
 
-    /// Takes the rest of the plan out, so that another event can be handled before it.
+    /// Takes what the planner knows of the current plan, so that another event can be handled before its end.
     pub(crate) fn take_unfinished(&mut self) -> Unfinished {
         Unfinished {
             purpose: self.purpose,
-            starts: std::mem::take(&mut self.starts),
-            parts: std::mem::take(&mut self.parts),
+            starts: take(&mut self.starts),
         }
     }
 
     pub(crate) fn restore(&mut self, plan: Unfinished) {
-        (self.purpose, self.starts, self.parts) = (plan.purpose, plan.starts, plan.parts);
+        (self.purpose, self.starts) = (plan.purpose, plan.starts);
     }
 
     /// Returns true if a child runs with this start. Once that start is over, it never does again.
@@ -442,6 +465,10 @@ impl Planner {
             child.set(state, &mut self.significant);
         }
     }
+}
+
+fn stop_together(one: ChildRules, other: ChildRules) -> bool {
+    one.kind.is_some() && one.kind == other.kind && one.restart == other.restart
 }
 
 /// The times of the restarts in the last `within`, of which `most` are allowed. Both ends of the

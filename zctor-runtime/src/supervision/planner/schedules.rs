@@ -157,8 +157,6 @@ impl World<'_> {
             backoff: None,
         };
         let mut planner = Planner::new(rules);
-        // Short pieces end at every position of a plan, and must not change it.
-        planner.piece_steps = [1, 2, 3, planner.piece_steps][schedule.steps.len() % 4];
         for (key, child) in (0..).zip(&schedule.children[..schedule.declared]) {
             planner.add(key, child.rules(), 0);
         }
@@ -217,11 +215,7 @@ impl World<'_> {
     fn settle(&mut self) {
         while let Some(event) = self.waiting.pop_front() {
             let mut plan = VecDeque::from(self.planner.handle(event, self.now));
-            while !plan.is_empty() || self.planner.has_more() {
-                let Some(action) = plan.pop_front() else {
-                    plan = self.planner.next_piece().into();
-                    continue;
-                };
+            while let Some(action) = plan.pop_front() {
                 if let Some(failed) = self.act(action) {
                     plan = self
                         .planner

@@ -369,43 +369,32 @@ fn retry_before_the_last_one_is_ignored() {
     assert_eq!(planner.handle(due(2), now), [start(0, 5)]);
 }
 
-/// Returns all pieces of a plan, and checks that each is short.
-fn whole_plan(planner: &mut Planner, event: Event) -> Vec<Action> {
-    let mut pieces = vec![planner.handle(event, Duration::ZERO)];
-    while planner.has_more() {
-        pieces.push(planner.next_piece());
-    }
-    assert!(pieces.iter().all(|piece| piece.len() <= TURN));
-    pieces.concat()
-}
-
 #[test]
-fn dynamic_children_of_many_pieces_are_stopped_at_once() {
+fn many_dynamic_children_are_stopped_at_once() {
     let mut planner = up(rules(Strategy::OneForAll), &[PERMANENT]);
     let (from, to, rules) = (1, 1_000, VISIT);
-    whole_plan(&mut planner, Event::AddAll { from, to, rules });
+    planner.handle(Event::AddAll { from, to, rules }, Duration::ZERO);
     let (children, keep) = ((from..to).rev().collect(), false);
     let mut expected = vec![Action::Stop { children, keep }];
     expected.extend((from..to).rev().map(Action::Forget));
     expected.push(start(0, 2));
     assert_eq!(
-        whole_plan(&mut planner, exited(0, 1, ExitKind::Error)),
+        planner.handle(exited(0, 1, ExitKind::Error), Duration::ZERO),
         expected
     );
 }
 
 #[test]
-fn failed_start_forgets_the_new_children_of_later_pieces() {
+fn failed_start_forgets_the_new_children_after_it() {
     let mut planner = up(rules(Strategy::OneForOne), &[PERMANENT]);
     let (from, to, rules) = (1, 1_000, PERMANENT);
-    let mut piece = planner.handle(Event::AddAll { from, to, rules }, Duration::ZERO);
-    while !piece.contains(&start(500, 1)) {
-        assert!(planner.has_more());
-        piece = planner.next_piece();
-    }
+    planner.handle(Event::AddAll { from, to, rules }, Duration::ZERO);
     let mut expected = Vec::from_iter((500..to).rev().map(Action::Forget));
     expected.push(Action::Answer(Err(CommandError::StartFailed)));
-    assert_eq!(whole_plan(&mut planner, Event::StartFailed(500)), expected);
+    assert_eq!(
+        planner.handle(Event::StartFailed(500), Duration::ZERO),
+        expected
+    );
     assert_eq!(planner.children.len(), 500);
 }
 
