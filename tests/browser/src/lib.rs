@@ -1,6 +1,8 @@
-//! Whole programs, whose output and exit `programs.test.mjs` checks in Node.js.
+//! Whole programs, whose output and exit `programs.test.mjs` checks in Node.js, and the page of `events.test.mjs`.
 
 #![forbid(unsafe_code)]
+
+mod events;
 
 use std::time::Duration;
 

@@ -23,9 +23,16 @@ thread_local! {
 }
 
 #[derive(Default)]
+struct Tasks {
+    /// Woken by the current event.
+    of_event: VecDeque<Runnable>,
+    backlog: VecDeque<Runnable>,
+}
+
+#[derive(Default)]
 struct BrowserExecutor {
     this: Weak<BrowserExecutor>,
-    tasks: Mutex<VecDeque<Runnable>>,
+    tasks: Mutex<Tasks>,
     timers: Mutex<TimerQueue>,
     is_terminated: AtomicBool,
     system: OnceLock<Weak<dyn StallHandler>>,
@@ -61,6 +68,12 @@ fn report_panics() {
 }
 
 impl BrowserExecutor {
+    fn run(&self, task: Runnable) {
+        RUNNING.set(Some((*task.metadata(), Weak::clone(&self.this))));
+        catch_panic::catch(|| task.run());
+        RUNNING.set(None);
+    }
+
     /// Returns the task of this executor that runs now.
     fn running(&self) -> Option<TaskTag> {
         RUNNING.with_borrow(|running| {
@@ -71,7 +84,17 @@ impl BrowserExecutor {
 }
 
 impl Work for BrowserExecutor {
-    fn step(&self, now: Instant) -> bool {
+    fn step_in_event(&self) -> bool {
+        let task = lock(&self.tasks).of_event.pop_front();
+        task.map(|task| self.run(task)).is_some()
+    }
+
+    fn defer(&self) {
+        let Tasks { of_event, backlog } = &mut *lock(&self.tasks);
+        backlog.append(of_event);
+    }
+
+    fn step_in_slice(&self, now: Instant) -> bool {
         let mut has_worked = false;
         // A closure, so that the lock is released before the timer fires.
         let due = || lock(&self.timers).due(now);
@@ -79,13 +102,8 @@ impl Work for BrowserExecutor {
             action.fire(id);
             has_worked = true;
         }
-        let Some(task) = lock(&self.tasks).pop_front() else {
-            return has_worked;
-        };
-        RUNNING.set(Some((*task.metadata(), Weak::clone(&self.this))));
-        catch_panic::catch(|| task.run());
-        RUNNING.set(None);
-        true
+        let task = lock(&self.tasks).backlog.pop_front();
+        task.map(|task| self.run(task)).is_some() || has_worked
     }
 
     fn next_timer(&self) -> Option<Instant> {
@@ -112,7 +130,10 @@ impl Executor for BrowserExecutor {
 
     fn schedule(&self, task: Runnable, _yielded: bool) {
         if !self.is_terminated() {
-            lock(&self.tasks).push_back(task);
+            match event_loop::is_in_slice() {
+                true => lock(&self.tasks).backlog.push_back(task),
+                false => lock(&self.tasks).of_event.push_back(task),
+            }
             event_loop::wake();
         }
     }
@@ -142,7 +163,7 @@ impl Executor for BrowserExecutor {
     fn terminate(&self, _join: bool) {
         self.is_terminated.store(true, Relaxed);
         let tasks = std::mem::take(&mut *lock(&self.tasks));
-        catch_panic::drop_each(tasks);
+        catch_panic::drop_each(tasks.backlog.into_iter().chain(tasks.of_event));
         // Futures that wait for a time see that the clock has stopped.
         let timers = lock(&self.timers).clear();
         for (id, action) in timers {

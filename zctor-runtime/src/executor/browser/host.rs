@@ -21,9 +21,17 @@ extern "C" {
     #[wasm_bindgen(js_namespace = console, js_name = error)]
     fn console_error(format: &str, text: &str);
 
+    #[wasm_bindgen(thread_local_v2, js_name = globalThis)]
+    static GLOBAL: Global;
+    type Global;
+    #[wasm_bindgen(method, getter)]
+    fn event(this: &Global) -> Option<Event>;
+    #[derive(PartialEq)]
+    pub(super) type Event;
+
     /// Throws in a browser, which has no such function.
     #[wasm_bindgen(catch, js_name = setImmediate)]
-    fn set_immediate(callback: &Callback) -> Result<(), JsValue>;
+    fn set_immediate(callback: &Callback) -> Result<JsValue, JsValue>;
 
     type MessageChannel;
     #[wasm_bindgen(constructor)]
@@ -36,8 +44,21 @@ extern "C" {
     type MessagePort;
     #[wasm_bindgen(method, setter)]
     fn set_onmessage(this: &MessagePort, callback: &Callback);
+    #[wasm_bindgen(method, js_name = addEventListener)]
+    fn add_event_listener(this: &MessagePort, kind: &str, callback: &Callback);
     #[wasm_bindgen(method, js_name = postMessage)]
     fn post_message(this: &MessagePort, message: u8);
+}
+
+impl Event {
+    /// Returns the event whose listener has queued the current microtask. None in a web worker and in Node.js, and
+    /// for a callback that is no listener.
+    ///
+    /// Call it only at the start of a microtask: a script may dispatch any number of events, but no microtask runs
+    /// within them.
+    pub(super) fn current() -> Option<Event> {
+        GLOBAL.with(Global::event)
+    }
 }
 
 /// A pending `setTimeout`. Its drop cancels the call.
@@ -57,33 +78,42 @@ impl Drop for Timeout {
     }
 }
 
-/// Calls back after the host has handled its other events.
+/// Calls `begin` after the host has handled its other events, and `end` when the microtasks of `begin` have run.
 ///
-/// It does not use `setTimeout`, which takes 4 ms when it is nested, and a second or a minute in a hidden tab.
+/// No event comes between the two: a browser empties its queue of microtasks after each listener of a message, and
+/// Node.js after each immediate. It does not use `setTimeout`, which takes 4 ms when it is nested, and a second or a
+/// minute in a hidden tab.
 pub(super) struct NextTask {
-    callback: Callback,
-    /// Made when `setImmediate` has failed. In Node.js an open channel would keep the process from exiting.
+    begin: Callback,
+    end: Callback,
+    /// None in Node.js, where an open channel would keep the process from exiting.
     channel: Option<MessageChannel>,
 }
 
 impl NextTask {
-    pub(super) fn new(callback: Callback) -> NextTask {
+    /// It may call `end` once without `begin`.
+    pub(super) fn new(begin: Callback, end: Callback) -> NextTask {
+        // A page's polyfill returns a number, and lets events come between its calls.
+        let is_node = set_immediate(&end).is_ok_and(|id| id.is_object());
+        let channel = (!is_node).then(|| {
+            let channel = MessageChannel::new();
+            let port = channel.port1();
+            port.set_onmessage(&begin);
+            port.add_event_listener("message", &end);
+            channel
+        });
         NextTask {
-            callback,
-            channel: None,
+            begin,
+            end,
+            channel,
         }
     }
 
-    pub(super) fn request(&mut self) {
-        if self.channel.is_none() && set_immediate(&self.callback).is_ok() {
-            return;
+    pub(super) fn request(&self) {
+        match &self.channel {
+            Some(channel) => channel.port2().post_message(0),
+            None => _ = [&self.begin, &self.end].map(set_immediate),
         }
-        let channel = self.channel.get_or_insert_with(|| {
-            let channel = MessageChannel::new();
-            channel.port1().set_onmessage(&self.callback);
-            channel
-        });
-        channel.port2().post_message(0);
     }
 }
 
