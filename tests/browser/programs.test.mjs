@@ -54,6 +54,15 @@ test("a fetch that hangs delays no click", async (t) => {
   await shows("yours", "20");
 });
 
+test("a fetch that hangs is aborted after its timeout", async (t) => {
+  const { tab, shows } = await openTab(t, (await startServer(t)).url);
+  await shows("total", "0");
+  const failures = [];
+  tab.on("requestfailed", (request) => failures.push(request.failure().errorText));
+  await tab.route("**/clicks", () => {});
+  await until(() => failures.includes("net::ERR_ABORTED"));
+});
+
 test("the view is restarted until its server is back, and the console says why", async (t) => {
   const { server, url } = await startServer(t);
   const { tab, reports, shows } = await openTab(t, url);

@@ -5,11 +5,12 @@ use std::time::Duration;
 use gloo_events::EventListener;
 use gloo_net::http::{Request, RequestBuilder};
 use wasm_bindgen::prelude::*;
-use web_sys::Element;
+use web_sys::{AbortController, Element};
 use zctor::prelude::*;
 
 use crate::{Counter, CounterHandle, CounterState};
 
+/// It is local because the future of a `fetch` is not `Send`.
 #[actor(thread = local)]
 enum View {
     Click,
@@ -19,7 +20,6 @@ enum View {
     Fetched(Result<String, String>),
 }
 
-/// Elements are not `Send`, so the actor is local.
 struct ViewState {
     yours: Element,
     total: Element,
@@ -52,9 +52,20 @@ impl ViewActor for ViewState {
     }
 }
 
+/// Dropping its future does not abort a `fetch`, and six that hang would take all connections to the server.
+struct AbortOnDrop(AbortController);
+
+impl Drop for AbortOnDrop {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
 /// Sends a request while the actor handles further clicks.
 fn fetch_total(request: RequestBuilder, ctx: &mut Context<View>) {
     let total = async {
+        let abort = AbortOnDrop(AbortController::new().map_err(|error| format!("{error:?}"))?);
+        let request = request.abort_signal(Some(&abort.0.signal()));
         let response = request.send().await.map_err(|error| error.to_string())?;
         if !response.ok() {
             return Err(format!("the server has answered {}", response.status()));
