@@ -166,10 +166,8 @@ use proc_macro::TokenStream;
 /// - **bounded**: use `lock_free(1024)` for a busy mailbox. It allocates nothing after the spawn,
 ///   because it allocates all slots up front, each the size of a message plus 8 bytes. If the slots
 ///   would need more than 1 MiB, the queue grows on demand instead.
-/// - **unbounded**: use `lock_free` for senders that must not sleep on a lock. They use the same kind of
-///   queue as the default, but only *try* its lock, for a few microseconds. If it stays taken, they use a
-///   second queue without a lock, which allocates once per 31 messages. Only the one allocation that creates
-///   that queue can make another sender wait. The order of messages is the same.
+/// - **unbounded**: use `lock_free` for senders that must not sleep on a lock. It is slower than the
+///   default for a single sender, and allocates a segment for every 31 messages.
 ///
 /// The option affects only the queue. Waking an idle actor and waiting for a free slot work the same in
 /// both kinds of mailbox, and messages with `#[priority(high)]`, `#[latest]` or `#[limit]` take a

@@ -137,7 +137,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                 match self.mailbox.drain() {
                     Some(drained) => return self.receive_all(drained, slot),
                     // The queue is drained after the messages that stand before it.
-                    None => in_sight = self.mailbox.returned(),
+                    None if self.mailbox.returned() > 0 => in_sight = self.mailbox.returned(),
+                    None => {}
                 }
             }
             self.in_sight = in_sight.min(SIGHT.into()) as u8;

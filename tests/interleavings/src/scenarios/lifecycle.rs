@@ -14,7 +14,7 @@ use crate::ledger::{Act, Entry, Item, Ledger, Outcome, check, ledger};
 use crate::plot::Op::{Ask, AskInTime, Tell};
 use crate::plot::{send, send_twice};
 use crate::scenarios::Scenario;
-use crate::scenarios::mailboxes::{LANES, NARROW, PLAIN};
+use crate::scenarios::mailboxes::{SEGMENTS, NARROW, PLAIN};
 use crate::stage::{Clock, MS, Stage, finish, sender_is_done};
 
 pub(super) const ALL: &[Scenario] = &[
@@ -31,7 +31,7 @@ pub(super) const ALL: &[Scenario] = &[
 /// Senders upgrade weak handles while the last strong one is dropped.
 fn last_handle() {
     let stage = Stage::new();
-    let target = (pick(&[PLAIN, NARROW, LANES]).spawn)(&stage)(0);
+    let target = (pick(&[PLAIN, NARROW, SEGMENTS]).spawn)(&stage)(0);
     let ended = target.ended();
     for sender in 0..2 {
         let upgrade = target.weak();

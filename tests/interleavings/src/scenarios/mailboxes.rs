@@ -8,7 +8,7 @@ use zctor::extend::remote::Inlet;
 use zctor::prelude::*;
 
 use crate::actors::{
-    Batched, Deferred, Holding, Lanes, Local, LocalState, Narrow, Plain, Ring, State, Ticker,
+    Batched, Deferred, Holding, Segments, Local, LocalState, Narrow, Plain, Ring, State, Ticker,
     agent, one,
 };
 use crate::ledger::Act::{AnswerLater, Error, NeverAnswer, Nothing, Panic};
@@ -61,18 +61,18 @@ pub(super) const ALL: &[Scenario] = &[
             ops: &[Tell, Tell, TellMade],
             most_messages_of_a_sender: 6,
             events: ANY,
-            ..pick(&[PLAIN, LANES, WIDE, OLDEST])
+            ..pick(&[PLAIN, SEGMENTS, WIDE, OLDEST])
         }
         .run()
     }),
-    ("lanes", || LANES.run()),
+    ("segments", || SEGMENTS.run()),
     ("ring", || RING.run()),
     ("holding", || HOLDING.run()),
     ("batch", || BATCHED.run()),
     ("end", || {
         Plot {
             events: ENDS,
-            ..pick(&[PLAIN, NARROW, LANES])
+            ..pick(&[PLAIN, NARROW, SEGMENTS])
         }
         .run()
     }),
@@ -134,8 +134,8 @@ const ALARM: Plot = Plot {
     clock: Clock::Moves,
     ..PLAIN
 };
-pub(super) const LANES: Plot = Plot {
-    spawn: |system| one(Lanes::spawn(system, State::new(0))),
+pub(super) const SEGMENTS: Plot = Plot {
+    spawn: |system| one(Segments::spawn(system, State::new(0))),
     ops: &[Tell, Tell, Tell, Ask],
     ..PLAIN
 };
@@ -262,7 +262,7 @@ fn credit() {
 /// Without a sender, a queue that was seen empty stays empty, and none is longer than what is unhandled.
 fn queued() {
     let stage = Stage::new();
-    let target = (pick(&[PLAIN, NARROW, LANES]).spawn)(&stage)(0);
+    let target = (pick(&[PLAIN, NARROW, SEGMENTS]).spawn)(&stage)(0);
     for _ in 0..2 {
         for _ in 0..=choose(5) {
             zctor::wait(send(&*target, Entry::of(0), Tell)).unwrap();
