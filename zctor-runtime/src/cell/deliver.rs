@@ -168,20 +168,9 @@ impl<P: Protocol> Cell<P> {
         if const { used_options(P::VARIANTS).high } && lane == Lane::High {
             mailbox.high().push(envelope);
         } else {
-            self.push_ordinary(envelope, was_idle);
+            mailbox.queue.push(envelope);
         }
         Ok(was_idle)
-    }
-
-    /// Pushes a message that was counted in. With `is_first` it may overtake those of other senders.
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(super) fn push_ordinary(&self, envelope: P::Envelope, is_first: bool) {
-        // Not with batches: a flush counts the messages before it, which this one may overtake.
-        if !const { used_options(P::VARIANTS).batch } && is_first {
-            self.mailbox.queue.push_first(envelope);
-        } else {
-            self.mailbox.queue.push(envelope);
-        }
     }
 
     /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
@@ -310,8 +299,7 @@ impl<P: Protocol> Cell<P> {
             {
                 return self.append_latest(key, envelope);
             }
-            // `make` may have sent messages itself, which stay before this one.
-            self.append(envelope, was_idle && self.mailbox.len() == 1);
+            self.append(envelope);
         };
         let panic = catch_unwind(AssertUnwindSafe(queue)).err();
         if panic.is_some() {
@@ -344,12 +332,12 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Pushes a message of any priority that was counted in as an ordinary one.
-    pub(crate) fn append(&self, envelope: P::Envelope, is_first: bool) {
+    pub(crate) fn append(&self, envelope: P::Envelope) {
         self.count_queued(P::kind(&envelope).index());
         if const { used_options(P::VARIANTS).high } && is_high::<P>(&envelope) {
             self.mailbox.append_high(envelope);
         } else {
-            self.push_ordinary(envelope, is_first);
+            self.mailbox.queue.push(envelope);
         }
     }
 

@@ -32,7 +32,7 @@ pub(crate) use crate::mailbox::state::Lane;
 use crate::mailbox::state::MailboxState;
 use crate::mailbox::taken::Taken;
 
-/// The fields keep their order, so that the counter and the first message share a cache line.
+/// The fields keep their order, so that a sender reads and writes few cache lines.
 #[repr(C)]
 pub(crate) struct Mailbox<T, Q> {
     /// `None` in an unbounded mailbox. In a box, so that an actor without a bound

@@ -20,7 +20,7 @@ use std::sync::{Mutex, OnceLock};
 
 use flume::{Drain, Receiver, Sender};
 
-use crate::util::lock::{SpinMutex, lock, spin_lock};
+use crate::util::lock::lock;
 use crate::util::shrink;
 
 /// A queue with many senders. The actor takes messages out, and so do senders that
@@ -31,20 +31,7 @@ pub trait MailQueue<T>: Drains<T> + Send + Sync {
 
     fn push(&self, item: T);
 
-    /// Pushes the message that wakes an idle actor. It may overtake others, as those were all sent
-    /// at the same time or later.
-    #[inline]
-    fn push_first(&self, item: T) {
-        self.push(item);
-    }
-
     fn pop(&self) -> Option<T>;
-
-    /// Like [`pop`](MailQueue::pop), with the result in an empty `slot`.
-    #[inline]
-    fn pop_into(&self, slot: &mut Option<T>) {
-        fill(slot, self.pop());
-    }
 
     fn len(&self) -> usize;
 
@@ -67,18 +54,8 @@ pub(crate) fn fill<T>(slot: &mut Option<T>, item: Option<T>) -> bool {
     slot.is_some()
 }
 
-/// An unbounded flume channel, with a slot for one message before it.
-///
-/// Most messages between actors find their receiver idle. They go through that slot, which is
-/// beside the mailbox's counter, and so touch three fewer cache lines.
-#[repr(C)]
-pub struct FlumeQueue<T> {
-    /// Locked also while the channel is read. Otherwise a sender could fill it after the receiver's
-    /// look, and that sender's next message would be taken first.
-    first: SpinMutex<Option<T>>,
-    /// Created by the first call of `push`.
-    channel: OnceLock<(Sender<T>, Receiver<T>)>,
-}
+/// An unbounded flume channel. The first message creates it, so the cell of a proxy needs none.
+pub struct FlumeQueue<T>(OnceLock<(Sender<T>, Receiver<T>)>);
 
 impl<T: Send> fmt::Debug for FlumeQueue<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -92,10 +69,7 @@ impl<T: Send> Drains<T> for FlumeQueue<T> {
 
 impl<T: Send> MailQueue<T> for FlumeQueue<T> {
     fn new(_: Option<usize>) -> FlumeQueue<T> {
-        FlumeQueue {
-            first: SpinMutex::new(None),
-            channel: OnceLock::new(),
-        }
+        FlumeQueue(OnceLock::new())
     }
 
     // Not inlined, so that the functions around it are: they would be too large with it.
@@ -103,44 +77,20 @@ impl<T: Send> MailQueue<T> for FlumeQueue<T> {
     fn push(&self, item: T) {
         // It fails only without a receiver. Unlike `send` it has no code to wait for a slot, which
         // an unbounded channel always has.
-        let _ = self.channel.get_or_init(flume::unbounded).0.try_send(item);
-    }
-
-    #[inline]
-    fn push_first(&self, item: T) {
-        if let Some(mut first) = self.first.try_lock()
-            && first.is_none()
-        {
-            *first = Some(item);
-        } else {
-            self.push(item);
-        }
-    }
-
-    fn pop(&self) -> Option<T> {
-        let mut item = None;
-        self.pop_into(&mut item);
-        item
+        let _ = self.0.get_or_init(flume::unbounded).0.try_send(item);
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn pop_into(&self, slot: &mut Option<T>) {
-        let mut first = spin_lock(&self.first);
-        if first.is_some() {
-            fill(slot, first.take());
-        } else if let Some((_, receiver)) = self.channel.get() {
-            fill(slot, receiver.try_recv().ok());
-        }
+    fn pop(&self) -> Option<T> {
+        self.0.get()?.1.try_recv().ok()
     }
 
     fn len(&self) -> usize {
-        let first = usize::from(spin_lock(&self.first).is_some());
-        first + self.channel.get().map_or(0, |channel| channel.1.len())
+        self.0.get().map_or(0, |channel| channel.1.len())
     }
 
     fn drain(&self) -> Option<Drain<'_, T>> {
-        let (first, channel) = (spin_lock(&self.first), self.channel.get()?);
-        first.is_none().then(|| channel.1.drain())
+        Some(self.0.get()?.1.drain())
     }
 }
 
@@ -195,41 +145,6 @@ impl<T> RareQueue<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn first_message_precedes_the_channel_and_needs_none() {
-        let queue = FlumeQueue::new(None);
-        queue.push_first(0);
-        assert!(queue.channel.get().is_none());
-        queue.push(1);
-        queue.push_first(2);
-        assert!(queue.len() == 3 && queue.drain().is_none());
-        assert_eq!(queue.pop(), Some(0));
-        assert!(queue.drain().is_some_and(|rest| rest.eq([1, 2])));
-    }
-
-    #[test]
-    fn receiver_that_polls_sees_a_first_message_before_the_next() {
-        let (queue, taken) = (FlumeQueue::new(None), AtomicUsize::new(0));
-        let mut order = Vec::new();
-        std::thread::scope(|scope| {
-            let sender = scope.spawn(|| {
-                for number in (0..2_000).step_by(2) {
-                    queue.push_first(number);
-                    queue.push(number + 1);
-                    while taken.load(Acquire) < number + 2 {
-                        std::thread::park();
-                    }
-                }
-            });
-            while order.len() < 2_000 {
-                order.extend(queue.pop());
-                taken.store(order.len(), Release);
-                sender.thread().unpark();
-            }
-        });
-        assert!(order.is_sorted());
-    }
 
     #[test]
     fn rare_queue_keeps_order_and_returns_memory() {

@@ -375,8 +375,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         {
             return true;
         }
-        self.queue.pop_into(slot);
-        slot.is_some()
+        fill(slot, self.queue.pop())
     }
 
     /// Takes many messages out of the queue, with their memory. `None` if they have to

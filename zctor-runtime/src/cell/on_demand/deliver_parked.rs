@@ -18,6 +18,7 @@ use crate::executor::message_hooks;
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
+use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
@@ -307,7 +308,7 @@ impl<P: Protocol> Cell<P> {
             self.measure(|meter| meter.queued(kind.index()));
             match lane {
                 Lane::High => self.mailbox.high().push(envelope),
-                Lane::Ordinary => self.push_ordinary(envelope, false),
+                Lane::Ordinary => self.mailbox.queue.push(envelope),
             }
             Ok(())
         };

@@ -78,7 +78,7 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         let observed = observed(&key);
         let queue = |envelope| -> Result<(), Infallible> {
-            self.append(envelope, false);
+            self.append(envelope);
             Ok(())
         };
         if let Put::Replaced(older) =

@@ -128,7 +128,7 @@ impl<P: Protocol> Cell<P> {
         };
         match key {
             Some(key) => self.append_latest(key, envelope),
-            None => self.append(envelope, false),
+            None => self.append(envelope),
         }
         if was_idle {
             self.wake();
