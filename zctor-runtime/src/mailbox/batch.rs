@@ -3,12 +3,8 @@
 use std::collections::{VecDeque, vec_deque};
 use std::fmt;
 use std::iter::FusedIterator;
-use std::mem;
-use std::sync::{Arc, Mutex};
 
-use crate::mailbox::batch_settings::reduced_capacity;
 use crate::util::catch_panic;
-use crate::util::lock::lock;
 
 /// Collected messages of one variant, for the handler of a message with `#[batch]`. It is an
 /// iterator that owns the messages, in the order of their arrival. A handler never gets an empty
@@ -58,27 +54,9 @@ use crate::util::lock::lock;
 /// ```
 pub struct Batch<T> {
     items: VecDeque<T>,
-    /// The number of items at first.
-    whole: usize,
-    /// Gets the memory of `items` back.
-    memory: Option<Arc<BatchMemory<T>>>,
 }
 
-/// The memory for the next batch of a variant. Empty while a handler has a batch.
-pub(crate) type BatchMemory<T> = Mutex<VecDeque<T>>;
-
 impl<T> Batch<T> {
-    /// Returns a batch in memory that is used again, with the items that `fill` adds.
-    pub(crate) fn new(memory: &Arc<BatchMemory<T>>, fill: impl FnOnce(&mut VecDeque<T>)) -> Self {
-        let mut items = mem::take(&mut *lock(memory));
-        fill(&mut items);
-        Batch {
-            whole: items.len(),
-            items,
-            memory: Some(Arc::clone(memory)),
-        }
-    }
-
     #[doc(hidden)]
     #[must_use]
     pub fn one(item: T) -> Batch<T> {
@@ -120,9 +98,7 @@ impl<T> Batch<T> {
 impl<T> From<Vec<T>> for Batch<T> {
     fn from(items: Vec<T>) -> Self {
         Batch {
-            whole: items.len(),
             items: items.into(),
-            memory: None,
         }
     }
 }
@@ -160,15 +136,8 @@ impl<'a, T> IntoIterator for &'a Batch<T> {
 
 impl<T> Drop for Batch<T> {
     fn drop(&mut self) {
-        let mut items = mem::take(&mut self.items);
         // The drops of items are the user's code, and may panic.
-        catch_panic::drop_each(items.drain(..));
-        if let Some(memory) = &self.memory {
-            if let Some(capacity) = reduced_capacity(items.capacity(), self.whole) {
-                items.shrink_to(capacity);
-            }
-            *lock(memory) = items;
-        }
+        catch_panic::drop_each(self.items.drain(..));
     }
 }
 
@@ -181,25 +150,6 @@ impl<T: fmt::Debug> fmt::Debug for Batch<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn memory_is_reused_and_shrinks_after_a_burst() {
-        let memory = Arc::new(BatchMemory::default());
-        let fill = |n: usize| Batch::new(&memory, |items| items.extend(0..n));
-        let mut batch = fill(50);
-        assert_eq!(
-            (batch.next(), batch.next_back(), batch.len()),
-            (Some(0), Some(49), 48)
-        );
-        let capacity = batch.items.capacity();
-        drop(batch);
-        assert_eq!(lock(&memory).capacity(), capacity);
-        assert_eq!(fill(40).items.capacity(), capacity);
-        drop(fill(10_000));
-        assert!(lock(&memory).capacity() >= 10_000);
-        drop(fill(40));
-        assert!(lock(&memory).capacity() < 200);
-    }
 
     #[test]
     fn items_keep_their_order() {

@@ -95,13 +95,6 @@ pub(crate) enum Due {
     WhenFull,
 }
 
-/// Returns the capacity that a buffer should shrink to after it had `used` items. None if it should
-/// not shrink. So the memory of a burst is freed.
-pub(crate) fn reduced_capacity(capacity: usize, used: usize) -> Option<usize> {
-    const SMALL: usize = 64;
-    (capacity > SMALL && used < capacity / 4).then(|| (used * 2).max(SMALL))
-}
-
 /// The error of batch limits that are zero.
 ///
 /// ```
@@ -186,13 +179,5 @@ mod tests {
             Err(InvalidBatch::NoTime)
         );
         assert_eq!(BatchPlan::new(1, second).check(), Ok(()));
-    }
-
-    #[test]
-    fn capacity_is_reduced_after_a_burst() {
-        assert_eq!(reduced_capacity(64, 0), None);
-        assert_eq!(reduced_capacity(128, 32), None);
-        assert_eq!(reduced_capacity(128, 31), Some(64));
-        assert_eq!(reduced_capacity(100_000, 100), Some(200));
     }
 }

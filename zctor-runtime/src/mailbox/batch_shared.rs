@@ -13,25 +13,19 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use std::time::Duration;
 
-use crate::mailbox::batch_gathered::BatchSlot;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::util::lock::lock;
 use crate::util::platform::Instant;
 
-/// The limits, memory and flush requests of batches, by variant.
+/// The limits and flush requests of batches, by variant.
 pub(crate) struct SharedBatches<M, K> {
-    variants: Box<[Variant]>,
+    plans: Box<[Mutex<BatchPlan>]>,
     /// True if `flushes` is not empty.
     asked: AtomicBool,
     /// The variants whose batches go to their handlers now.
     flushes: Mutex<Vec<usize>>,
     /// The messages that an incarnation has left for the next one.
     kept: Mutex<Option<Kept<M, K>>>,
-}
-
-struct Variant {
-    plan: Mutex<BatchPlan>,
-    slot: BatchSlot,
 }
 
 /// Messages from the mailbox that an incarnation has taken and not handled: the batch, and those
@@ -53,12 +47,11 @@ pub(crate) struct Open<K> {
 impl<M, K> SharedBatches<M, K> {
     /// Takes the limits of each variant. A variant without batches gets some that are never read.
     pub(crate) fn new(plans: impl Iterator<Item = Option<BatchPlan>>) -> Self {
-        let variant = |plan: Option<BatchPlan>| Variant {
-            plan: Mutex::new(plan.unwrap_or(BatchPlan::new(1, Duration::MAX))),
-            slot: BatchSlot::default(),
-        };
+        let unread = BatchPlan::new(1, Duration::MAX);
         SharedBatches {
-            variants: plans.map(variant).collect(),
+            plans: plans
+                .map(|plan| Mutex::new(plan.unwrap_or(unread)))
+                .collect(),
             asked: AtomicBool::new(false),
             flushes: Mutex::new(Vec::new()),
             kept: Mutex::new(None),
@@ -66,23 +59,13 @@ impl<M, K> SharedBatches<M, K> {
     }
 
     pub(crate) fn plan(&self, kind: usize) -> Option<BatchPlan> {
-        Some(*lock(&self.variants.get(kind)?.plan))
-    }
-
-    pub(crate) fn slot(&self, kind: usize) -> Option<&BatchSlot> {
-        Some(&self.variants.get(kind)?.slot)
-    }
-
-    /// Frees the memory that is kept for the next batch of a variant.
-    pub(crate) fn free_memory(&self, kind: usize) {
-        let memory = self.slot(kind).and_then(|slot| lock(slot).take());
-        drop(memory);
+        Some(*lock(self.plans.get(kind)?))
     }
 
     /// Changes the limits of a variant. The caller wakes the actor, as its batch may be due now.
     pub(crate) fn set_plan(&self, kind: usize, plan: BatchPlan) {
-        if let Some(variant) = self.variants.get(kind) {
-            *lock(&variant.plan) = plan;
+        if let Some(current) = self.plans.get(kind) {
+            *lock(current) = plan;
         }
     }
 

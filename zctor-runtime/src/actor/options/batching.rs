@@ -35,7 +35,7 @@ use crate::executor::deadline::Deadline;
 #[cfg(feature = "test")]
 use crate::executor::message_hooks;
 use crate::mailbox::batch_gathered::Gathered;
-use crate::mailbox::batch_settings::{Due, reduced_capacity};
+use crate::mailbox::batch_settings::Due;
 use crate::mailbox::batch_shared::{Kept, Open};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
@@ -104,8 +104,6 @@ pub(crate) struct Collecting<P: Protocol> {
     from: Origin,
     /// The counts of the last batch, until the message loop takes them.
     counts: Option<Counts<P::Kind>>,
-    /// The kind of a large batch, whose memory is freed when the actor is idle.
-    large: Option<usize>,
 }
 
 /// [`Collecting`], type-erased: so its code, which its drop needs, is compiled only for protocols
@@ -145,7 +143,6 @@ impl<P: Protocol> Collecting<P> {
             until_clock_read: 0,
             from: Origin::Mail,
             counts: None,
-            large: None,
         }
     }
 
@@ -280,17 +277,6 @@ impl<P: Protocol> Collecting<P> {
         self.closing = self.open.is_some();
     }
 
-    /// Frees the memory of the last large batch, when the actor becomes idle.
-    pub(crate) fn trim(&mut self) {
-        if let Some(kind) = self.large
-            && self.items.is_empty()
-        {
-            self.large = None;
-            self.items = VecDeque::new();
-            self.cell.batches().free_memory(kind);
-        }
-    }
-
     /// Waits for the time limit of the batch, when the mailbox is empty.
     pub(crate) fn poll_due(&mut self, cx: &mut TaskContext<'_>) -> Poll<()> {
         // All messages sent before these flushes are here, or not ready.
@@ -357,14 +343,13 @@ impl<P: Protocol> Collecting<P> {
                 .filter_map(|it| P::terms(it)?.take_request()),
         );
         let all = self.items.len();
-        let slot = self.cell.batches().slot(open.kind.index())?;
         #[cfg(feature = "test")]
         if message_hooks::is_on() {
             self.cell.observe_items(&self.items);
         }
         #[cfg(feature = "tracing")]
         let causes = BatchCauses::take::<P>(open.kind, &mut self.items);
-        let mut gathered = Gathered::new(&mut self.items, slot);
+        let mut gathered = Gathered::new(&mut self.items);
         let batch = P::gather(open.kind, &mut gathered);
         self.counts = Some(Counts {
             kind: open.kind,
@@ -372,18 +357,7 @@ impl<P: Protocol> Collecting<P> {
             mail: mail as u64,
             skipped: gathered.skipped(),
         });
-        if let Some(capacity) = reduced_capacity(self.items.capacity(), all) {
-            self.items.shrink_to(capacity);
-        }
-        if shrink::is_large::<P::Envelope>(self.items.capacity()) {
-            // `large` remembers only one kind. The memory of the kind that it forgets is freed now, because `trim`
-            // would miss it.
-            if let Some(kind) = self.large.replace(open.kind.index())
-                && kind != open.kind.index()
-            {
-                self.cell.batches().free_memory(kind);
-            }
-        }
+        shrink::trim(&mut self.items);
         self.count();
         let items = batch?;
         self.cell.begin_request(Request::of_all(&requests));
