@@ -1,20 +1,15 @@
 //! `Cell` methods that queue a message and wake the actor.
 //!
 //! [`Cell::deliver`] is called for every message: it counts the message into the mailbox, pushes it
-//! and wakes the actor if that was idle. Everything else in this file is for full mailboxes and for
-//! messages that are made by a [`Recipient`](crate::Recipient).
+//! and wakes the actor if that was idle. Everything else in this file is for full mailboxes.
 //!
 //! The policies `drop_newest` and `drop_oldest` return `Ok` for a message that they drop and count,
 //! since losing messages is what they are for. The caller of an ask gets `Full`.
-
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 #[cfg(feature = "tracing")]
 use crate::cell::observed::traces::take_trace;
-#[cfg(feature = "extend")]
-use crate::cell::on_demand::demand::Entry;
 use crate::cell::remote::route_calls::Mark;
 #[cfg(feature = "test")]
 use crate::executor::message_hooks;
@@ -40,13 +35,17 @@ impl Retries {
     const MOST: u32 = 1_000;
 
     /// Lets the other sender run. Returns false after [`MOST`](Retries::MOST) retries.
-    fn again(&mut self) -> bool {
+    pub(super) fn again(&mut self) -> bool {
         self.0 += 1;
         if self.0 < Retries::MOST / 10 {
             std::hint::spin_loop();
         } else {
             std::thread::yield_now();
         }
+        self.are_left()
+    }
+
+    pub(super) fn are_left(&self) -> bool {
         self.0 < Retries::MOST
     }
 }
@@ -102,7 +101,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns the capacity of the mailbox, less the messages that the target of a relay holds.
     #[inline(always)]
-    fn slots(&self) -> Option<usize> {
+    pub(super) fn slots(&self) -> Option<usize> {
         match const { P::ZCTOR_NUMBERED } {
             true => self.mailbox.room.as_ref().map(|room| room.slots()),
             false => self.mailbox.capacity(),
@@ -112,7 +111,7 @@ impl<P: Protocol> Cell<P> {
     /// Puts the sender's trace into an envelope. Returns the index of its variant.
     #[cfg(feature = "tracing")]
     #[inline]
-    fn add_trace(&self, envelope: &mut P::Envelope) -> usize {
+    pub(super) fn add_trace(&self, envelope: &mut P::Envelope) -> usize {
         self.stamp(envelope);
         P::kind(envelope).index()
     }
@@ -231,104 +230,6 @@ impl<P: Protocol> Cell<P> {
             }
             None => retries.again(),
         }
-    }
-
-    /// Queues the message that `make` makes of `value`, or gives the value back. The message is
-    /// counted in before it is made, so it is made only if there is room.
-    pub(crate) fn deliver_made<T>(
-        &self,
-        value: T,
-        make: impl FnOnce(T) -> P::Envelope,
-    ) -> Result<(), (Refused, T)> {
-        #[cfg(feature = "tracing")]
-        let make = |value| {
-            let mut envelope = make(value);
-            self.count_flow(Sender::current, self.add_trace(&mut envelope));
-            envelope
-        };
-        let (mut retries, capacity) = (Retries::default(), self.slots());
-        let was_idle = loop {
-            let entered = self.mailbox.state.enter(Lane::Ordinary, capacity);
-            match (entered, self.overflow) {
-                (Ok(was_idle), _) => break was_idle,
-                (Err(Refused::Full), _) if self.make_room(&mut retries) => {}
-                (Err(Refused::Full), policy) if policy.drops() => {
-                    self.count_end(None, MessageEnd::Lost);
-                    catch_panic::dispose(value);
-                    return Ok(());
-                }
-                #[cfg(feature = "extend")]
-                (Err(Refused::Closed), _) => {
-                    let Some(demand) = self.demand() else {
-                        return self.deliver_made_remote(Refused::Closed, value, make);
-                    };
-                    match demand.enter(self) {
-                        Ok(Entry::Open(_)) => {}
-                        Ok(Entry::Park(state))
-                            if state.is_draining && retries.0 < Retries::MOST =>
-                        {
-                            drop(state);
-                            retries.again();
-                        }
-                        Ok(Entry::Park(mut state)) => {
-                            if !self.may_park_made(&mut state) {
-                                return Err((Refused::Full, value));
-                            }
-                            self.park_made(demand, state, value, make);
-                            return Ok(());
-                        }
-                        Err(refused) => return Err((refused, value)),
-                    }
-                }
-                (Err(refused), _) => return self.deliver_made_remote(refused, value, make),
-            }
-        };
-        // `make` and the keys of messages are the user's code, and may panic.
-        let queue = || {
-            let envelope = make(value);
-            #[cfg(feature = "test")]
-            let envelope = match message_hooks::is_on() {
-                true => match self.observe_made(envelope) {
-                    Some(envelope) => envelope,
-                    None => return self.mailbox.withdraw(),
-                },
-                false => envelope,
-            };
-            if const { used_options(P::VARIANTS).latest }
-                && let Some(key) = P::latest(&envelope)
-            {
-                return self.append_latest(key, envelope);
-            }
-            self.append(envelope);
-        };
-        let panic = catch_unwind(AssertUnwindSafe(queue)).err();
-        if panic.is_some() {
-            self.mailbox.withdraw();
-        }
-        if was_idle {
-            self.wake();
-        }
-        match panic {
-            None => Ok(()),
-            Some(panic) => resume_unwind(panic),
-        }
-    }
-
-    /// Sends the message to another node if this is a proxy, and else returns the refusal.
-    #[cold]
-    fn deliver_made_remote<T>(
-        &self,
-        refused: Refused,
-        value: T,
-        make: impl FnOnce(T) -> P::Envelope,
-    ) -> Result<(), (Refused, T)> {
-        let proxy = match self.admit_remote(refused) {
-            Ok(proxy) => proxy,
-            Err(refused) => return Err((refused, value)),
-        };
-        let envelope = make(value);
-        self.send_admitted(proxy, P::kind(&envelope).name(), &mut Some(envelope));
-        Ok(())
     }
 
     /// Pushes a message of any priority that was counted in as an ordinary one.

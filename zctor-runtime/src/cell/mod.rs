@@ -21,6 +21,7 @@ pub(crate) mod observed;
 pub(crate) mod on_demand;
 pub(crate) mod options;
 pub(crate) mod remote;
+mod reservation;
 pub(crate) mod restarter;
 pub(crate) mod start;
 pub(crate) mod supervised;

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 use std::convert::Infallible;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::MutexGuard;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -13,8 +12,6 @@ use crate::cell::flags::SHUTDOWN;
 use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
 use crate::cell::options::deliver_latest::observed;
 use crate::executor::ask_depth;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
@@ -190,70 +187,48 @@ impl<P: Protocol> Cell<P> {
         capacity.is_none_or(|capacity| self.mailbox.state.ordinary() + queue.ordinary < capacity)
     }
 
-    /// Like [`deliver_made`](Cell::deliver_made), while an activation is ending.
-    #[cold]
-    pub(crate) fn park_made<T>(
-        &self,
-        demand: &Demand,
-        mut state: MutexGuard<'_, State>,
-        value: T,
-        make: impl FnOnce(T) -> P::Envelope,
-    ) {
-        let make = || {
-            let envelope = make(value);
-            #[cfg(feature = "test")]
-            if message_hooks::is_on() {
-                return self.observe_made(envelope);
-            }
-            Some(envelope)
-        };
-        let envelope = if self.overflow.drops() {
-            drop(state);
-            make()
-        } else {
-            // The value cannot be given back once the message is made, so its slot is reserved.
-            Queue::<P>::of(&mut state).ordinary += 1;
-            state.makers += 1;
-            drop(state);
-            let made = catch_unwind(AssertUnwindSafe(|| {
-                make().map(|envelope| (P::latest(&envelope), envelope))
-            }));
-            let mut state = demand.state();
+    /// Reserves a slot among the parked messages. A mailbox that drops messages refuses none, and so needs none.
+    pub(crate) fn reserve_parked(&self, state: &mut State) -> Result<(), Refused> {
+        if self.overflow.drops() {
+            return Ok(());
+        }
+        let queue = Queue::<P>::of(state);
+        if !self.has_room_beside(queue) {
+            return Err(Refused::Full);
+        }
+        queue.ordinary += 1;
+        state.makers += 1;
+        Ok(())
+    }
+
+    /// Frees that slot. No other sender can take it while the result is kept.
+    pub(crate) fn unreserve_parked<'a>(&self, demand: &'a Demand) -> MutexGuard<'a, State> {
+        let mut state = demand.state();
+        if !self.overflow.drops() {
             state.makers -= 1;
             let queue = Queue::<P>::of(&mut state);
             queue.ordinary = queue.ordinary.saturating_sub(1);
-            match made {
-                Ok(Some((key, envelope))) if !state.has_ended() => {
-                    self.park_reserved(state, key, envelope);
-                    None
-                }
-                Ok(made) => {
-                    drop(state);
-                    made.map(|(_, envelope)| envelope)
-                }
-                Err(panic) => {
-                    drop(state);
-                    resume_unwind(panic)
-                }
-            }
-        };
-        // Only an actor that has ended permanently refuses it.
-        if let Some(Err((_, envelope))) = envelope.map(|it| self.deliver_unobserved(it)) {
-            self.discard(envelope, Fault::Stopped);
         }
+        state
     }
 
-    /// Returns true if [`park_made`](Cell::park_made) may make a message.
-    pub(crate) fn may_park_made(&self, state: &mut State) -> bool {
-        self.overflow.drops() || self.has_room_beside(Queue::of(state))
-    }
-
-    fn park_reserved(
+    /// Parks a message in its reserved slot.
+    #[cold]
+    pub(crate) fn fill_parked(
         &self,
-        mut state: MutexGuard<'_, State>,
+        demand: &Demand,
         key: Option<P::Latest>,
         envelope: P::Envelope,
     ) {
+        let mut state = self.unreserve_parked(demand);
+        if self.overflow.drops() || state.has_ended() {
+            drop(state);
+            // Only an actor that has ended permanently refuses it.
+            if let Err((_, envelope)) = self.deliver_unobserved(envelope) {
+                self.discard(envelope, Fault::Stopped);
+            }
+            return;
+        }
         let (queue, kind) = (Queue::<P>::of(&mut state), P::kind(&envelope));
         match queue.replace(key.as_ref(), envelope) {
             Err(envelope) => queue.push(key, envelope),

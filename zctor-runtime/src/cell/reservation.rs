@@ -1,0 +1,141 @@
+//! A slot for a message that is not made yet.
+//!
+//! A [`Recipient`](crate::Recipient) returns a refused value as it was given. So it first reserves a slot, and only
+//! then converts the value. The conversion is the user's code: it runs without a lock, and may panic or send.
+
+use crate::cell::Cell;
+use crate::cell::deliver::Retries;
+use crate::cell::ends::MessageEnd;
+#[cfg(feature = "extend")]
+use crate::cell::on_demand::demand::{Demand, Entry};
+use crate::cell::remote::route::Proxy;
+#[cfg(feature = "test")]
+use crate::executor::message_hooks;
+use crate::mailbox::Lane;
+use crate::mailbox::refused::Refused;
+use crate::protocol::variant::used_options;
+use crate::protocol::{Kind, Protocol};
+#[cfg(feature = "tracing")]
+use crate::trace::scope::Sender;
+use crate::util::catch_panic;
+
+/// A reserved slot. Its drop frees the slot unless that was filled, and wakes the actor.
+struct Reservation<'a, P: Protocol> {
+    cell: &'a Cell<P>,
+    /// None once it is filled.
+    slot: Option<Slot<'a>>,
+    was_idle: bool,
+}
+
+#[derive(Clone, Copy)]
+enum Slot<'a> {
+    /// The mailbox counts the message.
+    Mailbox,
+    /// Among the messages for the next activation of an actor that is started on demand.
+    #[cfg(feature = "extend")]
+    Parked(&'a Demand),
+    /// In the queue to another node.
+    Remote(&'a Proxy),
+}
+
+impl<P: Protocol> Cell<P> {
+    /// Queues the message that `make` makes of `value`, or returns the value.
+    pub(crate) fn deliver_made<T>(
+        &self,
+        value: T,
+        make: impl FnOnce(T) -> P::Envelope,
+    ) -> Result<(), (Refused, T)> {
+        match self.reserve() {
+            Ok(Some(reservation)) => reservation.fill(make(value)),
+            Ok(None) => catch_panic::dispose(value),
+            Err(refused) => return Err((refused, value)),
+        }
+        Ok(())
+    }
+
+    /// Returns None if the overflow policy drops the message, which is then counted.
+    fn reserve(&self) -> Result<Option<Reservation<'_, P>>, Refused> {
+        let mut retries = Retries::default();
+        let (slot, was_idle) = loop {
+            let refused = match self.mailbox.state.enter(Lane::Ordinary, self.slots()) {
+                Ok(was_idle) => break (Slot::Mailbox, was_idle),
+                Err(Refused::Full) if self.make_room(&mut retries) => continue,
+                Err(Refused::Full) if self.overflow.drops() => {
+                    self.count_end(None, MessageEnd::Lost);
+                    return Ok(None);
+                }
+                Err(refused) => refused,
+            };
+            #[cfg(feature = "extend")]
+            if let (Refused::Closed, Some(demand)) = (&refused, self.demand()) {
+                let Entry::Park(mut state) = demand.enter(self)? else {
+                    continue;
+                };
+                if state.is_draining && retries.are_left() {
+                    drop(state);
+                    retries.again();
+                    continue;
+                }
+                self.reserve_parked(&mut state)?;
+                break (Slot::Parked(demand), false);
+            }
+            break (Slot::Remote(self.admit_remote(refused)?), false);
+        };
+        Ok(Some(Reservation {
+            cell: self,
+            slot: Some(slot),
+            was_idle,
+        }))
+    }
+}
+
+impl<P: Protocol> Reservation<'_, P> {
+    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
+    fn fill(mut self, mut envelope: P::Envelope) {
+        let cell = self.cell;
+        #[cfg(feature = "tracing")]
+        cell.count_flow(Sender::current, cell.add_trace(&mut envelope));
+        if let Some(Slot::Remote(proxy)) = self.slot {
+            return cell.send_admitted(proxy, P::kind(&envelope).name(), &mut Some(envelope));
+        }
+        #[cfg(feature = "test")]
+        let envelope = match message_hooks::is_on() {
+            true => match cell.observe_made(envelope) {
+                Some(envelope) => envelope,
+                None => return,
+            },
+            false => envelope,
+        };
+        // A key is the user's code too.
+        let key = match const { used_options(P::VARIANTS).latest } {
+            true => P::latest(&envelope),
+            false => None,
+        };
+        #[cfg(feature = "extend")]
+        if let Some(Slot::Parked(demand)) = self.slot {
+            self.slot = None;
+            return cell.fill_parked(demand, key, envelope);
+        }
+        match key {
+            Some(key) if const { used_options(P::VARIANTS).latest } => {
+                cell.append_latest(key, envelope)
+            }
+            _ => cell.append(envelope),
+        }
+        self.slot = None;
+    }
+}
+
+impl<P: Protocol> Drop for Reservation<'_, P> {
+    fn drop(&mut self) {
+        match self.slot {
+            Some(Slot::Mailbox) => self.cell.mailbox.withdraw(),
+            #[cfg(feature = "extend")]
+            Some(Slot::Parked(demand)) => drop(self.cell.unreserve_parked(demand)),
+            Some(Slot::Remote(_)) | None => {}
+        }
+        if self.was_idle {
+            self.cell.wake();
+        }
+    }
+}
