@@ -61,7 +61,7 @@ pub use crate::messaging::reply_channel::{
     AwaitedReply, DeferredPort, Port, Reply, TypedPort, open, open_deferred,
 };
 pub use crate::messaging::retry_ask::{IdempotentAsk, idempotent};
-pub use crate::messaging::tell::{Tell, limit, tell_limited, tell_wait};
+pub use crate::messaging::tell::{Tell, limit, tell_wait};
 pub use crate::messaging::tell_error::TellError;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
 pub use crate::protocol::content::{Field, Hidden};

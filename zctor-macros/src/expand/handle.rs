@@ -179,18 +179,20 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
                 )
             }
         }
-        None if waits => {
+        None if waits || rate.is_some() => {
             let tell = quote!(#zp::tell_wait(&self.actor, #envelope::#ident { #fields }));
             let tell = match rate {
                 Some(_) => quote!(#zp::limit(#tell, #kind::#ident)),
                 None => tell,
             };
-            (quote!(#zp::Tell<#protocol>), tell)
+            match waits {
+                true => (quote!(#zp::Tell<#protocol>), tell),
+                false => (
+                    quote!(#zp::Result<(), #zp::TellError<#protocol>>),
+                    quote!(#zp::Tell::try_now(#tell)),
+                ),
+            }
         }
-        None if rate.is_some() => (
-            quote!(#zp::Result<(), #zp::TellError<#protocol>>),
-            quote!(#zp::tell_limited(&self.actor, #kind::#ident, #envelope::#ident { #fields })),
-        ),
         None => (
             quote!(#zp::Result<(), #zp::TellError<#protocol>>),
             quote!(#zp::tell(&self.actor, #envelope::#ident { #fields })),

@@ -1,8 +1,8 @@
-//! The rate limit and the circuit breaker that an ask passes before it is queued. `judge.rs` has the outcome that the
-//! breaker gets.
+//! The rate limit and the circuit breaker that a message passes before it is queued. `judge.rs` has the outcome that
+//! the breaker gets of an ask.
 
 use std::sync::{Arc, Weak};
-use std::task::{Context, Poll, Waker, ready};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use crate::cell::options::guards::Gate;
@@ -16,7 +16,7 @@ use crate::messaging::send::AnyDelivery;
 use crate::messaging::throttle::Throttle;
 use crate::resilience::breaker::OpenWatch;
 use crate::resilience::breaker::machine::Outcome;
-use crate::resilience::pass::{Admission, HasAdmission, Pass, Sent};
+use crate::resilience::pass::{Admission, Pass, Sent};
 use crate::system::registry::AnyActor;
 use crate::util::platform::Instant;
 
@@ -26,18 +26,39 @@ pub(crate) struct Guard<E> {
     ignores: Ignores<E>,
 }
 
-/// The part of a [`Guard`] that is compiled once.
+/// The passage of one message through its guards. A tell needs no more than this.
 pub(crate) struct Call {
-    /// None if the actor needs to know nothing of the guards, as with a limit that does not wait.
-    judge: Option<Arc<dyn AnyJudge>>,
+    shared: Shared,
     throttle: Option<Throttle>,
-    /// Set while the ask waits to be queued.
+    /// Set while the message waits to be queued.
     watch: Option<OpenWatch>,
     stage: AskStep,
 }
 
+/// The part of a call that its sender shares with the actor.
+enum Shared {
+    /// The actor needs to know nothing of the guards, as with a limit that does not wait.
+    Nothing,
+    /// A message without a reply has no outcome to judge.
+    Admission(Arc<Admission>),
+    Judge(Arc<dyn AnyJudge>),
+}
+
+impl Shared {
+    #[inline]
+    fn admission(&self) -> Option<&Admission> {
+        match self {
+            Shared::Nothing => None,
+            Shared::Admission(admission) => Some(admission),
+            Shared::Judge(judge) => Some(judge.admission()),
+        }
+    }
+}
+
 #[derive(Clone, Copy)]
 enum AskStep {
+    /// The message has no reply. Its breaker refuses it while open, but never counts it as a call.
+    Told,
     Unpolled,
     /// The ask waits for its permit.
     Sent(Sent),
@@ -58,7 +79,7 @@ impl<E> Guard<E> {
     where
         E: 'static,
     {
-        let judge = pass.map(|(pass, actor)| {
+        let shared = pass.map_or(Shared::Nothing, |(pass, actor)| {
             let judge = Arc::new(Judge {
                 admission: Admission::new(gate.breaker),
                 actor,
@@ -69,11 +90,11 @@ impl<E> Guard<E> {
             if gate.breaker.is_some() {
                 answer.inspect_with(Arc::clone(&judge) as _);
             }
-            judge as Arc<dyn AnyJudge>
+            Shared::Judge(judge)
         });
         let call = Call {
             throttle: Throttle::new(&gate),
-            judge,
+            shared,
             watch: None,
             stage: AskStep::Unpolled,
         };
@@ -107,14 +128,35 @@ impl<E> Guard<E> {
         &mut self.call
     }
 
-    pub(crate) fn throttle(&self) -> Option<&Throttle> {
-        self.call.throttle.as_ref()
+    pub(crate) fn waits_for_permit(&self) -> bool {
+        self.call.waits_for_permit()
+    }
+
+    /// Returns true if the ask may wait for a permit.
+    pub(crate) fn may_wait(&self) -> bool {
+        self.call.throttle.as_ref().is_some_and(Throttle::may_wait)
     }
 }
 
 impl Call {
-    fn admission(&self) -> Option<&Admission> {
-        self.judge.as_deref().map(HasAdmission::admission)
+    /// Returns the call of a message without a reply, and fills the message's pass if it has one.
+    pub(crate) fn of_tell(gate: &Gate<'_>, pass: Option<&mut Pass>) -> Box<Call> {
+        let shared = pass.map_or(Shared::Nothing, |pass| {
+            let admission = Arc::new(Admission::new(gate.breaker));
+            pass.0 = Some(Arc::clone(&admission) as _);
+            Shared::Admission(admission)
+        });
+        Box::new(Call {
+            shared,
+            throttle: Throttle::new(gate),
+            watch: None,
+            stage: AskStep::Told,
+        })
+    }
+
+    /// Returns true while the message waits for a permit.
+    pub(crate) fn waits_for_permit(&self) -> bool {
+        self.throttle.as_ref().is_some_and(Throttle::is_waiting)
     }
 
     /// Returns true if the guards need the time, even if the ask has no timeout.
@@ -122,13 +164,14 @@ impl Call {
     pub(crate) fn needs_clock(&self) -> bool {
         self.throttle.is_some()
             || self
+                .shared
                 .admission()
                 .and_then(Admission::breaker)
                 .is_some_and(|it| it.times_calls())
     }
 
-    /// Lets the message pass, which must then be queued or [put back](Call::put_back) in the same poll. Without `cx`
-    /// it does not wait for a permit. `now` is None only without a timeout, and unless [`needs_clock`](Call::needs_clock).
+    /// Lets the message pass, which must then be offered to its mailbox in the same poll: see [`offered`](Call::offered).
+    /// Without `cx` it does not wait for a permit. `now` is None only without a timeout, and unless [`needs_clock`](Call::needs_clock).
     pub(crate) fn poll(
         &mut self,
         now: Option<Instant>,
@@ -136,7 +179,7 @@ impl Call {
         delivery: &mut dyn AnyDelivery,
         cx: Option<&Context<'_>>,
     ) -> Poll<Result<(), Refused>> {
-        let admission = self.judge.as_deref().map(HasAdmission::admission);
+        let admission = self.shared.admission();
         if let AskStep::Unpolled = self.stage {
             // Only a call that is timed needs the count, whose cache line the actor writes.
             let breaker = admission.and_then(Admission::breaker);
@@ -144,8 +187,17 @@ impl Call {
             let answers = breaker.map_or(0, |it| it.answers());
             self.stage = AskStep::Sent(Sent { timeout, answers });
         }
-        if let Some((throttle, now)) = self.throttle.as_mut().zip(now) {
-            ready!(throttle.poll(now, admission, delivery, cx))?;
+        match (self.throttle.as_mut().zip(now), self.stage) {
+            (Some((throttle, now)), _) => {
+                if throttle.poll(now, admission, delivery, cx)?.is_pending() {
+                    self.watch_breaker(cx.map(Context::waker))?;
+                    return Poll::Pending;
+                }
+            }
+            (None, AskStep::Told) => admission
+                .map_or(Ok(()), Admission::check_breaker)
+                .map_err(Refused::CircuitOpen)?,
+            (None, _) => {}
         }
         if let (AskStep::Sent(sent), Some(admission)) = (self.stage, admission) {
             let now = now.filter(|_| {
@@ -157,48 +209,55 @@ impl Call {
                     .for_each(|it| it.put_back(delivery.actor()));
                 return Poll::Ready(Err(Refused::CircuitOpen(open)));
             }
+            self.stage = AskStep::Admitted;
         }
-        self.stage = AskStep::Admitted;
         if let Some(throttle) = &mut self.throttle {
             throttle.drop_if_full(admission, delivery);
         }
         Poll::Ready(Ok(()))
     }
 
+    /// Takes the mailbox's answer to a message that has passed. Unless the message is queued, its permit is returned.
     #[inline]
-    pub(crate) fn stop_watching(&mut self) {
-        self.watch = None;
-    }
-
-    /// Called after each failed attempt to queue the message. While the ask `waits`, it fails as soon as its breaker opens.
-    #[cold]
-    pub(crate) fn watch_breaker(&mut self, waits: bool, waker: &Waker) -> Result<(), Refused> {
-        match self.judge.as_deref().filter(|_| waits) {
-            Some(judge) => judge
-                .admission()
-                .watch_breaker(&mut self.watch, waker)
-                .map_err(Refused::CircuitOpen),
-            None => {
-                self.stop_watching();
-                Ok(())
-            }
+    pub(crate) fn offered<E>(
+        &mut self,
+        answer: &Poll<Result<(), E>>,
+        actor: &dyn AnyActor,
+        waker: &Waker,
+    ) -> Result<(), Refused> {
+        self.watch.take_if(|_| answer.is_ready());
+        match answer {
+            Poll::Ready(Ok(())) => Ok(()),
+            _ => self.bounce(actor, answer.is_pending().then_some(waker)),
         }
     }
 
-    /// Returns the permit of a message that the mailbox has not taken. An ask that waits for it has a `waker`.
+    /// Returns the permit. A sender that waits for the mailbox has a `waker`.
     #[cold]
-    pub(crate) fn put_back(&mut self, actor: &dyn AnyActor, waker: Option<&Waker>) {
-        let admission = self.judge.as_deref().map(HasAdmission::admission);
-        self.throttle
-            .iter_mut()
-            .for_each(|it| it.bounce(admission, actor, waker));
+    fn bounce(&mut self, actor: &dyn AnyActor, waker: Option<&Waker>) -> Result<(), Refused> {
+        if let Some(throttle) = &mut self.throttle {
+            throttle.bounce(self.shared.admission(), actor, waker);
+        }
+        self.watch_breaker(waker)
+    }
+
+    /// Has a sender that waits fail as soon as its breaker opens.
+    #[cold]
+    fn watch_breaker(&mut self, waker: Option<&Waker>) -> Result<(), Refused> {
+        let Some((admission, waker)) = self.shared.admission().zip(waker) else {
+            return Ok(());
+        };
+        let watched = admission.watch_breaker(&mut self.watch, waker);
+        watched.map_err(Refused::CircuitOpen)
     }
 
     /// Frees all that the ask has at the rate limit, because its caller waits no longer. Returns the judge.
     fn end_waits(&mut self) -> Option<&Arc<dyn AnyJudge>> {
         self.watch = None;
         let waited_for_permit = self.throttle.take().is_some_and(|it| it.is_waiting());
-        let judge = self.judge.as_ref()?;
+        let Shared::Judge(judge) = &self.shared else {
+            return None;
+        };
         judge.admission().leave_backlog();
         if waited_for_permit {
             // The breaker may have admitted it before, when it found the mailbox full.

@@ -24,7 +24,6 @@ use crate::messaging::judge::Ignores;
 use crate::messaging::reply_channel::{AwaitedReply, Reply};
 use crate::messaging::reply_future::Answer;
 use crate::messaging::send::{AnyDelivery, Delivery};
-use crate::messaging::throttle::Throttle;
 use crate::protocol::{Kind, Overflow, Protocol};
 use crate::request::Request;
 use crate::system::forward_order::Parties;
@@ -365,11 +364,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Returns the line that this ask waits in if it is forwarded.
     fn parties(&self) -> Parties {
-        let limited = self
-            .guard
-            .as_deref()
-            .and_then(Guard::throttle)
-            .is_some_and(Throttle::may_wait);
+        let limited = self.guard.as_deref().is_some_and(Guard::may_wait);
         Parties {
             from: tracker::current_actor(),
             to: self.delivery.handle().cell().id,
@@ -488,17 +483,9 @@ fn queue_guarded<T, E>(
     patience: Patience,
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), AskError<E>>> {
-    let mut queued = pass(guard, delivery, answer, patience, cx);
-    if let Poll::Ready(Ok(())) = queued {
-        queued = enter(delivery, answer, patience, cx);
-        if matches!(queued, Poll::Ready(Ok(()))) {
-            guard.call().stop_watching();
-            return Poll::Ready(Ok(()));
-        }
-        let waker = queued.is_pending().then(|| cx.waker());
-        guard.call().put_back(delivery.actor(), waker);
-    }
-    match guard.call().watch_breaker(queued.is_pending(), cx.waker()) {
+    ready!(pass(guard, delivery, answer, patience, cx))?;
+    let queued = enter(delivery, answer, patience, cx);
+    match guard.call().offered(&queued, delivery.actor(), cx.waker()) {
         Ok(()) => queued,
         Err(open) => Poll::Ready(Err(answer.refused(open, delivery))),
     }
@@ -584,9 +571,7 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
 #[cold]
 #[inline(never)]
 fn abandon<T, E>(guard: Option<&Guard<E>>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
-    let waits_for_permit = guard
-        .and_then(Guard::throttle)
-        .is_some_and(Throttle::is_waiting);
+    let waits_for_permit = guard.is_some_and(Guard::waits_for_permit);
     if waits_for_permit && delivery.is_pending() {
         // The ask was counted as queued while it waited for its permit. It is now counted as returned, as after a
         // timeout, so that it does not vanish from the counts.

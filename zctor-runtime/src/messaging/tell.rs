@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 
 use crate::cell::Core;
@@ -11,15 +10,12 @@ use crate::cell::remote::route::Caller;
 use crate::executor::block_on::wait;
 use crate::executor::budget::DelayedError;
 use crate::mailbox::refused::Refused;
-use crate::messaging::handle::{Handle, tell, tell_refused};
+use crate::messaging::admission::Call;
+use crate::messaging::handle::{Handle, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
-use crate::messaging::throttle::Throttle;
+use crate::protocol::Protocol;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Protocol};
-use crate::resilience::breaker::OpenWatch;
-use crate::resilience::pass::Admission;
-use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
 
 /// A future that sends a tell with backpressure: it waits for a free slot in a bounded mailbox, or
@@ -59,77 +55,13 @@ use crate::util::cold_option::ColdOption;
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or tried with `.try_now()`"]
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
-    guards: ColdOption<Box<TellGuards>>,
+    guards: ColdOption<Box<Call>>,
     delayed: DelayedError<TellError<P>>,
     was_polled: bool,
 }
 
-/// The rate limit and the circuit breaker that a tell passes first.
-struct TellGuards {
-    throttle: Option<Throttle>,
-    admission: Option<Arc<Admission>>,
-    watch: Option<OpenWatch>,
-}
-
-impl TellGuards {
-    /// Lets the message pass, which must then be queued or [bounced](TellGuards::bounce) in the same poll.
-    fn poll(
-        &mut self,
-        delivery: &mut dyn AnyDelivery,
-        cx: Option<&Context<'_>>,
-    ) -> Poll<Result<(), Refused>> {
-        let admission = self.admission.as_deref();
-        let Some(throttle) = &mut self.throttle else {
-            return Poll::Ready(
-                admission
-                    .map_or(Ok(()), Admission::check_breaker)
-                    .map_err(Refused::CircuitOpen),
-            );
-        };
-        let now = delivery.actor().executor().now();
-        ready!(throttle.poll(now, admission, delivery, cx))?;
-        throttle.drop_if_full(admission, delivery);
-        Poll::Ready(Ok(()))
-    }
-
-    fn bounce(&mut self, actor: &dyn AnyActor, waker: Option<&Waker>) {
-        let admission = self.admission.as_deref();
-        self.throttle
-            .iter_mut()
-            .for_each(|it| it.bounce(admission, actor, waker));
-    }
-}
-
 // Nothing in it is pinned.
 impl<P: Protocol> Unpin for Tell<P> {}
-
-/// Queues a message with `#[limit]` without waiting.
-///
-/// # Errors
-/// As [`Handle::tell`], and if its rate limit is reached.
-pub fn tell_limited<P: Protocol>(
-    handle: &Handle<P>,
-    kind: P::Kind,
-    envelope: P::Envelope,
-) -> Result<(), TellError<P>> {
-    let cell = handle.cell();
-    let Some(limit) = cell.limit(kind) else {
-        return tell(handle, envelope);
-    };
-    let limiter = &limit.member.guard;
-    match limiter.take(None, false, cell.executor().now()) {
-        Ok(_) if cell.any().would_drop(kind.index()) => {
-            limiter.put_back();
-            cell.discard_unobserved(envelope, Fault::Full);
-            Ok(())
-        }
-        Ok(_) => tell(handle, envelope).inspect_err(|_| limiter.put_back()),
-        Err(_) if cell.any().refuses_senders() => {
-            tell_refused(cell, Refused::Closed, &mut Some(envelope))
-        }
-        Err(limited) => Err(TellError::new(cell, Refused::Limited(limited), envelope)),
-    }
-}
 
 /// Returns a tell that waits for room.
 pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell<P> {
@@ -145,18 +77,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
 /// circuit breaker too.
 pub fn limit<P: Protocol>(mut tell: Tell<P>, kind: P::Kind) -> Tell<P> {
     let (cell, pass) = tell.delivery.cell_and_pass();
-    let gate = cell.gate(kind);
-    let admission = pass.map(|pass| {
-        let admission = Arc::new(Admission::new(gate.breaker));
-        pass.0 = Some(Arc::clone(&admission) as _);
-        admission
-    });
-    let throttle = Throttle::new(&gate);
-    *tell.guards = Some(Box::new(TellGuards {
-        throttle,
-        admission,
-        watch: None,
-    }));
+    *tell.guards = Some(Call::of_tell(&cell.gate(kind), pass));
     tell
 }
 
@@ -172,32 +93,26 @@ impl<P: Protocol> Tell<P> {
     /// Passes the guards, and queues the message. Without `cx` it does not wait.
     #[inline(never)]
     fn poll_guarded(&mut self, cx: Option<&Context<'_>>) -> Poll<Result<(), TellError<P>>> {
-        let Some(mut guards) = self.guards.take() else {
+        let Some(mut call) = self.guards.take() else {
             return self.poll_queue(cx);
         };
-        let told = match guards.poll(&mut self.delivery, cx) {
+        let now = call
+            .needs_clock()
+            .then(|| self.delivery.actor().executor().now());
+        let told = match call.poll(now, None, &mut self.delivery, cx) {
             Poll::Ready(Ok(())) => {
                 let told = self.poll_queue(cx);
-                if !matches!(told, Poll::Ready(Ok(()))) {
-                    let waker = cx.filter(|_| told.is_pending()).map(Context::waker);
-                    guards.bounce(self.delivery.actor(), waker);
-                }
-                told
+                let waker = cx.map_or(Waker::noop(), Context::waker);
+                call.offered(&told, self.delivery.actor(), waker)
+                    .map(|()| told)
             }
-            Poll::Ready(Err(refused)) => Poll::Ready(self.refused(refused)),
-            Poll::Pending => Poll::Pending,
+            Poll::Ready(Err(refused)) => Err(refused),
+            Poll::Pending => Ok(Poll::Pending),
         };
-        let Some(cx) = cx.filter(|_| told.is_pending()) else {
-            return told;
-        };
-        if let Some(admission) = &guards.admission
-            && let Err(open) = admission.watch_breaker(&mut guards.watch, cx.waker())
-        {
-            return Poll::Ready(self.refused(Refused::CircuitOpen(open)));
-        }
+        let told = told.unwrap_or_else(|refused| Poll::Ready(self.refused(refused)));
         // Only a tell that waits still needs its guards.
-        *self.guards = Some(guards);
-        Poll::Pending
+        *self.guards = told.is_pending().then_some(call);
+        told
     }
 
     #[inline]
@@ -292,12 +207,7 @@ impl<P: Protocol> Drop for Tell<P> {
         let actor = self.delivery.handle().cell();
         if !self.was_polled {
             count_ignored(actor, message);
-        } else if self
-            .guards
-            .as_ref()
-            .and_then(|it| it.throttle.as_ref())
-            .is_some_and(Throttle::is_waiting)
-        {
+        } else if self.guards.as_deref().is_some_and(Call::waits_for_permit) {
             // The tell was counted as queued while it waited for its permit, so it must not vanish from the counts.
             actor.count_end(Some(message), MessageEnd::Lost);
         }
