@@ -230,7 +230,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         let known = usize::from(self.seen.saturating_sub(handled));
         let grows = has_waited && (known + FEW..MANY).contains(&view.counted);
         let yields = grows && self.patience > 0 && !view.closed;
-        self.seen = view.counted.min(MANY) as u16;
+        self.seen = view.counted.min(u16::MAX.into()) as u16;
         self.patience = if yields { self.patience - 1 } else { PATIENCE };
         yields
     }
