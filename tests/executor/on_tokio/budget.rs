@@ -104,6 +104,16 @@ fn repeated_refusals_let_other_tasks_run() {
     });
 }
 
+#[tokio::test]
+async fn ask_without_a_budget_is_queued_in_its_first_poll() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    let clerk = clerk(&system);
+    use_up_budget().await;
+    let (total, added) = tokio::join!(biased; clerk.total(), async { clerk.add() });
+    assert_eq!((total?, added?), (0, ()));
+    system.shutdown().await
+}
+
 #[test]
 fn refusal_without_a_budget_ends_in_a_thread_that_blocks() {
     within(60, || {

@@ -3,6 +3,9 @@
 //! A loop that repeats a refused call would keep its thread from the actor that has to make room. So
 //! each error takes a unit of the task's budget, and the task yields when none is left.
 //!
+//! It yields after its attempt, and holds the error meanwhile. A yield before it would let later
+//! messages overtake the one whose first poll came earlier.
+//!
 //! Unlike tokio's resources, a future yields only once, and wakes its task itself. It may be polled
 //! by a `block_on` inside a task of tokio, where the budget is never renewed.
 //!
