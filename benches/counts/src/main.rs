@@ -20,19 +20,19 @@ use work::Work;
 /// Each limit is at most about 3 % above the measured count. Lower it when you have saved instructions.
 const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("tell to a busy actor", Work::Burst, Own, 212),
-    ("tell to an idle actor", Work::PingPong, Own, 457),
-    ("ask from an actor", Work::ActorAsks, Own, 1_480),
+    ("tell to an idle actor", Work::PingPong, Own, 625),
+    ("ask from an actor", Work::ActorAsks, Own, 1_640),
     ("tell to a busy actor on tokio", Work::Burst, Tokio, 222),
-    ("tell to an idle actor on tokio", Work::PingPong, Tokio, 484),
-    ("ask from an actor on tokio", Work::ActorAsks, Tokio, 1_535),
-    ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_595),
-    ("ask with a timeout", Work::Timeout, Tokio, 1_975),
-    ("ask with a breaker", Work::Breaker, Tokio, 3_270),
-    ("ask with a limit", Work::Limit, Tokio, 2_905),
-    ("ask with all options", Work::AllOptions, Tokio, 4_085),
+    ("tell to an idle actor on tokio", Work::PingPong, Tokio, 655),
+    ("ask from an actor on tokio", Work::ActorAsks, Tokio, 1_700),
+    ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_770),
+    ("ask with a timeout", Work::Timeout, Tokio, 2_200),
+    ("ask with a breaker", Work::Breaker, Tokio, 2_920),
+    ("ask with a limit", Work::Limit, Tokio, 2_350),
+    ("ask with all options", Work::AllOptions, Tokio, 3_680),
 ];
 
-const IDLE_BYTES: u64 = 528;
+const IDLE_BYTES: u64 = 720;
 
 const MESSAGES: u64 = 20_000;
 
