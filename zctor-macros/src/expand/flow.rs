@@ -134,18 +134,18 @@ fn with_span_in_groups(tokens: TokenStream, at: Span) -> TokenStream {
     })
 }
 
-/// Wraps an ask in its circuit breaker and its rate limit.
-pub(super) fn guarded(actor: &Actor, variant: &Variant, ask: TokenStream) -> TokenStream {
-    if variant.breaker.is_none() && variant.limit.is_none() {
-        return ask;
-    }
+/// Returns the call that makes an ask of its `parts`, with its circuit breaker and its rate limit.
+pub(super) fn ask(actor: &Actor, variant: &Variant, parts: TokenStream) -> TokenStream {
     let (zp, kind, ident) = (&actor.names.private, &actor.names.kind, &variant.ident);
+    if variant.breaker.is_none() && variant.limit.is_none() {
+        return quote!(#zp::ask(#parts));
+    }
     let ignores = variant
         .breaker
         .as_ref()
         .and_then(|breaker| breaker.ignore.as_ref());
     let Some(ignores) = ignores else {
-        return quote!(#zp::guard_strictly(#ask, #kind::#ident));
+        return quote!(#zp::guard_strictly(#parts, #kind::#ident));
     };
-    quote!(#zp::guard(#ask, #kind::#ident, #ignores))
+    quote!(#zp::guard(#parts, #kind::#ident, #ignores))
 }

@@ -154,11 +154,16 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
                 None => quote!(open),
             };
             let ask = |handle: TokenStream| {
-                let ask = quote!({
+                let envelope = quote!(#envelope::#ident { #fields #port: #channel.0 });
+                let ask = super::flow::ask(
+                    actor,
+                    variant,
+                    quote!(#handle, #limit, #envelope, #channel.1),
+                );
+                quote!({
                     let #channel = #zp::#open();
-                    #zp::ask(#handle, #limit, #envelope::#ident { #fields #port: #channel.0 }, #channel.1)
-                });
-                super::flow::guarded(actor, variant, ask)
+                    #ask
+                })
             };
             if variant.idempotent {
                 let handle = local("handle");

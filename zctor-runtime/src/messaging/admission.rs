@@ -11,14 +11,22 @@ use crate::messaging::ask_error::AskError;
 use crate::messaging::judge::{
     AnyJudge, Ignores, Judge, caller_left, caller_timed_out, outcome_of,
 };
-use crate::messaging::reply_future::Answer;
+use crate::messaging::reply_channel::AwaitedReply;
 use crate::messaging::send::AnyDelivery;
 use crate::messaging::throttle::Throttle;
+use crate::protocol::Protocol;
+use crate::protocol::variant::used_options;
 use crate::resilience::breaker::OpenWatch;
 use crate::resilience::breaker::machine::Outcome;
 use crate::resilience::pass::{Admission, Pass, Sent};
 use crate::system::registry::AnyActor;
+use crate::util::cold_option::ColdOption;
 use crate::util::platform::Instant;
+
+/// Lets the compiler leave out the code for guards.
+pub(crate) const fn has_guards<P: Protocol>() -> bool {
+    used_options(P::VARIANTS).limit || used_options(P::VARIANTS).breaker
+}
 
 /// The circuit breaker and the rate limit of one ask.
 pub(crate) struct Guard<E> {
@@ -31,7 +39,7 @@ pub(crate) struct Call {
     shared: Shared,
     throttle: Option<Throttle>,
     /// Set while the message waits to be queued.
-    watch: Option<OpenWatch>,
+    watch: ColdOption<Box<OpenWatch>>,
     stage: AskStep,
 }
 
@@ -39,12 +47,21 @@ pub(crate) struct Call {
 enum Shared {
     /// The actor needs to know nothing of the guards, as with a limit that does not wait.
     Nothing,
-    /// A message without a reply has no outcome to judge.
+    /// There is no outcome to judge, because the message has no breaker or no reply.
     Admission(Arc<Admission>),
     Judge(Arc<dyn AnyJudge>),
 }
 
 impl Shared {
+    #[inline]
+    fn unjudged(gate: &Gate<'_>, pass: Option<&mut Pass>) -> Shared {
+        pass.map_or(Shared::Nothing, |pass| {
+            let admission = Arc::new(Admission::new(gate.breaker));
+            pass.0 = Some(Arc::clone(&admission) as _);
+            Shared::Admission(admission)
+        })
+    }
+
     #[inline]
     fn admission(&self) -> Option<&Admission> {
         match self {
@@ -60,8 +77,10 @@ enum AskStep {
     /// The message has no reply. Its breaker refuses it while open, but never counts it as a call.
     Told,
     Unpolled,
-    /// The ask waits for its permit.
-    Sent(Sent),
+    /// The ask waits for its permit. It has the breaker's [`answers`](Sent::answers) at its first poll.
+    Sent {
+        answers: u64,
+    },
     /// The breaker has let it through.
     Admitted,
     /// The caller has its result, so the drop has nothing to report.
@@ -70,43 +89,50 @@ enum AskStep {
 
 impl<E> Guard<E> {
     /// Returns the guard of an ask that is not queued yet, and fills the ask's pass if it has one.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn new<T>(
         gate: Gate<'_>,
-        pass: Option<(&mut Pass, Weak<dyn AnyActor>)>,
-        answer: &Answer<T, E>,
+        pass: Option<(&mut Pass, impl FnOnce() -> Weak<dyn AnyActor>)>,
+        awaited: &AwaitedReply<T, E>,
+        message: &'static str,
         ignores: Ignores<E>,
-    ) -> Box<Guard<E>>
+    ) -> Guard<E>
     where
         E: 'static,
     {
-        let shared = pass.map_or(Shared::Nothing, |(pass, actor)| {
-            let judge = Arc::new(Judge {
-                admission: Admission::new(gate.breaker),
-                actor,
-                message: answer.message,
-                ignores,
-            });
-            pass.0 = Some(Arc::clone(&judge) as _);
-            if gate.breaker.is_some() {
-                answer.inspect_with(Arc::clone(&judge) as _);
+        let shared = match pass {
+            Some((pass, actor)) if gate.breaker.is_some() => {
+                let judge = Arc::new(Judge {
+                    admission: Admission::new(gate.breaker),
+                    actor: actor(),
+                    message,
+                    ignores,
+                });
+                pass.0 = Some(Arc::clone(&judge) as _);
+                awaited.reply.inspect_with(Arc::clone(&judge) as _);
+                Shared::Judge(judge)
             }
-            Shared::Judge(judge)
-        });
+            pass => Shared::unjudged(&gate, pass.map(|(pass, _)| pass)),
+        };
         let call = Call {
             throttle: Throttle::new(&gate),
             shared,
-            watch: None,
+            watch: ColdOption::NONE,
             stage: AskStep::Unpolled,
         };
-        Box::new(Guard { call, ignores })
+        Guard { call, ignores }
     }
 
-    /// Reports the result of the ask to the circuit breaker, unless the actor has done so.
-    pub(crate) fn report<T>(&mut self, result: &mut Result<T, AskError<E>>) {
+    /// Ends an ask that has its reply. The actor has counted the success when it sent the reply, and the message has
+    /// freed its slot at the rate limit.
+    #[inline]
+    pub(crate) fn succeed(&mut self) {
         self.call.stage = AskStep::Ended;
-        // A success needs no report: the actor has counted it when it sent the reply, and the message has freed its
-        // slot at the rate limit.
-        let Err(error) = result else { return };
+    }
+
+    /// Reports the error of the ask to the circuit breaker, unless the actor has done so.
+    pub(crate) fn fail(&mut self, error: &mut AskError<E>) {
+        self.call.stage = AskStep::Ended;
         let Some(judge) = self.call.end_waits() else {
             return;
         };
@@ -140,18 +166,13 @@ impl<E> Guard<E> {
 
 impl Call {
     /// Returns the call of a message without a reply, and fills the message's pass if it has one.
-    pub(crate) fn of_tell(gate: &Gate<'_>, pass: Option<&mut Pass>) -> Box<Call> {
-        let shared = pass.map_or(Shared::Nothing, |pass| {
-            let admission = Arc::new(Admission::new(gate.breaker));
-            pass.0 = Some(Arc::clone(&admission) as _);
-            Shared::Admission(admission)
-        });
-        Box::new(Call {
-            shared,
+    pub(crate) fn of_tell(gate: &Gate<'_>, pass: Option<&mut Pass>) -> Call {
+        Call {
+            shared: Shared::unjudged(gate, pass),
             throttle: Throttle::new(gate),
-            watch: None,
+            watch: ColdOption::NONE,
             stage: AskStep::Told,
-        })
+        }
     }
 
     /// Returns true while the message waits for a permit.
@@ -172,6 +193,7 @@ impl Call {
 
     /// Lets the message pass, which must then be offered to its mailbox in the same poll: see [`offered`](Call::offered).
     /// Without `cx` it does not wait for a permit. `now` is None only without a timeout, and unless [`needs_clock`](Call::needs_clock).
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(
         &mut self,
         now: Option<Instant>,
@@ -180,36 +202,42 @@ impl Call {
         cx: Option<&Context<'_>>,
     ) -> Poll<Result<(), Refused>> {
         let admission = self.shared.admission();
+        let breaker = admission.and_then(Admission::breaker);
+        let is_timed = breaker.is_some_and(|it| timeout.is_some() || it.times_calls());
         if let AskStep::Unpolled = self.stage {
             // Only a call that is timed needs the count, whose cache line the actor writes.
-            let breaker = admission.and_then(Admission::breaker);
-            let breaker = breaker.filter(|it| timeout.is_some() || it.times_calls());
-            let answers = breaker.map_or(0, |it| it.answers());
-            self.stage = AskStep::Sent(Sent { timeout, answers });
+            let answers = breaker.filter(|_| is_timed).map_or(0, |it| it.answers());
+            self.stage = AskStep::Sent { answers };
         }
-        match (self.throttle.as_mut().zip(now), self.stage) {
-            (Some((throttle, now)), _) => {
-                if throttle.poll(now, admission, delivery, cx)?.is_pending() {
+        let slot = match (self.throttle.as_mut().zip(now), self.stage) {
+            (Some((throttle, now)), _) => match throttle.poll(now, admission, delivery, cx)? {
+                Poll::Ready(slot) => slot,
+                Poll::Pending => {
                     self.watch_breaker(cx.map(Context::waker))?;
                     return Poll::Pending;
                 }
+            },
+            (None, AskStep::Told) => {
+                let checked = admission.map_or(Ok(()), Admission::check_breaker);
+                checked.map_err(Refused::CircuitOpen)?;
+                None
             }
-            (None, AskStep::Told) => admission
-                .map_or(Ok(()), Admission::check_breaker)
-                .map_err(Refused::CircuitOpen)?,
+            (None, _) => None,
+        };
+        match (admission, self.stage) {
+            (Some(admission), AskStep::Sent { answers }) => {
+                let (now, sent) = (now.filter(|_| is_timed), Sent { timeout, answers });
+                if let Err(open) = admission.begin(now, sent, slot, || delivery.actor().is_proxy())
+                {
+                    self.throttle
+                        .iter()
+                        .for_each(|it| it.put_back(delivery.actor()));
+                    return Poll::Ready(Err(Refused::CircuitOpen(open)));
+                }
+                self.stage = AskStep::Admitted;
+            }
+            (Some(admission), _) => admission.enter_backlog(slot),
             (None, _) => {}
-        }
-        if let (AskStep::Sent(sent), Some(admission)) = (self.stage, admission) {
-            let now = now.filter(|_| {
-                timeout.is_some() || admission.breaker().is_some_and(|it| it.times_calls())
-            });
-            if let Err(open) = admission.begin(now, sent, || delivery.actor().is_proxy()) {
-                self.throttle
-                    .iter()
-                    .for_each(|it| it.put_back(delivery.actor()));
-                return Poll::Ready(Err(Refused::CircuitOpen(open)));
-            }
-            self.stage = AskStep::Admitted;
         }
         if let Some(throttle) = &mut self.throttle {
             throttle.drop_if_full(admission, delivery);
@@ -225,7 +253,9 @@ impl Call {
         actor: &dyn AnyActor,
         waker: &Waker,
     ) -> Result<(), Refused> {
-        self.watch.take_if(|_| answer.is_ready());
+        if answer.is_ready() {
+            self.watch.clear();
+        }
         match answer {
             Poll::Ready(Ok(())) => Ok(()),
             _ => self.bounce(actor, answer.is_pending().then_some(waker)),
@@ -253,12 +283,12 @@ impl Call {
 
     /// Frees all that the ask has at the rate limit, because its caller waits no longer. Returns the judge.
     fn end_waits(&mut self) -> Option<&Arc<dyn AnyJudge>> {
-        self.watch = None;
+        self.watch.clear();
         let waited_for_permit = self.throttle.take().is_some_and(|it| it.is_waiting());
+        self.shared.admission()?.leave_backlog();
         let Shared::Judge(judge) = &self.shared else {
             return None;
         };
-        judge.admission().leave_backlog();
         if waited_for_permit {
             // The breaker may have admitted it before, when it found the mailbox full.
             judge.admission().settle(|| Outcome::Ignored);
@@ -270,7 +300,7 @@ impl Call {
 impl Drop for Call {
     #[inline]
     fn drop(&mut self) {
-        if !matches!(self.stage, AskStep::Ended) {
+        if !matches!(self.stage, AskStep::Ended | AskStep::Told) {
             self.end_waits().into_iter().for_each(caller_left);
         }
     }

@@ -16,7 +16,7 @@ use crate::executor::background::spawn_detached;
 use crate::executor::block_on::wait;
 use crate::executor::budget::DelayedError;
 use crate::mailbox::refused::Refused;
-use crate::messaging::admission::Guard;
+use crate::messaging::admission::{Guard, has_guards};
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::passing_on::ForwardedError;
 use crate::messaging::handle::Handle;
@@ -72,7 +72,7 @@ pub struct Ask<P: Protocol, T, E = Infallible> {
     /// Has the message until it is queued, and keeps the actor alive.
     delivery: Delivery<P>,
     /// Its circuit breaker and its rate limit.
-    guard: ColdOption<Box<Guard<E>>>,
+    guard: ColdOption<Guard<E>>,
     delayed: DelayedError<AskError<E>>,
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
@@ -98,29 +98,51 @@ pub fn ask<P: Protocol, T, E>(
     }
 }
 
-/// Returns an ask that first passes the circuit breaker and the rate limit of its variant.
+/// Like [`ask`], for an ask that first passes the circuit breaker and the rate limit of its variant.
 #[inline]
-pub fn guard<P: Protocol, T, E>(
-    mut ask: Ask<P, T, E>,
+pub fn guard<P: Protocol, T: 'static, E: 'static>(
+    handle: &Handle<P>,
+    limit: Option<Duration>,
+    envelope: P::Envelope,
+    awaited: AwaitedReply<T, E>,
     kind: P::Kind,
     ignores: fn(&AskError<E>) -> bool,
-) -> Ask<P, T, E>
-where
-    T: 'static,
-    E: 'static,
-{
-    ask.add_guard(kind, Some(ignores));
-    ask
+) -> Ask<P, T, E> {
+    guarded(handle, limit, envelope, awaited, kind, Some(ignores))
 }
 
 /// Like [`guard`], for a circuit breaker that ignores no error.
 #[inline]
 pub fn guard_strictly<P: Protocol, T: 'static, E: 'static>(
-    mut ask: Ask<P, T, E>,
+    handle: &Handle<P>,
+    limit: Option<Duration>,
+    envelope: P::Envelope,
+    awaited: AwaitedReply<T, E>,
     kind: P::Kind,
 ) -> Ask<P, T, E> {
-    ask.add_guard(kind, None);
-    ask
+    guarded(handle, limit, envelope, awaited, kind, None)
+}
+
+/// Makes the guard before the ask, which is then built in the caller's future and never copied.
+#[cfg_attr(not(debug_assertions), inline(always))]
+fn guarded<P: Protocol, T, E: 'static>(
+    handle: &Handle<P>,
+    limit: Option<Duration>,
+    mut envelope: P::Envelope,
+    awaited: AwaitedReply<T, E>,
+    kind: P::Kind,
+    ignores: Ignores<E>,
+) -> Ask<P, T, E> {
+    let cell = handle.cell();
+    let actor = || Arc::<Cell<P>>::downgrade(cell) as _;
+    let pass = P::pass(&mut envelope).map(|pass| (pass, actor));
+    let guard = Guard::new(cell.gate(kind), pass, &awaited, kind.name(), ignores);
+    Ask {
+        delivery: Delivery::new(handle, envelope),
+        answer: ManuallyDrop::new(Answer::new(awaited, kind.name(), limit)),
+        guard: ColdOption::new(Some(guard)),
+        delayed: DelayedError::NONE,
+    }
 }
 
 impl<P: Protocol, T, E> Ask<P, T, E> {
@@ -142,16 +164,6 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// Returns the name of the message's variant.
     pub(crate) fn message(&self) -> &'static str {
         self.answer.message
-    }
-
-    #[inline]
-    fn add_guard(&mut self, kind: P::Kind, ignores: Ignores<E>)
-    where
-        E: 'static,
-    {
-        let (cell, pass) = self.delivery.cell_and_pass();
-        let pass = pass.map(|pass| (pass, Arc::<Cell<P>>::downgrade(cell) as _));
-        *self.guard = Some(Guard::new(cell.gate(kind), pass, &self.answer, ignores));
     }
 
     /// Marks this ask as an attempt of a retried one.
@@ -334,7 +346,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// # system.shutdown().wait() }
     /// ```
     pub fn send(mut self) -> Sent<T, E> {
-        let guard = self.guard.as_deref_mut();
+        let guard = self.guard.as_mut();
         let queue = || {
             let cx = &mut Context::from_waker(Waker::noop());
             match queue(
@@ -364,7 +376,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Returns the line that this ask waits in if it is forwarded.
     fn parties(&self) -> Parties {
-        let limited = self.guard.as_deref().is_some_and(Guard::may_wait);
+        let limited = self.guard.as_ref().is_some_and(Guard::may_wait);
         Parties {
             from: tracker::current_actor(),
             to: self.delivery.handle().cell().id,
@@ -376,75 +388,55 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     pub(crate) fn hand_over(&mut self) -> Poll<Result<(), AskError<E>>> {
         // If this is pending, a task with a waker polls the ask again.
         let cx = &mut Context::from_waker(Waker::noop());
-        let (guard, delivery, answer) = (
-            self.guard.as_deref_mut(),
-            &mut self.delivery,
-            &mut self.answer,
-        );
+        let (guard, delivery, answer) = (self.guard.as_mut(), &mut self.delivery, &mut self.answer);
         queue(guard, delivery, answer, Patience::HandOver, cx)
     }
 
+    /// Queues the message if it is still here, and then waits for the reply.
     #[inline(never)]
     fn poll_slowly(&mut self, cx: &mut Context<'_>) -> Poll<Result<T, AskError<E>>> {
-        let (delivery, answer) = (&mut self.delivery, &mut *self.answer);
-        let mut is_simple = has_neither(&self.guard, &self.delayed);
-        if is_simple && delivery.is_pending() {
-            // Most actors have no bounded mailbox.
-            is_simple = answer.try_begin(delivery) && delivery.queue_unbounded();
-        }
-        if !is_simple {
-            return poll_with_options(&mut self.guard, &mut self.delayed, delivery, answer, cx);
+        let Ask {
+            delivery,
+            guard,
+            delayed,
+            answer,
+        } = self;
+        // Most asks have no guard, and most actors no bounded mailbox.
+        let is_queued = delayed.is_none()
+            && (!delivery.is_pending()
+                || guard.is_none() && answer.try_begin(delivery) && delivery.queue_unbounded());
+        if !is_queued {
+            let queued = match &mut **guard {
+                Some(guard) if const { has_guards::<P>() } && delayed.is_none() => {
+                    queue_guarded(guard, delivery, answer, Patience::Await, cx)
+                }
+                _ => match delayed.take() {
+                    Some(error) => return Poll::Ready(Err(error)),
+                    None => answer.queue(delivery, cx),
+                },
+            };
+            if let Err(error) = ready!(queued) {
+                return end(Err(error), guard, delayed, cx);
+            }
         }
         let cell = delivery.handle().cell();
-        let polled = answer.poll(&**cell, &|| Arc::clone(cell) as _, cx);
-        self.delayed.pass(polled, cx)
+        let result = ready!(answer.poll(&**cell, &|| Arc::clone(cell) as _, cx));
+        end(result, guard, delayed, cx)
     }
 }
 
-/// Returns true if the ask has no guard and no held error. It is not compiled for each protocol.
-#[inline]
-fn has_neither<E>(guard: &ColdOption<Box<Guard<E>>>, delayed: &DelayedError<AskError<E>>) -> bool {
-    guard.is_none() && delayed.is_none()
-}
-
-/// Polls any ask. It is compiled once for each type of reply, and not for each protocol as well.
+/// Reports the result of an ask to its guard, and returns it. It is not compiled for each protocol.
 #[inline(never)]
-fn poll_with_options<T, E>(
-    guard: &mut Option<Box<Guard<E>>>,
-    delayed: &mut DelayedError<AskError<E>>,
-    delivery: &mut dyn AnyDelivery,
-    answer: &mut Answer<T, E>,
-    cx: &mut Context<'_>,
-) -> Poll<Result<T, AskError<E>>> {
-    if let Some(error) = delayed.take() {
-        return Poll::Ready(Err(error));
-    }
-    if delivery.is_pending() {
-        let queued = match guard {
-            Some(guard) => queue_guarded(guard, delivery, answer, Patience::Await, cx),
-            None => answer.queue(delivery, cx),
-        };
-        if let Err(error) = ready!(queued) {
-            return end(Err(error), guard, delayed, cx);
-        }
-    }
-    if let Some(value) = answer.take_value() {
-        return end(Ok(value), guard, delayed, cx);
-    }
-    let result = ready!(answer.poll(delivery.actor(), &|| delivery.waiter(), cx));
-    end(result, guard, delayed, cx)
-}
-
-/// Reports the result of an ask to its guard, and returns it.
-#[cfg_attr(not(debug_assertions), inline(always))]
 fn end<T, E>(
     mut result: Result<T, AskError<E>>,
-    guard: &mut Option<Box<Guard<E>>>,
+    guard: &mut Option<Guard<E>>,
     delayed: &mut DelayedError<AskError<E>>,
     cx: &mut Context<'_>,
 ) -> Poll<Result<T, AskError<E>>> {
-    if let Some(guard) = guard {
-        guard.report(&mut result);
+    match (guard, &mut result) {
+        (Some(guard), Ok(_)) => guard.succeed(),
+        (Some(guard), Err(error)) => guard.fail(error),
+        (None, _) => {}
     }
     delayed.pass(Poll::Ready(result), cx)
 }
@@ -500,7 +492,7 @@ fn enter<T, E>(
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), AskError<E>>> {
     if patience == Patience::Await {
-        return answer.queue(delivery, cx);
+        return answer.queue_begun(delivery, cx);
     }
     let waker = (patience == Patience::HandOver).then_some(cx.waker());
     match delivery.queue_now() {
@@ -547,10 +539,10 @@ impl<P: Protocol, T, E> Future for Ask<P, T, E> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
-        // Most asks have no circuit breaker or rate limit, and pay only for this check.
-        if this.guard.is_none()
-            && let Some(value) = this.answer.take_value()
-        {
+        if let Some(value) = this.answer.take_value() {
+            if let Some(guard) = &mut *this.guard {
+                guard.succeed();
+            }
             return Poll::Ready(Ok(value));
         }
         this.poll_slowly(cx)
@@ -561,7 +553,7 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
     #[inline]
     fn drop(&mut self) {
         if !self.answer.is_empty() {
-            abandon(self.guard.as_deref(), &self.delivery, &mut self.answer);
+            abandon(self.guard.as_ref(), &self.delivery, &mut self.answer);
         }
     }
 }
@@ -601,7 +593,7 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 pub struct Sent<T, E = Infallible> {
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
-    guard: ColdOption<Box<Guard<E>>>,
+    guard: ColdOption<Guard<E>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
     delayed: DelayedError<AskError<E>>,

@@ -91,7 +91,7 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
         has_left: bool,
         is_late: bool,
     ) -> Option<reply_channel::Outcome<T, E>> {
-        if matches!(reply, Some(Ok(_))) && self.admission.settle_plain_success() {
+        if matches!(reply, Some(Ok(_))) && !is_late && self.admission.settle_plain_success() {
             return reply;
         }
         let is_running = before_reply(self, is_late);

@@ -17,7 +17,6 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::count::count_dropped;
 use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
-use crate::messaging::reply_slot::Inspector;
 use crate::messaging::reply_slot::{PassedOn, Receiver};
 use crate::messaging::send::AnyDelivery;
 use crate::messaging::timeout::Timeout;
@@ -108,11 +107,6 @@ impl<T, E> Answer<T, E> {
         }
     }
 
-    /// Lets `inspector` see the outcome when the actor sends it.
-    pub(crate) fn inspect_with(&self, inspector: Arc<dyn Inspector<Outcome<T, E>>>) {
-        self.reply.inspect_with(inspector);
-    }
-
     pub(crate) fn terms(&self) -> Option<&Terms> {
         self.reply.terms()
     }
@@ -180,13 +174,24 @@ impl<T, E> Answer<T, E> {
         cx: &mut Context<'_>,
     ) -> Poll<Result<(), AskError<E>>> {
         self.begin(delivery)?;
-        match delivery.queue(cx) {
-            Poll::Ready(Ok(())) => Poll::Ready(Ok(())),
-            Poll::Ready(Err(refused)) => match self.reroute(refused, delivery, Some(cx.waker())) {
-                Poll::Pending => self.poll_late(delivery, cx).map(Err),
-                sent => sent,
-            },
+        self.queue_begun(delivery, cx)
+    }
+
+    /// Like [`queue`](Answer::queue), when the clock runs already.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn queue_begun(
+        &mut self,
+        delivery: &mut dyn AnyDelivery,
+        cx: &mut Context<'_>,
+    ) -> Poll<Result<(), AskError<E>>> {
+        let sent = match delivery.queue(cx) {
+            Poll::Ready(Ok(())) => return Poll::Ready(Ok(())),
+            Poll::Ready(Err(refused)) => self.reroute(refused, delivery, Some(cx.waker())),
+            Poll::Pending => Poll::Pending,
+        };
+        match sent {
             Poll::Pending => self.poll_late(delivery, cx).map(Err),
+            sent => sent,
         }
     }
 
@@ -208,6 +213,7 @@ impl<T, E> Answer<T, E> {
     }
 
     /// Ready when the time is over before the message was queued.
+    #[cold]
     pub(crate) fn poll_late(
         &mut self,
         delivery: &mut dyn AnyDelivery,

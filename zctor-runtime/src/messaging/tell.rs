@@ -10,12 +10,11 @@ use crate::cell::remote::route::Caller;
 use crate::executor::block_on::wait;
 use crate::executor::budget::DelayedError;
 use crate::mailbox::refused::Refused;
-use crate::messaging::admission::Call;
+use crate::messaging::admission::{Call, has_guards};
 use crate::messaging::handle::{Handle, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
-use crate::protocol::variant::used_options;
 use crate::util::cold_option::ColdOption;
 
 /// A future that sends a tell with backpressure: it waits for a free slot in a bounded mailbox, or
@@ -55,7 +54,7 @@ use crate::util::cold_option::ColdOption;
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or tried with `.try_now()`"]
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
-    guards: ColdOption<Box<Call>>,
+    guards: ColdOption<Call>,
     delayed: DelayedError<TellError<P>>,
     was_polled: bool,
 }
@@ -179,11 +178,6 @@ impl<P: Protocol> Tell<P> {
     }
 }
 
-/// Lets the compiler leave out the code for guards.
-const fn has_guards<P: Protocol>() -> bool {
-    used_options(P::VARIANTS).limit || used_options(P::VARIANTS).breaker
-}
-
 impl<P: Protocol> Future for Tell<P> {
     type Output = Result<(), TellError<P>>;
 
@@ -207,7 +201,7 @@ impl<P: Protocol> Drop for Tell<P> {
         let actor = self.delivery.handle().cell();
         if !self.was_polled {
             count_ignored(actor, message);
-        } else if self.guards.as_deref().is_some_and(Call::waits_for_permit) {
+        } else if self.guards.as_ref().is_some_and(Call::waits_for_permit) {
             // The tell was counted as queued while it waited for its permit, so it must not vanish from the counts.
             actor.count_end(Some(message), MessageEnd::Lost);
         }

@@ -14,6 +14,7 @@ use crate::messaging::send::AnyDelivery;
 use crate::resilience::pass::Admission;
 use crate::resilience::rate_limiter::{LimitSlot, Limited, Waiter};
 use crate::system::registry::AnyActor;
+use crate::util::cold_option::ColdOption;
 use crate::util::platform::Instant;
 
 /// The rate limit of one message.
@@ -22,7 +23,7 @@ pub(crate) struct Throttle {
     variant: usize,
     may_wait: bool,
     /// Made when the sender first has to wait.
-    wait: Option<Box<Wait>>,
+    wait: ColdOption<Box<Wait>>,
 }
 
 struct Wait {
@@ -41,6 +42,7 @@ impl Wait {
         })
     }
 
+    #[cold]
     fn poll(
         &mut self,
         now: Instant,
@@ -76,12 +78,13 @@ impl Wait {
 
 impl Throttle {
     /// Returns None without a limit.
+    #[inline]
     pub(crate) fn new(gate: &Gate<'_>) -> Option<Throttle> {
         let may_wait = gate.limit?.lane.is_some();
         Some(Throttle {
             variant: gate.variant,
             may_wait,
-            wait: None,
+            wait: ColdOption::NONE,
         })
     }
 
@@ -95,21 +98,22 @@ impl Throttle {
         self.wait.as_ref().is_some_and(|it| it.counted.is_some())
     }
 
-    /// Takes a permit, and with `cx` waits for one if that is the option. An `admission` gets the message's slot, and
-    /// has the breaker: no message takes or awaits a permit while that is open.
+    /// Takes a permit, and with `cx` waits for one if that is the option. A message with an `admission` gets a
+    /// slot too. That has the breaker: no message takes or awaits a permit while it is open.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(
         &mut self,
         now: Instant,
         admission: Option<&Admission>,
         delivery: &mut dyn AnyDelivery,
         cx: Option<&Context<'_>>,
-    ) -> Poll<Result<(), Refused>> {
+    ) -> Poll<Result<Option<LimitSlot>, Refused>> {
         let polled = match admission.map_or(Ok(()), Admission::check_breaker) {
             Ok(()) => self.poll_permit(now, admission, delivery, cx.filter(|_| self.may_wait)),
             Err(open) => Poll::Ready(Err(Refused::CircuitOpen(open))),
         };
         let refused = match polled {
-            Poll::Ready(Ok(())) => return polled,
+            Poll::Ready(Ok(_)) => return polled,
             // The sender has joined the line before this check, so it is interrupted if the actor stops later.
             Poll::Ready(Err(Refused::Limited(_))) | Poll::Pending
                 if delivery.actor().refuses_senders() =>
@@ -123,25 +127,26 @@ impl Throttle {
                 return Poll::Pending;
             }
         };
-        self.wait = None;
+        self.wait.clear();
         Poll::Ready(Err(refused))
     }
 
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn poll_permit(
         &mut self,
         now: Instant,
         admission: Option<&Admission>,
         delivery: &dyn AnyDelivery,
         cx: Option<&Context<'_>>,
-    ) -> Poll<Result<(), Refused>> {
+    ) -> Poll<Result<Option<LimitSlot>, Refused>> {
         let actor = delivery.actor();
         let Some(limit) = actor.limit_if_made(self.variant) else {
-            return Poll::Ready(Ok(()));
+            return Poll::Ready(Ok(None));
         };
         let (limiter, takes_slot) = (&limit.member.guard, admission.is_some());
         let taken = match cx {
             None => {
-                self.wait = None;
+                self.wait.clear();
                 limiter.take(limit.lane.as_ref(), takes_slot, now)
             }
             Some(cx) => {
@@ -161,10 +166,7 @@ impl Throttle {
                 }
             }
         };
-        if let Some((admission, slot)) = admission.zip(taken.map_err(Refused::Limited)?) {
-            admission.enter_backlog(slot);
-        }
-        Poll::Ready(Ok(()))
+        Poll::Ready(taken.map_err(Refused::Limited))
     }
 
     /// Returns the permit of a message that its breaker has refused.

@@ -141,23 +141,26 @@ impl Line {
 
     /// Takes a permit for a sender that has not waited. Serve the line first, so that this overtakes no other lane.
     /// With `takes_slot` the message counts as unstarted. The error estimates the time until there is a permit.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn take(&mut self, index: usize, takes_slot: bool, now: Nanos) -> Result<(), Nanos> {
         let (capacity, lane) = (self.capacity(index), &mut self.lanes[index]);
         if lane.waiting.len() == 0 && lane.has_slot(capacity, now) && self.bucket.take(now) {
             lane.unstarted += u32::from(takes_slot);
             return Ok(());
         }
-        let ahead = self
-            .bucket
-            .interval()
-            .saturating_mul(lane.waiting.len() as u64);
+        Err(self.estimate_wait(index, now))
+    }
+
+    #[cold]
+    fn estimate_wait(&self, index: usize, now: Nanos) -> Nanos {
+        let waiting = self.lanes[index].waiting.len() as u64;
+        let ahead = self.bucket.interval().saturating_mul(waiting);
         let wait = self.bucket.due().saturating_sub(now).saturating_add(ahead);
-        Err(if wait == 0 {
+        if wait == 0 {
             self.bucket.interval()
         } else {
             wait
-        })
+        }
     }
 
     /// Puts a sender into a lane. One that has a ticket already gets its former position.

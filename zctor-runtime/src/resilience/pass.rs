@@ -31,6 +31,7 @@ impl Pass {
     pub const NONE: Pass = Pass(None);
 
     /// Frees the message's slot at its rate limit.
+    #[inline]
     pub(crate) fn leave_backlog(&self) {
         if let Some(admission) = &self.0 {
             admission.leave_backlog();
@@ -39,6 +40,7 @@ impl Pass {
 }
 
 impl Drop for Pass {
+    #[inline]
     fn drop(&mut self) {
         self.leave_backlog();
     }
@@ -71,9 +73,12 @@ impl Deref for dyn HasAdmission {
 }
 
 /// The breaker of one variant, as one actor uses it.
+#[repr(C)]
 pub(crate) struct ActorBreaker {
-    pub(crate) member: Member<CircuitBreaker>,
+    /// These two keep `member` out of the cache line of the `Arc`'s count, which each ask writes.
+    pub(crate) _gap: u64,
     pub(crate) last_runs: SpinMutex<LastRuns>,
+    pub(crate) member: Member<CircuitBreaker>,
 }
 
 impl ActorBreaker {
@@ -102,15 +107,21 @@ struct State {
     call: Option<Admitted>,
     sent: Sent,
     has_started: bool,
-    /// The time of a call that waits on another node. It is not in `call` meanwhile, so that the call cannot be slow.
-    behind_since: Option<Instant>,
     /// The run of a handler whose outcome the call shares with others.
     run: Option<u64>,
+    slot: Option<LimitSlot>,
+    /// Boxed, because each further cache line of a call moves between the cores of its sender and its actor.
+    rare: Option<Box<Rare>>,
+}
+
+#[derive(Default)]
+struct Rare {
+    /// The time of a call that waits on another node. It is not in `call` meanwhile, so that the call cannot be slow.
+    behind_since: Option<Instant>,
     /// The breaker's answer, if it has refused the ask in the queue.
     refusal: Option<CircuitOpen>,
     /// The timer that judges a running call whose caller no longer waits.
     alarm: Option<(TimerId, Arc<dyn Executor>)>,
-    slot: Option<LimitSlot>,
 }
 
 /// The facts about an ask before it was queued.
@@ -131,6 +142,7 @@ pub(crate) enum Silence {
 }
 
 impl Admission {
+    #[inline]
     pub(crate) fn new(breaker: Option<&Arc<ActorBreaker>>) -> Admission {
         let (breaker, state) = (breaker.cloned(), SpinMutex::default());
         Admission { breaker, state }
@@ -142,6 +154,7 @@ impl Admission {
     }
 
     /// Fails if the breaker is open, and does not begin the call.
+    #[inline]
     pub(crate) fn check_breaker(&self) -> Result<(), CircuitOpen> {
         let checked = self
             .breaker()
@@ -154,36 +167,39 @@ impl Admission {
     #[cold]
     pub(crate) fn watch_breaker(
         &self,
-        watch: &mut Option<OpenWatch>,
+        watch: &mut Option<Box<OpenWatch>>,
         waker: &Waker,
     ) -> Result<(), CircuitOpen> {
         if let Some(breaker) = self.breaker() {
             watch
-                .get_or_insert_with(|| OpenWatch::new(breaker))
+                .get_or_insert_with(|| Box::new(OpenWatch::new(breaker)))
                 .register(waker);
         }
         self.check_breaker()
     }
 
-    /// Begins the call at the breaker. `now` is None if the time of the call does not matter. A call that `is_remote`
-    /// has no start on this node, so it is a running trial from now on.
+    /// Begins the call at the breaker, with its `slot` at the limit. `now` is None if the time of the call does not
+    /// matter. A call that `is_remote` has no start on this node, so it is a running trial from now on.
+    #[inline]
     pub(crate) fn begin(
         &self,
         now: Option<Instant>,
         sent: Sent,
+        slot: Option<LimitSlot>,
         is_remote: impl FnOnce() -> bool,
     ) -> Result<(), CircuitOpen> {
-        if let Some(breaker) = &self.breaker {
+        let admit = |breaker: &Arc<ActorBreaker>| {
             let queue = || (!is_remote()).then(|| breaker.queue());
-            let call = breaker.member.guard.admit_to(queue, now)?;
-            let mut state = spin_lock(&self.state);
-            (state.call, state.sent) = (Some(call), sent);
-        }
+            breaker.member.guard.admit_to(queue, now)
+        };
+        let call = self.breaker.as_ref().map(admit).transpose()?;
+        let mut state = spin_lock(&self.state);
+        (state.call, state.sent, state.slot) = (call, sent, slot);
         Ok(())
     }
 
-    pub(crate) fn enter_backlog(&self, slot: LimitSlot) {
-        spin_lock(&self.state).slot = Some(slot);
+    pub(crate) fn enter_backlog(&self, slot: Option<LimitSlot>) {
+        spin_lock(&self.state).slot = slot;
     }
 
     pub(crate) fn leave_backlog(&self) {
@@ -209,7 +225,8 @@ impl Admission {
                         // A message that was sent without a reply has no outcome, and so is no call.
                         None => machine.refuse_if_open(now).map(|()| None),
                     };
-                    (state.call, state.refusal) = (confirmed.ok().flatten(), confirmed.err());
+                    (state.call, state.rare().refusal) =
+                        (confirmed.ok().flatten(), confirmed.err());
                     confirmed
                 })?;
                 state = spin_lock(&self.state);
@@ -225,7 +242,7 @@ impl Admission {
     pub(crate) fn wait_elsewhere(&self) {
         let state = &mut *spin_lock(&self.state);
         if std::mem::take(&mut state.has_started) {
-            state.behind_since = state.call.as_mut().and_then(|call| call.began.take());
+            state.rare().behind_since = state.call.as_mut().and_then(|call| call.began.take());
         }
     }
 
@@ -246,7 +263,7 @@ impl Admission {
     pub(crate) fn refuse(&self) {
         let refusal = self.breaker().and_then(|it| it.refuse_if_open().err());
         let mut state = spin_lock(&self.state);
-        (state.call, state.refusal) = (None, refusal);
+        (state.call, state.rare().refusal) = (None, refusal);
     }
 
     pub(crate) fn has_started(&self) -> bool {
@@ -254,7 +271,7 @@ impl Admission {
     }
 
     pub(crate) fn refusal(&self) -> Option<CircuitOpen> {
-        spin_lock(&self.state).refusal
+        spin_lock(&self.state).rare.as_ref()?.refusal
     }
 
     pub(crate) fn timeout(&self) -> Option<Duration> {
@@ -294,7 +311,7 @@ impl Admission {
 
     /// Keeps a timer until the call has ended.
     pub(crate) fn set_alarm(&self, timer: TimerId, executor: &Arc<dyn Executor>) {
-        spin_lock(&self.state).alarm = Some((timer, Arc::clone(executor)));
+        spin_lock(&self.state).rare().alarm = Some((timer, Arc::clone(executor)));
     }
 
     /// Judges a call whose caller has stopped waiting, and that will have no result: it was still queued, or its
@@ -303,7 +320,8 @@ impl Admission {
         let state = spin_lock(&self.state);
         // Under overload each ask gets its permit or its turn just before its timeout, and the service has no time to
         // answer. So a call is not to blame if it has had less of the timeout than the wait before it.
-        let began = state.call.and_then(|it| it.began).or(state.behind_since);
+        let behind_since = state.rare.as_ref().and_then(|it| it.behind_since);
+        let began = state.call.and_then(|it| it.began).or(behind_since);
         let is_cut_short =
             began
                 .zip(state.sent.timeout)
@@ -325,26 +343,20 @@ impl Admission {
         }
     }
 
-    /// Counts a success and returns true, if the call is not slow, its caller has not timed out, and the breaker has been closed since it admitted
-    /// the call. The run of its handler does not matter then. Otherwise returns false, and counts nothing.
+    /// Counts a reply that has reached its caller in time as a success. Returns true if the call is not slow, and the
+    /// breaker has been closed since it admitted the call. The run of its handler does not matter then. Otherwise
+    /// returns false, and counts nothing.
     pub(crate) fn settle_plain_success(&self) -> bool {
         let Some(breaker) = self.breaker() else {
             return true;
         };
         let is_counted = breaker.step_without_clock(|machine| {
-            let state = &mut *spin_lock(&self.state);
-            let deadline = state.sent.timeout.map(|(_, deadline)| deadline);
             let counts = |call: &mut Admitted| {
                 // The clock of an executor can be read under these locks.
-                let now = call.began.map(|_| breaker.now());
-                let is_in_time = |now| {
-                    deadline.is_none_or(|it| now < it)
-                        && machine.slow_at(*call).is_none_or(|it| now < it)
-                };
-                now.is_none_or(is_in_time)
-                    && machine.settle_timely_success(*call, || now.unwrap_or_else(|| breaker.now()))
+                machine.slow_at(*call).is_none_or(|it| breaker.now() < it)
+                    && machine.settle_timely_success(*call, || breaker.now())
             };
-            state.call.take_if(counts).is_some()
+            spin_lock(&self.state).call.take_if(counts).is_some()
         });
         if is_counted {
             breaker.note_answer();
@@ -369,11 +381,16 @@ impl Admission {
 }
 
 impl State {
+    fn rare(&mut self) -> &mut Rare {
+        self.rare.get_or_insert_default()
+    }
+
     /// Restarts the time of a call that is timed.
     #[inline]
     fn time_from_now(&mut self, breaker: &CircuitBreaker) {
         if let Some(call) = &mut self.call {
-            let was_timed = call.began.or(self.behind_since.take());
+            let behind_since = self.rare.as_mut().and_then(|it| it.behind_since.take());
+            let was_timed = call.began.or(behind_since);
             call.began = was_timed.map(|_| breaker.now());
         }
     }
@@ -385,8 +402,11 @@ impl State {
 }
 
 impl Drop for Admission {
+    #[inline]
     fn drop(&mut self) {
-        if let Some((timer, executor)) = self.state.get_mut().alarm.take() {
+        if let Some(rare) = &mut self.state.get_mut().rare
+            && let Some((timer, executor)) = rare.alarm.take()
+        {
             executor.cancel_timer(timer);
         }
         if self.state.get_mut().call.is_some() {

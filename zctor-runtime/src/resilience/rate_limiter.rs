@@ -278,7 +278,10 @@ impl fmt::Debug for RateLimiter {
 }
 
 /// The lane of one actor in the line of a limiter.
+#[repr(C)]
 pub(crate) struct Lane {
+    /// Keeps the other fields out of the cache line of the `Arc`'s count, which each message writes.
+    _gap: [u64; 6],
     limiter: RateLimiter,
     index: usize,
 }
@@ -290,7 +293,11 @@ fn index_of(lane: Option<&Arc<Lane>>) -> usize {
 impl Lane {
     pub(crate) fn new(limiter: &RateLimiter) -> Arc<Lane> {
         let (limiter, index) = (limiter.clone(), spin_lock(&limiter.0.state).line.add_lane());
-        Arc::new(Lane { limiter, index })
+        Arc::new(Lane {
+            _gap: [0; 6],
+            limiter,
+            index,
+        })
     }
 
     /// Like [`RateLimiter::interrupt`], for the senders to this actor.
@@ -315,7 +322,7 @@ pub(crate) struct LimitSlot(Arc<Lane>);
 
 impl Drop for LimitSlot {
     fn drop(&mut self) {
-        let Lane { limiter, index } = &*self.0;
+        let Lane { limiter, index, .. } = &*self.0;
         let mut state = spin_lock(&limiter.0.state);
         state.line.free_slot(*index);
         if state.line.has_turns() {

@@ -88,6 +88,7 @@ impl Core {
                 member.guard.on_change(self.shared_listener(variant.name()));
             }
             Arc::new(ActorBreaker {
+                _gap: 0,
                 member,
                 last_runs: Default::default(),
             })
@@ -272,6 +273,7 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
+    #[inline]
     pub(crate) fn breaker(self: &Arc<Self>, kind: P::Kind) -> Option<&Arc<ActorBreaker>> {
         let made = self
             .used_guards()
@@ -280,6 +282,7 @@ impl<P: Protocol> Cell<P> {
         made.or_else(|| self.make_breaker(&|| Arc::<Self>::downgrade(self), variant_id::<P>(kind)))
     }
 
+    #[inline]
     pub(crate) fn limit(&self, kind: P::Kind) -> Option<&Limit> {
         self.limit_if_made(kind.index())
             .or_else(|| self.make_limit(variant_id::<P>(kind)))
