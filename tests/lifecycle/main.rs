@@ -6,6 +6,7 @@ mod executors;
 mod support;
 
 mod actors;
+mod any_handle;
 mod async_states;
 mod crashes;
 mod ctx_fail;
@@ -24,3 +25,4 @@ mod start_and_stop;
 mod ticks;
 mod timeouts;
 mod timers;
+mod with_context;

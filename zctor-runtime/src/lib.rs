@@ -100,6 +100,7 @@ pub use crate::memory::arena;
 pub use crate::memory::object_pool::{Pool, Pooled};
 pub use crate::memory::pool_builder::{PoolBuilder, PoolError};
 pub use crate::memory::pool_stats::PoolStats;
+pub use crate::messaging::any_handle::AnyHandle;
 pub use crate::messaging::ask::{Ask, Sent};
 pub use crate::messaging::ask_error::AskError;
 pub use crate::messaging::ask_error::passing_on::Nested;

@@ -17,7 +17,7 @@ pub use core::result::Result::{self, Err, Ok};
 pub use core::time::Duration;
 pub use core::write;
 pub use std::boxed::Box;
-pub use std::ops::{Fn, FnMut, FnOnce};
+pub use std::ops::{AsyncFnOnce, Fn, FnMut, FnOnce};
 pub use std::string::ToString;
 pub use std::vec::Vec;
 
@@ -26,8 +26,8 @@ pub use crate::actor::answer::Nested;
 pub use crate::actor::context::Context;
 pub use crate::actor::handler::{Counters, HandledBy, HandlerError, Hook, Output, Running};
 pub use crate::actor::kinds::local_source::{
-    LocalChild, LocalFactory, LocalSource, LocalStart, MadeOnItsThread, local_factory, local_keys,
-    local_state,
+    LocalChild, LocalFactory, LocalSource, LocalStart, MadeOnItsThread, MadeWithoutContext,
+    local_factory, local_keys, local_state,
 };
 pub use crate::actor::kinds::local_state::{LocalState, local_handler};
 pub use crate::actor::kinds::local_transfer::{LocalSend, LocalSync};
@@ -39,6 +39,7 @@ pub use crate::actor::running::{OneOf1, OneOf2, OneOf3, OneOf4, OneOf5, OneOf6};
 pub use crate::actor::spawning::builder::ActorBuilder;
 pub use crate::actor::spawning::child::Child;
 pub use crate::actor::spawning::spawn::Spawn;
+pub use crate::actor::spawning::with_context::MakesState;
 pub use crate::child_name::ChildName;
 pub use crate::children::arguments::{Arguments, Repeatable};
 pub use crate::children::factory::AnyChild;

@@ -4,7 +4,7 @@
 //! require a state that is `Send`. `actor/kinds/local_source.rs` in the runtime converts their arguments.
 
 use proc_macro2::{Ident, Span, TokenStream};
-use quote::quote;
+use quote::{format_ident, quote};
 
 use super::locals::{library, local, section, shadowable};
 use super::vouch::{Vouching, names_any};
@@ -113,7 +113,7 @@ fn starts(actor: &Actor) -> TokenStream {
     }
 }
 
-/// Returns functions that cannot be called, for the ones that take a finished state. Their bound explains why.
+/// Returns functions that cannot be called, for the ones that take a finished state or the context. Their bound explains why.
 fn refusals(actor: &Actor) -> TokenStream {
     let (zp, vis) = (library(), visibility(actor));
     let system = quote!(_: &#zp::System,);
@@ -145,14 +145,32 @@ fn refusals(actor: &Actor) -> TokenStream {
             quote!(#path::Keyed<Self> where for<'__zctor> Self: #path::KeyedActor),
         )
     }));
-    tokens::each(&all, |(name, before, output)| {
+    let finished = tokens::each(&all, |(name, before, output)| {
         quote! {
             #[doc(hidden)]
             #vis fn #name(#before state: impl #zp::MadeOnItsThread) -> #output {
                 #zp::MadeOnItsThread::unreachable(state)
             }
         }
-    })
+    });
+    // These have the signatures of `spawn`, `builder` and `child`.
+    // Without the first bound, the compiler would only ask for the type of the closure's parameter.
+    let with_context = tokens::each(
+        all.get(..3).unwrap_or_default(),
+        |(name, before, output)| {
+            let name = format_ident!("{name}_with_context");
+            quote! {
+                #[doc(hidden)]
+                #vis fn #name<ZctorState>(
+                    #before
+                    state: impl #zp::AsyncFnOnce(&mut #zp::Context<Self>) -> #zp::Result<ZctorState, #zp::Failure> + #zp::MadeWithoutContext,
+                ) -> #output {
+                    #zp::MadeWithoutContext::unreachable(state)
+                }
+            }
+        },
+    );
+    quote!(#finished #with_context)
 }
 
 /// Returns the enum's visibility with the macro's span, so that no lint reports the functions that are unused.

@@ -11,6 +11,16 @@ impl Holder {
         actor.add_holder();
         Holder(actor)
     }
+
+    pub(crate) fn actor(&self) -> &Arc<dyn AnyActor> {
+        &self.0
+    }
+}
+
+impl Clone for Holder {
+    fn clone(&self) -> Holder {
+        Holder::new(Arc::clone(&self.0))
+    }
 }
 
 impl Drop for Holder {

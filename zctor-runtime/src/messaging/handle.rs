@@ -8,10 +8,11 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Weak};
 
 use crate::cell::Cell;
-use crate::cell::remote::route::{Caller, Command};
+use crate::cell::remote::route::Caller;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
 use crate::mailbox::refused::Refused;
+use crate::messaging::any_handle;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::{Kind, Protocol};
@@ -194,9 +195,7 @@ impl<P: Protocol> Handle<P> {
     /// # system.shutdown().await }
     /// ```
     pub fn stop(&self) {
-        if !self.cell.is_paused() && !self.cell.command_remote(Command::Stop) {
-            self.cell.any().stop();
-        }
+        any_handle::stop(self.cell.any());
     }
 
     /// Kills the actor as soon as it can be interrupted: an async handler is cancelled at its
@@ -254,9 +253,7 @@ impl<P: Protocol> Handle<P> {
     /// # system.shutdown().await }
     /// ```
     pub fn kill(&self) {
-        if !self.cell.is_paused() && !self.cell.command_remote(Command::Kill) {
-            self.cell.any().kill();
-        }
+        any_handle::kill(self.cell.any());
     }
 
     /// Returns the actor's ID.
@@ -281,13 +278,7 @@ impl<P: Protocol> Handle<P> {
     /// it handles its queued messages.
     #[must_use]
     pub fn is_alive(&self) -> bool {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.cell.demand() {
-            // A shutdown does not know of an inactive actor.
-            return demand.is_active()
-                || !self.cell.system.is_shutting_down() && !self.cell.has_ended();
-        }
-        !self.cell.has_ended()
+        any_handle::is_alive(&self.cell)
     }
 
     /// Returns the approximate number of messages in the mailbox, including high-priority messages
@@ -374,7 +365,7 @@ impl<P: Protocol> Handle<P> {
     /// [`stop`](Handle::stop) has an example.
     #[doc(alias = "join")]
     pub fn stopped(&self) -> Stopped<P> {
-        Stopped::new(Arc::clone(&self.cell))
+        Stopped::new(Arc::clone(&self.cell) as _)
     }
 
     /// Keeps the actor alive without handles, until it is stopped or its system shuts down.

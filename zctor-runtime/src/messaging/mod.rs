@@ -13,6 +13,7 @@
 pub(crate) mod handle;
 
 pub(crate) mod admission;
+pub(crate) mod any_handle;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
 mod configure;

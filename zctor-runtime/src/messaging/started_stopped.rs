@@ -1,6 +1,7 @@
 //! [`Started`] and [`Stopped`]: futures that wait for an actor's start and end.
 
 use std::fmt;
+use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -13,11 +14,12 @@ use crate::executor::budget::DelayedError;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
 use crate::protocol::Protocol;
+use crate::system::registry::AnyActor;
 use crate::util::wait_queue::Ticket;
 
 /// A position among the tasks that wait for an actor's start or end.
-struct Watch<P: Protocol> {
-    cell: Arc<Cell<P>>,
+struct Watch {
+    cell: Arc<dyn AnyActor>,
     ticket: Option<Ticket>,
     note: Note,
     /// The activation of an on-demand actor that is waited for.
@@ -25,8 +27,8 @@ struct Watch<P: Protocol> {
     activation: Option<u64>,
 }
 
-impl<P: Protocol> Watch<P> {
-    fn new(cell: Arc<Cell<P>>) -> Watch<P> {
+impl Watch {
+    fn new(cell: Arc<dyn AnyActor>) -> Watch {
         Watch {
             cell,
             ticket: None,
@@ -58,7 +60,7 @@ impl<P: Protocol> Watch<P> {
     }
 }
 
-impl<P: Protocol> Drop for Watch<P> {
+impl Drop for Watch {
     fn drop(&mut self) {
         if let Some(ticket) = self.ticket {
             self.cell.stage.stop_watching(ticket);
@@ -95,8 +97,9 @@ impl<P: Protocol> Drop for Watch<P> {
 /// ```
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Started<P: Protocol> {
-    watch: Watch<P>,
+    watch: Watch,
     delayed: DelayedError<StartError>,
+    protocol: PhantomData<fn() -> P>,
 }
 
 impl<P: Protocol> Started<P> {
@@ -104,6 +107,7 @@ impl<P: Protocol> Started<P> {
         Started {
             watch: Watch::new(cell),
             delayed: DelayedError::NONE,
+            protocol: PhantomData,
         }
     }
 
@@ -248,7 +252,7 @@ impl std::error::Error for StartError {
 }
 
 /// A future that completes when an actor has exited permanently: see
-/// [`Handle::stopped`](crate::Handle::stopped).
+/// [`Handle::stopped`](crate::Handle::stopped). `P` is the actor's enum, or [`AnyHandle`](crate::AnyHandle).
 ///
 /// This future cannot fail, so it cannot report a deadlock. If you await it in a handler that the
 /// actor is waiting for, directly or through other actors, it stays pending until another wait in
@@ -271,17 +275,17 @@ impl std::error::Error for StartError {
 /// # system.shutdown().wait() }
 /// ```
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
-pub struct Stopped<P: Protocol>(Watch<P>);
+pub struct Stopped<P>(Watch, PhantomData<fn() -> P>);
 
-impl<P: Protocol> Stopped<P> {
-    pub(crate) fn new(cell: Arc<Cell<P>>) -> Stopped<P> {
+impl<P> Stopped<P> {
+    pub(crate) fn new(cell: Arc<dyn AnyActor>) -> Stopped<P> {
         #[cfg_attr(not(feature = "extend"), expect(unused_mut))]
         let mut watch = Watch::new(cell);
         #[cfg(feature = "extend")]
         {
             watch.activation = watch.cell.demand().map(|demand| demand.activations());
         }
-        Stopped(watch)
+        Stopped(watch, PhantomData)
     }
 
     /// Blocks this thread until the actor has exited.
@@ -293,7 +297,7 @@ impl<P: Protocol> Stopped<P> {
     }
 }
 
-impl<P: Protocol> Future for Stopped<P> {
+impl<P> Future for Stopped<P> {
     type Output = ExitReason;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<ExitReason> {
@@ -309,7 +313,7 @@ impl<P: Protocol> Future for Stopped<P> {
     }
 }
 
-impl<P: Protocol> fmt::Debug for Stopped<P> {
+impl<P> fmt::Debug for Stopped<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Stopped({})", self.0.cell.label())
     }

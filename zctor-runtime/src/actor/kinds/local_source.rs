@@ -169,3 +169,14 @@ pub trait MadeOnItsThread {
     /// Stands for the body of such a function.
     fn unreachable<T>(self) -> T;
 }
+
+/// Like [`MadeOnItsThread`], for `spawn_with_context` and its relatives.
+#[diagnostic::on_unimplemented(
+    message = "an actor with `thread = local` cannot make its state with its context",
+    label = "this needs a state that is `Send`",
+    note = "make the state with `spawn_from`, `builder_from` or `child_from`, and use the context in the hook `on_start`"
+)]
+pub trait MadeWithoutContext {
+    /// Stands for the body of such a function.
+    fn unreachable<T>(self) -> T;
+}

@@ -8,3 +8,4 @@ pub(crate) mod spawn;
 pub(crate) mod spawn_child;
 pub(crate) mod spawn_error;
 pub(crate) mod state_source;
+pub(crate) mod with_context;

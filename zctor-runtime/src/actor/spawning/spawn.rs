@@ -4,6 +4,7 @@
 //! actors.
 
 use crate::actor::behavior::Plain;
+use crate::actor::context::Context;
 use crate::actor::handler::{HandledBy, HandlerError};
 use crate::actor::kinds::durable::needs_no_store;
 use crate::actor::message_loop::boxed;
@@ -11,6 +12,7 @@ use crate::actor::spawning::builder::ActorBuilder;
 use crate::actor::spawning::child::Child;
 use crate::actor::spawning::launch::{spawn, spawn_with};
 use crate::actor::spawning::state_source::{Futures, StateSource, opening};
+use crate::actor::spawning::with_context::{MakesState, opening_with_context};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
@@ -182,6 +184,87 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     {
         needs_no_store!("builder_from");
         ActorBuilder::new(state, Box::new(|cell, state| opening(cell, state)))
+    }
+
+    /// Spawns an actor whose state is made with its [`Context`], so that the state can contain the actor's own handle,
+    /// its children or the keys of its timers. `state` is an async closure, or the name of an `async fn`.
+    ///
+    /// The closure behaves like the future of [`spawn_from`](Spawn::spawn_from): messages wait for it, an error is a
+    /// failed start, and a stop cancels it unless messages are queued. What it starts belongs to the state, as if
+    /// `on_start` had started it. `on_start` runs afterwards.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor] enum Writer { #[reply(usize)] Write(String) }
+    /// struct WriterState(Vec<String>);
+    /// #[handlers] impl WriterActor for WriterState {
+    ///     fn write(&mut self, line: String) -> usize { self.0.push(line); self.0.len() }
+    /// }
+    ///
+    /// #[actor] enum Session { #[reply(usize, deferred)] Say(String) }
+    /// struct SessionState { writer: WriterHandle }
+    /// #[handlers] impl SessionActor for SessionState {
+    ///     fn say(&mut self, line: String, reply: Reply<usize>) { self.writer.write(line).forward(reply) }
+    /// }
+    ///
+    /// # fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let session = Session::spawn_with_context(&system, async |ctx| {
+    ///     let writer = ctx.spawn_child(Writer::child(WriterState(Vec::new())))?;
+    ///     Ok(SessionState { writer })
+    /// });
+    /// assert_eq!(session.say("hello".to_owned()).wait()?, 1);
+    /// # system.shutdown().wait() }
+    /// ```
+    ///
+    /// A state that keeps `ctx.handle()` keeps its own actor alive, so keep `ctx.handle().downgrade()`. The closure must
+    /// not await an ask to its own actor, which handles no message before it has a state.
+    #[must_use = "the actor stops when its last handle is dropped; `.detach()` lets it live on"]
+    #[doc(alias = "pre_start")]
+    fn spawn_with_context<F, S>(system: &System, state: F) -> Self::Handle
+    where
+        Self: HandledBy<S>,
+        F: AsyncFnOnce(&mut Context<Self>) -> crate::Result<S>
+            + for<'a> MakesState<'a, Self, S>
+            + Send
+            + 'static,
+        S: Send + 'static,
+    {
+        needs_no_store!("spawn_with_context");
+        Self::Handle::from(spawn_with(system, |cell| opening_with_context(cell, state)))
+    }
+
+    /// Returns a builder for an actor whose state is made with its context: see
+    /// [`spawn_with_context`](Spawn::spawn_with_context).
+    fn builder_with_context<F, S>(state: F) -> ActorBuilder<Self, F>
+    where
+        Self: HandledBy<S>,
+        F: AsyncFnOnce(&mut Context<Self>) -> crate::Result<S>
+            + for<'a> MakesState<'a, Self, S>
+            + Send
+            + 'static,
+        S: Send + 'static,
+    {
+        needs_no_store!("builder_with_context");
+        ActorBuilder::new(state, Box::new(opening_with_context))
+    }
+
+    /// Prepares a child whose state is made with its context: see [`spawn_with_context`](Spawn::spawn_with_context).
+    ///
+    /// The closure is called once. A supervisor's factory makes a new one for each start, but a child of
+    /// [`start_child`](crate::Handle::start_child) is temporary, like one of [`child`](Spawn::child).
+    fn child_with_context<F, S>(state: F) -> Child<Self>
+    where
+        Self: HandledBy<S>,
+        F: AsyncFnOnce(&mut Context<Self>) -> crate::Result<S>
+            + for<'a> MakesState<'a, Self, S>
+            + Send
+            + 'static,
+        S: Send + 'static,
+    {
+        needs_no_store!("child_with_context");
+        Child::once(state, opening_with_context)
     }
 
     /// Prepares a child with this state, for

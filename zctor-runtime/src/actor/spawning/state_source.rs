@@ -11,7 +11,7 @@ use std::task::Poll;
 use crate::actor::behavior::Plain;
 use crate::actor::handler::{HandledBy, HandlerError};
 use crate::actor::message_loop::boxed;
-use crate::cell::Cell;
+use crate::cell::{Cell, Core};
 use crate::exit::Place;
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::protocol::Protocol;
@@ -101,18 +101,21 @@ where
             match made {
                 Some(Ok(state)) => boxed(&cell, Plain(state)),
                 Some(Err(error)) => return LoopEnd::failed(Place::State, error.into_failure()),
-                None => {
-                    // Reported as started: its supervisor would retry a start that fails.
-                    if let Some(link) = cell.parent_link() {
-                        link.report_start();
-                    }
-                    return LoopEnd::Orderly;
-                }
+                None => return end_unneeded(&cell),
             }
         };
         cell.at_start();
         incarnation.await
     })
+}
+
+/// Ends an incarnation whose state was cancelled.
+pub(super) fn end_unneeded(actor: &Core) -> LoopEnd {
+    // Reported as started: its supervisor would retry a start that fails.
+    if let Some(link) = actor.parent_link() {
+        link.report_start();
+    }
+    LoopEnd::Orderly
 }
 
 /// Returns true if the state is not needed any more: the actor is to end, and no message waits that
