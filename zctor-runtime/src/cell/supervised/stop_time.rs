@@ -9,6 +9,11 @@ use crate::cell::core::Core;
 /// The wait of an actor that nothing will kill, as after `stop()`.
 const WITHOUT_KILL: Duration = Duration::from_secs(5);
 
+/// Returns the time from `since` that work may take before a kill `at`. The last fifth is for `on_stop`.
+fn time_for_work(since: Duration, at: Duration) -> Duration {
+    at.saturating_sub(since) / 5 * 4
+}
+
 impl Core {
     /// Notes that the parent kills the actor unless it stops within `limit`.
     pub(crate) fn set_stop_limit(&self, limit: Duration) {
@@ -20,7 +25,7 @@ impl Core {
     pub(crate) fn share_stop_limit(&self, child: &Core, since: Duration) {
         if let Some(at) = self.killed_at() {
             child.set_killed_at(at);
-            let until = since.saturating_add(at.saturating_sub(since) / 5 * 4);
+            let until = since.saturating_add(time_for_work(since, at));
             let nanos = u64::try_from(until.min(self.items_until()).as_nanos());
             child.rare().items_until.store(nanos.unwrap_or(0), Relaxed);
         }
@@ -52,23 +57,26 @@ impl Core {
     /// Returns true if the last third of a shutdown has begun, which is reserved for `on_stop`.
     #[cfg(feature = "extend")]
     pub(crate) fn is_late_in_shutdown(&self) -> bool {
-        let last_third = self.system.shutdown_limit / 3;
-        let deadline = self.system.shutdown.deadline();
-        deadline.is_some_and(|at| at.saturating_sub(self.system.events.since_start()) <= last_third)
+        let now = self.system.events.since_start();
+        self.time_in_shutdown(now)
+            .is_some_and(|time| time.is_zero())
+    }
+
+    /// Returns the time from `since` that work may take in a shutdown. It is only half of the remaining time, because
+    /// other actors and the services stop after this actor. The waits of a supervisor's children add up, so none
+    /// extends into the last third.
+    fn time_in_shutdown(&self, since: Duration) -> Option<Duration> {
+        let left = self.system.shutdown.deadline()?.saturating_sub(since);
+        Some(
+            left.saturating_sub(self.system.shutdown_limit / 3)
+                .min(left / 2),
+        )
     }
 
     /// Returns the end of a wait that has begun at `since`. Both are times since the start of the system.
     pub(crate) fn waits_for_work_until(&self, since: Duration) -> Duration {
-        // In a shutdown the wait takes only half of the remaining time, because other actors and the services stop
-        // after this actor. The waits of a supervisor's children add up, so none extends into the last third.
-        let last_third = self.system.shutdown_limit / 3;
-        let left = self
-            .system
-            .shutdown
-            .deadline()
-            .map(|at| at.saturating_sub(since));
-        let in_shutdown = left.map(|left| left.saturating_sub(last_third).min(left / 2));
-        let by_parent = self.killed_at().map(|at| at.saturating_sub(since) / 5 * 4);
+        let in_shutdown = self.time_in_shutdown(since);
+        let by_parent = self.killed_at().map(|at| time_for_work(since, at));
         let wait = in_shutdown.into_iter().chain(by_parent).min();
         since.saturating_add(wait.unwrap_or(WITHOUT_KILL))
     }
