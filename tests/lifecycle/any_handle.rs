@@ -111,5 +111,5 @@ fn restart_is_no_exit() {
     let any = AnyHandle::from(&app.worker());
     any.kill();
     sim.run_until_idle();
-    assert!(any.is_alive() && app.worker().stats().restarts() == 1);
+    assert!(any.is_alive() && app.which_children()[0].restarts() == 1);
 }
