@@ -10,7 +10,7 @@ use zctor::prelude::*;
 
 use crate::{Counter, CounterHandle, CounterState};
 
-/// It is local because the future of a `fetch` is not `Send`.
+/// The actor is local because the future of a `fetch` is not `Send`.
 #[actor(thread = local)]
 enum View {
     Click,

@@ -19,7 +19,7 @@ use crate::protocol::{Kind, Protocol};
 use crate::trace::scope::Sender;
 use crate::util::catch_panic;
 
-/// A reserved slot. Its drop frees the slot unless that was filled, and wakes the actor.
+/// A reserved slot. Its drop frees a slot that was not filled, and wakes the actor.
 struct Reservation<'a, P: Protocol> {
     cell: &'a Cell<P>,
     /// None once it is filled.

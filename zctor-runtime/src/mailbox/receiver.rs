@@ -11,7 +11,7 @@ use crate::util::shrink;
 /// The length from which on a queue is taken at once, although it may still be growing.
 const MANY: usize = 512;
 
-/// A queue that has grown by fewer messages is taken at once as well: a pair of actors that have a few
+/// A queue that has grown by fewer messages is taken immediately too: a pair of actors that have a few
 /// messages for each other would otherwise wait at each of them, and an ask would wait for a trickle.
 const FEW: usize = 4;
 

@@ -24,7 +24,7 @@ macro_rules! with_both_queues {
 }
 with_both_queues! {
     actor_yields_while_the_queue_grows,
-    queue_is_taken_at_once_after_a_rest_or_a_trickle,
+    queue_is_taken_immediately_after_a_rest_or_a_trickle,
     long_queue_shows_each_taken_message,
     withdrawn_message_is_not_waited_for,
     drained_messages_go_back_in_order,
@@ -127,7 +127,7 @@ fn lock_free_messages_may_be_evicted_after_the_look() {
     assert!(matches!(inbox.next(), Next::Closed));
 }
 
-fn queue_is_taken_at_once_after_a_rest_or_a_trickle<Q: MailQueue<usize>>() {
+fn queue_is_taken_immediately_after_a_rest_or_a_trickle<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
     let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);

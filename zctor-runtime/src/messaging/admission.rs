@@ -1,5 +1,5 @@
-//! The rate limit and the circuit breaker that a message passes before it is queued. `judge.rs` has the outcome that
-//! the breaker gets of an ask.
+//! The rate limit and the circuit breaker that a message passes before it is queued. `judge.rs` decides how the breaker
+//! counts an ask.
 
 use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};

@@ -99,7 +99,7 @@ impl Throttle {
     }
 
     /// Takes a permit, and with `cx` waits for one if that is the option. A message with an `admission` gets a
-    /// slot too. That has the breaker: no message takes or awaits a permit while it is open.
+    /// slot too, and neither takes nor awaits a permit while its breaker is open.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(
         &mut self,

@@ -258,7 +258,13 @@ impl Engine {
                 continue;
             } else if let Some(input) = self.next_input() {
                 self.begin_plan(input, supervisor);
+                if self.plan.len() > TURN {
+                    // Making it has taken a turn, even if its first action fails.
+                    return false;
+                }
             } else {
+                self.plan = Vec::new().into_iter();
+                self.planner.starts = Vec::new();
                 self.orderly = OrderedMap::new();
                 return true;
             }

@@ -77,7 +77,7 @@ impl Engine {
     /// something that they hold.
     pub(super) fn enforce_timeouts(&mut self, cx: &mut Context<'_>) {
         if let Some(Step::Stop(children)) = self.interrupted.as_mut().map(|it| &mut it.step) {
-            // The plan sees their end when it continues.
+            // The plan sees their exit when it continues.
             let _ = children.poll(cx);
         }
     }

@@ -33,8 +33,10 @@ enum Worker {
     Answer(Reply<()>),
     Attach(mpsc::Receiver<()>, oneshot::Sender<()>),
     Done(oneshot::Sender<()>),
-    #[reply((), deferred)]
-    Remind(Duration),
+    #[reply(())]
+    Remind(Instant, Neighbours, Arc<AtomicU64>),
+    /// Stores the polls of the neighbours.
+    Due(Neighbours, Arc<AtomicU64>),
 }
 
 #[actor(mailbox = 16, timeout = "1h")]
@@ -88,8 +90,20 @@ impl WorkerActor for State {
     fn done(&mut self, done: oneshot::Sender<()>) {
         done.send(()).unwrap();
     }
-    fn remind(&mut self, delay: Duration, reply: Reply<()>, ctx: &mut Context<Worker>) {
-        ctx.send_after(delay, Worker::Answer(reply));
+    fn remind(
+        &mut self,
+        at: Instant,
+        neighbours: Neighbours,
+        last: Arc<AtomicU64>,
+        ctx: &mut Context<Worker>,
+    ) {
+        ctx.send_after(
+            at.saturating_duration_since(ctx.now()),
+            Worker::Due(neighbours, last),
+        );
+    }
+    fn due(&mut self, neighbours: Neighbours, last: Arc<AtomicU64>) {
+        last.store(neighbours.polls(), Relaxed);
     }
 }
 
@@ -411,21 +425,29 @@ fn spawn_ask_and_stop_are_level() {
 /// A busy worker takes one task from tokio's global queue in up to 127 polls, and a thread of ours fires the timers.
 #[test]
 fn timers_that_are_due_together_pass_the_global_queue_together() {
-    const DELAY: Duration = Duration::from_millis(20);
     let case = async {
         let system = System::builder().on_tokio().quiet().build().unwrap();
-        let (actors, _) = workers(&system, 100);
+        let actors = Vec::from_iter((0..1_000).map(|_| Worker::spawn(&system, State)));
         let (neighbours, _tasks) = Neighbours::start();
-        let reminders = Vec::from_iter(actors.iter().map(|it| it.remind(DELAY).send()));
-        join_all(actors.iter().map(|it| it.get().send())).await;
-        // The thread may be slow, so the worker is blocked until it has fired a later timer.
-        futures_executor::block_on(system.sleep(DELAY));
-        let before = neighbours.polls();
-        for reminder in reminders {
-            reminder.await.unwrap();
+        let (due, last) = (
+            system.now() + Duration::from_millis(500),
+            Arc::new(AtomicU64::new(0)),
+        );
+        for actor in &actors {
+            actor
+                .remind(due, neighbours.clone(), Arc::clone(&last))
+                .await
+                .unwrap();
         }
-        let polls = neighbours.polls() - before;
-        assert!(polls <= 3 * 127, "the timers wait for {polls} polls");
+        // The thread may be slow, so the worker is blocked until it has fired a later timer.
+        let delay = due.saturating_duration_since(system.now());
+        futures_executor::block_on(system.sleep(delay + Duration::from_millis(20)));
+        let before = neighbours.polls();
+        while Arc::strong_count(&last) > 1 {
+            queue_again().await;
+        }
+        let polls = last.load(Relaxed).saturating_sub(before);
+        assert!(polls <= 5 * 127, "the timers wait for {polls} polls");
         system.shutdown().await.unwrap();
     };
     let runtime = multi_thread(1);

@@ -89,7 +89,7 @@ enum Hog {
     Own,
     /// Sends this to an actor, which sends it back.
     Serve(HogHandle),
-    /// Asks an actor in a loop.
+    /// Asks an actor in a loop, and wakes itself before each 60th ask.
     Pester(HogHandle),
     #[reply(())]
     Get,
@@ -114,7 +114,11 @@ impl HogActor for Load {
         }
     }
     async fn pester(&mut self, other: HogHandle) {
-        while self.handle() && other.get().await.is_ok() {}
+        while self.handle() && other.get().await.is_ok() {
+            if self.handled().is_multiple_of(60) {
+                queue_again().await;
+            }
+        }
     }
     fn get(&self) {}
 }

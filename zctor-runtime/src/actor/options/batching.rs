@@ -277,6 +277,11 @@ impl<P: Protocol> Collecting<P> {
         self.closing = self.open.is_some();
     }
 
+    /// Frees the memory in which a large batch was collected, when the actor becomes idle.
+    pub(crate) fn trim(&mut self) {
+        shrink::trim(&mut self.items);
+    }
+
     /// Waits for the time limit of the batch, when the mailbox is empty.
     pub(crate) fn poll_due(&mut self, cx: &mut TaskContext<'_>) -> Poll<()> {
         // All messages sent before these flushes are here, or not ready.
@@ -357,7 +362,6 @@ impl<P: Protocol> Collecting<P> {
             mail: mail as u64,
             skipped: gathered.skipped(),
         });
-        shrink::trim(&mut self.items);
         self.count();
         let items = batch?;
         self.cell.begin_request(Request::of_all(&requests));

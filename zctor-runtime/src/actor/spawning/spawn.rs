@@ -13,6 +13,7 @@ use crate::actor::spawning::child::Child;
 use crate::actor::spawning::launch::{spawn, spawn_with};
 use crate::actor::spawning::state_source::{Futures, StateSource, opening};
 use crate::actor::spawning::with_context::{MakesState, opening_with_context};
+use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
@@ -191,7 +192,8 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     ///
     /// The closure behaves like the future of [`spawn_from`](Spawn::spawn_from): messages wait for it, an error is a
     /// failed start, and a stop cancels it unless messages are queued. What it starts belongs to the state, as if
-    /// `on_start` had started it. `on_start` runs afterwards.
+    /// `on_start` had started it. `on_start` runs afterwards. A cancelled closure has no state that could handle
+    /// anything, so its own messages and all its background work are dropped, even work that must finish.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -225,7 +227,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     fn spawn_with_context<F, S>(system: &System, state: F) -> Self::Handle
     where
         Self: HandledBy<S>,
-        F: AsyncFnOnce(&mut Context<Self>) -> crate::Result<S>
+        F: AsyncFnOnce(&mut Context<Self>) -> Result<S, Failure>
             + for<'a> MakesState<'a, Self, S>
             + Send
             + 'static,
@@ -240,7 +242,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     fn builder_with_context<F, S>(state: F) -> ActorBuilder<Self, F>
     where
         Self: HandledBy<S>,
-        F: AsyncFnOnce(&mut Context<Self>) -> crate::Result<S>
+        F: AsyncFnOnce(&mut Context<Self>) -> Result<S, Failure>
             + for<'a> MakesState<'a, Self, S>
             + Send
             + 'static,
@@ -257,7 +259,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     fn child_with_context<F, S>(state: F) -> Child<Self>
     where
         Self: HandledBy<S>,
-        F: AsyncFnOnce(&mut Context<Self>) -> crate::Result<S>
+        F: AsyncFnOnce(&mut Context<Self>) -> Result<S, Failure>
             + for<'a> MakesState<'a, Self, S>
             + Send
             + 'static,

@@ -83,6 +83,9 @@ impl<P: Protocol> Turn<'_, P> {
                     Poll::Pending if std::mem::take(&mut self.alone) => batches.close(),
                     Poll::Pending => {
                         let rested = std::mem::take(&mut self.rested);
+                        if rested {
+                            batches.trim();
+                        }
                         if rested && batches.is_open() && ctx.has_notices() {
                             // A notice waits for the messages that were sent before it, and some
                             // of them may be in the batch.

@@ -201,7 +201,7 @@ impl<P: Protocol> Cell<P> {
         Ok(())
     }
 
-    /// Frees that slot. No other sender can take it while the result is kept.
+    /// Frees a reserved slot, and returns the lock. No other sender can take the slot while the caller keeps that lock.
     pub(crate) fn unreserve_parked<'a>(&self, demand: &'a Demand) -> MutexGuard<'a, State> {
         let mut state = demand.state();
         if !self.overflow.drops() {

@@ -91,7 +91,7 @@ pub(super) struct NextTask {
 }
 
 impl NextTask {
-    /// It may call `end` once without `begin`.
+    /// Returns a requester of tasks, which may call `end` once without `begin`.
     pub(super) fn new(begin: Callback, end: Callback) -> NextTask {
         // A page's polyfill returns a number, and lets events come between its calls.
         let is_node = set_immediate(&end).is_ok_and(|id| id.is_object());

@@ -26,6 +26,10 @@ use crate::util::catch_panic;
 /// because the handlers need that.
 const CHAIN: usize = 128;
 
+/// The arrivals that a runner hands over before it yields. Tokio moves the tasks beyond 256 from a worker's queue
+/// back to the global one.
+const ARRIVALS: usize = 64;
+
 /// A decision to keep a backlog holds for so many tasks, or until a tick, because it reads the clock.
 const POLLS_PER_DECISION: usize = 16;
 
@@ -164,6 +168,7 @@ impl Host {
             host: Arc::clone(self),
             runner: self.runners.add(task),
             takes_arrivals,
+            polled: 0,
             has_backlog: false,
             has_finished: false,
         };
@@ -185,7 +190,7 @@ impl Host {
 
     /// Moves the arrivals to our own threads.
     fn take_arrivals_home(&self) {
-        for task in self.arrivals.take() {
+        for task in self.arrivals.take(usize::MAX).0 {
             self.own.schedule(task, false);
         }
     }
@@ -216,14 +221,21 @@ impl Host {
     }
 
     /// Polls a task, and then the tasks that it schedules one after another. Returns the next task
-    /// if the runner has to yield to tokio before it, and notes whether its turn is used up.
+    /// if the runner has to yield to tokio before it, and notes whether its turn is used up. `polled`
+    /// counts the tasks of that turn.
     #[inline]
-    fn run(self: &Arc<Host>, local: &Local, mut task: Runnable) -> Option<Runnable> {
+    fn run(
+        self: &Arc<Host>,
+        local: &Local,
+        mut task: Runnable,
+        polled: &mut usize,
+    ) -> Option<Runnable> {
         let began = self.ticker.count();
         let is_used_up = |polled: usize| {
-            polled == CHAIN || self.ticker.count() != began || !coop::has_budget_remaining()
+            polled >= CHAIN || self.ticker.count() != began || !coop::has_budget_remaining()
         };
-        for polled in 1.. {
+        loop {
+            *polled += 1;
             self.poll_task(local, task);
             let next = match local.has_filled_slot.take() {
                 true => local.seat.slot.take(),
@@ -233,7 +245,7 @@ impl Host {
                 if let Some(next) = next {
                     self.set_aside(local, next);
                 }
-                if is_used_up(polled) {
+                if is_used_up(*polled) {
                     local.is_turn_used_up.set(true);
                 }
                 task = yielded;
@@ -242,7 +254,7 @@ impl Host {
             if next.is_none() && !local.has_backlog.get() {
                 return None;
             }
-            let must_yield = is_used_up(polled);
+            let must_yield = is_used_up(*polled);
             if must_yield {
                 local.is_turn_used_up.set(true);
             }
@@ -311,6 +323,8 @@ struct RunnerTask {
     runner: Arc<Runner>,
     /// True until it has taken the tasks that have arrived behind its own: see `arrivals.rs`.
     takes_arrivals: bool,
+    /// The tasks that it has polled since it was idle, or has let tokio poll its sockets.
+    polled: usize,
     has_backlog: bool,
     has_finished: bool,
 }
@@ -326,8 +340,8 @@ impl RunnerTask {
         };
         let local = host.seats.sit();
         if self.takes_arrivals {
-            self.takes_arrivals = false;
-            let arrivals = host.arrivals.take();
+            let (arrivals, has_more) = host.arrivals.take(ARRIVALS);
+            self.takes_arrivals = has_more;
             if !arrivals.is_empty() {
                 for next in arrivals {
                     host.hand_over(&local, std::mem::replace(&mut task, next));
@@ -346,7 +360,9 @@ impl RunnerTask {
         }
         let outer = worker_index();
         set_worker_index(local.seat.row);
-        let next = as_worker(|| host.run(&local, task));
+        let mut polled = std::mem::take(&mut self.polled);
+        let next = as_worker(|| host.run(&local, task, &mut polled));
+        let is_turn_used_up = local.is_turn_used_up.take();
         set_worker_index(outer);
         local.seat.rate.set_handled(handled());
         if let Some(next) = next {
@@ -360,11 +376,12 @@ impl RunnerTask {
             if self.has_backlog {
                 host.ticker.want_ticks();
             }
-            if local.is_turn_used_up.take() {
+            if is_turn_used_up {
                 // Unlike a plain wake, this lets tokio poll its sockets and timers first. But on a busy
                 // worker it waits for up to 61 other tasks, instead of one round of the queue.
                 let _ = pin!(tokio::task::yield_now()).poll(cx);
             } else {
+                self.polled = polled;
                 cx.waker().wake_by_ref();
             }
             return true;

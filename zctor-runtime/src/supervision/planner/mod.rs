@@ -40,7 +40,7 @@ pub(crate) struct Planner {
     /// The number of significant children that are not stopped.
     pub(crate) significant: usize,
     /// The children that the last plan starts.
-    starts: Vec<Key>,
+    pub(crate) starts: Vec<Key>,
     /// The number of retries that there have been.
     tokens: u64,
     down: bool,

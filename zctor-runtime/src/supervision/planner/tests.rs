@@ -370,7 +370,7 @@ fn retry_before_the_last_one_is_ignored() {
 }
 
 #[test]
-fn many_dynamic_children_are_stopped_at_once() {
+fn many_dynamic_children_are_stopped_together() {
     let mut planner = up(rules(Strategy::OneForAll), &[PERMANENT]);
     let (from, to, rules) = (1, 1_000, VISIT);
     planner.handle(Event::AddAll { from, to, rules }, Duration::ZERO);
