@@ -126,7 +126,7 @@ async fn main() -> zctor::Result<()> {
         config,
         provider: provider.clone(),
     };
-    let app = App::start(&system, state).await?;
+    let app = App::spawn(&system, state);
     system.shutdown_on_signal(&app).await?;
     println!("stopped after {} charges", provider.charges());
     Ok(())
