@@ -116,18 +116,6 @@ stops_on_signal() { # SECONDS COMMAND...
   expects '^interrupted: ' timeout --preserve-status --signal=TERM "$@"
 }
 
-serves_carts() {
-  # The example answers curl, and stops its actors on SIGTERM.
-  local output=$logs/carts url= pid answer
-  "$examples/axum_carts" 127.0.0.1:0 >"$output" &
-  pid=$!
-  while [ -z "$url" ] && kill -0 "$pid"; do sleep 0.1; url=$(sed -n 's/^listening on //p' "$output"); done
-  answer=$(curl -fsS --noproxy '*' -X POST "$url/carts/ada/tea" "$url/carts/ada/jam" && curl -fsS --noproxy '*' "$url/carts/ada")
-  kill -TERM "$pid"
-  wait "$pid" && cat "$output" && echo "$answer" &&
-    [ "$answer" = $'1\n2\n["tea", "jam"]' ] && grep -qx 'the cart of "ada" had 2 items' "$output"
-}
-
 reports_duplicates() (
   # Not in the repository: dupes fails if a file changes, and other steps compile meanwhile.
   mkdir "$logs/dupes" && cd "$logs/dupes" && echo tea | tee a b >c && echo jam | tee d >e && echo ham >f &&

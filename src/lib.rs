@@ -404,6 +404,10 @@ pub mod guide {
     pub mod web_service {}
 
     #[doc = include_str!("guide/links.md")]
+    #[cfg_attr(any(not(doctest), feature = "signals"), doc = include_str!("../docs/actors/tcp-service.md"))]
+    pub mod tcp_service {}
+
+    #[doc = include_str!("guide/links.md")]
     #[cfg_attr(any(not(doctest), feature = "tokio"), doc = include_str!("../docs/actors/routing.md"))]
     pub mod routing {}
 
