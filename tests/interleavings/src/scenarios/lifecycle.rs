@@ -14,7 +14,7 @@ use crate::ledger::{Act, Entry, Item, Ledger, Outcome, check, ledger};
 use crate::plot::Op::{Ask, AskInTime, Tell};
 use crate::plot::{send, send_twice};
 use crate::scenarios::Scenario;
-use crate::scenarios::mailboxes::{SEGMENTS, NARROW, PLAIN};
+use crate::scenarios::mailboxes::{NARROW, PLAIN, SEGMENTS};
 use crate::stage::{Clock, MS, Stage, finish, sender_is_done};
 
 pub(super) const ALL: &[Scenario] = &[

@@ -8,7 +8,7 @@ use zctor::extend::remote::Inlet;
 use zctor::prelude::*;
 
 use crate::actors::{
-    Batched, Deferred, Holding, Segments, Local, LocalState, Narrow, Plain, Ring, State, Ticker,
+    Batched, Deferred, Holding, Local, LocalState, Narrow, Plain, Ring, Segments, State, Ticker,
     agent, one,
 };
 use crate::ledger::Act::{AnswerLater, Error, NeverAnswer, Nothing, Panic};
