@@ -57,7 +57,7 @@ jobs:
         with:
           # Each group builds its dependencies with other features.
           key: ${{ inputs.group }}
-          workspaces: ${{ inputs.group == 'benches' && 'benches -> ../target/checks' || '.' }}
+          workspaces: ${{ (inputs.group == 'benches' || inputs.group == 'differences') && 'benches -> ../target/checks' || '.' }}
           cache-directories: ~/.cache/zctor
           save-if: ${{ github.ref == 'refs/heads/main' }}
       # rust-cache keeps and prunes `target`. Without the variable, .ci/run would build in ~/.cache/zctor.

@@ -1,0 +1,365 @@
+//! The rows for kameo.
+
+use std::ops::ControlFlow;
+
+use kameo::error::Infallible;
+use kameo::message::StreamMessage;
+use kameo::prelude::*;
+use tokio::time::{sleep, timeout};
+
+use crate::compare::{Expected, assert_differs, assert_restorable};
+use crate::ports;
+use crate::scenario::*;
+
+#[derive(Clone)]
+struct Counter {
+    log: Log,
+    total: u32,
+    survives_panics: bool,
+}
+
+impl Counter {
+    fn new(log: &Log) -> Self {
+        Counter {
+            log: log.clone(),
+            total: 0,
+            survives_panics: false,
+        }
+    }
+}
+
+impl Actor for Counter {
+    type Args = Self;
+    type Error = Infallible;
+
+    async fn on_start(state: Self, _: ActorRef<Self>) -> Result<Self, Infallible> {
+        Ok(state)
+    }
+
+    async fn on_panic(
+        &mut self,
+        _: WeakActorRef<Self>,
+        error: PanicError,
+    ) -> Result<ControlFlow<ActorStopReason>, Infallible> {
+        Ok(if self.survives_panics {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(ActorStopReason::Panicked(error))
+        })
+    }
+
+    async fn on_stop(
+        &mut self,
+        _: WeakActorRef<Self>,
+        _: ActorStopReason,
+    ) -> Result<(), Infallible> {
+        self.log.note("stopped");
+        Ok(())
+    }
+}
+
+impl Message<Step> for Counter {
+    type Reply = ();
+
+    async fn handle(&mut self, step: Step, _: &mut Context<Self, ()>) {
+        step.run(&self.log).await;
+    }
+}
+
+enum Action {
+    Add,
+    NoteTotal,
+    Pipe,
+    Stop,
+}
+
+impl Message<Action> for Counter {
+    type Reply = ();
+
+    async fn handle(&mut self, action: Action, ctx: &mut Context<Self, ()>) {
+        match action {
+            Action::Add => self.total += 1,
+            Action::NoteTotal => self.log.note(format!("total {}", self.total)),
+            Action::Pipe => ctx.pipe(async {
+                sleep(SECOND).await;
+                Step::Note("piped")
+            }),
+            Action::Stop => ctx.stop(),
+        }
+    }
+}
+
+struct Resolve;
+
+impl Message<Resolve> for Counter {
+    type Reply = Result<(), HostNotFound>;
+
+    async fn handle(&mut self, _: Resolve, _: &mut Context<Self, Self::Reply>) -> Self::Reply {
+        Err(HostNotFound)
+    }
+}
+
+struct Background;
+
+impl Message<Background> for Counter {
+    type Reply = DelegatedReply<()>;
+
+    async fn handle(&mut self, _: Background, ctx: &mut Context<Self, Self::Reply>) -> Self::Reply {
+        ctx.spawn(self.log.clone().work(MINUTE))
+    }
+}
+
+impl Message<StreamMessage<&'static str, (), ()>> for Counter {
+    type Reply = ();
+
+    async fn handle(
+        &mut self,
+        message: StreamMessage<&'static str, (), ()>,
+        _: &mut Context<Self, ()>,
+    ) {
+        match message {
+            StreamMessage::Started(()) => {}
+            StreamMessage::Next(item) => self.log.note(item),
+            StreamMessage::Finished(()) => self.log.note("end"),
+        }
+    }
+}
+
+/// Waits for the start, because kameo keeps earlier messages in a buffer with different rules.
+async fn spawn(state: Counter) -> ActorRef<Counter> {
+    let counter = Counter::spawn(state);
+    counter.wait_for_startup().await;
+    counter
+}
+
+async fn start() -> (ActorRef<Counter>, Log) {
+    let log = Log::default();
+    (spawn(Counter::new(&log)).await, log)
+}
+
+/// Row: a caller leaves while its ask is queued
+#[tokio::test(start_paused = true)]
+async fn abandoned_ask_is_handled() {
+    let (counter, log) = start().await;
+    counter.tell(Step::Work(MINUTE)).await.unwrap();
+    timeout(SECOND, counter.ask(Step::Note("asked")))
+        .await
+        .unwrap_err();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "worked, asked",
+        ported: "worked",
+    };
+    assert_restorable(original, ports::abandoned_ask, expected).await;
+}
+
+/// Row: 64 messages are queued
+#[tokio::test(start_paused = true)]
+async fn full_mailbox_delays_sender() {
+    let (counter, _) = start().await;
+    let mut accepted = 0;
+    while accepted < 100 && is_ready(counter.tell(Step::Note("added"))).await {
+        accepted += 1;
+    }
+    let original = format!("accepted {accepted}");
+    let expected = Expected {
+        original: "accepted 64",
+        ported: "accepted 100",
+    };
+    assert_restorable(original, ports::fast_sender, expected).await;
+}
+
+/// Row: an ask returns `Err`
+#[tokio::test(start_paused = true)]
+async fn failed_ask_keeps_actor_running() {
+    let (counter, log) = start().await;
+    counter.ask(Resolve).await.unwrap_err();
+    counter.tell(Step::Note("next")).await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "next",
+        ported: "",
+    };
+    assert_restorable(original, ports::failing_ask, expected).await;
+}
+
+/// Row: the caller prints the error of a handler
+#[tokio::test(start_paused = true)]
+async fn printed_error_is_its_display() {
+    let (counter, _) = start().await;
+    let original = counter.ask(Resolve).await.unwrap_err().to_string();
+    let expected = Expected {
+        original: "no such host",
+        ported: "the handler answered with an error: HostNotFound",
+    };
+    assert_restorable(original, ports::printed_error, expected).await;
+}
+
+/// Row: a handler panics
+#[tokio::test(start_paused = true)]
+async fn panic_runs_on_stop() {
+    let (counter, log) = start().await;
+    counter.tell(Step::Panic).await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "stopped",
+        ported: "",
+    };
+    assert_restorable(original, ports::cleanup_after_panic, expected).await;
+}
+
+/// Row: the actor is killed
+#[tokio::test(start_paused = true)]
+async fn kill_runs_on_stop() {
+    let (counter, log) = start().await;
+    counter.kill();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "stopped",
+        ported: "",
+    };
+    assert_restorable(original, ports::cleanup_after_kill, expected).await;
+}
+
+/// Row: `on_panic` continues
+#[tokio::test(start_paused = true)]
+async fn continued_panic_keeps_state() {
+    let log = Log::default();
+    let counter = spawn(Counter {
+        survives_panics: true,
+        ..Counter::new(&log)
+    })
+    .await;
+    counter.tell(Action::Add).await.unwrap();
+    counter.tell(Step::Panic).await.unwrap();
+    counter.tell(Action::NoteTotal).await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "total 1",
+        ported: "total 0",
+    };
+    assert_differs(original, ports::state_after_panic, expected).await;
+}
+
+/// Row: a handler calls `ctx.stop()`
+#[tokio::test(start_paused = true)]
+async fn own_stop_drops_queue() {
+    let (counter, log) = start().await;
+    counter.tell(Action::Stop).await.unwrap();
+    counter.tell(Step::Note("queued")).await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "stopped",
+        ported: "queued, stopped",
+    };
+    assert_restorable(original, ports::stop_from_inside, expected).await;
+}
+
+/// Row: the actor stops while a future of `ctx.spawn` runs
+#[tokio::test(start_paused = true)]
+async fn spawned_future_outlives_actor() {
+    let (counter, log) = start().await;
+    counter.tell(Background).await.unwrap();
+    counter.stop_gracefully().await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "stopped, worked",
+        ported: "stopped",
+    };
+    assert_restorable(original, ports::stop_with_background_work, expected).await;
+}
+
+/// Row: the last handle is dropped during a `ctx.pipe`
+#[tokio::test(start_paused = true)]
+async fn pipe_keeps_actor_alive() {
+    let (counter, log) = start().await;
+    counter.tell(Action::Pipe).await.unwrap();
+    drop(counter);
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "piped, stopped",
+        ported: "stopped",
+    };
+    assert_restorable(original, ports::dropped_handle_with_pipe, expected).await;
+}
+
+/// Row: the last handle is dropped before a `send_after` is due
+#[tokio::test(start_paused = true)]
+async fn timer_keeps_actor_alive() {
+    let (counter, log) = start().await;
+    counter.tell(Step::Note("timer")).send_after(MINUTE);
+    drop(counter);
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "timer, stopped",
+        ported: "stopped",
+    };
+    assert_restorable(original, ports::dropped_handle_with_timer, expected).await;
+}
+
+/// Row: the last handle is dropped while a stream is attached
+#[tokio::test(start_paused = true)]
+async fn stream_keeps_actor_alive() {
+    let (counter, log) = start().await;
+    counter.attach_stream(late_item(), (), ());
+    drop(counter);
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "item, end, stopped",
+        ported: "stopped",
+    };
+    assert_restorable(original, ports::dropped_handle_with_stream, expected).await;
+}
+
+/// Row: a parent stops while its child is busy
+#[tokio::test(start_paused = true)]
+async fn slow_child_finishes() {
+    let (parent, log) = start().await;
+    let child = Counter::supervise(&parent, Counter::new(&log.of_child()))
+        .spawn()
+        .await;
+    child.tell(Step::Work(MINUTE)).await.unwrap();
+    parent.stop_gracefully().await.unwrap();
+    let original = format!("finished: {}", log.settled().await.contains("child worked"));
+    let expected = Expected {
+        original: "finished: true",
+        ported: "finished: false",
+    };
+    assert_restorable(original, ports::stop_with_slow_child, expected).await;
+}
+
+/// Row: a parent's `on_stop` runs
+#[tokio::test(start_paused = true)]
+async fn children_stop_before_parent() {
+    let (parent, log) = start().await;
+    let child = Counter::supervise(&parent, Counter::new(&log.of_child()))
+        .spawn()
+        .await;
+    child.tell(Step::Work(SECOND)).await.unwrap();
+    parent.stop_gracefully().await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "child worked, child stopped, stopped",
+        ported: "stopped, child worked, child stopped",
+    };
+    assert_restorable(original, ports::order_of_stops, expected).await;
+}
+
+/// Row: a supervised child crashes four times in a row
+#[tokio::test(start_paused = true)]
+async fn fourth_crash_is_restarted() {
+    let (parent, log) = start().await;
+    let child = Counter::supervise(&parent, Counter::new(&log.of_child()))
+        .spawn()
+        .await;
+    for _ in 0..4 {
+        child.tell(Step::Panic).await.unwrap();
+        sleep(SECOND / 100).await;
+    }
+    let original = format!("answers: {}", child.ask(Step::Note("asked")).await.is_ok());
+    let expected = Expected {
+        original: "answers: true",
+        ported: "answers: false",
+    };
+    assert_restorable(original, ports::four_crashes, expected).await;
+}

@@ -1,0 +1,262 @@
+//! The rows for a hand-written task with a channel.
+
+use std::process::Command;
+
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, Interval, interval, interval_at, sleep, timeout};
+use tokio_stream::StreamExt;
+
+use crate::compare::{Expected, assert_differs, assert_restorable};
+use crate::ports;
+use crate::scenario::*;
+
+enum Message {
+    Step(Step),
+    Get(oneshot::Sender<()>),
+    Resolve(oneshot::Sender<Result<(), HostNotFound>>),
+    Fail,
+    Spawn,
+}
+
+async fn handle(message: Message, log: &Log) -> Result<(), HostNotFound> {
+    match message {
+        Message::Step(step) => step.run(log).await,
+        Message::Get(reply) => {
+            log.note("asked");
+            let _ = reply.send(());
+        }
+        Message::Resolve(reply) => _ = reply.send(Err(HostNotFound)),
+        Message::Fail => return Err(HostNotFound),
+        Message::Spawn => _ = tokio::spawn(log.clone().work(MINUTE)),
+    }
+    Ok(())
+}
+
+fn start() -> (mpsc::Sender<Message>, Log) {
+    let log = Log::default();
+    let (sender, mut receiver) = mpsc::channel(64);
+    let task_log = log.clone();
+    tokio::spawn(async move {
+        while let Some(message) = receiver.recv().await {
+            if let Err(error) = handle(message, &task_log).await {
+                eprintln!("{error}");
+            }
+        }
+        task_log.note("stopped");
+    });
+    (sender, log)
+}
+
+async fn tick(mut ticks: Interval, log: Log) {
+    loop {
+        ticks.tick().await;
+        log.note("tick");
+    }
+}
+
+/// Runs a test in a process where no other test starts threads. Returns false in that process.
+fn ran_in_child_process(test: &str) -> bool {
+    const MARK: &str = "ZCTOR_TEST_IS_ALONE";
+    if std::env::var_os(MARK).is_some() {
+        return false;
+    }
+    let program = std::env::current_exe().unwrap();
+    let output = Command::new(program)
+        .args(["--exact", test])
+        .env(MARK, "1")
+        .output()
+        .unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(printed.contains(" 1 passed;"), "{printed}");
+    true
+}
+
+/// Row: a caller leaves while its ask is queued
+#[tokio::test(start_paused = true)]
+async fn abandoned_ask_is_handled() {
+    let (counter, log) = start();
+    counter
+        .send(Message::Step(Step::Work(MINUTE)))
+        .await
+        .unwrap();
+    let (sender, reply) = oneshot::channel();
+    counter.send(Message::Get(sender)).await.unwrap();
+    timeout(SECOND, reply).await.unwrap_err();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "worked, asked",
+        ported: "worked",
+    };
+    assert_restorable(original, ports::abandoned_ask, expected).await;
+}
+
+/// Row: the messages fill an `mpsc::channel(64)`
+#[tokio::test(start_paused = true)]
+async fn full_channel_delays_sender() {
+    let (counter, _) = start();
+    let mut accepted = 0;
+    while accepted < 100 && is_ready(counter.send(Message::Step(Step::Note("added")))).await {
+        accepted += 1;
+    }
+    let original = format!("accepted {accepted}");
+    let expected = Expected {
+        original: "accepted 64",
+        ported: "accepted 100",
+    };
+    assert_restorable(original, ports::fast_sender, expected).await;
+}
+
+/// Row: a handler returns `Err` to a loop that logs it
+#[tokio::test(start_paused = true)]
+async fn logged_error_keeps_loop_running() {
+    let (counter, log) = start();
+    counter.send(Message::Fail).await.unwrap();
+    counter
+        .send(Message::Step(Step::Note("next")))
+        .await
+        .unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "next",
+        ported: "",
+    };
+    assert_restorable(original, ports::failing_tell, expected).await;
+}
+
+/// Row: the caller prints the error of a handler
+#[tokio::test(start_paused = true)]
+async fn printed_error_is_its_display() {
+    let (counter, _) = start();
+    let (sender, reply) = oneshot::channel();
+    counter.send(Message::Resolve(sender)).await.unwrap();
+    let original = reply.await.unwrap().unwrap_err().to_string();
+    let expected = Expected {
+        original: "no such host",
+        ported: "the handler answered with an error: HostNotFound",
+    };
+    assert_restorable(original, ports::printed_error, expected).await;
+}
+
+/// Row: a cancellation ends the loop, in a `biased` `select!`
+#[tokio::test(start_paused = true)]
+async fn cancellation_drops_queue() {
+    let log = Log::default();
+    let (counter, mut steps) = mpsc::unbounded_channel::<Step>();
+    let (cancel, mut cancelled) = oneshot::channel();
+    let task_log = log.clone();
+    tokio::spawn(async move {
+        loop {
+            tokio::select! {
+                biased;
+                _ = &mut cancelled => break,
+                Some(step) = steps.recv() => step.run(&task_log).await,
+            }
+        }
+        task_log.note("stopped");
+    });
+    counter.send(Step::Work(MINUTE)).unwrap();
+    counter.send(Step::Note("queued")).unwrap();
+    sleep(SECOND).await;
+    cancel.send(()).unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "worked, stopped",
+        ported: "worked, queued, stopped",
+    };
+    assert_restorable(original, ports::stop_from_outside, expected).await;
+}
+
+/// Row: the loop ends while a task that it has spawned runs
+#[tokio::test(start_paused = true)]
+async fn spawned_task_outlives_loop() {
+    let (counter, log) = start();
+    counter.send(Message::Spawn).await.unwrap();
+    drop(counter);
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "stopped, worked",
+        ported: "stopped",
+    };
+    assert_restorable(original, ports::stop_with_background_work, expected).await;
+}
+
+/// Row: an interval starts
+#[tokio::test(start_paused = true)]
+async fn interval_ticks_immediately() {
+    let log = Log::default();
+    tokio::spawn(tick(interval(PERIOD), log.clone()));
+    let original = log.after(SECOND).await;
+    let expected = Expected {
+        original: "tick",
+        ported: "",
+    };
+    assert_restorable(original, ports::first_tick, expected).await;
+}
+
+/// Row: a slow handler misses ticks
+#[tokio::test(start_paused = true)]
+async fn missed_ticks_follow() {
+    let log = Log::default();
+    let ticks = interval_at(Instant::now() + PERIOD, PERIOD);
+    let task_log = log.clone();
+    tokio::spawn(async move {
+        Step::Work(THREE_TICKS).run(&task_log).await;
+        tick(ticks, task_log).await;
+    });
+    let original = log.after(THREE_TICKS + SECOND).await;
+    let expected = Expected {
+        original: "worked, tick, tick, tick",
+        ported: "worked, tick",
+    };
+    assert_restorable(original, ports::missed_ticks, expected).await;
+}
+
+/// Row: a stream is faster than its handler
+#[tokio::test(start_paused = true)]
+async fn stream_waits_for_handler() {
+    let log = Log::default();
+    let (mut items, task_log) = (noted_items(&log), log.clone());
+    tokio::spawn(async move {
+        while let Some(()) = items.next().await {
+            Step::Work(SECOND).run(&task_log).await;
+        }
+    });
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "read, worked, read, worked, read, worked",
+        ported: "read, read, read, worked, worked, worked",
+    };
+    assert_differs(original, ports::stream_of_busy_actor, expected).await;
+}
+
+/// Row: a constructor spawns the task
+#[tokio::test(start_paused = true)]
+#[cfg_attr(not(target_os = "linux"), ignore = "counts threads in /proc")]
+async fn constructor_starts_no_thread() {
+    if ran_in_child_process("from_tasks::constructor_starts_no_thread") {
+        return;
+    }
+    let before = threads();
+    let _counters = [start(), start(), start()];
+    sleep(SECOND).await;
+    let original = format!("{} new threads", threads().difference(&before).count());
+    let expected = Expected {
+        original: "0 new threads",
+        ported: "6 new threads",
+    };
+    assert_restorable(original, ports::three_constructors, expected).await;
+}
+
+/// Row: a constructor returns only the handle
+#[tokio::test(start_paused = true)]
+async fn task_outlives_constructor() {
+    let (counter, _) = start();
+    let (sender, reply) = oneshot::channel();
+    counter.send(Message::Get(sender)).await.unwrap();
+    let original = format!("answers: {}", reply.await.is_ok());
+    let expected = Expected {
+        original: "answers: true",
+        ported: "answers: false",
+    };
+    assert_restorable(original, ports::constructor_that_returns_handle, expected).await;
+}

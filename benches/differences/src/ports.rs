@@ -1,0 +1,527 @@
+//! The scenarios on zctor. Rivals that behave alike share a function.
+
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+use tokio::time::{Instant, interval_at, sleep, timeout};
+use tokio_stream::wrappers::IntervalStream;
+use zctor::prelude::*;
+use zctor::sending::Nested;
+use zctor::supervising::Patience;
+
+use crate::compare::Port;
+use crate::counter::*;
+use crate::scenario::*;
+
+async fn spawn_child(parent: &CounterHandle, patience: Option<Patience>) -> CounterHandle {
+    let (sender, child) = oneshot::channel();
+    let spawn = job(move |state, ctx| {
+        let child = match patience {
+            Some(patience) => state.child().shutdown(patience),
+            None => state.child(),
+        };
+        let _ = sender.send(ctx.spawn_child(child).unwrap());
+    });
+    parent.tell(spawn).unwrap();
+    child.await.unwrap()
+}
+
+pub async fn abandoned_ask(port: &Port) -> String {
+    let counter = port.spawn();
+    counter.work(MINUTE).unwrap();
+    if port.is_restored {
+        timeout(SECOND, tokio::spawn(counter.get().send()))
+            .await
+            .unwrap_err();
+    } else {
+        timeout(SECOND, counter.get()).await.unwrap_err();
+    }
+    port.log.settled().await
+}
+
+pub async fn ask_awaited_later(port: &Port) -> String {
+    let counter = port.spawn();
+    if port.is_restored {
+        let reply = counter.get().send();
+        counter.note("told").unwrap();
+        reply.await.unwrap();
+    } else {
+        let reply = counter.get();
+        counter.note("told").unwrap();
+        reply.await.unwrap();
+    }
+    port.log.settled().await
+}
+
+pub async fn slow_ask(port: &Port) -> String {
+    let counter = port.spawn();
+    if port.is_restored {
+        let reply = counter.fetch_concurrently(MINUTE).send();
+        counter.note("next").unwrap();
+        reply.await.unwrap();
+    } else {
+        let reply = counter.fetch(MINUTE).send();
+        counter.note("next").unwrap();
+        reply.await.unwrap();
+    }
+    port.log.settled().await
+}
+
+pub async fn fast_sender(port: &Port) -> String {
+    if port.is_restored {
+        let counter = Waiting::spawn(&port.system, BoundedState);
+        let mut accepted = 0;
+        // The actor has no turn in between, because each send is polled only once.
+        while accepted < 100 && is_ready(counter.add()).await {
+            accepted += 1;
+        }
+        format!("accepted {accepted}")
+    } else {
+        let counter = port.spawn();
+        fill(|| counter.note("added").is_ok())
+    }
+}
+
+pub async fn sender_that_tries(port: &Port) -> String {
+    if port.is_restored {
+        let counter = Rejecting::spawn(&port.system, BoundedState);
+        fill(|| counter.add().is_ok())
+    } else {
+        let counter = port.spawn();
+        fill(|| counter.note("added").is_ok())
+    }
+}
+
+pub async fn failing_ask(port: &Port) -> String {
+    let counter = port.spawn();
+    if port.is_restored {
+        counter.declared().await.unwrap_err();
+    } else {
+        assert!(matches!(
+            counter.undeclared().await,
+            Err(AskError::Crashed { .. })
+        ));
+    }
+    counter.note("next").or_drop();
+    port.log.settled().await
+}
+
+pub async fn failing_tell(port: &Port) -> String {
+    let counter = port.spawn();
+    counter
+        .tell(if port.is_restored {
+            Counter::FailAndResume
+        } else {
+            Counter::Fail
+        })
+        .unwrap();
+    counter.note("next").unwrap();
+    port.log.settled().await
+}
+
+pub async fn printed_error(port: &Port) -> String {
+    let counter = port.spawn();
+    let call = async || -> Result<(), Box<dyn std::error::Error>> {
+        if port.is_restored {
+            counter.declared().await.nested()??;
+        } else {
+            counter.declared().await?;
+        }
+        Ok(())
+    };
+    call().await.unwrap_err().to_string()
+}
+
+pub async fn failed_start(port: &Port) -> String {
+    let start = async || -> zctor::Result<CounterHandle> {
+        let counter =
+            Counter::spawn_from(&port.system, async { Err::<CounterState, _>(HostNotFound) });
+        if port.is_restored {
+            counter.started().await?;
+        }
+        Ok(counter)
+    };
+    format!("is an error: {}", start().await.is_err())
+}
+
+pub async fn cleanup_after_panic(port: &Port) -> String {
+    let cleanup = port.is_restored.then(|| Cleanup(port.log.clone()));
+    let counter = Counter::spawn(
+        &port.system,
+        CounterState {
+            cleanup,
+            ..port.state()
+        },
+    );
+    counter.panic().unwrap();
+    port.log.settled().await
+}
+
+pub async fn cleanup_after_kill(port: &Port) -> String {
+    let cleanup = port.is_restored.then(|| Cleanup(port.log.clone()));
+    let counter = Counter::spawn(
+        &port.system,
+        CounterState {
+            cleanup,
+            ..port.state()
+        },
+    );
+    counter.started().await.unwrap();
+    counter.kill();
+    port.log.settled().await
+}
+
+pub async fn state_after_panic(port: &Port) -> String {
+    let app = App::start(&port.system, AppState(port.log.clone()))
+        .await
+        .unwrap();
+    let counter = app.counter();
+    counter.tell(job(|state, _| state.total += 1)).unwrap();
+    counter.panic().unwrap();
+    counter
+        .tell(job(|state, _| {
+            state.log.note(format!("total {}", state.total))
+        }))
+        .unwrap();
+    port.log.settled().await
+}
+
+pub async fn state_after_error(port: &Port) -> String {
+    let app = App::start(&port.system, AppState(port.log.clone()))
+        .await
+        .unwrap();
+    let counter = app.counter();
+    counter.tell(job(|state, _| state.total += 1)).unwrap();
+    counter
+        .tell(if port.is_restored {
+            Counter::FailAndResume
+        } else {
+            Counter::Fail
+        })
+        .unwrap();
+    counter
+        .tell(job(|state, _| {
+            state.log.note(format!("total {}", state.total))
+        }))
+        .unwrap();
+    port.log.settled().await
+}
+
+pub async fn stop_from_outside(port: &Port) -> String {
+    let counter = port.spawn();
+    counter.work(MINUTE).unwrap();
+    counter.note("queued").unwrap();
+    sleep(SECOND).await;
+    if port.is_restored {
+        counter.abort().unwrap();
+    } else {
+        counter.stop();
+    }
+    port.log.settled().await
+}
+
+pub async fn stop_from_inside(port: &Port) -> String {
+    let counter = port.spawn();
+    let is_restored = port.is_restored;
+    let stop = job(move |state, ctx| {
+        state.is_aborted = is_restored;
+        ctx.stop();
+    });
+    counter.tell(stop).unwrap();
+    counter.note("queued").unwrap();
+    port.log.settled().await
+}
+
+pub async fn dropped_handle(port: &Port) -> String {
+    let counter = port.spawn();
+    if port.is_restored {
+        counter.detach();
+    }
+    drop(counter);
+    port.log.settled().await
+}
+
+pub async fn dropped_handle_with_interval(port: &Port) -> String {
+    let counter = port.spawn();
+    counter
+        .tell(job(|_, ctx| {
+            _ = ctx.send_every(PERIOD, || Counter::Note("tick"))
+        }))
+        .unwrap();
+    if port.is_restored {
+        counter.detach();
+    }
+    drop(counter);
+    port.log.after(PERIOD + SECOND).await
+}
+
+pub async fn dropped_handle_with_timer(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let set = job(move |_, ctx| {
+        let message = if is_restored {
+            Counter::Holding("timer", ctx.handle())
+        } else {
+            Counter::Note("timer")
+        };
+        ctx.send_after(MINUTE, message);
+    });
+    let counter = port.spawn();
+    counter.tell(set).unwrap();
+    sleep(SECOND / 10).await;
+    drop(counter);
+    port.log.settled().await
+}
+
+pub async fn dropped_handle_with_pipe(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let pipe = job(move |_, ctx| {
+        let key = ctx.pipe(sleep(SECOND), |()| Counter::Note("piped"));
+        if is_restored {
+            ctx.finish_before_stop(key);
+        }
+    });
+    port.spawn().tell(pipe).unwrap();
+    port.log.settled().await
+}
+
+pub async fn dropped_handle_with_stream(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let attach = job(move |_, ctx| {
+        let end = if is_restored {
+            Counter::Holding("end", ctx.handle())
+        } else {
+            Counter::Note("end")
+        };
+        ctx.attach_then(late_item(), Counter::Note, end);
+    });
+    let counter = port.spawn();
+    counter.tell(attach).unwrap();
+    sleep(SECOND / 10).await;
+    drop(counter);
+    port.log.settled().await
+}
+
+pub async fn stop_with_background_work(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let spawn = job(move |state, ctx| {
+        let work = state.log.clone().work(MINUTE);
+        if is_restored {
+            tokio::spawn(work);
+        } else {
+            ctx.spawn(work);
+        }
+    });
+    let counter = port.spawn();
+    counter.tell(spawn).unwrap();
+    counter.stop();
+    port.log.settled().await
+}
+
+pub async fn first_tick(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let set = job(move |_, ctx| {
+        if is_restored {
+            ctx.send(Counter::Note("tick")).unwrap();
+        }
+        ctx.send_every(PERIOD, || Counter::Note("tick"));
+    });
+    let counter = port.spawn();
+    counter.tell(set).unwrap();
+    port.log.after(SECOND).await
+}
+
+pub async fn missed_ticks(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let set = job(move |_, ctx| {
+        if is_restored {
+            let ticks = IntervalStream::new(interval_at(Instant::now() + PERIOD, PERIOD));
+            ctx.attach(ticks, |_| Counter::Note("tick"));
+        } else {
+            ctx.send_every(PERIOD, || Counter::Note("tick"));
+        }
+    });
+    let counter = port.spawn();
+    counter.tell(set).unwrap();
+    counter.work(THREE_TICKS).unwrap();
+    port.log.after(THREE_TICKS + SECOND).await
+}
+
+pub async fn ended_stream(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let attach = job(move |_, ctx| {
+        if is_restored {
+            ctx.attach_then(late_item(), Counter::Note, job(|_, ctx| ctx.stop()));
+        } else {
+            ctx.attach(late_item(), Counter::Note);
+        }
+    });
+    let counter = port.spawn();
+    counter.tell(attach).unwrap();
+    port.log.settled().await
+}
+
+pub async fn stream_of_busy_actor(port: &Port) -> String {
+    let counter = port.spawn();
+    let attach =
+        job(|state, ctx| _ = ctx.attach(noted_items(&state.log), |()| Counter::Work(SECOND)));
+    counter.tell(attach).unwrap();
+    port.log.settled().await
+}
+
+pub async fn stop_with_waiting_child(port: &Port) -> String {
+    let parent = port.spawn();
+    let child = spawn_child(&parent, port.is_restored.then_some(Patience::Brutal)).await;
+    child.work(100 * MINUTE).unwrap();
+    sleep(SECOND).await;
+    let start = Instant::now();
+    parent.stop();
+    parent.stopped().await;
+    child.stopped().await;
+    format!("took {} s", start.elapsed().as_secs())
+}
+
+pub async fn shutdown_with_waiting_child(port: &Port) -> String {
+    let parent = port.spawn();
+    let child = spawn_child(&parent, port.is_restored.then_some(Patience::Brutal)).await;
+    child.work(100 * MINUTE).unwrap();
+    sleep(SECOND).await;
+    let start = Instant::now();
+    let is_ok = port.system.shutdown().await.is_ok();
+    format!("ok: {is_ok}, took {} s", start.elapsed().as_secs())
+}
+
+pub async fn stop_with_slow_child(port: &Port) -> String {
+    let parent = port.spawn();
+    let child = spawn_child(&parent, port.is_restored.then_some(Patience::Infinity)).await;
+    child.work(MINUTE).unwrap();
+    parent.stop();
+    format!(
+        "finished: {}",
+        port.log.settled().await.contains("child worked")
+    )
+}
+
+pub async fn order_of_stops(port: &Port) -> String {
+    let parent = port.spawn();
+    let child = spawn_child(&parent, None).await;
+    child.work(SECOND).unwrap();
+    if port.is_restored {
+        parent
+            .tell(job(|state, _| state.awaited_child = Some(child)))
+            .unwrap();
+    }
+    parent.stop();
+    port.log.settled().await
+}
+
+pub async fn crashed_child(port: &Port) -> String {
+    let parent = port.spawn();
+    let child = spawn_child(&parent, None).await;
+    child.panic().unwrap();
+    if port.is_restored {
+        parent
+            .tell(job(move |_, ctx| {
+                _ = ctx.monitor(&child, |_| job(|_, ctx| ctx.stop()))
+            }))
+            .unwrap();
+    }
+    port.log.settled().await
+}
+
+pub async fn queue_at_restart(port: &Port) -> String {
+    let crash = |child: &CounterHandle| {
+        child.panic().unwrap();
+        child.note("queued").unwrap();
+    };
+    if port.is_restored {
+        let parent = port.spawn();
+        let child = spawn_child(&parent, None).await;
+        crash(&child);
+        let respawn =
+            job(|state, ctx| ctx.spawn_child(state.child()).unwrap().note("new").unwrap());
+        parent
+            .tell(job(move |_, ctx| _ = ctx.monitor(&child, |_| respawn)))
+            .unwrap();
+        port.log.settled().await
+    } else {
+        let app = App::start(&port.system, AppState(port.log.of_child()))
+            .await
+            .unwrap();
+        crash(&app.counter());
+        app.counter().note("new").unwrap();
+        port.log.settled().await
+    }
+}
+
+pub async fn four_crashes(port: &Port) -> String {
+    let state = AppState(port.log.clone());
+    let counter = if port.is_restored {
+        let app = Tolerant::start(&port.system, state).await.unwrap();
+        app.detach();
+        app.counter()
+    } else {
+        let app = App::start(&port.system, state).await.unwrap();
+        app.detach();
+        app.counter()
+    };
+    for _ in 0..4 {
+        counter.panic().unwrap();
+        sleep(Duration::from_millis(10)).await;
+    }
+    format!("answers: {}", counter.get().await.is_ok())
+}
+
+pub async fn thread_of_handler(port: &Port) -> String {
+    let system = if port.is_restored {
+        System::on_tokio()
+    } else {
+        System::new()
+    }
+    .unwrap();
+    let name = Counter::spawn(&system, port.state())
+        .thread_name()
+        .await
+        .unwrap();
+    system.shutdown().await.unwrap();
+    format!(
+        "same thread: {}",
+        std::thread::current().name() == Some(&name)
+    )
+}
+
+pub async fn three_constructors(port: &Port) -> String {
+    let before = threads();
+    let mut actors = Vec::new();
+    for _ in 0..3 {
+        let system = if port.is_restored {
+            port.system.clone()
+        } else {
+            System::on_tokio().unwrap()
+        };
+        let counter = Counter::spawn(&system, port.state());
+        counter.get().await.unwrap();
+        actors.push((system, counter));
+    }
+    let started = threads().difference(&before).count();
+    for (system, _) in actors {
+        system.shutdown().await.unwrap();
+    }
+    format!("{started} new threads")
+}
+
+pub async fn constructor_that_returns_handle(port: &Port) -> String {
+    let counter = {
+        let system = if port.is_restored {
+            port.system.clone()
+        } else {
+            // The drop waits for the stop only for this much real time.
+            System::builder()
+                .on_tokio()
+                .grace(10 * MINUTE)
+                .build()
+                .unwrap()
+        };
+        Counter::spawn(&system, port.state())
+    };
+    format!("answers: {}", counter.get().await.is_ok())
+}

@@ -1,0 +1,121 @@
+//! The parts that the originals and the ports share.
+
+use std::collections::HashSet;
+use std::ffi::OsString;
+use std::fmt;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use std::task::Poll;
+use std::time::Duration;
+
+use tokio::time::sleep;
+use tokio_stream::{Stream, StreamExt};
+
+pub const SECOND: Duration = Duration::from_secs(1);
+pub const MINUTE: Duration = Duration::from_secs(60);
+/// The period of all repeating timers.
+pub const PERIOD: Duration = Duration::from_secs(10);
+/// A handler that takes this long misses three ticks.
+pub const THREE_TICKS: Duration = Duration::from_secs(35);
+
+/// A message that each rival's actor understands.
+pub enum Step {
+    Note(&'static str),
+    /// Sleeps in the handler, and then notes "worked".
+    Work(Duration),
+    Panic,
+}
+
+impl Step {
+    pub async fn run(self, log: &Log) {
+        match self {
+            Step::Note(note) => log.note(note),
+            Step::Work(time) => log.clone().work(time).await,
+            Step::Panic => panic!("a bug in a handler"),
+        }
+    }
+}
+
+/// A record of what the actors of a scenario did.
+#[derive(Clone, Default)]
+pub struct Log {
+    notes: Arc<Mutex<Vec<String>>>,
+    prefix: &'static str,
+}
+
+impl Log {
+    /// Returns a log that writes to the same record, and marks its notes as a child's.
+    pub fn of_child(&self) -> Log {
+        Log {
+            prefix: "child ",
+            ..self.clone()
+        }
+    }
+
+    pub fn note(&self, note: impl fmt::Display) {
+        self.notes
+            .lock()
+            .unwrap()
+            .push(format!("{}{note}", self.prefix));
+    }
+
+    pub async fn work(self, time: Duration) {
+        sleep(time).await;
+        self.note("worked");
+    }
+
+    pub async fn after(&self, time: Duration) -> String {
+        sleep(time).await;
+        self.notes.lock().unwrap().join(", ")
+    }
+
+    /// Returns the notes after a time that exceeds each delay and timeout of the scenarios.
+    pub async fn settled(&self) -> String {
+        self.after(10 * MINUTE).await
+    }
+}
+
+#[derive(Debug)]
+pub struct HostNotFound;
+
+impl fmt::Display for HostNotFound {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("no such host")
+    }
+}
+
+impl std::error::Error for HostNotFound {}
+
+/// Returns a stream that yields one item after a second, and then ends.
+pub fn late_item() -> impl Stream<Item = &'static str> + Send + Unpin {
+    Box::pin(tokio_stream::once("item").then(|item| async move {
+        sleep(SECOND).await;
+        item
+    }))
+}
+
+/// Returns a stream of three items that notes "read" whenever it yields one.
+pub fn noted_items(log: &Log) -> impl Stream<Item = ()> + Send + Unpin + use<> {
+    let log = log.clone();
+    tokio_stream::iter(0..3).map(move |_| log.note("read"))
+}
+
+/// Offers 100 messages, and says how many `send` has accepted before it first refused one.
+pub fn fill(mut send: impl FnMut() -> bool) -> String {
+    format!("accepted {}", (0..100).take_while(|_| send()).count())
+}
+
+/// Polls a future once, without giving other tasks a turn.
+pub async fn is_ready(future: impl IntoFuture) -> bool {
+    let mut future = pin!(tokio::task::unconstrained(future.into_future()));
+    poll_fn(|context| Poll::Ready(future.as_mut().poll(context).is_ready())).await
+}
+
+/// Returns the ids of this process's threads, on Linux.
+pub fn threads() -> HashSet<OsString> {
+    std::fs::read_dir("/proc/self/task")
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name())
+        .collect()
+}
