@@ -91,7 +91,7 @@ fn told_by(work: fn()) -> Vec<String> {
     assert!(output.status.success(), "{text}");
     let ours = text
         .lines()
-        .filter_map(|line| line.strip_prefix("zctor: system `town`: "));
+        .filter_map(|line| Some(line.strip_prefix("zctor: system `")?.split_once("`: ")?.1));
     ours.map(str::to_owned).collect()
 }
 
@@ -107,6 +107,40 @@ fn kills_and_failed_starts_are_reported_in_one_line_each() {
                 "the child `guest#3` of House#1, Hand#3, was killed; it is not restarted",
                 "actor Hand#4 \"slow\" did not stop within 10ms, and is killed",
             ]
+        );
+    });
+}
+
+#[test]
+fn kill_of_a_parent_names_the_child_that_it_waits_for() {
+    fn chain(levels: u32) -> Child<Hand> {
+        let child = Hand::child_with_context(async move |ctx| {
+            if levels > 0 {
+                ctx.spawn_child(chain(levels - 1))?;
+            } else {
+                ctx.handle().hang()?;
+            }
+            Ok(Worker::new("", &Log::default()))
+        });
+        // The top of the chain is killed first.
+        child.shutdown(Duration::from_secs(if levels == 2 { 1 } else { 2 }))
+    }
+
+    fn writes_of_a_chain() {
+        let sim = zctor::sim::Sim::new(0);
+        let root = Hand::spawn_with_context(sim.system(), async |ctx| {
+            ctx.spawn_child(chain(2))?;
+            Ok(Worker::new("", &Log::default()))
+        });
+        sim.run_until_idle();
+        root.stop();
+        root.stopped().wait().unwrap();
+    }
+
+    within(60, || {
+        assert_eq!(
+            told_by(writes_of_a_chain)[0],
+            "actor Hand#2 did not stop within 1s, and is killed; it waits for the stop of Hand#4"
         );
     });
 }

@@ -94,6 +94,13 @@ impl SpawnedChildren {
         all.remove(&id)
     }
 
+    /// Returns the children that were taken to be stopped, in that order.
+    pub(crate) fn stopping(&self) -> Vec<ActorId> {
+        self.0
+            .as_ref()
+            .map_or_else(Vec::new, |it| it.stopping.clone())
+    }
+
     /// Forgets the children that were taken, when they have stopped.
     pub(crate) fn forget_stopped(&mut self) {
         if let Some(spawned) = &mut self.0 {

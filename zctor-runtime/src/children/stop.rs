@@ -11,6 +11,7 @@ use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
+use crate::util::lock::lock;
 use crate::util::platform::Instant;
 use crate::util::wait_queue::Ticket;
 
@@ -198,7 +199,13 @@ impl StopChildren {
             {
                 child.system.report_child(|| {
                     let actor = child.label();
-                    format!("actor {actor} did not stop within {limit:?}, and is killed")
+                    let cause = std::iter::successors(awaited_child(child), awaited_child).last();
+                    let cause =
+                        cause.map(|it| format!("; it waits for the stop of {}", it.label()));
+                    format!(
+                        "actor {actor} did not stop within {limit:?}, and is killed{}",
+                        cause.unwrap_or_default()
+                    )
                 });
                 if let Some(setting) = stopping.entry.setting
                     && (child.system.is_shutting_down() || child.system.shutdown.has_begun())
@@ -218,6 +225,14 @@ impl StopChildren {
             self.deadline = Deadline::new(Arc::clone(&self.executor), limit);
         }
     }
+}
+
+/// Returns the spawned child for whose exit a stopping actor waits.
+fn awaited_child(parent: &Arc<dyn AnyActor>) -> Option<Arc<dyn AnyActor>> {
+    let stopping = lock(&parent.links_if_any()?.children).stopping();
+    stopping
+        .into_iter()
+        .find_map(|id| parent.system.registry.find(id))
 }
 
 impl Stopping {

@@ -234,7 +234,7 @@ impl<P: Protocol> Context<P> {
     /// keep the actor alive. If the stream panics, so does this actor, as with
     /// [`pipe`](Context::pipe).
     ///
-    /// Once the actor begins to stop, the stream is not polled again. If the stop comes from outside, the actor handles
+    /// Once the actor begins to stop, the stream is not polled again. If the stop comes from outside, or from `ctx.handle().stop()`, the actor handles
     /// the pending items after its queued messages, within the [time for background work](crate::Handle::stop). Items that
     /// are left then, held by `ready`, or pending at a restart are dropped, counted and reported. After the actor's own
     /// [`stop`](Context::stop) or [`shut_down`](Context::shut_down), the pending items are dropped and counted, because a
