@@ -60,7 +60,7 @@ fn print_largest(lines: Lines) {
 
 /// Returns the difference between two actors and one, because the first also pays for shared code.
 fn of_further_actor(program: &Program, folder: &Path, target: &Path) -> Result<Lines, String> {
-    package::write_manifest(program, folder, &package::this_checkout()?)?;
+    package::write_manifest(program.dependencies, folder, &package::this_checkout()?)?;
     package::lock_versions(folder)?;
     let mut lines = count(&compile(program, 2, folder, target)?);
     for (name, shared) in count(&compile(program, 1, folder, target)?) {

@@ -46,7 +46,7 @@ fn is_library(package: &str) -> bool {
 fn build(checkout: &Path, folder: &Path) -> Result<Times, String> {
     let wrapper = folder.join("timed");
     let log = folder.join("timed.times");
-    package::write_manifest(&DURABLE, folder, checkout)?;
+    package::write_manifest(DURABLE.dependencies, folder, checkout)?;
     package::lock_versions(folder)?;
     package::write(
         &folder.join("src/main.rs"),

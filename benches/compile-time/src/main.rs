@@ -15,6 +15,8 @@
 //!
 //! With `--unit instructions` it counts the instructions of `rustc` for the program instead.
 //!
+//! The mode [`small`] measures the release build and the size of a counter.
+//!
 //! Two modes build no rivals: [`counts`] checks the lines of LLVM IR for each further actor, and
 //! [`crates`] compares the time to build zctor's own crates with another checkout.
 
@@ -25,6 +27,7 @@ mod crates;
 mod measure;
 mod package;
 mod programs;
+mod small;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -35,9 +38,11 @@ use programs::{PROGRAMS, Types};
 const USAGE: &str = "\
 usage: compile-time [--actors n] [--messages n] [--types kind] [--unit unit] [--rounds n]
                     [--only rows] [--folder path]
+       compile-time small [--folder path]
        compile-time counts [--folder path]
        compile-time crates checkout [--rounds n] [--folder path]
 
+  small          measures the release build and the size of a counter, and each further actor
   counts         checks the lines of LLVM IR for each further actor; uses CARGO_TARGET_DIR
   crates         times zctor's crates in a release build, here and in another checkout
   --actors n     actors of a program (50)
@@ -61,6 +66,7 @@ const ROWS: [Row; 5] = [
 
 enum Mode {
     Rivals,
+    Small,
     Counts,
     Crates(PathBuf),
 }
@@ -80,6 +86,7 @@ fn options() -> Result<Options, String> {
     let mut arguments = std::env::args().skip(1).peekable();
     let mode = match arguments.next_if(|word| !word.starts_with('-')).as_deref() {
         None => Mode::Rivals,
+        Some("small") => Mode::Small,
         Some("counts") => Mode::Counts,
         Some("crates") => match arguments.next() {
             Some(other) => Mode::Crates(other.into()),
@@ -156,6 +163,7 @@ fn run() -> Result<bool, String> {
     let options = options()?;
     match &options.mode {
         Mode::Rivals => beside_rivals(&options),
+        Mode::Small => small::run(&options.folder.join("small")).map(|()| true),
         Mode::Counts => counts::run(&options.folder.join("counts")),
         Mode::Crates(other) => {
             crates::run(other, &options.folder.join("crates"), options.rounds).map(|()| true)

@@ -80,7 +80,7 @@ pub fn write(
     messages: usize,
     types: Types,
 ) -> Result<(), String> {
-    package::write_manifest(program, folder, &package::this_checkout()?)?;
+    package::write_manifest(program.dependencies, folder, &package::this_checkout()?)?;
     // The library is built first, with an empty program.
     package::write(&folder.join("src/lib.rs"), "")?;
     package::write(
@@ -166,7 +166,8 @@ fn instructions(folder: &Path, work: Work) -> Result<Cost, String> {
     })
 }
 
-fn cargo(folder: &Path, arguments: &str) -> Result<Cost, String> {
+/// Runs cargo in the package, and measures its time.
+pub fn cargo(folder: &Path, arguments: &str) -> Result<Cost, String> {
     let script = format!("TIMEFORMAT='%R %U %S'; time cargo {arguments}");
     let text = package::run(
         Command::new("bash").args(["-c", &script]),

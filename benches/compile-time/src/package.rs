@@ -4,8 +4,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::programs::Program;
-
 pub fn this_checkout() -> Result<PathBuf, String> {
     checkout(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."))
 }
@@ -19,11 +17,9 @@ pub fn checkout(path: &Path) -> Result<PathBuf, String> {
         .map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Writes the manifest of a program that uses the crates in `checkout`.
-pub fn write_manifest(program: &Program, folder: &Path, checkout: &Path) -> Result<(), String> {
-    let dependencies = program
-        .dependencies
-        .replace("ZCTOR", &checkout.display().to_string());
+/// Writes the manifest of a program. `ZCTOR` in its dependencies stands for `checkout`.
+pub fn write_manifest(dependencies: &str, folder: &Path, checkout: &Path) -> Result<(), String> {
+    let dependencies = dependencies.replace("ZCTOR", &checkout.display().to_string());
     let manifest = format!(
         "[package]\nname = \"program\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[workspace]\n\n\
          [dependencies]\n{dependencies}\n"
