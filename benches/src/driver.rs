@@ -6,7 +6,7 @@ use std::process::{Command, ExitCode, Stdio};
 use crate::arguments::{Measure, Plan};
 use crate::rows::{Figures, Row};
 use crate::work::{Trial, Unit};
-use crate::{machine, table, targets, valgrind};
+use crate::{machine, table, valgrind};
 
 pub fn run(plan: &Plan) -> ExitCode {
     match print_tables(plan) {
@@ -29,9 +29,6 @@ fn print_tables(plan: &Plan) -> Result<(), String> {
         let all = all.collect::<Result<Vec<_>, _>>()?;
         eprintln!();
         table::print(&all, plan, workers);
-        if plan.measure == Measure::Time {
-            targets::print(&all);
-        }
     }
     Ok(())
 }

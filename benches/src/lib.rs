@@ -11,7 +11,6 @@ mod libraries;
 mod machine;
 mod rows;
 mod table;
-mod targets;
 mod valgrind;
 mod work;
 

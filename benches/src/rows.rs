@@ -271,7 +271,7 @@ const BASIC: &[Row] = &[
     ),
 ];
 
-pub const PROGRAMS: &[Row] = &[
+const PROGRAMS: &[Row] = &[
     // The number of actors of fib(25).
     row(
         "fib",
@@ -310,7 +310,7 @@ pub const PROGRAMS: &[Row] = &[
     ),
 ];
 
-pub const CURVE: &[Row] = &[
+const CURVE: &[Row] = &[
     row(
         "among-100",
         "100 active of 100, ns",
@@ -369,7 +369,7 @@ pub const CURVE: &[Row] = &[
     ),
 ];
 
-pub const LATENCY: &[Row] = &[
+const LATENCY: &[Row] = &[
     row(
         "p98-actor",
         "loaded ask by actor, p98, ns",

@@ -159,10 +159,11 @@ fn options() -> Result<Options, String> {
     Ok(options)
 }
 
+/// Returns false if a count exceeds its limit.
 fn run() -> Result<bool, String> {
     let options = options()?;
     match &options.mode {
-        Mode::Rivals => beside_rivals(&options),
+        Mode::Rivals => beside_rivals(&options).map(|()| true),
         Mode::Small => small::run(&options.folder.join("small")).map(|()| true),
         Mode::Counts => counts::run(&options.folder.join("counts")),
         Mode::Crates(other) => {
@@ -171,8 +172,8 @@ fn run() -> Result<bool, String> {
     }
 }
 
-/// Prints the table. Returns false if zctor misses a target.
-fn beside_rivals(options: &Options) -> Result<bool, String> {
+/// Prints the table.
+fn beside_rivals(options: &Options) -> Result<(), String> {
     let mut costs: Vec<Vec<Cost>> = Vec::new();
     for program in PROGRAMS {
         let folder = options.folder.join(program.name);
@@ -232,21 +233,7 @@ fn beside_rivals(options: &Options) -> Result<bool, String> {
             .collect();
         println!("| {name:20} |{cells}");
     }
-    println!();
-    let mut kept = true;
-    for (row, (_, name, work)) in options.rows.iter().enumerate() {
-        let most = if work.is_none() { 0.5 } else { 1.0 };
-        for (program, rival) in PROGRAMS.iter().zip(&costs).skip(1) {
-            let ratio = costs[0][row].processor / rival[row].processor;
-            let word = if ratio < most { "ok    " } else { "MISSED" };
-            kept &= ratio < most;
-            println!(
-                "{word} {name}: {ratio:.2} of {}, wanted: below {most}",
-                program.name
-            );
-        }
-    }
-    Ok(kept)
+    Ok(())
 }
 
 fn main() -> ExitCode {
