@@ -96,14 +96,7 @@ fn start() -> (Addr<Counter>, Log) {
 
 /// Runs a test in a system of actix, with a paused clock.
 fn in_actix(test: impl Future<Output = ()>) {
-    let runtime = || {
-        tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .start_paused(true)
-            .build()
-            .unwrap()
-    };
-    System::with_tokio_rt(runtime).block_on(test);
+    System::with_tokio_rt(paused_runtime).block_on(test);
 }
 
 /// Row: an ask is made now, and awaited later
@@ -243,6 +236,30 @@ fn own_stop_drops_queue() {
         };
         assert_restorable(original, ports::stop_from_inside, expected).await;
     });
+}
+
+/// Row: the message that ends the program is behind a long backlog
+#[test]
+fn backlog_delays_stop_of_system() {
+    let system = System::with_tokio_rt(paused_runtime);
+    let (counter, log) = system.block_on(async { start() });
+    for _ in 0..5 {
+        counter.do_send(job(|state, ctx| {
+            ctx.wait(wrap_future(state.log.clone().work(BACKLOG_STEP)))
+        }));
+    }
+    counter.do_send(job(|_, _| System::current().stop()));
+    let is_ok = system.run().is_ok();
+    let original = format!("ok: {is_ok}, handled {}", log.count("worked"));
+    let expected = Expected {
+        original: "ok: true, handled 5",
+        ported: "ok: false, handled 2",
+    };
+    in_actix(assert_restorable(
+        original,
+        ports::shutdown_with_backlog,
+        expected,
+    ));
 }
 
 /// Row: the last handle is dropped while an interval runs

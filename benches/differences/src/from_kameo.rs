@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use kameo::error::Infallible;
 use kameo::message::StreamMessage;
 use kameo::prelude::*;
+use kameo_actors::pubsub::{PubSub, Publish, Subscribe};
 use tokio::time::{sleep, timeout};
 
 use crate::compare::{Expected, assert_differs, assert_restorable};
@@ -86,6 +87,30 @@ impl Message<Action> for Counter {
             }),
             Action::Stop => ctx.stop(),
         }
+    }
+}
+
+/// Makes an actor send a note to its child.
+struct Write(ActorRef<Counter>);
+
+impl Message<Write> for Counter {
+    type Reply = ();
+
+    async fn handle(&mut self, Write(child): Write, _: &mut Context<Self, ()>) {
+        if child.tell(Step::Note("written")).await.is_err() {
+            self.log.note("refused");
+        }
+    }
+}
+
+#[derive(Clone)]
+struct News;
+
+impl Message<News> for Counter {
+    type Reply = ();
+
+    async fn handle(&mut self, _: News, _: &mut Context<Self, ()>) {
+        self.log.note("news");
     }
 }
 
@@ -311,6 +336,64 @@ async fn stream_keeps_actor_alive() {
     assert_restorable(original, ports::dropped_handle_with_stream, expected).await;
 }
 
+/// Row: the last handle of a subscriber is dropped
+#[tokio::test(start_paused = true)]
+async fn subscription_keeps_actor_alive() {
+    let (counter, log) = start().await;
+    let topic = PubSub::spawn(PubSub::<News>::default());
+    topic.ask(Subscribe(counter)).await.unwrap();
+    sleep(SECOND).await;
+    topic.ask(Publish(News)).await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "news",
+        ported: "stopped",
+    };
+    assert_restorable(original, ports::dropped_handle_of_subscriber, expected).await;
+}
+
+/// Row: `main` returns while messages are queued
+#[test]
+fn end_of_main_drops_queue() {
+    // As with `#[tokio::main]`, the runtime is dropped when its future has returned.
+    let log = paused_runtime().block_on(async {
+        let (counter, log) = start().await;
+        counter.tell(Step::Work(2 * SECOND)).await.unwrap();
+        counter.tell(Step::Note("queued")).await.unwrap();
+        sleep(SECOND).await;
+        log
+    });
+    paused_runtime().block_on(async {
+        let original = log.settled().await;
+        let expected = Expected {
+            original: "",
+            ported: "worked, queued, stopped",
+        };
+        assert_restorable(original, ports::end_of_main, expected).await;
+    });
+}
+
+/// Row: the program shuts down while a parent's queued messages need its child
+#[tokio::test(start_paused = true)]
+async fn child_outlives_queue_of_parent() {
+    let (parent, log) = start().await;
+    let child = Counter::supervise(&parent, Counter::new(&log.of_child()))
+        .spawn()
+        .await;
+    parent.tell(Step::Work(SECOND)).await.unwrap();
+    for _ in 0..3 {
+        parent.tell(Write(child.clone())).await.unwrap();
+    }
+    parent.stop_gracefully().await.unwrap();
+    parent.wait_for_shutdown().await;
+    let original = log.writes();
+    let expected = Expected {
+        original: "written 3, refused 0",
+        ported: "written 0, refused 3",
+    };
+    assert_restorable(original, ports::shutdown_with_queue_for_child, expected).await;
+}
+
 /// Row: a parent stops while its child is busy
 #[tokio::test(start_paused = true)]
 async fn slow_child_finishes() {
@@ -343,6 +426,32 @@ async fn children_stop_before_parent() {
         ported: "stopped, child worked, child stopped",
     };
     assert_restorable(original, ports::order_of_stops, expected).await;
+}
+
+/// Row: a supervised actor crashes while its child is busy
+#[tokio::test(start_paused = true)]
+async fn restart_with_busy_child_fails_queued_ask() {
+    let (supervisor, log) = start().await;
+    let counter = Counter::supervise(&supervisor, Counter::new(&log))
+        .spawn()
+        .await;
+    let child = Counter::supervise(&counter, Counter::new(&log.of_child()))
+        .spawn()
+        .await;
+    counter.wait_for_startup().await;
+    child.wait_for_startup().await;
+    child.tell(Step::Work(SECOND)).await.unwrap();
+    counter.tell(Step::Panic).await.unwrap();
+    counter.tell(Step::Note("told")).await.unwrap();
+    let reply = counter.ask(Step::Note("asked")).await;
+    assert!(matches!(reply, Err(SendError::ActorRestarting(_))));
+    log.settled().await;
+    let original = format!("told {}, asked {}", log.count("told"), log.count("asked"));
+    let expected = Expected {
+        original: "told 1, asked 0",
+        ported: "told 1, asked 1",
+    };
+    assert_differs(original, ports::crash_with_busy_child, expected).await;
 }
 
 /// Row: a supervised child crashes four times in a row

@@ -19,5 +19,6 @@ mod from_kameo;
 mod from_ractor;
 mod from_tasks;
 mod ports;
+mod recipients;
 mod scenario;
 mod tables;

@@ -525,3 +525,106 @@ pub async fn constructor_that_returns_handle(port: &Port) -> String {
     };
     format!("answers: {}", counter.get().await.is_ok())
 }
+
+pub async fn shutdown_with_backlog(port: &Port) -> String {
+    let builder = if port.is_restored {
+        System::builder().shutdown_limit(MINUTE)
+    } else {
+        System::builder()
+    };
+    let system = builder.on_tokio().quiet().build().unwrap();
+    let counter = Counter::spawn(&system, port.state());
+    for _ in 0..5 {
+        counter.work(BACKLOG_STEP).unwrap();
+    }
+    let is_ok = system.shutdown().await.is_ok();
+    format!("ok: {is_ok}, handled {}", port.log.count("worked"))
+}
+
+pub async fn end_of_main(port: &Port) -> String {
+    let counter = port.spawn();
+    counter.work(2 * SECOND).unwrap();
+    counter.note("queued").unwrap();
+    sleep(SECOND).await;
+    if port.is_restored {
+        counter.kill();
+    }
+    port.system.shutdown().await.unwrap();
+    port.log.settled().await
+}
+
+pub async fn shutdown_with_queue_for_child(port: &Port) -> String {
+    let queue_writes = async |parent: &CounterHandle| {
+        let child = spawn_child(parent, None).await;
+        parent.work(SECOND).unwrap();
+        for _ in 0..3 {
+            let child = child.clone();
+            let write = job(move |state, _| {
+                if child.note("written").is_err() {
+                    state.log.note("refused");
+                }
+            });
+            parent.tell(write).unwrap();
+        }
+    };
+
+    // The page says that a supervisor above the parent changes nothing, unless it is stopped first.
+    let (system, log) = (
+        System::builder().on_tokio().quiet().build().unwrap(),
+        Log::default(),
+    );
+    let app = App::start(&system, AppState(log.clone())).await.unwrap();
+    queue_writes(&app.counter()).await;
+    if port.is_restored {
+        app.stop();
+        app.stopped().await;
+    }
+    system.shutdown().await.unwrap();
+
+    let parent = port.spawn();
+    queue_writes(&parent).await;
+    if port.is_restored {
+        parent.stop();
+        parent.stopped().await;
+    }
+    port.system.shutdown().await.unwrap();
+    assert_eq!(
+        log.writes(),
+        port.log.writes(),
+        "with and without a supervisor"
+    );
+    port.log.writes()
+}
+
+pub async fn dropped_handle_of_subscriber(port: &Port) -> String {
+    let topic = port.system.topic::<&'static str>("news").unwrap();
+    let counter = port.spawn();
+    let _subscription = topic.subscribe(counter.recipient(Counter::Note));
+    if port.is_restored {
+        counter.detach();
+    }
+    drop(counter);
+    sleep(SECOND).await;
+    assert_eq!(
+        topic.publish("news").delivered(),
+        usize::from(port.is_restored)
+    );
+    port.log.settled().await
+}
+
+pub async fn crash_with_busy_child(port: &Port) -> String {
+    let app = App::start(&port.system, AppState(port.log.clone()))
+        .await
+        .unwrap();
+    let counter = app.counter();
+    let child = spawn_child(&counter, None).await;
+    child.work(SECOND).unwrap();
+    counter.panic().unwrap();
+    counter.note("told").unwrap();
+    counter.get().await.unwrap();
+    format!(
+        "told {}, asked {}",
+        port.log.count("told"),
+        port.log.count("asked")
+    )
+}

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
+use tokio::runtime::{Builder, Runtime};
 use tokio::time::sleep;
 use tokio_stream::{Stream, StreamExt};
 
@@ -18,6 +19,8 @@ pub const MINUTE: Duration = Duration::from_secs(60);
 pub const PERIOD: Duration = Duration::from_secs(10);
 /// A handler that takes this long misses three ticks.
 pub const THREE_TICKS: Duration = Duration::from_secs(35);
+/// The time for each of the five messages of a backlog. Two of them fit into the default shutdown timeout.
+pub const BACKLOG_STEP: Duration = Duration::from_secs(4);
 
 /// A message that each rival's actor understands.
 pub enum Step {
@@ -60,6 +63,18 @@ impl Log {
             .push(format!("{}{note}", self.prefix));
     }
 
+    /// Returns how often `note` is in the record.
+    pub fn count(&self, note: &str) -> usize {
+        let notes = self.notes.lock().unwrap();
+        notes.iter().filter(|noted| *noted == note).count()
+    }
+
+    /// Says how many messages a child has handled, and how many it has refused from its parent.
+    pub fn writes(&self) -> String {
+        let (written, refused) = (self.count("child written"), self.count("refused"));
+        format!("written {written}, refused {refused}")
+    }
+
     pub async fn work(self, time: Duration) {
         sleep(time).await;
         self.note("worked");
@@ -86,6 +101,15 @@ impl fmt::Display for HostNotFound {
 }
 
 impl std::error::Error for HostNotFound {}
+
+/// Returns a runtime with one thread and a paused clock, for a test that ends a whole program.
+pub fn paused_runtime() -> Runtime {
+    Builder::new_current_thread()
+        .enable_all()
+        .start_paused(true)
+        .build()
+        .unwrap()
+}
 
 /// Returns a stream that yields one item after a second, and then ends.
 pub fn late_item() -> impl Stream<Item = &'static str> + Send + Unpin {
