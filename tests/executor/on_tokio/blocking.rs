@@ -1,5 +1,9 @@
 //! Handlers that block a worker of tokio, which is not ours to replace.
 
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::task::Poll;
 use std::time::Duration;
 
 use zctor::prelude::*;
@@ -133,6 +137,61 @@ fn actors_that_have_yielded_on_a_blocked_worker_run_on_another() {
             blocked.wait().unwrap();
         }
         spinners.iter().for_each(|it| it.kill());
+    });
+}
+
+#[actor]
+enum Racer {
+    Run,
+}
+
+/// The first of the racers to run blocks its worker.
+#[derive(Clone, Default)]
+struct RacerState {
+    has_winner: Arc<AtomicBool>,
+    gate: Gate,
+}
+
+#[handlers]
+impl RacerActor for RacerState {
+    fn run(&mut self) {
+        if !self.has_winner.swap(true, SeqCst) {
+            self.gate.pass();
+        }
+    }
+}
+
+#[test]
+fn thread_reaches_actors_while_one_worker_is_blocked_and_the_other_is_busy() {
+    within(60, || {
+        let runtime = multi_thread(2);
+        let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
+        let (state, asked) = (RacerState::default(), clerk(&system));
+        let racers = [(); 300].map(|()| Racer::spawn(&system, state.clone()));
+        for racer in &racers {
+            racer.started().wait().unwrap();
+        }
+        // Both workers are held, so that the tells pile up for one runner.
+        let [first, second] = [Gate::default(), Gate::default()].map(|gate| {
+            let for_task = gate.clone();
+            runtime.spawn(async move {
+                for_task.pass();
+                // A worker with a task of its own steals nothing.
+                poll_fn(|cx| {
+                    cx.waker().wake_by_ref();
+                    Poll::<()>::Pending
+                })
+                .await;
+            });
+            gate.await_arrival();
+            gate
+        });
+        racers.iter().for_each(|it| it.run().unwrap());
+        first.open();
+        state.gate.await_arrival();
+        second.open();
+        assert_eq!(asked.total().wait().unwrap(), 0);
+        state.gate.open();
     });
 }
 

@@ -12,18 +12,25 @@ use crate::util::lock::lock;
 
 /// None while no runner is on its way to take the list.
 #[derive(Default)]
-pub(super) struct Arrivals(Mutex<Option<VecDeque<Runnable>>>);
+pub(super) struct Arrivals(Mutex<Option<List>>);
+
+#[derive(Default)]
+struct List {
+    tasks: VecDeque<Runnable>,
+    /// A second runner was sent for the list, and no runner has taken tasks since.
+    has_second_runner: bool,
+}
 
 impl Arrivals {
     /// Adds a task, or returns it if it is the first. The caller must then give it a new runner, which
     /// calls [`take`](Arrivals::take) until none is left, also if it is dropped.
     pub(super) fn add(&self, task: Runnable) -> Option<Runnable> {
         let mut arrivals = lock(&self.0);
-        let Some(behind_first) = &mut *arrivals else {
-            *arrivals = Some(VecDeque::new());
+        let Some(list) = &mut *arrivals else {
+            *arrivals = Some(List::default());
             return Some(task);
         };
-        behind_first.push_back(task);
+        list.tasks.push_back(task);
         None
     }
 
@@ -31,8 +38,21 @@ impl Arrivals {
     pub(super) fn take(&self, most: usize) -> (VecDeque<Runnable>, bool) {
         let mut arrivals = lock(&self.0);
         match &mut *arrivals {
-            Some(tasks) if tasks.len() > most => (tasks.drain(..most).collect(), true),
-            _ => (arrivals.take().unwrap_or_default(), false),
+            Some(list) if list.tasks.len() > most => {
+                list.has_second_runner = false;
+                (list.tasks.drain(..most).collect(), true)
+            }
+            _ => (arrivals.take().unwrap_or_default().tasks, false),
         }
+    }
+
+    /// Returns the oldest task for a second runner, because the first may wait for a blocked worker. A third
+    /// would only lengthen the global queue.
+    pub(super) fn take_for_second_runner(&self) -> Option<Runnable> {
+        let mut arrivals = lock(&self.0);
+        let list = arrivals.as_mut().filter(|it| !it.has_second_runner)?;
+        let oldest = list.tasks.pop_front()?;
+        list.has_second_runner = true;
+        Some(oldest)
     }
 }

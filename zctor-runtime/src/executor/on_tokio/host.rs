@@ -92,6 +92,9 @@ impl Host {
             self.spawn_runner(task, false);
         } else if let Some(first) = self.arrivals.add(task) {
             self.spawn_runner(first, true);
+        } else {
+            // The runner that takes the list may wait for a blocked worker.
+            self.ticker.notice_task();
         }
     }
 
@@ -295,6 +298,9 @@ impl Host {
         let kept = seat.kept.take().filter_map(|it| self.runners.rob(it));
         for task in kept.flatten().chain(seat.take_tasks()) {
             self.spawn_runner(task, false);
+        }
+        if let Some(oldest) = self.arrivals.take_for_second_runner() {
+            self.spawn_runner(oldest, true);
         }
     }
 }
