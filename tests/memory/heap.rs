@@ -19,12 +19,6 @@ pub(crate) fn allocations(work: impl FnOnce()) -> u64 {
     count() - before
 }
 
-/// Returns the number of all calls of the allocator so far.
-pub(crate) fn calls() -> usize {
-    let stats = COUNTING.stats();
-    stats.allocations + stats.reallocations + stats.deallocations
-}
-
 /// Returns the number of all bytes that were allocated so far.
 pub(crate) fn bytes_allocated() -> usize {
     COUNTING.stats().bytes_allocated
