@@ -1,5 +1,6 @@
 //! Explorations: watchers on all nodes, while the nodes, the network and the database fail.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -20,6 +21,10 @@ const CALLS: u32 = 10;
 /// The time in which each watcher has the latest value, once the shards and the stored messages have settled.
 const BOUND: Duration = Duration::from_secs(3);
 
+/// If two owners in a row are lost during its first run, a watch is suspected of ending them, and pauses for a
+/// minute. Its node then tries it again within 10 s, and both clocks may be slow.
+const BOUND_OF_SUSPECTS: Duration = Duration::from_secs(100);
+
 type Log = Vec<Entry>;
 
 struct Watcher {
@@ -28,6 +33,8 @@ struct Watcher {
     system: System,
     /// The stored log at its start, and then each item. None is an error.
     seen: Arc<Mutex<Vec<Option<Log>>>>,
+    /// Its last item has said that it is paused as a suspect.
+    is_suspect: Arc<AtomicBool>,
 }
 
 impl Watcher {
@@ -42,10 +49,16 @@ impl Watcher {
             bank.pick(&[0, 0, 300]) * MS,
         );
         let (noted, system) = (Arc::clone(&seen), process.system.clone());
-        let bank = Arc::downgrade(bank);
+        let is_suspect = Arc::new(AtomicBool::new(false));
+        let (suspected, bank) = (Arc::clone(&is_suspect), Arc::downgrade(bank));
         process.node.spawn(async move {
             for _ in 0..items {
-                let item = match watch.next().await {
+                let item = watch.next().await;
+                let is_pause = matches!(&item, Some(Err(error)) if error.to_string().contains("ended repeatedly"));
+                // An outage and a pause are different errors, so one may follow the other.
+                let is_other_error = suspected.swap(is_pause, SeqCst) != is_pause;
+                let item = match item {
+                    Some(Err(AskError::Unavailable { .. })) if is_other_error && noted.lock().unwrap().last() == Some(&None) => continue,
                     Some(Ok(state)) => Some(state.log),
                     Some(Err(AskError::Unavailable { .. })) => None,
                     Some(Err(error)) => panic!("{error}"),
@@ -69,6 +82,7 @@ impl Watcher {
             key,
             system: process.system,
             seen,
+            is_suspect,
         }
     }
 
@@ -143,12 +157,17 @@ async fn round(bank: &Arc<Bank>, round: u32, troubles: &[Trouble], watchers: &mu
 
 async fn until_current(bank: &Bank, watchers: &[Watcher]) {
     settle(bank).await;
-    let are_current = || {
+    let are_current = |or_suspect: bool| {
         let states = bank.stored_states();
-        watchers.iter().all(|watcher| watcher.is_current(&states))
+        let is_excused = |watcher: &Watcher| or_suspect && watcher.is_suspect.load(SeqCst);
+        watchers
+            .iter()
+            .all(|it| it.is_current(&states) || is_excused(it))
     };
-    bank.fleet
-        .until("each watcher has the latest value", BOUND, are_current)
+    let (fleet, what) = (&bank.fleet, "each watcher has the latest value");
+    fleet.until(what, BOUND, || are_current(true)).await;
+    fleet
+        .until(what, BOUND_OF_SUSPECTS, || are_current(false))
         .await;
 }
 
