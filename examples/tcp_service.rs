@@ -170,7 +170,11 @@ async fn accept(address: String, app: AppHandle, stop: StopSignal) -> zctor::Res
     eprintln!("listening on {}", listener.local_addr()?);
     loop {
         match listener.accept().await {
-            Ok((socket, _)) => _ = app.start_connection(socket, stop.clone()).await?,
+            Ok((socket, _)) => {
+                if let Err(error) = app.start_connection(socket, stop.clone()).await {
+                    eprintln!("cannot start a connection: {error}");
+                }
+            }
             // For example, too many files are open. That must not use up the restarts.
             Err(error) => {
                 eprintln!("cannot accept a connection: {error}");

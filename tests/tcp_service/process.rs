@@ -152,7 +152,7 @@ impl Client {
 
 #[test]
 #[ignore = "needs the example"]
-fn sigterm_under_load_loses_no_accepted_line() {
+fn sigterm_under_load_keeps_answered_lines_and_reports_no_loss() {
     let service = Service::start(NEVER);
     let mut idle = service.connect();
     let (journal, replies) = thread::scope(|scope| {
