@@ -21,7 +21,7 @@ const CALLS: u32 = 10;
 /// The time in which each watcher has the latest value, once the shards and the stored messages have settled.
 const BOUND: Duration = Duration::from_secs(3);
 
-/// If two owners in a row are lost during its first run, a watch is suspected of ending them, and pauses for a
+/// If two owners in a row are lost during its first run, a watch is suspected of crashing them, and pauses for a
 /// minute. Its node then tries it again within 10 s, and both clocks may be slow.
 const BOUND_OF_SUSPECTS: Duration = Duration::from_secs(100);
 

@@ -46,8 +46,8 @@ impl Arrivals {
         }
     }
 
-    /// Returns the oldest task for a second runner, because the first may wait for a blocked worker. A third
-    /// would only lengthen the global queue.
+    /// Returns the oldest task for a second runner, because the first may wait for a blocked worker. No third
+    /// is sent, since each lengthens the global queue. So the list waits if both are behind blocked workers.
     pub(super) fn take_for_second_runner(&self) -> Option<Runnable> {
         let mut arrivals = lock(&self.0);
         let list = arrivals.as_mut().filter(|it| !it.has_second_runner)?;
