@@ -47,7 +47,7 @@ impl<T: Clone + Send + 'static, const N: usize> KeepActor<T, N> for Kept<T> {
         [u8::from(self.0.is_some()); N]
     }
     fn put_all(&mut self, batch: Batch<(T, Vec<T>)>) {
-        self.0 = batch.last().map(|(value, _)| value);
+        self.0 = batch.map(|(value, _)| value).next();
     }
     fn put_once(&mut self, value: T) -> Result<bool, T> {
         if self.0.is_some() {

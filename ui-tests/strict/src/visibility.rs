@@ -82,7 +82,7 @@ impl PrivateActor for Drawer {
         largest.max(self.last)
     }
     fn write(&mut self, batch: Batch<u8>) {
-        self.last = batch.last().unwrap_or(0);
+        self.last = batch.max().unwrap_or(0);
     }
     fn place(&mut self, value: u8) {
         self.last = value;
@@ -105,7 +105,7 @@ impl inner::EverywhereActor for Drawer {
         self.last
     }
     fn write(&mut self, batch: Batch<u8>) {
-        self.last = batch.last().unwrap_or(0);
+        self.last = batch.max().unwrap_or(0);
     }
     fn place(&mut self, value: u8) {
         self.last = value;
