@@ -1,7 +1,7 @@
 //! States that a closure makes with the actor's context.
 
 use std::future::pending;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use zctor::prelude::*;
@@ -9,6 +9,7 @@ use zctor::sim::Sim;
 use zctor::{Batch, Exit, ExitReason, Place, StartError, WeakHandle};
 
 use crate::actors::{Idler, IdlerActor, IdlerHandle};
+use crate::async_states::Log;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -21,18 +22,6 @@ enum Session {
     #[reply(IdlerHandle)]
     Child,
     Break,
-}
-
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<String>>>);
-
-impl Log {
-    fn add(&self, entry: impl Into<String>) {
-        self.0.lock().unwrap().push(entry.into());
-    }
-    fn take(&self) -> Vec<String> {
-        std::mem::take(&mut self.0.lock().unwrap())
-    }
 }
 
 struct ChildState;
@@ -109,7 +98,7 @@ fn what_the_closure_starts_belongs_to_the_state() {
         let (session, log) = spawn(sim);
         let child = session.child().wait().unwrap();
         sim.advance(20 * SECOND);
-        let mut seen = log.take();
+        let mut seen = log.entries();
         seen[1..3].sort();
         assert_eq!(
             seen,
@@ -119,7 +108,7 @@ fn what_the_closure_starts_belongs_to_the_state() {
         drop(session);
         assert!(stopped.wait().unwrap().is_orderly());
         assert!(!child.is_alive());
-        assert_eq!(log.take(), ["on_stop"]);
+        assert_eq!(log.entries(), ["on_stop"]);
     });
 }
 
@@ -132,7 +121,7 @@ fn stop_handles_the_messages_that_have_waited_for_the_state() {
         (0..2).for_each(|item| session.pair(item).unwrap());
         session.stop();
         assert!(session.stopped().wait().unwrap().is_orderly());
-        let seen = log.take();
+        let seen = log.entries();
         let has = |entry: &str| seen.iter().any(|it| it == entry);
         assert!(
             has("batch of 2") && has("on_stop") && !has("held"),
@@ -234,12 +223,12 @@ fn restart_ends_the_old_work_and_keeps_the_new() {
         let app = App::start(sim.system(), log.clone()).wait().unwrap();
         let first = app.session().child().wait().unwrap();
         sim.advance(5 * SECOND);
-        log.take();
+        log.entries();
         app.session().r#break().unwrap();
         let second = app.session().child().wait().unwrap();
         assert!(!first.is_alive() && second.is_alive());
         sim.advance(20 * SECOND);
-        let mut seen = log.take();
+        let mut seen = log.entries();
         seen[2..4].sort();
         assert_eq!(
             seen,
