@@ -101,7 +101,7 @@ impl Service {
         let mut reports = String::new();
         self.stderr.read_to_string(&mut reports).unwrap();
         assert!(self.process.wait().unwrap().success(), "{reports}");
-        // Not all reports fail the test, because a busy machine causes those of blocked threads.
+        // Not all reports fail the test, because a busy machine causes reports of blocked threads.
         for word in ["dropped", "crash", "kill", "refus"] {
             assert!(!reports.contains(word), "{reports}");
         }

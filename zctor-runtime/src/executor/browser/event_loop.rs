@@ -1,10 +1,10 @@
 //! Runs all systems of the program on the host's event loop.
 //!
-//! What an *event* of the host wakes runs in the microtasks of that event, and so does what those tasks wake. It
-//! cannot wait, because IndexedDB ends a transaction with its event, and a page runs no task after `pagehide`.
+//! Tasks that an *event* of the host wakes run in the microtasks of that event, and so do the tasks that they wake.
+//! They cannot wait, because IndexedDB ends a transaction with its event, and a page runs no task after `pagehide`.
 //!
-//! What exceeds the budget of an event is the *backlog*. It runs in *slices*, each in a new task of the host, and
-//! the page handles input and renders between them. Timers fire in slices too.
+//! The *backlog* is the work that exceeds the budget of an event. It runs in *slices*, each in a new task of the
+//! host, and the page handles input and renders between them. Timers fire in slices too.
 //!
 //! Whatever is woken in the microtasks of a slice joins the backlog. So an endless loop takes the budget of only
 //! one event, even if it passes through a promise or a future outside the system.

@@ -23,7 +23,7 @@ struct List {
 
 impl Arrivals {
     /// Adds a task, or returns it if it is the first. The caller must then give it a new runner, which
-    /// calls [`take`](Arrivals::take) until none is left, also if it is dropped.
+    /// calls [`take`](Arrivals::take) until none is left, even if it is dropped.
     pub(super) fn add(&self, task: Runnable) -> Option<Runnable> {
         let mut arrivals = lock(&self.0);
         let Some(list) = &mut *arrivals else {
