@@ -60,6 +60,7 @@ pub(crate) fn strategy(seed: u64) -> Box<dyn Strategy> {
             salt,
             one_file_in: 1 + (1 << dice.below(4)),
             priorities: Vec::new(),
+            yields: 0,
             dice,
         }),
     }
@@ -72,10 +73,20 @@ struct Files {
     salt: u64,
     one_file_in: u64,
     priorities: Vec<u64>,
+    yields: u64,
 }
+
+/// All priorities are drawn again after so many yields. Otherwise two threads that wait for a third one, whose priority
+/// is very low, would only yield to each other.
+const YIELDS_PER_DRAW: u64 = 32;
 
 impl Strategy for Files {
     fn choose(&mut self, choice: &Choice<'_>) -> Option<usize> {
+        self.yields += u64::from(choice.yields);
+        if self.yields == YIELDS_PER_DRAW {
+            self.yields = 0;
+            self.priorities.clear();
+        }
         while self.priorities.len() < choice.thread_count() {
             self.priorities.push(self.dice.number());
         }
