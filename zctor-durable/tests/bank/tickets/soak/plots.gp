@@ -1,12 +1,12 @@
 # Plots the series in this folder. Each file CHART.LINE has a minute and a value on each line.
-set terminal svg size 1400,1700 font "sans,12" noenhanced background "white"
+set terminal svg size 1400,1950 font "sans,12" noenhanced background "white"
 set output "soak.svg"
 stats "memory.a" using 1 nooutput
 set xrange [0:STATS_max]
 set lmargin 10
 set rmargin 48
 set key outside right top Left reverse font ",9"
-set multiplot layout 7,1
+set multiplot layout 8,1
 
 set title "actions, by minute"
 unset ytics
@@ -14,12 +14,13 @@ plot [][0:1] "actions" using 1:(0.1):2 with labels left rotate offset 1,0 point 
 
 set ytics
 set grid
-charts = "memory descriptors threads tables per-order p99"
-array titles[6] = [ \
+charts = "memory descriptors threads tables indexes per-order p99"
+array titles[7] = [ \
     "memory of each node, and of all sessions in PostgreSQL, in MiB", \
     "file descriptors", \
     "threads of each node, and sessions in PostgreSQL", \
     "tables that must level off, in MiB", \
+    "the indexes among them that nodes rebuild, in MiB", \
     "tables that keep each order, in bytes for each order", \
     "99th percentile of requests with their retries, in ms"]
 set yrange [0:*]

@@ -32,6 +32,7 @@ pub fn take(shop: &Shop, customers: &Customers) -> Sample {
     }
     sample.extend(sessions(&shop.server));
     sample.extend(tables(&shop.server, customers.orders()));
+    sample.extend(indexes(&shop.server));
     sample
 }
 
@@ -59,6 +60,21 @@ fn tables(server: &Server, orders: u32) -> Sample {
         } else {
             (format!("tables.{table}"), bytes / MIB)
         }
+    });
+    series.collect()
+}
+
+/// Shows which part of a table has grown, for the tables whose indexes the nodes rebuild.
+fn indexes(server: &Server) -> Sample {
+    let sizes = server.sql(
+        "SELECT indexrelname, coalesce(pg_relation_size(indexrelid), 0) FROM pg_stat_user_indexes
+        WHERE relname IN ('zctor_messages', 'zctor_receipts', 'zctor_failures')
+            AND indexrelname !~ '_cc(new|old)[0-9]*$'",
+    );
+    let series = sizes.lines().map(|line| {
+        let (index, bytes) = line.split_once('|').unwrap();
+        let bytes: f64 = bytes.parse().unwrap();
+        (format!("indexes.{index}"), bytes / MIB)
     });
     series.collect()
 }
