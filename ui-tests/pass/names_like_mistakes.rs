@@ -126,34 +126,4 @@ mod hidden_struct {
     }
 }
 
-/// These generic impls make no use of their argument, so they compile with a wrong one.
-mod unused_argument {
-    use zctor::prelude::*;
-
-    #[actor]
-    enum Cache<T> {
-        Put(T),
-        #[part(Stops)]
-        Close,
-        #[cfg(any())]
-        #[part(Absent)]
-        Never,
-    }
-
-    struct CacheState<T>(Vec<T>);
-
-    #[handlers(Stops<T>)]
-    impl<T: Send + 'static> Stops<T> for CacheState<T> {
-        fn close(&mut self, ctx: &mut Context<Cache<T>>) {
-            ctx.stop();
-        }
-    }
-
-    #[handlers(Absent<T>)]
-    impl<T: Send + 'static> Absent<T> for CacheState<T> {
-        #[cfg(any())]
-        fn never(&mut self) {}
-    }
-}
-
 fn main() {}

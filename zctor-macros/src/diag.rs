@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use proc_macro2::{Ident, Span, TokenStream};
+use proc_macro2::{Span, TokenStream};
 use quote::ToTokens;
 use syn::Type;
 
@@ -61,7 +61,8 @@ impl fmt::Display for Message {
 #[derive(Debug)]
 pub(crate) struct Report {
     errors: Vec<syn::Error>,
-    warnings: TokenStream,
+    /// Errors with a `#[cfg]`, which only some builds have.
+    conditional: TokenStream,
     emitted: bool,
 }
 
@@ -69,7 +70,7 @@ impl Report {
     pub(crate) fn new() -> Self {
         Report {
             errors: Vec::new(),
-            warnings: TokenStream::new(),
+            conditional: TokenStream::new(),
             emitted: false,
         }
     }
@@ -79,7 +80,7 @@ impl Report {
     pub(crate) fn discarded() -> Self {
         Report {
             errors: Vec::new(),
-            warnings: TokenStream::new(),
+            conditional: TokenStream::new(),
             emitted: true,
         }
     }
@@ -94,18 +95,13 @@ impl Report {
         self.errors.push(syn::Error::new(span, message));
     }
 
-    /// Adds a warning, for a mistake in programs that earlier releases have compiled. A macro can only cause the use
-    /// of a deprecated item, whose `name` is the first line of the warning. `allows` lets the user silence it.
-    pub(crate) fn warn(&mut self, span: Span, name: &str, note: &str, allows: TokenStream) {
-        let (declared, used) = (Ident::new(name, Span::call_site()), Ident::new(name, span));
-        self.warnings.extend(quote::quote! {
-            #allows
-            const _: () = {
-                #[deprecated(note = #note)]
-                const fn #declared() {}
-                #used();
-            };
-        });
+    /// Adds an error at one span, for the builds in which all `#[cfg]` attributes of `conditions` hold.
+    pub(crate) fn at_if(&mut self, conditions: TokenStream, span: Span, message: Message) {
+        if conditions.is_empty() {
+            return self.at(span, message);
+        }
+        let error = syn::Error::new(span, message).to_compile_error();
+        self.conditional.extend([conditions, error]);
     }
 
     /// Adds an error of the Rust parser.
@@ -132,7 +128,7 @@ impl Report {
             true => (output, errors),
             false => (errors, output),
         };
-        first.extend([second, std::mem::take(&mut self.warnings)]);
+        first.extend([second, std::mem::take(&mut self.conditional)]);
         first
     }
 }

@@ -38,6 +38,8 @@ impl crate::Status for NetworkState {
 enum Cache<T> {
     #[part(Writes)]
     Put(T),
+    #[part(Stops)]
+    Close,
 }
 
 struct CacheState<T>(Vec<T>);
@@ -46,6 +48,13 @@ struct CacheState<T>(Vec<T>);
 impl<T: Send + 'static> Writes<T> for CacheState<T> {
     fn put(&mut self, value: T) {
         self.0.push(value)
+    }
+}
+
+#[handlers(Stops<T>)]
+impl<T: Send + 'static> Stops<T> for CacheState<T> {
+    fn close(&mut self, ctx: &mut Context<Cache<T>>) {
+        ctx.stop();
     }
 }
 

@@ -1,5 +1,3 @@
-#![deny(deprecated)]
-
 use serde::Serialize;
 use zctor::prelude::*;
 
@@ -13,17 +11,26 @@ enum Mail {
     },
 }
 
+#[actor(durable, key = u64)]
+#[derive(Serialize)]
+enum Account {
+    Open,
+    /// A timer stores it.
+    #[internal]
+    Remind(#[serde(skip)] String),
+}
+
 #[actor(remote)]
 #[derive(Serialize)]
 enum Login {
     Enter(String, #[serde(skip_serializing)] String),
     Renew(#[cfg_attr(all(), serde(skip))] String),
     Leave(#[cfg_attr(any(), serde(skip))] String),
-    Accepted(
-        #[serde(skip)]
-        #[allow(deprecated)]
-        String,
-    ),
+    #[cfg(any())]
+    Absent(#[serde(skip)] String),
+    /// It never leaves its node.
+    #[internal]
+    Checked(#[serde(skip)] String),
 }
 
 fn main() {}

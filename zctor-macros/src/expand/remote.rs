@@ -16,7 +16,7 @@ use crate::tokens;
 
 pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStream> {
     let remote = actor.remote.as_ref()?;
-    let (cluster, errors) = (&remote.codec, &remote.conditional_errors);
+    let cluster = &remote.codec;
     let at = cluster.clone().into_iter().last();
     let at = at.as_ref().map_or_else(Span::call_site, TokenTree::span);
     let private = quote_spanned!(at=> #cluster::__private);
@@ -56,7 +56,6 @@ pub(super) fn remote(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStre
     let worker = worker(actor, remote, &clause);
     let clause = and(clause, stored(actor, remote));
     Some(quote! {
-        #errors
         use #private as __zctor_cluster;
         type __ZctorFormat = __zctor_cluster::#format;
         impl #parameters __zctor_cluster::Remote for #protocol #clause {

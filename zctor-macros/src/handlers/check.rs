@@ -89,7 +89,6 @@ pub(crate) fn check(mut head: ItemImpl, arguments: Arguments, report: &mut Repor
     items.append(&mut unread);
     if arguments.protocol.is_some()
         && let Some(last) = own_trait(&head, &protocol)
-        && uses_protocol(&head, &items)
     {
         let written = compact(&last.to_token_stream());
         let generics = written.trim_start_matches(|letter| letter != '<');
@@ -206,16 +205,6 @@ fn own_trait<'a>(head: &'a ItemImpl, protocol: &Type) -> Option<&'a PathSegment>
         // Each `$crate` may stand for another crate.
         && !written.iter().any(|name| name == "$crate");
     of_trait.segments.last().filter(|_| is_same)
-}
-
-/// Returns true if the expansion certainly has the protocol as a type. A generic impl whose handlers all declare
-/// their context, or are removed by `cfg`, may compile with any argument.
-fn uses_protocol(head: &ItemImpl, items: &[Item]) -> bool {
-    let is_doc = |attr: &Attribute| attr.path().is_ident("doc");
-    head.generics.params.is_empty()
-        || items.iter().any(|item| {
-            matches!(item, Item::Handler(it) if !it.takes_context && it.function.attrs.iter().all(is_doc))
-        })
 }
 
 /// Returns true if a name looks like that of a trait, and not like that of an actor.

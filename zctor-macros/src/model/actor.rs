@@ -89,8 +89,6 @@ pub(crate) struct Remote {
     pub(crate) tag: String,
     /// The type parameters, and associated types of them, that need serde.
     pub(crate) bounded: Vec<TokenStream>,
-    /// Errors with a `#[cfg]`, for tags that collide only in some builds.
-    pub(crate) conditional_errors: TokenStream,
     /// True if a reference was reported. The compiler would report each use of its codec again.
     pub(crate) has_references: bool,
 }

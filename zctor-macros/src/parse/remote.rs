@@ -4,12 +4,11 @@
 //! derive macro.
 
 use proc_macro2::{Ident, TokenStream};
-use quote::{ToTokens, quote};
+use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::{Attribute, LitStr, Meta};
 
 use super::argument::argument;
-use super::list::{Entry, Form, entries};
 use super::marks;
 use crate::diag::Report;
 use crate::model::declared::{FieldMarks, Given, Marks, Options};
@@ -35,7 +34,6 @@ pub(super) fn attributes(
     let mut discarded = Report::discarded();
     let report = if is_remote { report } else { &mut discarded };
     let keeps_serde = !is_remote || item.attrs.iter().any(derives_serde);
-    let is_stored = options.durable.is_some() || options.replicated.is_some();
     options.tag = take(&mut item.attrs, "tag", tag, report);
     for (variant, marks) in item.variants.iter_mut().zip(marks) {
         marks.tag = take(&mut variant.attrs, "tag", tag, report);
@@ -43,13 +41,6 @@ pub(super) fn attributes(
             refuse_serde(&mut variant.attrs, report);
         }
         for field in &mut variant.fields {
-            if keeps_serde {
-                warn_of_skip(
-                    [&item.attrs, &variant.attrs, &field.attrs],
-                    is_stored,
-                    report,
-                );
-            }
             marks.fields.push(FieldMarks {
                 tag: take(&mut field.attrs, "tag", tag, report),
                 default: take(&mut field.attrs, "default", default, report),
@@ -64,46 +55,6 @@ pub(super) fn attributes(
 fn derives_serde(attr: &Attribute) -> bool {
     let names = ["Serialize", "Deserialize"].map(|name| Ident::new(name, attr.span()));
     tokens::contain_any(attr.meta.to_token_stream(), &names)
-}
-
-/// Warns about a field that serde's derive skips, because zctor encodes it anyway. `attrs` are those of the enum, the
-/// variant and the field.
-fn warn_of_skip(attrs: [&Vec<Attribute>; 3], is_stored: bool, report: &mut Report) {
-    let metas = attrs[2].iter().map(|attr| attr.meta.to_token_stream());
-    if let Some((skip, conditions)) = metas.flat_map(entries).find_map(skip_in) {
-        let allows = tokens::each(&Vec::from_iter(attrs.into_iter().flatten()), |attr| {
-            let meta = attr.meta.require_list().ok()?.to_token_stream();
-            match attr.path().get_ident()?.to_string().as_str() {
-                "allow" | "expect" => Some(tokens::as_allow(meta)),
-                "cfg" => Some(meta),
-                _ => None,
-            }
-            .map(|meta| quote!(#[#meta]))
-        });
-        let (name, note) = say::skipped_field(is_stored);
-        report.warn(skip.span(), name, &note, quote!(#conditions #allows));
-    }
-}
-
-/// Returns the word by which an attribute skips its field, and the conditions of the `cfg_attr`s around it.
-fn skip_in(attribute: Entry) -> Option<(Ident, TokenStream)> {
-    let Form::List(arguments) = attribute.form else {
-        return None;
-    };
-    let mut arguments = entries(arguments).into_iter();
-    match attribute.key?.to_string().as_str() {
-        "serde" => {
-            let mut words = arguments.filter_map(|option| option.key);
-            let skip = words.find(|word| word == "skip" || word == "skip_serializing")?;
-            Some((skip, TokenStream::new()))
-        }
-        "cfg_attr" => {
-            let condition = arguments.next()?.tokens;
-            let (skip, inner) = arguments.find_map(skip_in)?;
-            Some((skip, quote!(#[cfg(#condition)] #inner)))
-        }
-        _ => None,
-    }
 }
 
 fn refuse_serde(attrs: &mut Vec<Attribute>, report: &mut Report) {

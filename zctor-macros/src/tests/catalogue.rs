@@ -302,7 +302,6 @@ const OF_THE_COMPILER: &[&str] = &[
     "expected ",
     "lifetime may not live long enough",
     "unused ",
-    "use of deprecated function `_::skipped_field",
 ];
 
 /// Each line that the guide's page of mistakes quotes occurs in the expected output of a program,

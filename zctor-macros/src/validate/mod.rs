@@ -15,6 +15,7 @@ mod mail;
 mod methods;
 mod remote;
 mod replicated;
+mod skipped_fields;
 mod tables;
 mod variants;
 mod worker;

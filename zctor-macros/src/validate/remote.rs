@@ -5,7 +5,7 @@ use quote::{ToTokens, quote};
 use syn::visit_mut::{self, VisitMut};
 use syn::{LitStr, Path, Type};
 
-use super::attributes;
+use super::{attributes, skipped_fields};
 use crate::diag::{Message, Report};
 use crate::model::actor::{Names, Remote, Variant};
 use crate::model::attributes::Attributes;
@@ -46,7 +46,7 @@ pub(super) fn remote(
     if !durable {
         useless_marks(item, options, marks, report);
     }
-    let conditional_errors = check_tags(item, options, marks, report);
+    check_encoded(item, options, marks, report);
     let mut parameters = Parameters {
         item,
         handle: &names.handle,
@@ -97,7 +97,6 @@ pub(super) fn remote(
         evolvable: options.evolvable.is_some(),
         tag: tag(options.tag.as_ref(), &names.text),
         bounded: parameters.found,
-        conditional_errors,
         has_references,
     })
 }
@@ -169,21 +168,17 @@ impl Tagged {
     }
 }
 
-/// Checks all tags. Returns the errors that depend on a `#[cfg]`, each with its condition.
-fn check_tags(
-    item: &ItemEnum,
-    options: &Options,
-    marks: &[Marks],
-    report: &mut Report,
-) -> TokenStream {
+/// Checks the tags and the fields of all variants that are sent or stored.
+fn check_encoded(item: &ItemEnum, options: &Options, marks: &[Marks], report: &mut Report) {
     let (ident, always) = (&item.ident, Attributes::default());
     let own = Tagged::new(unraw(ident), ident.span(), options.tag.as_ref(), always);
-    let mut conditional = check_siblings(&[own], report);
+    check_siblings(&[own], report);
     let mut variants = Vec::new();
     for (variant, marks) in item.variants.iter().zip(marks) {
         if marks.internal.is_some() && options.durable.is_none() {
             continue;
         }
+        skipped_fields::check(variant, options, report);
         let (at, cfg) = (variant.ident.span(), attributes::cfg(&variant.attrs));
         variants.push(Tagged::new(
             unraw(&variant.ident),
@@ -204,14 +199,12 @@ fn check_tags(
                 attributes::cfg(&field.attrs),
             ));
         }
-        conditional.extend(check_siblings(&fields, report));
+        check_siblings(&fields, report);
     }
-    conditional.extend(check_siblings(&variants, report));
-    conditional
+    check_siblings(&variants, report);
 }
 
-fn check_siblings(all: &[Tagged], report: &mut Report) -> TokenStream {
-    let mut conditional = TokenStream::new();
+fn check_siblings(all: &[Tagged], report: &mut Report) {
     for (index, one) in all.iter().enumerate() {
         if !(1..=255).contains(&one.tag.len()) {
             report.at(one.at, say::tag_length(one.tag.len()));
@@ -222,15 +215,12 @@ fn check_siblings(all: &[Tagged], report: &mut Report) -> TokenStream {
         for other in all.iter().take(index).filter(is_twin) {
             let message = say::same_tag(&one.name, &other.name, &one.tag);
             let (ours, theirs) = (&one.cfg, &other.cfg);
+            report.at_if(quote!(#ours #theirs), one.at, message);
             if ours.is_empty() && theirs.is_empty() {
-                report.at(one.at, message);
                 break;
             }
-            let error = syn::Error::new(one.at, message).to_compile_error();
-            conditional.extend(quote!(#ours #theirs #error));
         }
     }
-    conditional
 }
 
 /// Returns true if the type is a path that ends in a name for which `is` holds.

@@ -71,16 +71,16 @@ pub(crate) fn serde_attribute() -> Message {
         )
 }
 
-/// Returns the name and the note of the warning about `#[serde(skip)]` on a field.
-pub(crate) fn skipped_field(is_stored: bool) -> (&'static str, String) {
-    let (name, fate) = match is_stored {
-        true => ("skipped_field_is_stored", "stores this field"),
-        false => ("skipped_field_is_sent", "sends this field to other nodes"),
+pub(crate) fn skipped_field(skip: &str, is_stored: bool) -> Message {
+    let fate = if is_stored {
+        "stored"
+    } else {
+        "sent to other nodes"
     };
-    let note = format!(
-        "zctor {fate}, because `#[serde(skip)]` applies only to your derive; to leave it out, move it into a struct that skips it; to accept this, write `#[allow(deprecated)]` on the field"
-    );
-    (name, note)
+    Message::new(format!("this field would be {fate} despite `#[serde({skip})]`"))
+        .help("to leave it out, move it into a struct that skips it")
+        .help("if only your own derive should skip it, derive on a separate type, and remove the attribute here")
+        .note("zctor encodes the fields of a message itself, and serde's attributes apply only to your derive")
 }
 
 pub(crate) fn reference() -> Message {
