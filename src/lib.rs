@@ -476,26 +476,7 @@ pub mod guide {
     #[doc = include_str!("guide/links.md")]
     #[doc = include_str!("../docs/glossary.md")]
     pub mod glossary {}
-
-    // Earlier releases had these pages, and links to them must keep working.
-
-    /// Moved to [Coming from other libraries](crate::guide::coming_from#comparison).
-    pub mod comparison {}
-
-    /// Moved to [Metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html).
-    pub mod metrics {}
-
-    /// Moved to [The inspector](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots).
-    pub mod snapshots {}
-
-    /// Moved to [Production](crate::guide::production#troubleshooting).
-    pub mod troubleshooting {}
 }
-
-// So that links to `zctor::common_mistakes` work as well.
-#[cfg(any(doc, doctest))]
-#[doc(hidden)]
-pub use guide::common_mistakes;
 
 /// The programs in README.md, as doc tests. They need the feature `signals`.
 #[cfg(all(doctest, feature = "signals"))]

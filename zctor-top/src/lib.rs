@@ -28,8 +28,6 @@ mod api;
 mod app;
 mod client;
 mod error;
-#[cfg(any(doc, doctest))]
-pub mod guide;
 mod request;
 mod state;
 mod terminal;

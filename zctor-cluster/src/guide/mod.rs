@@ -22,14 +22,3 @@ pub mod cluster {}
 #[doc = include_str!("links.md")]
 #[cfg_attr(any(not(doctest), feature = "nats"), doc = include_str!("deploying.md"))]
 pub mod deploying {}
-
-// Earlier releases had these pages, and links to them must keep working.
-
-/// Moved to [Clusters](crate::guide::cluster#joining-and-leaving).
-pub mod cluster_protocol {}
-
-/// Moved to [Clusters](crate::guide::cluster#messages-between-nodes).
-pub mod cluster_messages {}
-
-/// Moved to [Deploying](crate::guide::deploying#links-between-nodes).
-pub mod cluster_links {}

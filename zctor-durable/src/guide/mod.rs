@@ -74,7 +74,3 @@ pub mod durable_production {}
 #[doc = include_str!("links.md")]
 #[doc = std::include_str!("durable-reference.md")]
 pub mod durable_reference {}
-
-// An earlier release had this page, and links to it must keep working.
-/// Moved to [Changing a running service](crate::guide::durable_changes#versions-of-a-state).
-pub mod durable_versions {}

@@ -25,20 +25,3 @@ pub mod inspector_checks {}
 #[doc = include_str!("links.md")]
 #[cfg_attr(any(not(doctest), feature = "metrics"), doc = include_str!("metrics.md"))]
 pub mod metrics {}
-
-// Earlier releases had these pages, and links to them must keep working.
-
-/// Moved to [Checks, probes and alerts](crate::guide::inspector_checks#kubernetes-probes).
-pub mod health {}
-
-/// Moved to [The inspector](crate::guide::inspector#access).
-pub mod inspector_access {}
-
-/// Moved to [The inspector](crate::guide::inspector#the-http-api).
-pub mod inspector_api {}
-
-/// Moved to [Metrics](crate::guide::metrics#prometheus).
-pub mod prometheus {}
-
-/// Moved to [The inspector](crate::guide::inspector#scripts-and-your-own-tools).
-pub mod tools {}

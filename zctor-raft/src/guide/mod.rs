@@ -25,7 +25,3 @@ pub mod replication_operations {}
 #[doc = include_str!("links.md")]
 #[doc = include_str!("coordination.md")]
 pub mod coordination {}
-
-// An earlier release had this page, and links to it must keep working.
-/// Moved to [Operating replicated actors](crate::guide::replication_operations#storage).
-pub mod replication_storage {}
