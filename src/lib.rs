@@ -71,12 +71,11 @@
 //! | use tokio | `System::on_tokio` | [tokio](guide::tokio) |
 //! | reuse memory | [`object_pooling`] | [memory](guide::memory) |
 //! | handle errors | [`AskError`], [`TellError`], [`Failure`] | [errors](guide::errors) |
-//! | write code that is generic over actors | [`Protocol`] in [`protocol_info`] | |
+//! | write code that is generic over actors | [`Protocol`](protocol_info::Protocol) in [`protocol_info`] | |
 //! | understand a compile error | | [common mistakes](guide::common_mistakes) |
 //! | test | [`doubles`]; `sim` and `test` with the feature `test` | [testing and simulation](guide::testing) |
 //!
-//! Examples often use a short path, such as `zctor::Backoff` for [`zctor::supervising::Backoff`](Backoff).
-//! Both paths name the same item, and you can use either.
+//! The root also re-exports the items that examples often name, such as [`Backoff`].
 //!
 //! # Features
 //!
@@ -276,24 +275,22 @@ pub use zctor_runtime::{
     System, SystemBuilder, TellError,
 };
 
-// The short paths of the items in the modules above. Add no name here: a new item goes into a module.
-// They are hidden only from rustdoc, because the compiler avoids hidden paths in its messages.
-#[cfg_attr(doc, doc(hidden))]
-pub use zctor_runtime::{
-    Acquire, ActorBuilder, ActorId, ActorInfo, ActorLabel, ActorPool, ActorPoolBuilder, Actors,
-    Administer, Ask, AutoShutdown, Backoff, Batch, BatchPlan, Blocking, BlockingError,
-    BreakerMetrics, BreakerSettings, Broadcast, ChildCounts, ChildError, ChildInfo, ChildName,
-    ChildState, CircuitBreaker, CircuitChange, CircuitOpen, CircuitState, Crash, Departure,
-    DropReason, Event, EventKind, EventKinds, Events, ExitKind, ExitReason, FlushError,
-    GuardedCall, GuardedError, HandleOf, HandledBy, HandlerError, IdempotentAsk, InvalidBatch,
-    InvalidBreaker, InvalidRate, Kind, Limited, Mailbox, Metrics, MonitorKey, NamedTimer,
-    NextEvent, Node, NotSent, NotSpawned, OrDrop, Output, Overflow, Patience, PipeKey, Place, Pool,
-    PoolBuilder, PoolError, PoolOf, PoolStats, Pooled, Protocol, Published, Rate, RateLimiter,
-    RecipientError, Reserve, Resize, ResizeError, Restart, Retry, Retrying, Seat, SendError, Sent,
-    Shutdown, ShutdownError, ShutdownReason, Sleep, Slow, SpawnError, SpawnPool, StartArguments,
-    StartChild, StartError, Started, Starting, StateSource, Stats, Stopped, Strategy, Stream,
-    Style, Subscription, Tell, Thread, TimedOut, Timeout, TimerKey, TimerName, Topic, TopicError,
-    Tree, Undelivered, Variant, WaitCycle, WaitInHandler, WeakHandle, WeakRecipient, wait,
+// The names that examples import from the root. Their pages are in the modules.
+#[doc(no_inline)]
+pub use crate::{
+    events_and_stats::{Event, EventKind, EventKinds, Events, Metrics},
+    flow_control::{
+        Batch, BreakerSettings, CircuitBreaker, CircuitChange, CircuitState, GuardedError,
+        InvalidBatch, InvalidBreaker, InvalidRate, Rate, RateLimiter, Retry,
+    },
+    object_pooling::{Pool, PoolError, Pooled},
+    pools_and_topics::{ActorPool, PoolOf, ResizeError, Slow, Subscription, Topic},
+    protocol_info::{HandleOf, HandledBy, Overflow, Thread, Variant},
+    sending::{Ask, NotSent, Tell, wait},
+    spawning::{ActorId, NotSpawned},
+    stopping::{ExitReason, ShutdownError, Stopped},
+    supervising::{Backoff, ChildError, ChildName, Patience, Strategy},
+    timers_and_tasks::{Blocking, BlockingError, Stream, TimedOut, TimerName},
 };
 
 #[cfg(feature = "extend")]

@@ -8,8 +8,9 @@ use futures_util::FutureExt;
 use futures_util::future::{join, join_all};
 use futures_util::stream::{FuturesOrdered, StreamExt};
 use zctor::prelude::*;
+use zctor::sending::Undelivered;
 use zctor::sim::Sim;
-use zctor::{BreakerSettings, CircuitState, EventKind, EventKinds, Rate, RateLimiter, Undelivered};
+use zctor::{BreakerSettings, CircuitState, EventKind, EventKinds, Rate, RateLimiter};
 use zctor_keyed::prelude::*;
 
 use crate::cases::SECOND;

@@ -4,9 +4,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
+use zctor::events_and_stats::Stats;
 use zctor::prelude::*;
 use zctor::sim::SimSystem;
-use zctor::{ActorPool, HandledBy, Spawn, Stats};
+use zctor::{ActorPool, HandledBy, Spawn};
 use zctor_cluster::link::Simulated;
 use zctor_cluster::{Cluster, Config, Remote};
 

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
+use zctor::events_and_stats::Stats;
 use zctor::prelude::*;
 use zctor::sim::SimSystem;
-use zctor::{ActorPool, ExitReason, ShutdownReason, Spawn, Stats};
+use zctor::stopping::ShutdownReason;
+use zctor::{ActorPool, ExitReason, Spawn};
 use zctor_keyed::{Keyed, KeyedActor};
 
 use crate::nodes::Incident;

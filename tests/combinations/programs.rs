@@ -8,11 +8,10 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
 use futures_util::stream::{self, StreamExt};
+use zctor::events_and_stats::Stats;
 use zctor::prelude::*;
 use zctor::sim::SimSystem;
-use zctor::{
-    ActorId, ActorPool, Batch, CircuitBreaker, Rate, Recipient, Retry, Stats, Tell, TellError,
-};
+use zctor::{ActorId, ActorPool, Batch, CircuitBreaker, Rate, Recipient, Retry, Tell, TellError};
 use zctor_keyed::prelude::*;
 
 use crate::ledger::{Job, Ledger, Seen, Verdict};
@@ -574,7 +573,7 @@ macro_rules! program {
         impl Target for SubjectHandle {
             fn call(&self, message: Message, job: Job, attempts: usize) -> Made {
                 let retry = Retry::times(attempts as u32 - 1).backoff(MS, 4 * MS);
-                let retried = |ask: zctor::IdempotentAsk<Subject, usize, usize>| match attempts {
+                let retried = |ask: zctor::sending::IdempotentAsk<Subject, usize, usize>| match attempts {
                     1 => asked(job, ask),
                     _ => asked(job, ask.retry(retry)),
                 };

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use zctor::Undelivered;
 use zctor::prelude::*;
-use zctor::sending::AskRecipient;
+use zctor::sending::{AskRecipient, Undelivered};
 use zctor::sim::Sim;
 
 use crate::cases::SECOND;

@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, poll_fn};
 use futures_util::stream::{FuturesUnordered, StreamExt};
+use zctor::events_and_stats::Stats;
+use zctor::flow_control::BreakerMetrics;
 use zctor::observe::{ActorState, ProtocolMetrics};
 use zctor::prelude::*;
 use zctor::sim::SimSystem;
-use zctor::{ActorId, BreakerMetrics, CircuitState, EventKind, Rate, Stats, Topic};
+use zctor::{ActorId, CircuitState, EventKind, Rate, Topic};
 
 use crate::history::{Caller, History, Step};
 use crate::ledger::{Entries, Job, Ledger, Seen, Verdict};

@@ -174,7 +174,7 @@ fn exit_ends_the_wait_for_a_shared_permit() {
         .unwrap();
     assert_eq!(
         (told.unwrap_err().reason(), sim.elapsed()),
-        (zctor::Undelivered::Stopped, Duration::ZERO)
+        (zctor::sending::Undelivered::Stopped, Duration::ZERO)
     );
     assert_eq!(seconds(&sim, [keys.get(2).mail()], || ()), [1.0]);
 }

@@ -488,7 +488,7 @@ macro_rules! program {
         }
 
         impl NodeHandle {
-            fn ask_for(&self, way: Way, job: Job) -> zctor::IdempotentAsk<Node, ()> {
+            fn ask_for(&self, way: Way, job: Job) -> zctor::sending::IdempotentAsk<Node, ()> {
                 match way {
                     Way::Await | Way::Stringify => self.plain(way, job),
                     Way::Batch => self.batched(job),

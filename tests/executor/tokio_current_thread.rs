@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use tokio::runtime::{Builder, Handle, Runtime};
 use zctor::prelude::*;
-use zctor::{StartError, Undelivered};
+use zctor::sending::Undelivered;
+use zctor::spawning::StartError;
 
 #[actor(mailbox = 4)]
 enum Egg {

@@ -2,7 +2,8 @@
 
 use crate::support::within;
 use zctor::prelude::*;
-use zctor::{StartError, Undelivered};
+use zctor::sending::Undelivered;
+use zctor::spawning::StartError;
 
 #[actor(mailbox = 1)]
 enum Target {

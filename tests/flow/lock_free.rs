@@ -11,9 +11,10 @@ use std::time::Duration;
 
 use crate::executors;
 use crate::support::{Gate, eventually, rounds, within};
+use zctor::ExitReason;
+use zctor::events_and_stats::Stats;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ExitReason, Stats};
 
 const SENDERS: u64 = 8;
 

@@ -5,8 +5,9 @@ use crate::support::{rounds, within};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use zctor::prelude::*;
+use zctor::sending::Undelivered;
 use zctor::sim::Sim;
-use zctor::{Rate, RateLimiter, Undelivered};
+use zctor::{Rate, RateLimiter};
 
 const MS: Duration = Duration::from_millis(1);
 const BURST: u32 = 5;

@@ -9,8 +9,9 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::mpsc::{Sender, channel};
 use std::thread;
 use std::time::Duration;
+use zctor::ExitReason;
 use zctor::prelude::*;
-use zctor::{ExitReason, Place};
+use zctor::stopping::Place;
 
 // ---- typical uses
 

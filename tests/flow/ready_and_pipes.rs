@@ -11,8 +11,9 @@ use std::sync::mpsc::channel;
 use std::task::{Context as TaskContext, Poll};
 use std::thread;
 use std::time::Duration;
+use zctor::Exit;
 use zctor::prelude::*;
-use zctor::{Exit, PipeKey};
+use zctor::timers_and_tasks::PipeKey;
 
 #[actor]
 enum Desk {

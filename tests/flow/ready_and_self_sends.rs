@@ -25,7 +25,7 @@ enum Diary {
 struct Book {
     open: bool,
     pages: Vec<u32>,
-    timer: Option<zctor::TimerKey>,
+    timer: Option<zctor::timers_and_tasks::TimerKey>,
     made: Arc<AtomicU32>,
 }
 

@@ -278,7 +278,7 @@ fn retry_condition_can_include_errors_of_the_handler() {
     });
 }
 
-type SiteRetrying = zctor::Retrying<Site, String, &'static str>;
+type SiteRetrying = zctor::flow_control::Retrying<Site, String, &'static str>;
 
 #[test]
 fn sent_ask_is_queued_at_once_and_retried() {

@@ -12,7 +12,10 @@ use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ChildError, Exit, ExitReason, NotSpawned, Place, Restart, StartError};
+use zctor::spawning::StartError;
+use zctor::stopping::Place;
+use zctor::supervising::Restart;
+use zctor::{ChildError, Exit, ExitReason, NotSpawned};
 
 #[actor]
 enum Store {

@@ -4,8 +4,9 @@ use crate::executors;
 use crate::support::{Gate, within};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
+use zctor::ExitReason;
 use zctor::prelude::*;
-use zctor::{ExitReason, Place};
+use zctor::stopping::Place;
 
 #[actor]
 enum Bomb {
@@ -71,7 +72,7 @@ impl BombActor for Fuse {
     }
 }
 
-fn crash_of(bomb: &BombHandle) -> zctor::Crash {
+fn crash_of(bomb: &BombHandle) -> zctor::stopping::Crash {
     match bomb.stopped().wait().unwrap() {
         ExitReason::Crashed(crash) => crash,
         other => panic!("{other}"),

@@ -5,8 +5,9 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 use crate::executors;
 use crate::support::{Gate, within};
+use zctor::ExitReason;
 use zctor::prelude::*;
-use zctor::{ExitReason, Place};
+use zctor::stopping::Place;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 enum At {

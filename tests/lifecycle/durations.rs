@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use crate::executors;
 use crate::support::within;
+use zctor::pools_and_topics::SpawnPool;
 use zctor::prelude::*;
 use zctor::sim::{Explorer, Fault, Faults, Sim};
 use zctor::test::TestClock;
-use zctor::{Batch, BreakerSettings, CircuitBreaker, Retry, SpawnPool};
+use zctor::{Batch, BreakerSettings, CircuitBreaker, Retry};
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -6,9 +6,12 @@ use crate::support::{Gate, child_process, within};
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
+use zctor::events_and_stats::DropReason;
 use zctor::prelude::*;
+use zctor::sending::WaitInHandler;
 use zctor::sim::Sim;
-use zctor::{DropReason, Event, EventKind, Events, ExitReason, Place, WaitInHandler};
+use zctor::stopping::Place;
+use zctor::{Event, EventKind, Events, ExitReason};
 
 #[actor(mailbox = 4, overflow = drop_newest)]
 enum Newest {

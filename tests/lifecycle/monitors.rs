@@ -7,7 +7,8 @@ use std::time::Duration;
 use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
-use zctor::{Exit, ExitReason, MonitorKey};
+use zctor::stopping::MonitorKey;
+use zctor::{Exit, ExitReason};
 
 const SOON: Duration = Duration::from_millis(30);
 

@@ -6,12 +6,13 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use zctor::ExitReason;
 use zctor::extend::{
     self, Activation, Activator, Effects, Envelope, Idle, OnDemand, Timer, Unused,
 };
 use zctor::prelude::*;
+use zctor::sending::Undelivered;
 use zctor::sim::{self, Sim};
-use zctor::{ExitReason, Undelivered};
 
 #[actor(mailbox = 4, overflow = reject)]
 enum Notes {

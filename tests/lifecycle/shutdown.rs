@@ -11,7 +11,8 @@ use std::task::{self, Poll, Wake};
 use std::thread;
 use std::time::{Duration, Instant};
 use zctor::prelude::*;
-use zctor::{ActorLabel, EventKinds, ExitReason, NotSpawned, ShutdownError};
+use zctor::spawning::ActorLabel;
+use zctor::{EventKinds, ExitReason, NotSpawned, ShutdownError};
 
 #[actor]
 enum Guest {

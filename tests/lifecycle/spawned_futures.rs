@@ -12,7 +12,9 @@ use crate::executors;
 use crate::support::within;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{Exit, ExitReason, PipeKey, Place};
+use zctor::stopping::Place;
+use zctor::timers_and_tasks::PipeKey;
+use zctor::{Exit, ExitReason};
 
 const SECOND: Duration = Duration::from_secs(1);
 

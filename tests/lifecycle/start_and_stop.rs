@@ -5,7 +5,8 @@ use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::sync::{Arc, Mutex};
 use zctor::prelude::*;
-use zctor::{ExitReason, NotSpawned, StartError};
+use zctor::spawning::StartError;
+use zctor::{ExitReason, NotSpawned};
 
 #[derive(Clone, Default)]
 struct Log(Arc<Mutex<Vec<String>>>);

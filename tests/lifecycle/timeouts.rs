@@ -4,10 +4,11 @@ use crate::support::within;
 use std::future::{pending, ready};
 use std::sync::Arc;
 use std::time::Duration;
+use zctor::TimedOut;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::test::TestClock;
-use zctor::{TimedOut, Timeout};
+use zctor::timers_and_tasks::Timeout;
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -5,8 +5,8 @@ use crate::support::within;
 use std::sync::mpsc::{Sender, channel};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-use zctor::TimerKey;
 use zctor::prelude::*;
+use zctor::timers_and_tasks::TimerKey;
 
 const MS: Duration = Duration::from_millis(1);
 

@@ -5,8 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor::prelude::*;
+use zctor::sending::WeakHandle;
 use zctor::sim::Sim;
-use zctor::{Batch, Exit, ExitReason, Place, StartError, WeakHandle};
+use zctor::spawning::StartError;
+use zctor::stopping::Place;
+use zctor::{Batch, Exit, ExitReason};
 
 use crate::actors::{Idler, IdlerActor, IdlerHandle};
 use crate::async_states::Log;

@@ -8,8 +8,9 @@ use std::sync::mpsc::channel;
 use std::thread;
 
 use crate::support::{Gate, eventually, within};
+use zctor::object_pooling::PoolStats;
 use zctor::prelude::*;
-use zctor::{Pool, PoolError, PoolStats, Pooled};
+use zctor::{Pool, PoolError, Pooled};
 
 /// Checks that no other thread has the object.
 #[derive(Default)]

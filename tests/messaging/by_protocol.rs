@@ -9,8 +9,9 @@ use std::thread;
 use crate::executors;
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
+use zctor::sending::SendError;
 use zctor::sim::Sim;
-use zctor::{ActorId, NotSent, SendError};
+use zctor::{ActorId, NotSent};
 
 #[actor]
 #[derive(Clone)]

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::thread;
+use zctor::ExitReason;
+use zctor::events_and_stats::Stats;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ExitReason, Stats};
 
 const SENDERS: u64 = 4;
 const ACTORS: usize = 3;

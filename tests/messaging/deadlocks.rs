@@ -9,7 +9,7 @@ use std::task::Poll;
 use std::thread;
 use std::time::Duration;
 use zctor::prelude::*;
-use zctor::{Undelivered, WaitCycle};
+use zctor::sending::{Undelivered, WaitCycle};
 
 /// Knows other nodes, and asks them as it is told.
 #[actor]

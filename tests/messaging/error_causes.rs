@@ -8,7 +8,8 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::time::Duration;
 
 use zctor::prelude::*;
-use zctor::{ActorLabel, BreakerSettings, CircuitBreaker, ExitReason, GuardedError, StartError};
+use zctor::spawning::{ActorLabel, StartError};
+use zctor::{BreakerSettings, CircuitBreaker, ExitReason, GuardedError};
 
 use crate::executors;
 use crate::support::{Gate, within};
@@ -319,7 +320,12 @@ fn nested_error_is_the_source() {
         let breaker = CircuitBreaker::new(BreakerSettings::new(), system).unwrap();
         breaker.force_open();
         let error: GuardedError<()> = breaker.call(|| Ok(())).unwrap_err();
-        assert!(error.source().unwrap().is::<zctor::CircuitOpen>());
+        assert!(
+            error
+                .source()
+                .unwrap()
+                .is::<zctor::flow_control::CircuitOpen>()
+        );
         assert_shown_once(error);
     });
 }

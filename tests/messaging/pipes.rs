@@ -10,9 +10,11 @@ use std::time::Duration;
 
 use crate::executors;
 use crate::support::{Gate, eventually, within};
+use zctor::ExitReason;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ExitReason, PipeKey, Place};
+use zctor::stopping::Place;
+use zctor::timers_and_tasks::PipeKey;
 
 const SOON: Duration = Duration::from_millis(30);
 

@@ -6,8 +6,9 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 use crate::executors;
 use crate::support::{Gate, eventually, within};
+use zctor::Recipient;
 use zctor::prelude::*;
-use zctor::{Recipient, Undelivered};
+use zctor::sending::Undelivered;
 
 #[actor]
 enum Session {

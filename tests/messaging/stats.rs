@@ -3,9 +3,10 @@
 use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::time::Duration;
+use zctor::events_and_stats::Stats;
 use zctor::prelude::*;
+use zctor::sending::WaitInHandler;
 use zctor::sim::Sim;
-use zctor::{Stats, WaitInHandler};
 
 #[derive(Debug)]
 struct Refused;

@@ -5,8 +5,9 @@ use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
+use zctor::ExitReason;
 use zctor::prelude::*;
-use zctor::{Crash, ExitReason};
+use zctor::stopping::Crash;
 
 use crate::house::quiet;
 use crate::support::{alone, within};

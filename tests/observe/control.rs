@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use zctor::ActorId;
 use zctor::observe::{ActorState, RestartError};
 use zctor::prelude::*;
-use zctor::{ActorId, ExitKind};
+use zctor::stopping::ExitKind;
 
 use crate::crew::Hand;
 use crate::house::{BACKOFF, House, Plan, hand, house, look, quiet};

@@ -9,8 +9,9 @@ use std::time::Duration;
 use zctor::observe::FailureKind::{self, Cancelled, Crashed, Refused, TimedOut};
 use zctor::observe::MessageMetrics;
 use zctor::prelude::*;
+use zctor::sending::OrDrop;
 use zctor::sim::Sim;
-use zctor::{OrDrop, Retry, Topic};
+use zctor::{Retry, Topic};
 
 use crate::crew::Hand;
 use crate::house::{hand, quiet};

@@ -96,7 +96,7 @@ impl RackChildren for Screws {
     }
 }
 
-type Reads = Vec<(u32, zctor::Sent<u32>)>;
+type Reads = Vec<(u32, zctor::sending::Sent<u32>)>;
 
 /// Sends messages of each kind.
 async fn send(system: &SimSystem, disk: &DiskHandle) -> Reads {

@@ -3,9 +3,10 @@
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 
+use zctor::ActorId;
 use zctor::prelude::*;
+use zctor::sending::WaitCycle;
 use zctor::sim::{Faults, SimSystem};
-use zctor::{ActorId, WaitCycle};
 
 use super::subtasks::Subtasks;
 use super::{MS, below, pause, promise, together};

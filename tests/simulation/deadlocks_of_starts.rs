@@ -1,9 +1,10 @@
 //! Deadlocks with supervisors: a start hook gets an error if it waits for a later start, in each
 //! order of execution, and only then.
 
+use zctor::ChildError;
 use zctor::prelude::*;
 use zctor::sim::{Faults, SimSystem};
-use zctor::{ChildError, StartError};
+use zctor::spawning::StartError;
 
 use super::{MS, Notes, SECOND, below, pause, promise, together};
 

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 
 use zctor::prelude::*;
 use zctor::sim::{Faults, SimSystem};
-use zctor::{Exit, ExitReason, MonitorKey};
+use zctor::stopping::MonitorKey;
+use zctor::{Exit, ExitReason};
 
 use super::{MS, Notes, SECOND, below, pause, promise};
 

@@ -3,9 +3,10 @@
 
 use std::sync::{Arc, Mutex};
 
+use zctor::ExitReason;
 use zctor::prelude::*;
 use zctor::sim::{Faults, SimSystem};
-use zctor::{ExitReason, ShutdownReason};
+use zctor::stopping::ShutdownReason;
 
 use super::{MS, Notes, SECOND, below, crashes, pause, promise};
 

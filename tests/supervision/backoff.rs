@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use crate::crew::{Hand, HandHandle, Log, Worker};
 use crate::support::within;
+use zctor::ExitReason;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ChildState, ExitReason};
+use zctor::supervising::ChildState;
 
 const MS: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);

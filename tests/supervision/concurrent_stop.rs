@@ -3,9 +3,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use zctor::ExitReason;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ChildState, ExitReason, Restart};
+use zctor::supervising::{ChildState, Restart};
 
 use crate::counters::quiet;
 use crate::support::{rounds, within};

@@ -8,7 +8,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use zctor::prelude::*;
 use zctor::sim::{Sim, SimSystem};
-use zctor::{ActorPool, ChildError, ExitReason, ResizeError, StartError};
+use zctor::spawning::StartError;
+use zctor::{ActorPool, ChildError, ExitReason, ResizeError};
 
 /// Action in a handler or hook, which gets the supervisor and the actor.
 type Act = Arc<dyn Fn(ShopHandle, HandHandle) -> Doing + Send + Sync>;

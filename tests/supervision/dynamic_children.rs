@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex};
 use crate::crew::{Hand, Log, Worker};
 use crate::executors;
 use crate::support::{eventually, within};
+use zctor::ChildError;
 use zctor::prelude::*;
-use zctor::{ChildError, ChildState, Restart};
+use zctor::supervising::{ChildState, Restart};
 
 #[supervisor(max_restarts = 10)]
 enum Shop {

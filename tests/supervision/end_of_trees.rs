@@ -9,7 +9,8 @@ use crate::crew::{Hand, HandHandle, Log, Worker};
 use crate::support::within;
 use zctor::prelude::*;
 use zctor::sim::{Schedule, Sim};
-use zctor::{Exit, ExitReason, StartChild};
+use zctor::supervising::StartChild;
+use zctor::{Exit, ExitReason};
 
 const SECOND: Duration = Duration::from_secs(1);
 

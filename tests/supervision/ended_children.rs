@@ -6,7 +6,7 @@ use crate::crew::{Hand, HandHandle, Log, Worker};
 use crate::support::within;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{Restart, StartChild};
+use zctor::supervising::{Restart, StartChild};
 
 #[supervisor(strategy = one_for_all, max_restarts = 1000)]
 enum Door {

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use crate::crew::{Hand, HandHandle, Log, Worker};
 use crate::support::within;
+use zctor::ChildError;
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ChildError, ChildState, Restart};
+use zctor::supervising::{ChildState, Restart};
 
 #[supervisor(strategy = one_for_all, max_restarts = 10)]
 enum House {

@@ -5,9 +5,9 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
 
 use crate::crew::{Hand, HandHandle, Log, Worker};
-use zctor::ChildState;
 use zctor::prelude::*;
 use zctor::sim::Sim;
+use zctor::supervising::ChildState;
 
 #[supervisor(strategy = one_for_all)]
 enum Shop {

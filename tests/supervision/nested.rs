@@ -6,7 +6,8 @@ use crate::crew::{Hand, Log, Worker};
 use crate::executors;
 use crate::support::{eventually, within};
 use zctor::prelude::*;
-use zctor::{ChildError, ExitReason, StartError};
+use zctor::spawning::StartError;
+use zctor::{ChildError, ExitReason};
 
 #[supervisor(max_restarts = 2)]
 enum Kitchen {

@@ -12,7 +12,8 @@ use std::time::Duration;
 use crate::counters::{Books, Counter, index, pool, quiet};
 use crate::support::{Gate, eventually, within};
 use zctor::prelude::*;
-use zctor::{ActorPool, Batch, ExitReason, PoolOf, ResizeError, WeakHandle};
+use zctor::sending::WeakHandle;
+use zctor::{ActorPool, Batch, ExitReason, PoolOf, ResizeError};
 
 #[test]
 fn pool_grows_and_shrinks_at_its_end() {

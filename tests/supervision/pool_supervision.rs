@@ -11,9 +11,9 @@ use crate::executors;
 use crate::support::{Gate, HANG, eventually, rounds, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{
-    ActorPool, EventKind, Exit, ExitReason, PoolOf, ResizeError, ShutdownReason, StartError,
-};
+use zctor::spawning::StartError;
+use zctor::stopping::ShutdownReason;
+use zctor::{ActorPool, EventKind, Exit, ExitReason, PoolOf, ResizeError};
 
 #[test]
 fn restarted_worker_keeps_its_handle_and_messages() {

@@ -10,7 +10,8 @@ use crate::executors;
 use crate::support::{Gate, HANG, eventually, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ActorPool, ChildState, ExitReason, NotSpawned, Patience, PoolOf};
+use zctor::supervising::ChildState;
+use zctor::{ActorPool, ExitReason, NotSpawned, Patience, PoolOf};
 
 // ---- choice of a worker
 
@@ -386,7 +387,7 @@ fn tell_tries_the_other_workers() {
         pool.stop();
         pool.stopped().wait().unwrap();
         let error = pool.tell(Counter::Add { by: 4 }).unwrap_err();
-        assert_eq!(error.reason(), zctor::Undelivered::Stopped);
+        assert_eq!(error.reason(), zctor::sending::Undelivered::Stopped);
         system.shutdown().wait().unwrap();
     });
 }

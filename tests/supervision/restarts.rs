@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 use crate::crew::{Hand, HandHandle, Log, Worker};
 use crate::executors;
 use crate::support::{eventually, within};
+use zctor::ExitReason;
 use zctor::prelude::*;
-use zctor::{ChildState, ExitReason};
+use zctor::supervising::ChildState;
 
 #[supervisor(strategy = one_for_one, max_restarts = 10)]
 enum Shop {

@@ -9,7 +9,8 @@ use crate::crew::{Hand, Log, Worker};
 use crate::executors;
 use crate::support::{child_process, eventually, within};
 use zctor::prelude::*;
-use zctor::{EventKind, ExitReason, Restart};
+use zctor::supervising::Restart;
+use zctor::{EventKind, ExitReason};
 
 #[supervisor(max_restarts = 1000)]
 enum House {

@@ -6,8 +6,9 @@ use std::time::Duration;
 use crate::crew::{Hand, HandHandle, Log, Worker};
 use crate::executors;
 use crate::support::{Gate, eventually, within};
+use zctor::ExitReason;
 use zctor::prelude::*;
-use zctor::{ChildState, ExitReason};
+use zctor::supervising::ChildState;
 
 const HOUR: Duration = Duration::from_secs(3600);
 

@@ -4,10 +4,10 @@ use std::future::pending;
 use std::time::Duration;
 
 use crate::crew::{Hand, Log, Worker};
+use zctor::ExitReason;
 use zctor::prelude::*;
 use zctor::sim::{self, Sim};
-use zctor::supervising::Task;
-use zctor::{ExitReason, Restart};
+use zctor::supervising::{Restart, Task};
 
 const SECOND: Duration = Duration::from_secs(1);
 

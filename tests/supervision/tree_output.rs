@@ -3,8 +3,9 @@
 use crate::crew::{Hand, Log, Worker};
 use crate::executors;
 use crate::support::{eventually, within};
+use zctor::Strategy;
 use zctor::prelude::*;
-use zctor::{ChildState, Restart, Strategy};
+use zctor::supervising::{ChildState, Restart};
 
 #[supervisor(
     strategy = one_for_all,

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ActorPool, ExitReason, PoolOf, ShutdownReason};
+use zctor::stopping::ShutdownReason;
+use zctor::{ActorPool, ExitReason, PoolOf};
 
 use crate::counters::{Books, Counter, CounterHandle, quiet};
 use crate::support::{rounds, within};

@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{ExitReason, ShutdownError, TimerKey};
+use zctor::timers_and_tasks::TimerKey;
+use zctor::{ExitReason, ShutdownError};
 
 const MS: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);

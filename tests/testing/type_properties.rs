@@ -8,15 +8,18 @@ use std::future::Future;
 use std::hash::Hash;
 use std::panic::UnwindSafe;
 use std::rc::Rc;
+use zctor::pools_and_topics::{Broadcast, Published, Resize, TopicError};
 use zctor::prelude::*;
 use zctor::queue::{Bounded, BoundedIntoIter, Unbounded, UnboundedIntoIter};
+use zctor::sending::{SendError, Sent, WeakHandle};
+use zctor::spawning::{SpawnError, StartError, Started};
+use zctor::stopping::Crash;
 use zctor::test::{
     Expect, Got, Handled, Leak, LeakCheck, Leaks, Probe, Quiet, Recording, TestClock, Verify,
 };
 use zctor::{
-    ActorPool, Ask, Broadcast, Crash, ExitReason, Pool, Pooled, Published, Resize, ResizeError,
-    SendError, Sent, ShutdownError, SpawnError, StartError, Started, Stopped, Subscription, Tell,
-    Topic, TopicError, WeakHandle,
+    ActorPool, Ask, ExitReason, Pool, Pooled, ResizeError, ShutdownError, Stopped, Subscription,
+    Tell, Topic,
 };
 
 /// Messages that are not `Sync`, `Clone` or `Debug`, with a reply that is not, either.

@@ -3,7 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use zctor::{ActorLabel, WaitInHandler};
+use zctor::sending::WaitInHandler;
+use zctor::spawning::ActorLabel;
 
 use crate::JoinError;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, MAX_NAME};

@@ -6,7 +6,8 @@ use std::sync::Mutex;
 
 use zctor::extend::LogEntry;
 use zctor::extend::guard::{catch, lock};
-use zctor::{OrDrop, Recipient, System, WeakRecipient};
+use zctor::sending::{OrDrop, WeakRecipient};
+use zctor::{Recipient, System};
 
 use crate::Node;
 

@@ -2,8 +2,9 @@
 
 use std::ops::Deref;
 
+use zctor::Handle;
 use zctor::extend::{Envelope, TypedPort};
-use zctor::{Handle, Protocol};
+use zctor::protocol_info::Protocol;
 
 use crate::error::CodecError;
 use crate::schema::Schema;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use zctor::{Kind, Protocol};
+use zctor::protocol_info::{Kind, Protocol};
 
 use crate::builder::Builder;
 

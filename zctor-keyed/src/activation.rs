@@ -11,7 +11,8 @@ use std::task::{Poll, Waker};
 
 use zctor::extend::guard::{catch, dispose};
 use zctor::extend::{Activation, Activator, Idle, OnDemand, Unused};
-use zctor::{ExitReason, Failure, Place, System};
+use zctor::stopping::Place;
+use zctor::{ExitReason, Failure, System};
 
 use crate::backoff::Backoff;
 use crate::busiest::Tally;

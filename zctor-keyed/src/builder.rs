@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor::extend::Handler;
-use zctor::{Failure, HandledBy, Protocol, System};
+use zctor::protocol_info::Protocol;
+use zctor::{Failure, HandledBy, System};
 
 use crate::activation::{Actor, Factory, Kind};
 use crate::common::Settings;

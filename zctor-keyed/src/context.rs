@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use zctor::Context;
 use zctor::extend::{data, direct_call};
-use zctor::{Context, Protocol};
+use zctor::protocol_info::Protocol;
 
 use crate::activation::Slot;
 use crate::key::KeyedActor;

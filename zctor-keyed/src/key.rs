@@ -5,8 +5,9 @@ use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
+use zctor::Handle;
 use zctor::extend::guard::plain;
-use zctor::{Handle, Protocol};
+use zctor::protocol_info::Protocol;
 
 /// A type that can be the key of an actor, such as a string, an integer, a `Uuid` or a tuple.
 #[diagnostic::on_unimplemented(

@@ -8,7 +8,7 @@ use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::extend::guard::{lock, plain};
-use zctor::{Crash, Place};
+use zctor::stopping::{Crash, Place};
 
 /// The most keys that are remembered as having started.
 const KNOWN: usize = 4096;

@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 
+use zctor::Handle;
 use zctor::extend::guard::plain;
 use zctor::extend::remote::Actor;
 use zctor::observe::FailureKind;
-use zctor::{Handle, Protocol};
+use zctor::protocol_info::Protocol;
 
 use crate::actors::record::Record;
 use crate::actors::route::RemoteActor;

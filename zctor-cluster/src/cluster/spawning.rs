@@ -6,7 +6,8 @@ use std::sync::Arc;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor::extend::remote::{self, Actor};
-use zctor::{ActorPool, ActorPoolBuilder, Child, Failure, Spawn, System};
+use zctor::pools_and_topics::ActorPoolBuilder;
+use zctor::{ActorPool, Child, Failure, Spawn, System};
 use zctor_codec::Remote;
 
 use crate::error::ClusterError;

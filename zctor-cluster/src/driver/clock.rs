@@ -4,7 +4,8 @@ use std::pin::Pin;
 use std::task::Context;
 use std::time::{Duration, Instant};
 
-use zctor::{Sleep, System};
+use zctor::System;
+use zctor::timers_and_tasks::Sleep;
 
 pub(super) struct Clock {
     pub(super) system: System,

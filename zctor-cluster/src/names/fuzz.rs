@@ -3,8 +3,9 @@
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use zctor::protocol_info::Protocol;
 use zctor::sim::Sim;
-use zctor::{Protocol, Spawn, actor, handlers};
+use zctor::{Spawn, actor, handlers};
 use zctor_codec::Remote;
 
 use crate::Node;

@@ -6,7 +6,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use zctor::extend::guard::{catch, lock, plain};
 use zctor::extend::remote::Actor;
-use zctor::{ExitReason, Failure, Handle, StartError, System};
+use zctor::spawning::StartError;
+use zctor::{ExitReason, Failure, Handle, System};
 use zctor_codec::{Remote, decode_value, encode_value};
 
 use crate::actors::handles::{decode, encode};

@@ -3,7 +3,8 @@
 use std::any::{Any, type_name};
 use std::sync::Arc;
 
-use zctor::{Context, Protocol, extend};
+use zctor::protocol_info::Protocol;
+use zctor::{Context, extend};
 use zctor_keyed::AsKey;
 
 use super::outgoing::{Deleted, Encoded, Outgoing, Purpose, record};

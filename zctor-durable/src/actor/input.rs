@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use zctor::Protocol;
 use zctor::extend::{self, Envelope};
+use zctor::protocol_info::Protocol;
 
 use super::queued::Queued;
 use crate::backend::records::Message;

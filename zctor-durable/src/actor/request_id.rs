@@ -2,7 +2,8 @@
 
 use std::fmt::Display;
 
-use zctor::{Ask, Protocol, extend};
+use zctor::protocol_info::Protocol;
+use zctor::{Ask, extend};
 
 use super::input::Input;
 use super::traits::DurableActor;

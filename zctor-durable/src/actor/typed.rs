@@ -8,7 +8,8 @@ use std::sync::Arc;
 use zctor::extend::guard::{catch, dispose};
 use zctor::extend::remote::Actor;
 use zctor::extend::{self, Applier, RouteError};
-use zctor::{ActorLabel, Context, Failure, HandledBy, System, Variant};
+use zctor::spawning::ActorLabel;
+use zctor::{Context, Failure, HandledBy, System, Variant};
 use zctor_codec::HeldReply;
 
 use super::message::{AnyMessage, TypedMessage};

@@ -1,7 +1,8 @@
 //! `ctx.append`.
 
+use zctor::Context;
 use zctor::extend::guard::catch;
-use zctor::{Context, Protocol};
+use zctor::protocol_info::Protocol;
 
 use crate::actor::context::staged;
 use crate::actor::outgoing::record;

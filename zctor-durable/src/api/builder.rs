@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
-use zctor::{Failure, HandledBy, Protocol};
+use zctor::protocol_info::Protocol;
+use zctor::{Failure, HandledBy};
 use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
 
 use super::durable::{Durable, Handles};

@@ -4,7 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use zctor::extend::guard::{catch, lock, plain};
-use zctor::{ActorLabel, Handle, System};
+use zctor::spawning::ActorLabel;
+use zctor::{Handle, System};
 use zctor_keyed::{AsKey, Keyed};
 
 use crate::actor::route::Proxies;

@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use zctor::Protocol;
 use zctor::extend::guard::{lock, plain};
+use zctor::protocol_info::Protocol;
 use zctor_health::{Check, Panel, Problem, Registration, Report, Series, Severity};
 
 use super::directory::Directory;

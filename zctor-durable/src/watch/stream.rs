@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use zctor::extend::guard::catch;
 use zctor::extend::{self, RouteError, TypedPort};
-use zctor::{ActorLabel, AskError, Stream, System};
+use zctor::spawning::ActorLabel;
+use zctor::{AskError, Stream, System};
 use zctor_codec::{CodecError, PortSink, Remote, ReplyCodec};
 
 use super::client::watcher::{Watcher, Watches};

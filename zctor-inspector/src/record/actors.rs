@@ -2,8 +2,9 @@
 
 use std::rc::Rc;
 
+use zctor::CircuitState;
 use zctor::observe::{self, ActorSnapshot, ActorState, WaitKind, WaitsFor};
-use zctor::{ActorLabel, CircuitState};
+use zctor::spawning::ActorLabel;
 
 use crate::model::actor::{
     Actor, ActorRef, Awaited, Breaker, Budget, Circuit, InHand, Role, State, Wait, find, position,

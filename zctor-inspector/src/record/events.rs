@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use zctor::observe::{Backtraces, EventKinds};
-use zctor::{Crash, EventKind, Events, ExitReason, System};
+use zctor::stopping::Crash;
+use zctor::{EventKind, Events, ExitReason, System};
 
 use super::actors::{Tick, reference};
 use super::incidents::{self, Occurrence};

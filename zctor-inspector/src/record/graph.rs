@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use zctor::System;
 use zctor::observe::{FlowCounts, Flows};
-use zctor::{ActorLabel, System};
+use zctor::spawning::ActorLabel;
 
 use super::keys::UnlistedKeys;
 use super::lists::{rank, top};

@@ -1,7 +1,8 @@
 //! Notes the events that the checks need, because they leave no trace in a snapshot.
 
 use zctor::observe::FailedRoot;
-use zctor::{EventKind, ExitReason, Place, ShutdownReason};
+use zctor::stopping::{Place, ShutdownReason};
+use zctor::{EventKind, ExitReason};
 
 use super::actors::{Tick, reference};
 use crate::model::actor::{Actor, ActorRef};
@@ -91,8 +92,8 @@ fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, 
 
 /// Returns the error's message, followed by its root cause unless the message quotes that. Both come from a user's
 /// `Display`, which `bounded` guards.
-pub(super) fn cause(crash: &zctor::Crash) -> String {
-    struct Cause<'a>(&'a zctor::Crash);
+pub(super) fn cause(crash: &zctor::stopping::Crash) -> String {
+    struct Cause<'a>(&'a zctor::stopping::Crash);
     impl std::fmt::Display for Cause<'_> {
         fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
             let text = self.0.cause();
@@ -154,7 +155,7 @@ pub(super) fn add(
 pub(super) fn count_crash(
     kinds: &mut Kinds,
     actors: &[Actor],
-    crash: &zctor::Crash,
+    crash: &zctor::stopping::Crash,
     tick: Tick,
 ) -> bool {
     let crashes = &mut kinds.entry(crash.actor().protocol()).or_default().crashes;

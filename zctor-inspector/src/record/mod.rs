@@ -31,7 +31,8 @@ use std::collections::VecDeque;
 use std::time::Instant;
 
 use hyper::body::Bytes;
-use zctor::{Crash, System};
+use zctor::System;
+use zctor::stopping::Crash;
 
 use self::actors::Tick;
 pub(crate) use self::actors::reference;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use zctor::observe::{ProtocolMetrics, SystemMetrics};
-use zctor::{Crash, Place};
+use zctor::stopping::{Crash, Place};
 use zctor_health::{Report, Severity};
 
 use super::actors::Tick;

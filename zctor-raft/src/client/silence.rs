@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use zctor::Protocol;
 use zctor::System;
 use zctor::extend::guard::lock;
+use zctor::protocol_info::Protocol;
 use zctor_cluster::Remote;
 use zctor_health::{Problem, Registration};
 

@@ -9,10 +9,11 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use zctor::System;
 use zctor::extend::guard::{catch, plain};
 use zctor::extend::remote::{Actor, ExitOrigin};
 use zctor::extend::{LogEntry, RouteError, ShutdownHook, ShutdownPhase, Unanswered};
-use zctor::{Sleep, System};
+use zctor::timers_and_tasks::Sleep;
 use zctor_cluster::Cluster;
 
 use super::lane::{Access, GIVE_UP_AFTER, Lane};

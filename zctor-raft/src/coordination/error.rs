@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use zctor::WaitInHandler;
+use zctor::sending::WaitInHandler;
 use zctor_cluster::ClusterError;
 
 use super::table::MAX_LEASES;

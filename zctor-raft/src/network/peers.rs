@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, Either};
 use tokio::sync::oneshot;
+use zctor::AskError;
 use zctor::extend::guard::lock;
-use zctor::{AskError, Sent};
+use zctor::sending::Sent;
 use zctor_cluster::Cluster;
 
 use super::wire::{Call, CallError, RaftEndpoint, RaftEndpointHandle, Request, Response, encode};

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use zctor::WaitInHandler;
+use zctor::sending::WaitInHandler;
 
 use crate::machine::Halt;
 use crate::storage::StorageError;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use zctor::Protocol;
 use zctor::extend::guard::{lock, plain};
+use zctor::protocol_info::Protocol;
 use zctor_health::{Check, Panel, Problem, Registration, Report, Series};
 
 use super::member::{Member, Topic};

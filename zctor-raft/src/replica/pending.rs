@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use zctor::WaitInHandler;
 use zctor::extend::CallError;
+use zctor::sending::WaitInHandler;
 
 use super::ReplicaError;
 

@@ -6,7 +6,8 @@ use std::task::Poll;
 use zctor::extend::Applier;
 use zctor::extend::guard::{catch, dispose, plain};
 use zctor::extend::remote::Actor;
-use zctor::{HandledBy, Kind, System};
+use zctor::protocol_info::Kind;
+use zctor::{HandledBy, System};
 use zctor_cluster::Remote;
 use zctor_codec::HeldReply;
 

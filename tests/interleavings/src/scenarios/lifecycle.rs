@@ -6,7 +6,7 @@ use std::task::{self, Poll};
 use std::thread;
 
 use checker::{advance, coin, pause, pick, saw, settle};
-use zctor::WeakHandle;
+use zctor::sending::WeakHandle;
 use zctor::prelude::*;
 
 use crate::actors::{Agent, AgentState, Deferred, Narrow, Plain, State, agent, end};

@@ -1,7 +1,7 @@
 //! Mistakes of users, whose errors name the node and the actor.
 
-use zctor::Undelivered;
 use zctor::prelude::*;
+use zctor::sending::Undelivered;
 use zctor_cluster::ClusterError;
 
 use super::net::{SECOND, simulate, simulate_once};

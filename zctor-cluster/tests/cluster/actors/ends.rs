@@ -1,6 +1,8 @@
 //! Stops, kills, crashes, monitors and links.
 
-use zctor::{ExitReason, Place, Undelivered};
+use zctor::ExitReason;
+use zctor::sending::Undelivered;
+use zctor::stopping::Place;
 
 use super::net::{MOMENT, SECOND, simulate};
 use super::store::{Shelf, Store, Tie, assert_names, end, share, shared, store};
@@ -127,7 +129,7 @@ fn lost_node_fires_monitors_and_links_on_both_sides() {
 #[test]
 fn restart_keeps_remote_handles_and_fires_monitors_of_incarnations() {
     simulate(|net, a, b| {
-        use zctor::SpawnPool;
+        use zctor::pools_and_topics::SpawnPool;
         let pool = Store::pool(b.system(), 1, |_| Shelf::default());
         let (remote, watcher) = (share(&pool.next(), b, a), store(a));
         watcher.tie(Tie::Monitor, remote.clone()).wait()?;

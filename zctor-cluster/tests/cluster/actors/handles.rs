@@ -1,6 +1,7 @@
 //! Handles inside messages.
 
-use zctor::{ExitReason, Spawn, Topic, Undelivered};
+use zctor::sending::Undelivered;
+use zctor::{ExitReason, Spawn, Topic};
 use zctor_cluster::Cluster;
 
 use super::net::{MOMENT, Net, SECOND, simulate, simulate_once};

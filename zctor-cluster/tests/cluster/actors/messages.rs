@@ -1,7 +1,9 @@
 //! Tells and asks.
 
+use zctor::events_and_stats::DropReason;
 use zctor::prelude::*;
-use zctor::{DropReason, EventKind, EventKinds, ExitReason, Undelivered};
+use zctor::sending::Undelivered;
+use zctor::{EventKind, EventKinds, ExitReason};
 use zctor_cluster::ClusterError;
 
 use super::net::{MOMENT, SECOND, simulate};

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::task::{self, Poll};
 use std::time::Duration;
 
-use zctor::{Context, Protocol, extend};
+use zctor::protocol_info::Protocol;
+use zctor::{Context, extend};
 use zctor_keyed::{AsKey, KeyedActor};
 
 use super::outcome::{NoError, Outcome};

@@ -7,8 +7,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor::WaitInHandler;
 use zctor::extend::CallError;
+use zctor::sending::WaitInHandler;
 
 pub use self::kind::ErrorKind;
 

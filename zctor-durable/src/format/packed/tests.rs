@@ -311,7 +311,10 @@ fn marks_change_neither_the_decoded_message_nor_its_digest() {
         let message = || new_sample(seed, 1).0;
         let bytes = encode_stored(message()).unwrap();
         let (decoded, _) = HeldReply::decode_message::<new::Shop>(&bytes, None, false).unwrap();
-        assert_eq!(<new::Shop as zctor::Protocol>::open(decoded), message());
+        assert_eq!(
+            <new::Shop as zctor::protocol_info::Protocol>::open(decoded),
+            message()
+        );
         assert_eq!(digest(&bytes), digest(&unmarked(message())));
         assert!(repeats(&bytes, &unmarked(message())), "{seed}");
         assert!(repeats(&unmarked(message()), &bytes), "{seed}");

@@ -123,7 +123,7 @@ struct Town {
     kiosks: Durable<Kiosk>,
     porter: PorterHandle,
     kept: Mutex<Option<HouseHandle>>,
-    sent: Mutex<Vec<zctor::Sent<String>>>,
+    sent: Mutex<Vec<zctor::sending::Sent<String>>>,
 }
 
 fn outcome(result: Result<String, AskError>) -> String {

@@ -110,7 +110,7 @@ impl Service {
         assert_eq!(*self.begun.lock().unwrap(), [""; 0]);
     }
 
-    fn run(&self) -> zctor::Sent<u32> {
+    fn run(&self) -> zctor::sending::Sent<u32> {
         self.job.run().timeout(MINUTE).send()
     }
 }

@@ -1,6 +1,7 @@
 //! The order, the errors and the end of a handle.
 
-use zctor::{AskError, ExitReason, Undelivered};
+use zctor::sending::Undelivered;
+use zctor::{AskError, ExitReason};
 
 use super::*;
 

@@ -192,7 +192,10 @@ fn own_snapshot_replaces_the_first_state_after_a_restart() {
 struct Waiting;
 
 impl StepperActor for Waiting {
-    fn step(&mut self, _: &mut Context<Stepper>) -> impl Future<Output: zctor::Output<u8>> + Send {
+    fn step(
+        &mut self,
+        _: &mut Context<Stepper>,
+    ) -> impl Future<Output: zctor::protocol_info::Output<u8>> + Send {
         std::future::pending::<u8>()
     }
 }
