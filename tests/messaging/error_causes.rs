@@ -233,14 +233,11 @@ fn label_in_an_error_is_an_ordinary_label() {
             .name("front")
             .spawn(system)
             .unwrap();
-        let AskError::Stopped { actor, message, .. } = forwarded(&desk, archive.find()) else {
+        let AskError::Stopped { actor, .. } = forwarded(&desk, archive.find()) else {
             unreachable!()
         };
         assert_eq!(actor.to_string(), "Desk#3 \"front\"");
         assert!(HashSet::from([desk.label()]).contains(&actor));
-        let actor = actor.clone();
-        let plain: AskError = AskError::NoReply { actor, message };
-        assert!(plain.source().is_none());
     });
 }
 

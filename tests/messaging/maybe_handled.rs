@@ -186,22 +186,6 @@ fn retried_ask_answers_for_all_tries() {
 }
 
 #[test]
-fn error_made_by_a_program_is_judged_by_its_variant() {
-    with_worker(|_, worker| {
-        let (actor, message) = (worker.label(), "Get");
-        let result: Result<(), AskError> = Err(AskError::WaitInRuntime { actor, message });
-        assert_error!(result, WaitInRuntime, true);
-        let (actor, reason) = (worker.label(), None);
-        let result: Result<(), AskError> = Err(AskError::Stopped {
-            actor,
-            message,
-            reason,
-        });
-        assert_error!(result, Stopped, true);
-    });
-}
-
-#[test]
 fn returned_message_was_not_handled() {
     with_worker(|system, worker| {
         worker.stop();

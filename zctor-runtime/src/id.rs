@@ -4,8 +4,6 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use crate::ask_note::AskNote;
-
 /// The ID of an actor: a number that is unique within its system, and is never reused.
 ///
 /// ```
@@ -73,24 +71,24 @@ impl fmt::Debug for ActorId {
 /// assert_eq!(lamp.label().protocol(), "Lamp");
 /// # system.shutdown().wait() }
 /// ```
+#[derive(Clone)]
 pub struct ActorLabel {
     protocol: &'static str,
     id: ActorId,
     name: Name,
 }
 
-/// The name or key of an actor, and in an `AskError` perhaps a note. It has the size of the name alone,
-/// because the result of each ask has room for a label.
+/// The name or key of an actor. It has the size of the name alone, because the result of each ask has room for a label.
+#[derive(Clone)]
 enum Name {
     Plain(Arc<str>),
-    Other(Option<Box<Noted>>),
+    Other(Option<Box<Keyed>>),
 }
 
-#[derive(Default)]
-struct Noted {
+#[derive(Clone)]
+struct Keyed {
     name: Option<Arc<str>>,
-    key: Option<Arc<str>>,
-    note: AskNote,
+    key: Arc<str>,
 }
 
 impl ActorLabel {
@@ -105,45 +103,8 @@ impl ActorLabel {
         name: Option<Arc<str>>,
         key: Arc<str>,
     ) -> ActorLabel {
-        let name = Name::Other(Some(Box::new(Noted {
-            name,
-            key: Some(key),
-            ..Noted::default()
-        })));
+        let name = Name::Other(Some(Box::new(Keyed { name, key })));
         ActorLabel { protocol, id, name }
-    }
-
-    fn shared_key(&self) -> Option<&Arc<str>> {
-        match &self.name {
-            Name::Plain(_) => None,
-            Name::Other(noted) => noted.as_ref()?.key.as_ref(),
-        }
-    }
-
-    fn shared_name(&self) -> Option<&Arc<str>> {
-        match &self.name {
-            Name::Plain(name) => Some(name),
-            Name::Other(noted) => noted.as_ref()?.name.as_ref(),
-        }
-    }
-
-    /// Returns the note of the `AskError` that this label is in.
-    pub(crate) fn note(&self) -> Option<&AskNote> {
-        match &self.name {
-            Name::Plain(_) => None,
-            Name::Other(noted) => Some(&noted.as_ref()?.note),
-        }
-    }
-
-    /// Changes the note, which is empty at first. Clones and comparisons of the label ignore it.
-    pub(crate) fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
-        if let Name::Other(Some(noted)) = &mut self.name {
-            return edit(&mut noted.note);
-        }
-        let mut noted = Box::<Noted>::default();
-        noted.name = self.shared_name().cloned();
-        edit(&mut noted.note);
-        self.name = Name::Other(Some(noted));
     }
 
     /// Returns the name of the actor's enum.
@@ -168,23 +129,19 @@ impl ActorLabel {
     /// if any.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
-        self.shared_name().map(|name| &**name)
+        match &self.name {
+            Name::Plain(name) => Some(name),
+            Name::Other(keyed) => keyed.as_ref()?.name.as_deref(),
+        }
     }
 
     /// Returns the key of a keyed actor, as the label shows it. For the crate `zctor-keyed` this is
     /// the key's `Debug` format, so a string is in quotes, and a long key is cut.
     #[must_use]
     pub fn key(&self) -> Option<&str> {
-        self.shared_key().map(|key| &**key)
-    }
-}
-
-impl Clone for ActorLabel {
-    fn clone(&self) -> ActorLabel {
-        let name = self.shared_name().cloned();
-        match self.shared_key() {
-            Some(key) => ActorLabel::keyed(self.protocol, self.id, name, Arc::clone(key)),
-            None => ActorLabel::new(self.protocol, self.id, name),
+        match &self.name {
+            Name::Plain(_) => None,
+            Name::Other(keyed) => Some(&keyed.as_ref()?.key),
         }
     }
 }

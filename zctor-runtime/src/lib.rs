@@ -38,7 +38,6 @@
 mod system;
 
 mod actor;
-mod ask_note;
 mod cell;
 mod child_name;
 mod children;

@@ -278,12 +278,8 @@ impl<T, E, F: FnMut(&T) -> bool> Future for Until<T, E, F> {
         };
         let timer = timer.get_or_insert_with(|| Box::pin(watch.source.system().sleep(limit)));
         ready!(timer.as_mut().poll(cx));
-        let (actor, message) = (watch.source.label(), watch.message);
-        Poll::Ready(Err(AskError::Timeout {
-            actor,
-            message,
-            limit,
-        }))
+        let error = extend::timeout_error(watch.source.label(), watch.message, limit);
+        Poll::Ready(Err(error))
     }
 }
 

@@ -141,7 +141,7 @@ pub use crate::extend::pending::{CallError, Pending};
 pub use crate::extend::proxy::{Route, Routed, proxy};
 pub use crate::extend::replies::{
     Outcome, PendingReply, ask_error, error_code, is_awaited, is_forwarded, no_caller, refuse,
-    settle, waits_for,
+    settle, timeout_error, waits_for,
 };
 pub use crate::extend::service::spawn_service;
 #[doc(hidden)]

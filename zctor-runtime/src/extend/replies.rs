@@ -55,8 +55,7 @@ pub fn refuse<T: TypedPort>(port: T, why: Unanswered, code: u8) {
 /// Returns the code that [`refuse`] has given an error, or 0.
 #[doc(hidden)]
 pub fn error_code<E>(error: &AskError<E>) -> u8 {
-    let note = error.actor().and_then(ActorLabel::note);
-    note.map_or(0, |note| note.code)
+    error.code()
 }
 
 /// Returns true if the actor has forwarded the ask, so that the source of `error` is the error of the forwarded ask.
@@ -89,6 +88,13 @@ pub fn ask_error<E>(error: RouteError, actor: ActorLabel, message: &'static str)
     } else {
         error.handled(false)
     }
+}
+
+/// Returns the error that an ask would get after its timeout, for a request that has no port.
+#[doc(hidden)]
+#[must_use]
+pub fn timeout_error<E>(actor: ActorLabel, message: &'static str, limit: Duration) -> AskError<E> {
+    AskError::timeout(actor, message, limit)
 }
 
 /// The receiving end of a reply channel, which holds a handler's reply back from the caller.

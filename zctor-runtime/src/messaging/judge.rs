@@ -14,6 +14,7 @@ use std::sync::{Arc, Weak};
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::id::ActorLabel;
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error::details::Details;
 use crate::messaging::reply_channel::{self, NoReply};
 use crate::messaging::reply_slot::Inspector;
 use crate::protocol::Fault;
@@ -63,22 +64,15 @@ impl<E> AnyJudge for Judge<E> {
     fn outcome_of(&self, failed: Failed, actor: ActorLabel) -> Outcome {
         let (message, limit) = (self.message, self.admission.timeout().unwrap_or_default());
         let error = match failed {
-            Failed::Timeout => AskError::Timeout {
-                actor,
-                message,
-                limit,
-            },
-            Failed::Crashed => AskError::Crashed {
-                actor,
-                message,
-                crash: None,
-            },
+            Failed::Timeout => AskError::timeout(actor, message, limit),
+            Failed::Crashed => AskError::of_crash(None, actor, message),
             Failed::Resumed => AskError::HandlerFailed {
                 actor,
                 message,
                 cause: "".into(),
+                details: Details::NONE,
             },
-            Failed::NoReply => AskError::NoReply { actor, message },
+            Failed::NoReply => AskError::no_reply(actor, message),
         };
         outcome_of(&error, self.ignores)
     }

@@ -424,13 +424,7 @@ impl<T, E> Answer<T, E> {
             #[cfg(feature = "extend")]
             Some(Err(NoReply::NotStarted(reason))) => {
                 actor.note_refusal(Some(self.message), Some(&reason));
-                let (actor, message, reason) = (actor.label(), self.message, Some(*reason));
-                AskError::Stopped {
-                    actor,
-                    message,
-                    reason,
-                }
-                .handled(false)
+                AskError::stopped(actor.label(), self.message, Some(*reason)).handled(false)
             }
             Some(Err(NoReply::EndedWith(ended))) if ended.actor == actor.id => {
                 AskError::of_ended_state(ended.failure, actor, self.message).widen()
@@ -482,11 +476,7 @@ impl<T, E> Answer<T, E> {
     }
 
     fn timed_out(&self, actor: &dyn AnyActor) -> AskError<E> {
-        AskError::Timeout {
-            actor: actor.label(),
-            message: self.message,
-            limit: self.limit.unwrap_or_default(),
-        }
+        AskError::timeout(actor.label(), self.message, self.limit.unwrap_or_default())
     }
 
     /// Closes the reply channel, and ends all waits.

@@ -1,16 +1,47 @@
 //! Makes an [`AskError`] from the reasons that mailboxes and reply channels give.
 
-use std::panic::AssertUnwindSafe;
+use std::time::Duration;
 
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error::details::Details;
 use crate::protocol::Fault;
 use crate::protocol::any_reply::FailedForward;
 use crate::system::registry::AnyActor;
 
 impl<E> AskError<E> {
+    pub(crate) fn timeout(actor: ActorLabel, message: &'static str, limit: Duration) -> Self {
+        AskError::Timeout {
+            actor,
+            message,
+            limit,
+            details: Details::NONE,
+        }
+    }
+
+    pub(crate) fn stopped(
+        actor: ActorLabel,
+        message: &'static str,
+        reason: Option<ExitReason>,
+    ) -> Self {
+        AskError::Stopped {
+            actor,
+            message,
+            reason,
+            details: Details::NONE,
+        }
+    }
+
+    pub(crate) fn no_reply(actor: ActorLabel, message: &'static str) -> Self {
+        AskError::NoReply {
+            actor,
+            message,
+            details: Details::NONE,
+        }
+    }
+
     /// Converts the reason why the message was not queued.
     #[cold]
     pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
@@ -20,31 +51,40 @@ impl<E> AskError<E> {
         };
         let actor = actor.label();
         match refused {
-            Refused::Full => AskError::Full { actor, message },
-            Refused::Closed => AskError::Stopped {
+            Refused::Full => AskError::Full {
                 actor,
                 message,
-                reason,
+                details: Details::NONE,
             },
+            Refused::Closed => AskError::stopped(actor, message, reason),
             Refused::Deadlock(cycle) => AskError::Deadlock {
                 actor,
                 message,
                 cycle,
+                details: Details::NONE,
             },
             Refused::Limited(limited) => AskError::Limited {
                 actor,
                 message,
                 retry_after: limited.retry_after(),
+                details: Details::NONE,
             },
             Refused::CircuitOpen(open) => AskError::CircuitOpen {
                 actor,
                 message,
                 retry_after: open.retry_after(),
+                details: Details::NONE,
             },
-            Refused::WaitInHandler(refused) if refused.is_in_runtime() => {
-                AskError::WaitInRuntime { actor, message }
-            }
-            Refused::WaitInHandler(_) => AskError::WaitInHandler { actor, message },
+            Refused::WaitInHandler(refused) if refused.is_in_runtime() => AskError::WaitInRuntime {
+                actor,
+                message,
+                details: Details::NONE,
+            },
+            Refused::WaitInHandler(_) => AskError::WaitInHandler {
+                actor,
+                message,
+                details: Details::NONE,
+            },
             #[cfg(feature = "extend")]
             Refused::Remote(error) => AskError::of_route(*error, actor, message),
         }
@@ -61,13 +101,10 @@ impl<E> AskError<E> {
                 actor: actor.label(),
                 message,
                 retry_after: None,
+                details: Details::NONE,
             },
             // A panic outside of any actor has dropped the message, so there is no report of a crash.
-            Fault::Crashed => AskError::Crashed {
-                crash: None,
-                actor: actor.label(),
-                message,
-            },
+            Fault::Crashed => AskError::of_crash(None, actor.label(), message),
         }
     }
 
@@ -78,33 +115,30 @@ impl<E> AskError<E> {
                 actor,
                 message,
                 cause: failed.cause().into(),
+                details: Details::NONE,
             },
             crash => AskError::Crashed {
                 actor,
                 message,
                 crash,
+                details: Details::NONE,
             },
         }
     }
 
     /// Returns the error of an ask whose reply was dropped for no known reason.
     pub(crate) fn dropped(actor: &dyn AnyActor, message: &'static str) -> Self {
-        match actor.is_ending() {
-            true => AskError::refused(Refused::Closed, actor, message),
-            false => AskError::NoReply {
-                actor: actor.label(),
-                message,
-            },
+        if actor.is_ending() {
+            return AskError::refused(Refused::Closed, actor, message);
         }
+        AskError::no_reply(actor.label(), message)
     }
 
     /// Returns the error of an ask whose reply a stopping actor has waited for in vain.
     pub(crate) fn given_up(actor: &dyn AnyActor, message: &'static str) -> Self {
         // The message of this error begins with the same words.
         actor.note_refusal(Some(message), None);
-        let mut actor = actor.label();
-        actor.edit_note(&mut |note| note.was_given_up = true);
-        AskError::NoReply { actor, message }
+        AskError::no_reply(actor.label(), message).with(|facts| facts.was_given_up = true)
     }
 }
 
@@ -123,17 +157,12 @@ impl AskError {
         let Some(failure) = failure else {
             return AskError::refused(Refused::Closed, actor, message);
         };
-        let mut label = actor.label();
         // The field `reason` stays None for an actor that is restarted.
         let reason = actor
             .end_reason()
             .or_else(|| (!actor.may_be_back()).then(|| failure.clone()));
-        label.edit_note(&mut |note| note.failure = Some(AssertUnwindSafe(failure.clone().into())));
-        AskError::Stopped {
-            actor: label,
-            message,
-            reason,
-        }
+        AskError::stopped(actor.label(), message, reason)
+            .with(|facts| facts.failure = Some(failure))
     }
 
     /// Converts the failure of an ask that `actor` has passed on. The error keeps its kind.
@@ -147,10 +176,7 @@ impl AskError {
             (Some(fault), _) => AskError::of_fault(fault, actor, message),
             // The handler of `actor` has run, whatever the kind says of the forwarded ask.
             (None, Some(cause)) => cause.same_kind(actor.label(), message).handled(true),
-            (None, None) => AskError::NoReply {
-                actor: actor.label(),
-                message,
-            },
+            (None, None) => AskError::no_reply(actor.label(), message),
         };
         error.forwarded(failed.error)
     }

@@ -46,11 +46,7 @@ pub(in crate::messaging) fn count_dropped(actor: &Core, message: &'static str, h
     }
     let label = actor.label();
     if has_crashed {
-        let crashed = AskError::Crashed {
-            actor: label,
-            message,
-            crash: None,
-        };
+        let crashed = AskError::of_crash(None, label, message);
         return count(&crashed, actor);
     }
     actor.count_failures(

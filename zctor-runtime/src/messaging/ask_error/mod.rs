@@ -2,11 +2,12 @@
 
 mod conversions;
 pub(super) mod count;
-mod note;
+pub(super) mod details;
 pub(crate) mod passing_on;
 #[cfg(feature = "extend")]
 mod routed;
 mod text;
+mod variants;
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -15,6 +16,7 @@ use std::time::Duration;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
+use crate::messaging::ask_error::details::Details;
 
 /// The error of an ask. Either no reply arrived, or the handler returned the error `E` that the
 /// variant declares with `#[reply(T, error = E)]`.
@@ -60,6 +62,7 @@ pub enum AskError<E = Infallible> {
     /// The handler returned its declared error, which is displayed with its `Debug` format.
     Failed(E),
     /// The timeout expired before the reply was sent. The message may still be handled.
+    #[non_exhaustive]
     Timeout {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -67,8 +70,11 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The timeout.
         limit: Duration,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor had already stopped, or stopped before it replied.
+    #[non_exhaustive]
     Stopped {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -77,8 +83,11 @@ pub enum AskError<E = Infallible> {
         /// The actor's exit reason, if it is known yet. It is also `None` if a supervisor is
         /// restarting the actor.
         reason: Option<ExitReason>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor crashed while it handled the message.
+    #[non_exhaustive]
     Crashed {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -87,21 +96,29 @@ pub enum AskError<E = Infallible> {
         /// The crash, or `None` if it is not known, for example because a panic outside any actor
         /// dropped the reply.
         crash: Option<Crash>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The mailbox was full, or became full and its overflow policy dropped the message.
+    #[non_exhaustive]
     Full {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor is alive, but dropped the message without replying. Or it is on another node, and has
     /// [forwarded](crate::Ask::forward) an ask that failed, whose message is the `source()`.
+    #[non_exhaustive]
     NoReply {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor that was asked is waiting for the caller, directly or through other actors, so it
     /// can never reply.
@@ -122,6 +139,7 @@ pub enum AskError<E = Infallible> {
     ///
     /// A cycle is not detected if it leads through a wait that zctor does not see: a channel, a
     /// lock, a blocked thread, or a task of another runtime, such as one in a `JoinSet`.
+    #[non_exhaustive]
     Deadlock {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -129,9 +147,12 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The actors that wait for one another.
         cycle: WaitCycle,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The circuit breaker of `#[breaker]` is open: too many asks of this variant have failed.
     /// Nothing was sent.
+    #[non_exhaustive]
     CircuitOpen {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -139,8 +160,11 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// How much longer the breaker stays open, or `None` if that is not known.
         retry_after: Option<Duration>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The rate limit of `#[limit]` is reached. Nothing was sent.
+    #[non_exhaustive]
     Limited {
         /// The actor that was asked.
         actor: ActorLabel,
@@ -148,21 +172,29 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The minimum time until a permit may be available again.
         retry_after: Duration,
+        #[doc(hidden)]
+        details: Details,
     },
     /// `.wait()` was called in a handler on a shared worker thread. Use `.await` there.
+    #[non_exhaustive]
     WaitInHandler {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
+        #[doc(hidden)]
+        details: Details,
     },
     /// `.wait()` was called in async code on the only thread of the tokio
     /// runtime that handlers run in: see [`WaitInHandler`](crate::WaitInHandler).
+    #[non_exhaustive]
     WaitInRuntime {
         /// The actor that was asked.
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor is on another node, which has left the cluster. The message was never sent, so it
     /// is safe to look the actor up again and retry.
@@ -174,6 +206,8 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The name of the node.
         node: Arc<str>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor is on another node, which left after the message was sent. The message may or may
     /// not have been handled.
@@ -185,6 +219,8 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The name of the node.
         node: Arc<str>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor is remote, replicated or durable, and the message or its reply could not be encoded
     /// or decoded, or is too large. If the problem was the reply, the message has been handled:
@@ -197,6 +233,8 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The description of the failure.
         problem: Arc<str>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The message was not applied and never will be, so it is safe to retry. A replicated actor has
     /// no leader, the store of a durable actor fails, or too many keyed actors wait to start.
@@ -208,6 +246,8 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The description of the failure.
         reason: Arc<str>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor is replicated or durable, and the command may be stored. The command is applied at
     /// most once, but a retry is a new command, so both could be applied. A durable actor recognizes
@@ -220,6 +260,8 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The description of the failure.
         reason: Arc<str>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The actor is replicated, and its handler returned an error that `#[reply]` does not declare,
     /// or the handler of a query panicked. Unlike a local actor, the actor does not crash, and
@@ -234,6 +276,8 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The description of the failure.
         reason: Arc<str>,
+        #[doc(hidden)]
+        details: Details,
     },
     /// The handler has `on_error = resume`, and returned an error that `#[reply]` does not declare. The actor
     /// continues, and keeps what the handler has changed in its state.
@@ -245,6 +289,8 @@ pub enum AskError<E = Infallible> {
         message: &'static str,
         /// The message of the error, with its causes. The middle of a long message is left out.
         cause: Arc<str>,
+        #[doc(hidden)]
+        details: Details,
     },
 }
 

@@ -2,7 +2,7 @@
 
 use crate::messaging::ask_error::AskError;
 
-/// The words by which zctor-codec refuses a variant. Only that message says so, because it comes from nodes of any release.
+/// The words by which zctor-codec refuses a variant. Only that message says so, because another node sends no more than the text.
 const UNKNOWN_VARIANT: &str = "` has no remote variant `";
 
 impl<E> AskError<E> {

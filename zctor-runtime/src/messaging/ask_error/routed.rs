@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::mailbox::route_error::RouteError;
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error::details::Details;
 use crate::protocol::exit_report::Unanswered;
 use crate::system::registry::AnyActor;
 
@@ -16,40 +17,51 @@ impl<E> AskError<E> {
                 actor,
                 message,
                 node: node.into(),
+                details: Details::NONE,
             },
             RouteError::NodeLeft(node) => AskError::NodeLeft {
                 actor,
                 message,
                 node: node.into(),
+                details: Details::NONE,
             },
             RouteError::Rejected(reason) => AskError::Rejected {
                 actor,
                 message,
                 reason: reason.into(),
+                details: Details::NONE,
             },
             RouteError::OutcomeUnknown(reason) => AskError::OutcomeUnknown {
                 actor,
                 message,
                 reason: reason.into(),
+                details: Details::NONE,
             },
             RouteError::Unavailable(reason) => AskError::Unavailable {
                 actor,
                 message,
                 reason: reason.into(),
+                details: Details::NONE,
             },
             other => AskError::Encoding {
                 actor,
                 message,
                 problem: other.to_string().into(),
+                details: Details::NONE,
             },
         }
     }
 
-    pub(in crate::messaging) fn coded(mut self, code: u8) -> Self {
-        if code != 0 {
-            self.edit_note(&mut |note| note.code = code);
+    /// Returns the code of `extend::refuse`, or 0.
+    pub(crate) fn code(&self) -> u8 {
+        self.facts().map_or(0, |facts| facts.code)
+    }
+
+    pub(in crate::messaging) fn coded(self, code: u8) -> Self {
+        if code == 0 {
+            return self;
         }
-        self
+        self.with(|facts| facts.code = code)
     }
 
     /// Converts the reason why the actor behind a proxy gave no reply.
@@ -57,10 +69,14 @@ impl<E> AskError<E> {
     pub(crate) fn of_remote(why: Unanswered, asked: &dyn AnyActor, message: &'static str) -> Self {
         let actor = asked.label();
         match why {
-            Unanswered::Full => AskError::Full { actor, message },
-            Unanswered::NoReply => AskError::NoReply { actor, message },
+            Unanswered::Full => AskError::Full {
+                actor,
+                message,
+                details: Details::NONE,
+            },
+            Unanswered::NoReply => AskError::no_reply(actor, message),
             Unanswered::ForwardFailed(error) => {
-                AskError::NoReply { actor, message }.forwarded(Failure::msg(error))
+                AskError::no_reply(actor, message).forwarded(Failure::msg(error))
             }
             Unanswered::Route(
                 problem @ (RouteError::MessageEncoding(_) | RouteError::Unavailable(_)),
@@ -77,11 +93,7 @@ impl<E> AskError<E> {
                     .map(|report| report.reason_of(asked))
                     .or_else(|| asked.end_reason());
                 asked.note_refusal(Some(message), reason.as_ref());
-                AskError::Stopped {
-                    actor,
-                    message,
-                    reason,
-                }
+                AskError::stopped(actor, message, reason)
             }
             Unanswered::Crashed(report) => {
                 let crash = match report.map(|report| report.reason_of(asked)) {

@@ -8,7 +8,6 @@ use std::fmt;
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::{ExitReason, HasExited};
 use crate::failure::{NO_HANDLER, RefusedByStop};
-use crate::id::ActorLabel;
 use crate::messaging::ask_error::AskError;
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
@@ -27,7 +26,7 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
                 write!(f, "{actor} took longer than {limit:?}")
             }
             AskError::Stopped { actor, reason, .. } => {
-                HasExited(actor, failure_of(actor).or(reason.as_ref())).fmt(f)
+                HasExited(actor, self.failure().or(reason.as_ref())).fmt(f)
             }
             // This may be another actor, which had the reply.
             AskError::Crashed {
@@ -35,7 +34,7 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             } => write!(f, "the actor {} crashed {crash}", crash.actor()),
             AskError::Crashed { actor, .. } => write!(f, "the actor {actor} crashed"),
             AskError::Full { actor, .. } => write!(f, "the mailbox of {actor} is full"),
-            AskError::NoReply { actor, .. } if self.has_note(|note| note.was_given_up) => {
+            AskError::NoReply { actor, .. } if self.was_given_up() => {
                 write!(
                     f,
                     "the actor {actor} has stopped before its background work had a reply"
@@ -79,9 +78,14 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
     }
 }
 
-/// Returns the failure of the state that had the reply of a `Stopped`. Such an ask was not refused.
-fn failure_of(actor: &ActorLabel) -> Option<&ExitReason> {
-    actor.note()?.failure.as_ref()?.downcast_ref()
+impl<E> AskError<E> {
+    fn failure(&self) -> Option<&ExitReason> {
+        self.facts()?.failure.as_ref()
+    }
+
+    fn was_given_up(&self) -> bool {
+        self.facts().is_some_and(|facts| facts.was_given_up)
+    }
 }
 
 impl<E: fmt::Debug> fmt::Debug for AskError<E> {
@@ -96,13 +100,11 @@ impl<E: fmt::Debug> std::error::Error for AskError<E> {
             return Some(error.as_error());
         }
         match self {
-            AskError::Stopped { actor, reason, .. } => match failure_of(actor) {
+            AskError::Stopped { reason, .. } => match self.failure() {
                 Some(failure) => failure.as_source(),
                 None => Some(ExitReason::as_cause_of_refusal(reason.as_ref())),
             },
-            AskError::NoReply { .. } if self.has_note(|note| note.was_given_up) => {
-                Some(&RefusedByStop)
-            }
+            AskError::NoReply { .. } if self.was_given_up() => Some(&RefusedByStop),
             AskError::Crashed { crash, .. } => Some(crash.as_ref()?.as_source()),
             _ => None,
         }

@@ -1,12 +1,9 @@
-//! Reads and writes the [`AskNote`] of an [`AskError`]: whether the message may have been handled,
-//! and the error of a forwarded ask.
+//! The methods that treat all variants of an [`AskError`] alike: they convert it, and read and write its details.
 
-use std::panic::AssertUnwindSafe;
-
-use crate::ask_note::AskNote;
 use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error::details::{Details, Facts};
 use crate::messaging::reply_channel::Reply;
 
 /// Defines the methods that treat all variants with an actor alike, from the variants and their
@@ -28,19 +25,28 @@ macro_rules! for_variants {
             }
         }
 
-        fn actor_mut(&mut self) -> Option<&mut ActorLabel> {
+        pub(crate) fn facts(&self) -> Option<&Facts> {
             match self {
                 AskError::Failed(_) => None,
-                $(AskError::$variant { actor, .. })|* => Some(actor),
+                $(AskError::$variant { details, .. })|* => details.facts(),
+            }
+        }
+
+        /// Returns `None` for `Failed`. Otherwise it allocates, unless the error has facts already.
+        fn facts_mut(&mut self) -> Option<&mut Facts> {
+            match self {
+                AskError::Failed(_) => None,
+                $(AskError::$variant { details, .. })|* => Some(details.facts_mut()),
             }
         }
 
         /// Returns an error of the same variant and with the same further fields, for another ask.
         fn relabel(&self, actor: ActorLabel, message: &'static str) -> Self {
+            let details = Details::NONE;
             match self {
-                AskError::Failed(_) => AskError::NoReply { actor, message },
+                AskError::Failed(_) => AskError::NoReply { actor, message, details },
                 $(AskError::$variant { $($field,)? .. } => {
-                    AskError::$variant { actor, message $(, $field: Clone::clone($field))? }
+                    AskError::$variant { actor, message, details $(, $field: Clone::clone($field))? }
                 })*
             }
         }
@@ -49,8 +55,8 @@ macro_rules! for_variants {
         pub(in crate::messaging) fn without_failed<F>(self) -> Result<AskError<F>, E> {
             match self {
                 AskError::Failed(error) => Err(error),
-                $(AskError::$variant { actor, message $(, $field)? } => {
-                    Ok(AskError::$variant { actor, message $(, $field)? })
+                $(AskError::$variant { actor, message, details $(, $field)? } => {
+                    Ok(AskError::$variant { actor, message, details $(, $field)? })
                 })*
             }
         }
@@ -78,47 +84,40 @@ impl<E> AskError<E> {
         HandlerFailed(cause),
     }
 
-    pub(in crate::messaging) fn edit_note(&mut self, edit: &mut dyn FnMut(&mut AskNote)) {
-        if let Some(actor) = self.actor_mut() {
-            actor.edit_note(edit);
+    /// Changes the facts of any variant but `Failed`.
+    pub(super) fn with(mut self, edit: impl FnOnce(&mut Facts)) -> Self {
+        if let Some(facts) = self.facts_mut() {
+            edit(facts);
         }
-    }
-
-    pub(super) fn has_note(&self, fact: fn(&AskNote) -> bool) -> bool {
-        self.actor().and_then(ActorLabel::note).is_some_and(fact)
+        self
     }
 
     /// Returns an error of the same kind for another ask.
     pub(super) fn same_kind(&self, actor: ActorLabel, message: &'static str) -> Self {
         let error = self.relabel(actor, message);
         #[cfg(feature = "extend")]
-        let error = error.coded(
-            self.actor()
-                .and_then(ActorLabel::note)
-                .map_or(0, |note| note.code),
-        );
+        let error = error.coded(self.code());
         error
     }
 
     /// Returns what the sender has recorded by [`handled`](AskError::handled).
     pub(in crate::messaging) fn noted_as_handled(&self) -> Option<bool> {
-        self.actor()?.note()?.may_have_been_handled
+        self.facts()?.may_have_been_handled
     }
 
     /// Sets the result of [`may_have_been_handled`](AskError::may_have_been_handled). Allocates
     /// only if the variant says otherwise.
     #[cold]
-    pub(crate) fn handled(mut self, maybe: bool) -> Self {
-        if self.may_have_been_handled() != maybe {
-            self.edit_note(&mut |note| note.may_have_been_handled = Some(maybe));
+    pub(crate) fn handled(self, maybe: bool) -> Self {
+        if self.may_have_been_handled() == maybe {
+            return self;
         }
-        self
+        self.with(|facts| facts.may_have_been_handled = Some(maybe))
     }
 
     /// Returns the actor that has forwarded the ask, and the error of the forwarded ask.
     pub(in crate::messaging) fn forward_error(&self) -> Option<(&ActorLabel, &Failure)> {
-        let actor = self.actor()?;
-        Some((actor, actor.note()?.forward_error.as_deref()?))
+        Some((self.actor()?, self.facts()?.forward_error.as_ref()?))
     }
 
     pub(crate) fn is_forwarded(&self) -> bool {
@@ -126,10 +125,8 @@ impl<E> AskError<E> {
     }
 
     /// Records that the ask was forwarded, and has failed with `error`.
-    pub(in crate::messaging) fn forwarded(mut self, error: Failure) -> Self {
-        let mut error = Some(AssertUnwindSafe(error));
-        self.edit_note(&mut |note| note.forward_error = error.take());
-        self
+    pub(in crate::messaging) fn forwarded(self, error: Failure) -> Self {
+        self.with(|facts| facts.forward_error = Some(error))
     }
 
     /// Answers `reply` with this error of a forwarded ask.
@@ -145,9 +142,10 @@ impl<E> AskError<E> {
 /// Returns the error of the last ask in a chain of forwards. The errors between are dropped, so
 /// neither the message nor the recursion of a drop grows with the chain.
 fn root_cause(mut error: AskError) -> Failure {
-    let mut root = None;
-    if error.is_forwarded() {
-        error.edit_note(&mut |note| root = note.forward_error.take());
+    if error.is_forwarded()
+        && let Some(root) = error.facts_mut().and_then(|it| it.forward_error.take())
+    {
+        return root;
     }
-    root.map_or_else(|| error.into(), |root| root.0)
+    error.into()
 }
