@@ -1,6 +1,6 @@
 //! Turns what the user gives to `spawn_from` of a local actor into a `Send` future of a [`LocalState`].
 //!
-//! The functions of `Spawn` require `Send`, and released programs name their type parameters. So `#[actor]`
+//! The functions of `Spawn` require `Send`. So `#[actor]`
 //! gives a local enum inherent functions of the same names, which call these and then `Spawn`.
 
 use std::future::poll_fn;
