@@ -84,10 +84,8 @@ fn send_obeys_limits_and_tell_bypasses_them() {
     }
     assert_eq!(sim.elapsed(), 10 * SECOND);
     let error = rationed.send(2).wait().unwrap_err();
-    assert_eq!(
-        (error.message_name(), error.retry_after()),
-        ("Rationed", Some(10 * SECOND))
-    );
+    assert!(error.to_string().starts_with("`Rationed`"), "{error}");
+    assert_eq!(error.retry_after(), Some(10 * SECOND));
     assert!(matches!(
         error.into_message().downcast_ref(),
         Some(Clerk::Rationed(2))

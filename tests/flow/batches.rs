@@ -291,7 +291,7 @@ fn flush_handles_the_batch_at_once() {
             disk.stop();
             sim.block_on(disk.stopped()).unwrap();
             let error = disk.flush_write().unwrap_err();
-            assert_eq!(error.message_name(), "Write");
+            assert!(error.to_string().contains("`Write`"), "{error}");
         }
     });
 }

@@ -256,7 +256,7 @@ fn shutdown_handles_parked_messages_and_refuses_later_ones() {
     assert_eq!(sim.block_on(all).unwrap().unwrap(), [2]);
     assert!(notes.dropped() == 1 && !notes.is_alive());
     let error = notes.add(3).unwrap_err();
-    assert!(matches!(error.exit_reason(), Some(ExitReason::Shutdown)));
+    assert!(error.to_string().contains("shut down"), "{error}");
 }
 
 #[test]

@@ -250,7 +250,6 @@ fn stopped_error_names_the_reason_of_the_end() {
             told.to_string(),
             format!("`Block` was not delivered: the actor Library#1 {crash}")
         );
-        assert!(matches!(told.exit_reason(), Some(ExitReason::Crashed(_))));
 
         let (system, library) = shelf();
         system.shutdown().wait().unwrap();

@@ -108,10 +108,7 @@ fn send_without_an_actor_returns_the_message() {
             error.to_string(),
             "`Add` was not sent: there is no actor of `Counter` in the system `empty`"
         );
-        assert_eq!(
-            (error.reason(), error.message_name()),
-            (NotSent::NoActor, "Add")
-        );
+        assert_eq!(error.reason(), NotSent::NoActor);
         assert!(matches!(error.into_message(), Counter::Add { by: 7 }));
         let error = system.broadcast(Counter::Add { by: 8 }).unwrap_err();
         assert!(matches!(error.into_message(), Counter::Add { by: 8 }));

@@ -111,7 +111,6 @@ fn restarted_child_has_a_new_state_and_the_same_handle() {
         let info = &shop.which_children()[0];
         assert_eq!((info.restarts(), info.incarnation()), (2, 3));
         assert_eq!(info.state(), ChildState::Running);
-        assert!(info.last_restart().is_some());
         system.shutdown().wait().unwrap();
     });
 }

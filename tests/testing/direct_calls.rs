@@ -146,7 +146,6 @@ fn direct_call_returns_a_deferred_reply_when_it_is_sent() {
     within(30, || {
         let mut clerk = clerk();
         let mut handled = Desk::handle(&mut clerk, Desk::Later);
-        assert_eq!(handled.try_reply::<u8>(), None);
         assert_eq!(
             panic_of(|| handled.reply::<u8>()),
             "`Desk::Later` has no reply: its reply is deferred, and was not sent yet"

@@ -234,18 +234,7 @@ impl<P: KeyedActor> KeyedBuilder<P> {
         self.finish(system, None, later(factory))
     }
 
-    /// Like [`build`](KeyedBuilder::build), but the factory returns a [`Handler`]. This is for
-    /// libraries that add a kind of actor on top of keyed ones.
-    #[must_use]
-    pub fn build_handlers<H: Handler<P>>(
-        self,
-        system: &System,
-        factory: impl Fn(P::Key) -> H + Send + Sync + 'static,
-    ) -> Keyed<P> {
-        self.build_spelled(system, None, factory)
-    }
-
-    /// Like [`build_handlers`](KeyedBuilder::build_handlers), but equal keys share an actor only if
+    /// Like [`build`](KeyedBuilder::build), but the factory returns a [`Handler`], and equal keys share an actor only if
     /// `spelling` returns the same for them. zctor-durable has a row for each spelling.
     #[doc(hidden)]
     #[must_use]

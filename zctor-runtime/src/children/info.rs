@@ -5,7 +5,6 @@ use std::fmt;
 use crate::child_name::ChildName;
 use crate::children::options::Restart;
 use crate::id::ActorLabel;
-use crate::util::platform::Instant;
 
 /// The state of a child.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -41,7 +40,6 @@ pub struct ChildInfo {
     pub(crate) restart: Restart,
     pub(crate) incarnation: u64,
     pub(crate) restarts: u64,
-    pub(crate) last_restart: Option<Instant>,
     pub(crate) state: ChildState,
 }
 
@@ -84,12 +82,6 @@ impl ChildInfo {
     #[must_use]
     pub fn restarts(&self) -> u64 {
         self.restarts
-    }
-
-    /// Returns the time of the last restart, on the system's clock.
-    #[must_use]
-    pub fn last_restart(&self) -> Option<Instant> {
-        self.last_restart
     }
 
     /// Returns the state of the child.

@@ -101,7 +101,6 @@ impl ChildRecord {
             restart: self.spec.rules.restart,
             incarnation: self.actor.incarnation(),
             restarts: self.restarts,
-            last_restart: self.last_restart,
             state: self.state(),
         }
     }

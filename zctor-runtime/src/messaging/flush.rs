@@ -86,12 +86,6 @@ impl FlushError {
     pub fn actor(&self) -> &ActorLabel {
         &self.actor
     }
-
-    /// Returns the name of the message's variant.
-    #[must_use]
-    pub fn message_name(&self) -> &'static str {
-        self.message
-    }
 }
 
 impl fmt::Display for FlushError {

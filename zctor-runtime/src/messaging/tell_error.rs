@@ -202,23 +202,10 @@ impl<P> TellError<P> {
         }
     }
 
-    /// Returns the actor's exit reason, if the tell failed with [`Undelivered::Stopped`] and the
-    /// exit reason was known by then.
-    #[must_use]
-    pub fn exit_reason(&self) -> Option<&ExitReason> {
-        self.0.refusal().ended.as_ref()
-    }
-
     /// Returns the actor that the message was sent to.
     #[must_use]
     pub fn actor(&self) -> &ActorLabel {
         &self.0.refusal().actor
-    }
-
-    /// Returns the name of the message's variant.
-    #[must_use]
-    pub fn message_name(&self) -> &'static str {
-        self.0.refusal().message_name()
     }
 }
 

@@ -241,12 +241,6 @@ impl<P> SendError<P> {
     pub fn may_have_been_handled(&self) -> bool {
         false
     }
-
-    /// Returns the name of the message's variant.
-    #[must_use]
-    pub fn message_name(&self) -> &'static str {
-        self.0.kind
-    }
 }
 
 impl<P> fmt::Display for SendError<P> {

@@ -80,16 +80,6 @@ impl<P: Protocol> Handled<P> {
         self.answered.expect(Part::Reply)
     }
 
-    /// Takes the reply if there is one. Returns `None` if a deferred reply has not been sent yet,
-    /// the reply was already taken, or the handler failed.
-    ///
-    /// # Panics
-    /// If the reply is not a `T`.
-    #[track_caller]
-    pub fn try_reply<T: Any>(&mut self) -> Option<T> {
-        self.answered.take(Part::Reply)
-    }
-
     /// Takes the error of `#[reply(T, error = E)]` that the ask was answered
     /// with.
     ///
