@@ -88,7 +88,7 @@ mod tests {
     /// `n`. Returns the longest wait in the queue, and each lane's rate in the second half.
     fn saturate(lanes: usize, rate: f64, round_trip: Duration) -> (Duration, Vec<f64>) {
         let mut ends: Vec<_> = (0..lanes)
-            .map(|_| (Flow::new(true), Flow::new(true)))
+            .map(|_| (Flow::default(), Flow::default()))
             .collect();
         let (mut free_at, mut longest) = (Duration::ZERO, Duration::ZERO);
         let mut in_flight = VecDeque::<(Duration, usize, Vec<u8>)>::new();

@@ -39,7 +39,7 @@ impl Claim {
             // This fails only if the client has ended, which the next call reports.
             let _ = earlier.unsubscribe().await;
         }
-        // Nodes of all releases ignore a request that does not ask for a lane.
+        // A node ignores a request that does not ask for a lane.
         send(&open).await?;
         let requests = subscribe(client, open).await?;
         send(&claim).await?;

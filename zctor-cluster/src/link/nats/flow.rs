@@ -36,8 +36,8 @@ pub(super) enum Fault {
 
 #[derive(Default)]
 pub(super) struct Flow {
-    /// None if the peer is of an earlier release, which reports too rarely for a budget.
-    budget: Option<Budget>,
+    budget: Budget,
+    is_budget_lifted: bool,
     sent: Count,
     received: Count,
     consumed_by_peer: u64,
@@ -69,24 +69,17 @@ fn cost(length: usize) -> u64 {
 }
 
 impl Flow {
-    pub(super) fn new(has_budget: bool) -> Self {
-        Self {
-            budget: has_budget.then(Budget::default),
-            ..Self::default()
-        }
-    }
-
-    /// Leaves only the window as a limit. Returns false if there was no budget.
+    /// Leaves only the window as a limit. Returns false if that was done before.
     pub(super) fn lift_budget(&mut self) -> bool {
-        self.budget.take().is_some()
+        !std::mem::replace(&mut self.is_budget_lifted, true)
     }
 
     /// Returns the number of bytes that the next message may carry.
     pub(super) fn room(&self, now: Duration) -> usize {
         let in_flight = self.sent.cost - self.consumed_by_peer;
         let mut room = WINDOW - in_flight;
-        if let Some(budget) = &self.budget {
-            room = room.min(budget.room(now, in_flight));
+        if !self.is_budget_lifted {
+            room = room.min(self.budget.room(now, in_flight));
         }
         if room < MIN_COST || self.sent.finished {
             0
@@ -99,8 +92,8 @@ impl Flow {
         let number = self.sent.messages.to_be_bytes();
         self.sent.add(kind, data.len());
         self.reported = self.consumed;
-        if let Some(budget) = self.budget.as_mut().filter(|_| !data.is_empty()) {
-            budget.send(
+        if !data.is_empty() {
+            self.budget.send(
                 now,
                 cost(data.len()),
                 self.sent.cost - self.consumed_by_peer,
@@ -129,9 +122,8 @@ impl Flow {
         {
             return Err(Fault::Malformed);
         }
-        if let Some(budget) = &mut self.budget {
-            budget.acknowledge(now, consumed - self.consumed_by_peer);
-        }
+        self.budget
+            .acknowledge(now, consumed - self.consumed_by_peer);
         self.consumed_by_peer = consumed;
         self.received.add(kind, length);
         Ok(kind)
@@ -140,8 +132,7 @@ impl Flow {
     /// Frees the room of a message with `length` bytes of data. Returns true if a report is due.
     pub(super) fn consume(&mut self, length: usize) -> bool {
         self.consumed += cost(length);
-        let step = self.budget.as_ref().map_or(WINDOW / 4, |_| STEP);
-        self.consumed - self.reported >= step
+        self.consumed - self.reported >= STEP
     }
 
     pub(super) fn peer_has_finished(&self) -> bool {
@@ -192,6 +183,7 @@ mod tests {
     #[test]
     fn window_of_tiny_messages_fits_the_subscription_and_more_is_refused() {
         let (mut a, mut b) = (Flow::default(), Flow::default());
+        a.lift_budget();
         while a.room(NOW) > 0 {
             b.receive(NOW, &a.send(NOW, Kind::Data, b"x")).unwrap();
         }

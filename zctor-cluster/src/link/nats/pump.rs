@@ -11,7 +11,6 @@ use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
 
 use super::flow::{Fault, Flow, HEADER, Kind};
 use super::pipe::{CAPACITY, PumpEnd, pipe};
-use super::subjects::has_budget;
 use crate::link::framed::{Framed, closed};
 use crate::link::io_thread::IoThread;
 use crate::link::{Lane, LinkError, LinkErrorKind};
@@ -44,7 +43,7 @@ impl Inbox {
         let handle = self.thread.handle().clone();
         let pump = Pump {
             inbox: self,
-            flow: Flow::new(has_budget(&to)),
+            flow: Flow::default(),
             began: Instant::now(),
             to,
             peer: peer.clone(),

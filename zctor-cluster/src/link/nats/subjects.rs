@@ -2,7 +2,7 @@
 //!
 //! A node is asked for lanes at `PREFIX.NODE.open`. Each end of a lane receives at
 //! `PREFIX.NODE.ID`, with a random ID, and gives that as the reply subject of its messages.
-//! The ID ends in [`WITH_BUDGET`], which nodes of earlier releases neither write nor read.
+//! The ID ends in [`WITH_BUDGET`].
 //! Nodes that start under one name find each other at `PREFIX.NODE.claim`.
 
 use async_nats::Subject;
@@ -82,10 +82,6 @@ pub(super) fn check_seed(seed: &str) -> Result<(), LinkError> {
         masked(seed)
     );
     Err(LinkError::new(LinkErrorKind::Config, message))
-}
-
-pub(super) fn has_budget(lane: &str) -> bool {
-    lane.ends_with(WITH_BUDGET)
 }
 
 fn is_plain(byte: u8) -> bool {

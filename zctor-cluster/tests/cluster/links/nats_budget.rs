@@ -1,4 +1,4 @@
-//! Large messages through a slow connection to NATS, and to nodes that have no budget.
+//! Large messages through a slow connection to NATS.
 
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -91,29 +91,24 @@ fn floods_from_and_to_a_slow_node_leave_its_idle_lane_a_short_queue() {
 
 #[test]
 #[ignore = "needs nats-server"]
-fn node_of_an_earlier_release_gets_data_without_acknowledging_it() {
+fn subject_of_a_lane_has_the_mark_by_which_the_last_release_keeps_to_a_budget() {
     within(async {
         let server = Server::start("");
-        let (url, a) = (server.url(), Nats::new(server.url()).listen("a").await);
-        // Such a node has no mark in its subject, and acknowledges only after 256 KiB.
-        let old = async move {
+        let url = server.url();
+        let a = Nats::new(server.url()).listen("a").await.unwrap();
+        let peer = async move {
             let client = async_nats::connect(url).await.unwrap();
-            let mut inbox = client.subscribe("zctor.old.1").await.unwrap();
+            let mut inbox = client.subscribe("zctor.b.1-b").await.unwrap();
             let open =
-                client.publish_with_reply("zctor.a.open", "zctor.old.1", "zctor lane 1?".into());
+                client.publish_with_reply("zctor.a.open", "zctor.b.1-b", "zctor lane 1?".into());
             open.await.unwrap();
-            let mut received = 0;
-            while received < 4 * PART {
-                let message = inbox.next().await.unwrap();
-                received += message.payload.len().saturating_sub(17);
-            }
+            inbox.next().await.unwrap()
         };
         let runtime = tokio::runtime::Runtime::new().unwrap();
-        let old = runtime.spawn(old);
-        let mut lane = accept(&*a.unwrap()).await.unwrap();
-        for number in 0..4 {
-            send(&mut lane, &frame(number, PART)).await.unwrap();
-        }
-        old.await.unwrap();
+        let peer = runtime.spawn(peer);
+        let _lane = accept(&*a).await.unwrap();
+        let answer = peer.await.unwrap();
+        assert_eq!(answer.payload, "zctor lane 1!");
+        assert!(answer.reply.unwrap().ends_with("-b"));
     });
 }
