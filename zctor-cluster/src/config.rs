@@ -106,8 +106,8 @@ impl Config {
         self
     }
 
-    /// Refuses nodes that have no [cluster name](Self::cluster_name), including nodes of releases
-    /// that cannot send one. The join fails if this node has no cluster name itself.
+    /// Refuses nodes that have no [cluster name](Self::cluster_name). The join fails if this node
+    /// has no cluster name itself.
     pub fn require_cluster_name(mut self) -> Self {
         self.requires_cluster_name = true;
         self

@@ -356,6 +356,14 @@ impl Cluster {
     pub fn may_be_restarting(&self, node: &str) -> bool {
         self.driver.may_be_restarting(node)
     }
+
+    /// Returns the reason with the remedy, if this node has refused `node` `within` this time, because its zctor is
+    /// too old.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn refusal_of(&self, node: &str, within: Duration) -> Option<String> {
+        self.driver.refusal_of(node, within)
+    }
 }
 
 impl fmt::Debug for Cluster {

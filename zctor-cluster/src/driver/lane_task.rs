@@ -114,13 +114,16 @@ impl LaneTask {
             spent += frame.len() + FRAME_COST;
             // The clock is read for each frame, since the process can be frozen between two.
             let now = self.now();
-            if let Some(payload) = self.session.receive(now, frame)
+            let payload = self.session.receive(now, frame);
+            // A first payload can also begin the conversation.
+            self.report_events();
+            if let Some(payload) = payload
                 && let Some(conversation) = &mut self.conversation
                 && let Err(reason) = conversation.received(&payload)
             {
                 self.session.reject_payload(now, &reason);
+                self.report_events();
             }
-            self.report_events();
         }
         cx.waker().wake_by_ref();
         Poll::Pending

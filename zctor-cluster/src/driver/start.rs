@@ -14,7 +14,7 @@ use super::upper::Upper;
 use crate::config::Config;
 use crate::link::{Endpoint, LinkError, LinkErrorKind};
 use crate::session::limits::{MAX_TEXT, Timing, is_address};
-use crate::session::{Hello, JoinError, Membership, Node, Overview};
+use crate::session::{Hello, JoinError, Membership, Node, Overview, RELEASE};
 
 /// A running node. It runs until it leaves or its system ends, also if this value is dropped.
 pub(crate) struct Driver {
@@ -63,8 +63,8 @@ impl Driver {
             address: endpoint.address().to_owned(),
             timing: Timing(config.failure_timeout),
             message_limit: config.message_limit,
-            is_extended: true,
             cluster: config.cluster_name.clone(),
+            release: Some(RELEASE.to_owned()),
             requires_cluster: config.requires_cluster_name,
         };
         let deadline = clock.now().saturating_add(config.join_limit());
@@ -128,6 +128,10 @@ impl Driver {
 
     pub(crate) fn may_be_restarting(&self, node: &str) -> bool {
         (self.shared).read(|membership, now| membership.may_be_restarting(now, node))
+    }
+
+    pub(crate) fn refusal_of(&self, node: &str, within: Duration) -> Option<String> {
+        (self.shared).read(|membership, now| membership.refusal_of(now, node, within))
     }
 
     /// Returns false if the node has left, or its task was dropped.

@@ -43,7 +43,12 @@ pub(super) fn write(report: &mut Report, node: &str, overview: &Overview, is_run
         let detail = "Stop this process, or restart it with a name that no other node has.";
         vec![Problem::critical(text).detail(detail)]
     } else if is_running {
-        problems(node, overview)
+        let outdated = overview.outdated.iter().map(|(name, reason)| {
+            Problem::warning(format!("node `{name}` is refused: {reason}"))
+                .plural("nodes are refused, because their zctor is too old")
+                .detail("This ends when it is upgraded, or a minute after it has stopped.")
+        });
+        outdated.chain(problems(node, overview)).collect()
     } else {
         let text = format!("this node, `{node}`, has failed");
         vec![Problem::critical(text).detail("Its link has panicked. Join again, or restart.")]
@@ -85,7 +90,9 @@ fn problems(node: &str, overview: &Overview) -> Vec<Problem> {
         }
         _ => {
             let is_lost = |name: &str| lost.iter().any(|gone| gone.name == name);
-            let unreached = overview.unreached.iter().filter(|(name, _)| !is_lost(name));
+            let is_outdated = |name: &str| overview.outdated.iter().any(|(it, _)| it == name);
+            let unreached = overview.unreached.iter();
+            let unreached = unreached.filter(|(name, _)| !is_lost(name) && !is_outdated(name));
             let unreached = unreached.map(|(name, error)| {
                 Problem::warning(format!("node `{name}` is reached only by other nodes"))
                     .plural("nodes are reached only by other nodes")

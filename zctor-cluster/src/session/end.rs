@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use super::limits::{MAX_PEERS, MAX_UNFINISHED, VERSION};
+use super::release::{OLDEST, RELEASE};
 use crate::link::{LinkError, LinkErrorKind, MAX_FRAME};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,6 +51,10 @@ pub(crate) enum Refusal {
 pub(crate) enum Violation {
     NoHello,
     Version(u16),
+    /// The peer runs a release before the oldest that is admitted.
+    Outdated {
+        node: String,
+    },
     Uncertified {
         claimed: String,
         certified: String,
@@ -77,6 +82,11 @@ pub(crate) enum Violation {
 }
 
 impl End {
+    pub(super) fn outdated(node: &str) -> Self {
+        let node = node.to_owned();
+        Self::Violation(Violation::Outdated { node })
+    }
+
     /// Returns true if the lane has only lost against another lane between the same nodes.
     pub(super) fn is_duplicate(&self) -> bool {
         use Refusal::Duplicate;
@@ -94,12 +104,13 @@ impl End {
         )
     }
 
-    /// Returns true if the peer refuses the version or the certificate of this node.
+    /// Returns true if the two nodes have no common version, or the peer refuses the certificate of this node.
     pub(super) fn rejects_this_node(&self) -> bool {
         match self {
             Self::Link(error) => error.blames_own_certificate,
             // A peer aborts a handshake if the name is not that of the certificate.
-            Self::Violation(Violation::Version(_)) | Self::Aborted(_) => true,
+            Self::Violation(Violation::Version(_) | Violation::Outdated { .. })
+            | Self::Aborted(_) => true,
             _ => false,
         }
     }
@@ -134,6 +145,11 @@ impl fmt::Display for End {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Link(error) => error.fmt(f),
+            Self::Violation(Violation::Outdated { node }) => write!(
+                f,
+                "it runs a zctor older than {OLDEST}, which this node refuses; \
+                 upgrade node `{node}` to {OLDEST} first"
+            ),
             Self::Violation(violation) => write!(f, "it sent {violation}"),
             Self::Aborted(reason) => write!(f, "it ended the link, since this node sent {reason}"),
             Self::RefusedHere(refusal) => write!(f, "this node refused it: {refusal}"),
@@ -179,6 +195,12 @@ impl fmt::Display for Violation {
                     "a hello of protocol version {theirs} instead of {VERSION}"
                 )
             }
+            // The peer reports this after "it ended the link, since this node sent".
+            Self::Outdated { node } => write!(
+                f,
+                "the handshake of a zctor older than {OLDEST}, which zctor {RELEASE} refuses; \
+                 upgrade node `{node}` to {OLDEST} first"
+            ),
             Self::Uncertified { claimed, certified } => {
                 write!(
                     f,

@@ -1,6 +1,6 @@
 //! The messages between sessions, the membership and the driver.
 
-use super::end::{End, Refusal};
+use super::end::{End, Refusal, Violation};
 use super::frame::{Contact, Hello};
 use super::join_error::JoinError;
 use super::node::Node;
@@ -36,6 +36,7 @@ pub(crate) enum Event {
 pub(crate) enum Command {
     Admit(Node),
     Refuse(Refusal),
+    Abort(Violation),
     Introduce(Vec<Contact>),
     Probe(u64),
     Leave,

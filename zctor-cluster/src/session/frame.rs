@@ -23,10 +23,9 @@ pub(crate) struct Hello {
     pub(crate) address: String,
     pub(crate) timing: Timing,
     pub(crate) message_limit: usize,
-    /// False for the hello of version 0.1.1, which ends after the address. Such a node names no
-    /// cluster, and cannot read a list of peers with instances.
-    pub(crate) is_extended: bool,
     pub(crate) cluster: Option<String>,
+    /// The version of the sender's zctor. `release.rs` explains a hello without one.
+    pub(crate) release: Option<String>,
     /// True if this node refuses peers that name no cluster. It is not sent.
     pub(crate) requires_cluster: bool,
 }
@@ -36,8 +35,8 @@ pub(crate) struct Hello {
 pub(crate) struct Contact {
     pub(super) name: String,
     pub(super) address: String,
-    /// The number that the node drew at its start. Version 0.1.1 does not list it.
-    pub(super) instance: Option<u64>,
+    /// The number that the node drew at its start.
+    pub(super) instance: u64,
 }
 
 /// The fields that each frame after the hello has.
@@ -57,7 +56,6 @@ pub(super) enum Frame<'a> {
     Heartbeat,
     Accept,
     Refuse(Refusal),
-    /// Either all contacts have an instance, or none has.
     Peers(Vec<Contact>),
     Ping(u64),
     Pong(u64),
@@ -74,8 +72,9 @@ impl Hello {
         out.extend((self.message_limit as u32).to_le_bytes());
         put_text(&mut out, self.node.name());
         put_text(&mut out, &self.address);
-        if self.is_extended {
-            put_text(&mut out, self.cluster.as_deref().unwrap_or_default());
+        put_text(&mut out, self.cluster.as_deref().unwrap_or_default());
+        if let Some(release) = &self.release {
+            put_text(&mut out, release);
         }
         out
     }
@@ -90,11 +89,16 @@ impl Hello {
         let instance = u64::from_le_bytes(reader.array()?);
         let timeout = Duration::from_nanos(u64::from_le_bytes(reader.array()?));
         let message_limit = u32::from_le_bytes(reader.array()?) as usize;
-        let Contact { name, address, .. } = reader.contact()?;
-        let is_extended = !reader.0.is_empty();
+        let name = reader.text("node name", limits::is_name)?;
+        let address = reader.text("address", limits::is_address)?;
+        // Each release that is admitted sends a cluster name, even if that is empty.
+        if reader.0.is_empty() {
+            return Err(Violation::Outdated { node: name });
+        }
         let is_cluster = |text: &str| text.is_empty() || limits::is_name(text);
-        let cluster = is_extended.then(|| reader.text("cluster name", is_cluster));
-        let cluster = cluster.transpose()?.filter(|name| !name.is_empty());
+        let cluster = Some(reader.text("cluster name", is_cluster)?).filter(|it| !it.is_empty());
+        let release = (!reader.0.is_empty()).then(|| reader.text("release", limits::is_address));
+        let release = release.transpose()?;
         if !FAILURE_TIMEOUTS.contains(&timeout) {
             return Err(Violation::Invalid("failure timeout"));
         }
@@ -106,8 +110,8 @@ impl Hello {
             address,
             timing: Timing(timeout),
             message_limit,
-            is_extended,
             cluster,
+            release,
             requires_cluster: false,
         })
     }
@@ -116,7 +120,7 @@ impl Hello {
         Contact {
             name: self.node.name().to_owned(),
             address: self.address.clone(),
-            instance: Some(self.node.instance()),
+            instance: self.node.instance(),
         }
     }
 }
@@ -132,7 +136,7 @@ impl<'a> Frame<'a> {
                 for contact in contacts {
                     put_text(out, &contact.name);
                     put_text(out, &contact.address);
-                    out.extend(contact.instance.into_iter().flat_map(u64::to_le_bytes));
+                    out.extend(contact.instance.to_le_bytes());
                 }
             }
             Self::Ping(probe) | Self::Pong(probe) => out.extend(probe.to_le_bytes()),
@@ -149,8 +153,8 @@ impl<'a> Frame<'a> {
             Self::Heartbeat => 2,
             Self::Accept => 3,
             Self::Refuse(_) => 4,
-            Self::Peers(contacts) if contacts.iter().any(|it| it.instance.is_some()) => 10,
-            Self::Peers(_) => 5,
+            Self::Peers(contacts) if contacts.is_empty() => 5,
+            Self::Peers(_) => 10,
             Self::Ping(_) => 6,
             Self::Pong(_) => 7,
             Self::Goodbye => 8,
@@ -171,11 +175,12 @@ impl<'a> Frame<'a> {
             2 => Self::Heartbeat,
             3 => Self::Accept,
             4 => Self::Refuse(Refusal::from_code(u8::from_le_bytes(reader.array()?))?),
-            5 | 10 => Self::Peers(reader.contacts(kind == 10)?),
+            5 => Self::Peers(Vec::new()),
             6 => Self::Ping(u64::from_le_bytes(reader.array()?)),
             7 => Self::Pong(u64::from_le_bytes(reader.array()?)),
             8 => Self::Goodbye,
             9 => Self::Abort(plain(&String::from_utf8_lossy(reader.rest()))),
+            10 => Self::Peers(reader.contacts()?),
             _ => return Err(Violation::UnknownKind(kind)),
         };
         if !reader.0.is_empty() {
@@ -186,7 +191,7 @@ impl<'a> Frame<'a> {
     }
 }
 
-/// Appends a name or an address, whose length was checked against `MAX_TEXT`.
+/// Appends a string of at most `MAX_TEXT` bytes.
 fn put_text(out: &mut Vec<u8>, text: &str) {
     out.push(text.len() as u8);
     out.extend_from_slice(text.as_bytes());
@@ -218,21 +223,17 @@ impl<'a> Reader<'a> {
         Ok(Contact {
             name: self.text("node name", limits::is_name)?,
             address: self.text("address", limits::is_address)?,
-            instance: None,
+            instance: u64::from_le_bytes(self.array()?),
         })
     }
 
-    fn contacts(&mut self, with_instances: bool) -> Result<Vec<Contact>, Violation> {
+    fn contacts(&mut self) -> Result<Vec<Contact>, Violation> {
         let mut contacts = Vec::new();
         while !self.0.is_empty() {
             if contacts.len() == MAX_PEERS {
                 return Err(Violation::Invalid("number of peers"));
             }
-            let mut contact = self.contact()?;
-            if with_instances {
-                contact.instance = Some(u64::from_le_bytes(self.array()?));
-            }
-            contacts.push(contact);
+            contacts.push(self.contact()?);
         }
         Ok(contacts)
     }

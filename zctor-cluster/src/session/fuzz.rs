@@ -8,6 +8,7 @@ use super::limits::{PAYLOAD_ROOM, Timing};
 use super::machine::Session;
 use super::membership::Membership;
 use super::node::Node;
+use super::release::RELEASE;
 
 pub(super) const TIMEOUT: Duration = Duration::from_millis(800);
 pub(super) const MESSAGE_LIMIT: usize = 1000;
@@ -18,8 +19,8 @@ pub(super) fn hello(name: &str, instance: u64) -> Hello {
         address: format!("{name}:1"),
         timing: Timing(TIMEOUT),
         message_limit: MESSAGE_LIMIT,
-        is_extended: true,
         cluster: None,
+        release: Some(RELEASE.to_owned()),
         requires_cluster: false,
     }
 }
@@ -43,7 +44,9 @@ pub fn fuzz_frames(mut input: &[u8]) -> String {
     let start = input.split_off_first().copied().unwrap_or(0);
     let mut victim = Victim::new();
     if start & 7 > 0 {
-        victim.receive(&hello(if start & 8 > 0 { "a" } else { "z" }, 2).encode());
+        let mut peer = hello(if start & 8 > 0 { "a" } else { "z" }, 2);
+        peer.release.take_if(|_| start & 16 > 0);
+        victim.receive(&peer.encode());
     }
     if start & 7 > 1 {
         victim.receive(&encoded(1, &Frame::Accept));
@@ -114,6 +117,7 @@ impl Victim {
         check_decoder(frame);
         self.frames += 1;
         if let Some(payload) = self.session.receive(self.now, frame) {
+            self.report_events();
             assert!(
                 self.is_up && self.end.is_none(),
                 "a payload outside of a session"
@@ -121,6 +125,18 @@ impl Victim {
             assert!(payload.len() <= MESSAGE_LIMIT + PAYLOAD_ROOM);
         }
         self.settle();
+    }
+
+    fn report_events(&mut self) {
+        while let Some(event) = self.session.next_event() {
+            assert_eq!(self.end, None, "{event:?} after the end");
+            match &event {
+                Event::Up { .. } => assert!(!std::mem::replace(&mut self.is_up, true)),
+                Event::Ended(end) => self.end = Some(harmless(end.to_string())),
+                _ => {}
+            }
+            self.membership.event(self.now, 1, event);
+        }
     }
 
     fn settle(&mut self) {
@@ -131,15 +147,8 @@ impl Victim {
             if self.session.wants_payload() {
                 self.session.offer(now, None);
             }
-            if let Some(event) = self.session.next_event() {
-                assert_eq!(self.end, None, "{event:?} after the end");
-                match &event {
-                    Event::Up { .. } => assert!(!std::mem::replace(&mut self.is_up, true)),
-                    Event::Ended(end) => self.end = Some(harmless(end.to_string())),
-                    _ => {}
-                }
-                self.membership.event(now, 1, event);
-            } else if let Some(action) = self.membership.next_action() {
+            self.report_events();
+            if let Some(action) = self.membership.next_action() {
                 match action {
                     Action::Command(1, command) => self.session.command(now, command),
                     Action::Problem(text) | Action::Dial(_, text) => _ = harmless(text),

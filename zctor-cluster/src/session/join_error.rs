@@ -67,7 +67,7 @@ pub enum JoinError {
         theirs: u16,
     },
     /// No seed has admitted this node within the [timeout](crate::Config::join_timeout), or all
-    /// seeds have refused it.
+    /// seeds have refused it or run a zctor that is too old.
     #[non_exhaustive]
     NoSeed {
         /// The name of this node.

@@ -19,8 +19,7 @@ pub(crate) const MAX_MESSAGE: usize = 1 << 30;
 pub(crate) const PAYLOAD_ROOM: usize = 128 << 10;
 /// The most bytes of a payload in one frame. Each part is a sign of life on a slow network.
 pub(crate) const PART: usize = 64 << 10;
-/// The number of the ping by which a node announces its shutdown. Other pings count from 1. A node
-/// of an earlier release answers this ping like any other, whereas a new kind of frame would abort.
+/// The number of the ping by which a node announces its shutdown. Other pings count from 1.
 pub(super) const SHUTDOWN_PING: u64 = 0;
 pub(crate) const FAILURE_TIMEOUTS: RangeInclusive<Duration> =
     Duration::from_millis(10)..=Duration::from_secs(3600);

@@ -12,10 +12,11 @@ use zctor::extend::guard::plain;
 
 use super::end::{End, Refusal, Violation};
 use super::event::{Command, Event};
-use super::frame::{Frame, Hello};
+use super::frame::{Contact, Frame, Hello};
 use super::limits::{PAYLOAD_ROOM, SHUTDOWN_PING, Timing};
 use super::node::Node;
 use super::outgoing::Outgoing;
+use super::release;
 use crate::link::LinkError;
 
 /// The protocol on one lane. After each input the caller takes all [events](Self::next_event).
@@ -27,7 +28,9 @@ pub(crate) struct Session {
     timing: Timing,
     message_limit: usize,
     peer_limit: usize,
-    peer_reads_instances: bool,
+    peer_has_release: bool,
+    /// A list that has overtaken the payload with the peer's level.
+    early_peers: Option<Vec<Contact>>,
     state: State,
     /// The time limit of the state. Each frame of an established session moves it.
     expires: Duration,
@@ -51,6 +54,9 @@ enum State {
         offered: bool,
     },
     AwaitAnswer(Node),
+    /// Both nodes have admitted each other, but the peer's hello has no release. No payload is sent or handled before
+    /// its first payload has shown its level.
+    AwaitLevel(Node),
     Up,
     /// Nothing is sent or handled any more. The end is reported when the peer has stopped too.
     Fenced(End),
@@ -82,7 +88,8 @@ impl Session {
             timing: local.timing,
             message_limit: local.message_limit,
             peer_limit: 0,
-            peer_reads_instances: false,
+            peer_has_release: false,
+            early_peers: None,
             state: State::AwaitHello,
             expires: now + local.timing.handshake(),
             last_heard: now,
@@ -155,7 +162,7 @@ impl Session {
         }
     }
 
-    /// Takes a frame, and returns the payload that it completes.
+    /// Takes a frame, and returns the payload that it completes. The frame's events precede that payload.
     pub(crate) fn receive<'a>(&mut self, now: Duration, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> {
         // The clock comes first: after a freeze, the frame may be older than this node's death.
         self.tick(now);
@@ -179,7 +186,7 @@ impl Session {
             return Err(Violation::Uncertified { claimed, certified });
         }
         self.check_cluster(&hello)?;
-        self.peer_reads_instances = hello.is_extended;
+        self.peer_has_release = hello.release.is_some();
         self.timing = self.timing.min(hello.timing);
         self.peer_limit = hello.message_limit;
         self.events.push_back(Event::Greeted(hello));
@@ -195,7 +202,7 @@ impl Session {
         Ok(())
     }
 
-    /// A refusal is an abort, because version 0.1.1 knows no other way to state a new reason.
+    /// The refusal is an abort, because only that frame can carry the two names.
     fn check_cluster(&self, hello: &Hello) -> Result<(), Violation> {
         let differs = |ours: &&String| match &hello.cluster {
             Some(theirs) => theirs != *ours,
@@ -222,6 +229,15 @@ impl Session {
             return Err(Violation::Gap { expected, found });
         }
         self.received = found;
+        if let (Frame::Payload(first) | Frame::Part(first), State::AwaitLevel(peer)) =
+            (&frame, &self.state)
+        {
+            if !release::has_level(first) {
+                let node = peer.name().to_owned();
+                return Err(Violation::Outdated { node });
+            }
+            self.establish(now, peer.clone());
+        }
         let up = matches!(self.state, State::Up);
         if up {
             self.last_heard = now;
@@ -245,9 +261,10 @@ impl Session {
                 self.begin_leave(now, End::PeerLeft).received += 1;
                 self.finish_leave(now);
             }
-            (Frame::Heartbeat, State::Up) => {}
+            (Frame::Heartbeat, State::Up | State::AwaitLevel(_)) => {}
             (Frame::Peers(peers), State::Up) => self.events.push_back(Event::Peers(peers)),
-            (Frame::Ping(probe), State::Up) => {
+            (Frame::Peers(peers), State::AwaitLevel(_)) => self.early_peers = Some(peers),
+            (Frame::Ping(probe), State::Up | State::AwaitLevel(_)) => {
                 self.outgoing.push_control(Frame::Pong(probe));
                 if probe == SHUTDOWN_PING {
                     self.events.push_back(Event::ShutsDown);
@@ -255,7 +272,7 @@ impl Session {
             }
             (Frame::Pong(probe), State::Up) => self.events.push_back(Event::Alive(probe)),
             (Frame::Accept, State::AwaitOffer) => self.ask_membership(true),
-            (Frame::Accept, State::AwaitAnswer(peer)) => self.establish(now, peer.clone()),
+            (Frame::Accept, State::AwaitAnswer(peer)) => self.both_admitted(now, peer.clone()),
             // The peer has begun to leave while this node's answer to its offer was on the way.
             (Frame::Refuse(Refusal::Leaving), State::Up) => self.end(now, End::PeerLeft),
             (Frame::Refuse(refusal), _) => self.end(now, End::RefusedThere(refusal)),
@@ -281,7 +298,7 @@ impl Session {
             (Command::Admit(peer), &State::Deciding { offered }) => {
                 self.outgoing.push_control(Frame::Accept);
                 if offered {
-                    self.establish(now, peer);
+                    self.both_admitted(now, peer);
                 } else {
                     // From now on the peer may count this node as joined, and declare it dead.
                     self.expires = now + self.timing.fence();
@@ -289,10 +306,8 @@ impl Session {
                 }
             }
             (Command::Refuse(refusal), _) => self.refuse(now, refusal),
-            (Command::Introduce(mut peers), State::Up) => {
-                if !self.peer_reads_instances {
-                    peers.iter_mut().for_each(|peer| peer.instance = None);
-                }
+            (Command::Abort(violation), _) => self.abort(now, violation),
+            (Command::Introduce(peers), State::Up) => {
                 self.outgoing.push_control(Frame::Peers(peers));
             }
             (Command::Probe(probe), State::Up) => self.outgoing.push_control(Frame::Ping(probe)),
@@ -351,6 +366,15 @@ impl Session {
         self.events.push_back(Event::Candidate);
     }
 
+    fn both_admitted(&mut self, now: Duration, peer: Node) {
+        if self.peer_has_release {
+            return self.establish(now, peer);
+        }
+        self.state = State::AwaitLevel(peer);
+        self.last_heard = now;
+        self.expires = now + self.timing.fence();
+    }
+
     fn establish(&mut self, now: Duration, peer: Node) {
         self.state = State::Up;
         self.last_heard = now;
@@ -360,6 +384,8 @@ impl Session {
             peer,
             message_limit,
         });
+        self.events
+            .extend(self.early_peers.take().map(Event::Peers));
     }
 
     fn begin_leave(&mut self, now: Duration, end: End) -> &mut Leave {

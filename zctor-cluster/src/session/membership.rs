@@ -12,13 +12,14 @@ use std::time::Duration;
 use zctor::extend::guard::plain;
 
 use super::departures::Departures;
-use super::end::{End, Refusal};
+use super::end::{End, Refusal, Violation};
 use super::event::{Action, Command, Event, LaneId};
 use super::frame::{Contact, Hello};
 use super::joining::Joining;
 use super::limits::{MAX_PEERS, MAX_UNFINISHED, SHUTDOWN_PING, is_address, is_name};
 use super::node::{Incarnations, Node};
 use super::problems::{Problem, Problems};
+use super::release::Outdated;
 use super::seeds::Seeds;
 use super::targets::Targets;
 use crate::link::LinkError;
@@ -37,6 +38,7 @@ pub(crate) struct Membership {
     targets: Targets,
     incarnations: Incarnations,
     departures: Departures,
+    outdated: Outdated,
     joining: Option<Joining>,
     leaving: bool,
     /// The lanes whose peers have not confirmed the notice of the shutdown. None before a shutdown.
@@ -97,6 +99,7 @@ impl Membership {
             targets: Targets::new(&local),
             incarnations: Incarnations::default(),
             departures: Departures::default(),
+            outdated: Outdated::default(),
             joining: Some(Joining::new(join_deadline)),
             leaving: false,
             unaware: None,
@@ -133,12 +136,7 @@ impl Membership {
     /// Dials a node that the program has found.
     pub(crate) fn connect(&mut self, now: Duration, name: &str, address: &str) {
         if is_name(name) && is_address(address) && name != self.local.node.name() {
-            let contact = Contact {
-                name: name.to_owned(),
-                address: address.to_owned(),
-                instance: None,
-            };
-            self.targets.list(now, &contact);
+            self.targets.list(now, name, address, None);
         }
     }
 
@@ -209,9 +207,15 @@ impl Membership {
                 }
                 record.is_stranger = record.origin == Origin::Target
                     && !self.targets.expects(now, &record.address, &hello);
+                let node = contact.name.clone();
+                let is_outdated = self.outdated.greeted(&node, contact.instance);
                 record.peer = Some((hello.node, contact));
                 if record.is_stranger {
                     self.command(lane, Command::Refuse(Refusal::WrongNode));
+                } else if is_outdated {
+                    // After an admission the peer would report a join and a loss for each attempt. Now its handshake
+                    // fails instead, so it backs off, limits its reports, and has the reason in the error of its join.
+                    self.command(lane, Command::Abort(Violation::Outdated { node }));
                 }
             }
             Event::Candidate => self.decide(lane),
@@ -450,6 +454,9 @@ impl Membership {
     fn handshake_failed(&mut self, now: Duration, lane: LaneId, end: &End) {
         let record = &self.lanes[&lane];
         let (address, peer) = (&record.address, record.peer.as_ref().map(|it| &it.1));
+        if let End::Violation(Violation::Outdated { node }) = end {
+            self.outdated.add(now, node, peer.map(|it| it.instance));
+        }
         let stranger = peer.filter(|_| record.is_stranger && *end != End::Itself);
         let stranger = stranger.map(|peer| End::Stranger(peer.name.clone()));
         let end = stranger.as_ref().unwrap_or(end);

@@ -21,6 +21,8 @@ pub(crate) struct Overview {
     pub(crate) expects_restart: bool,
     /// The nodes that peers reach and this node does not, each with the last error.
     pub(crate) unreached: Vec<(String, String)>,
+    /// The nodes that are refused for their release, each with the reason.
+    pub(crate) outdated: Vec<(String, String)>,
     /// The addresses of other seeds that fail, each with the last error.
     pub(crate) failed_seeds: Vec<(String, String)>,
 }

@@ -33,7 +33,7 @@ enum Queue {
 
 /// The mention of a node in the list of a peer.
 struct Listing {
-    /// None if the peer is of a release that lists no instances.
+    /// None if the program has named the node.
     instance: Option<u64>,
     expires: Duration,
 }
@@ -161,15 +161,23 @@ impl Targets {
 
     /// Adds a node that a peer has named. A node that has left since is soon forgotten.
     pub(super) fn learn(&mut self, now: Duration, contact: &Contact) {
-        if let Some(target) = self.list(now, contact) {
+        if let Some(target) =
+            self.list(now, &contact.name, &contact.address, Some(contact.instance))
+        {
             target.seen_until = target.listing.as_ref().map_or(now, |it| it.expires);
         }
     }
 
     /// Like [`learn`](Self::learn), but no peer need be connected to the node.
-    pub(super) fn list(&mut self, now: Duration, contact: &Contact) -> Option<&mut Target> {
-        let (instance, expires) = (contact.instance, now + 2 * self.timing.handshake());
-        let target = self.entry(contact)?;
+    pub(super) fn list(
+        &mut self,
+        now: Duration,
+        name: &str,
+        address: &str,
+        instance: Option<u64>,
+    ) -> Option<&mut Target> {
+        let expires = now + 2 * self.timing.handshake();
+        let target = self.entry(name, address)?;
         target.listing = Some(Listing { instance, expires });
         target.next_report = target.next_report.min(now + problems::WINDOW);
         if target.queue == Queue::Slow {
@@ -271,7 +279,7 @@ impl Targets {
 
     /// Forgets the other addresses of a node that has joined, and its loss.
     pub(super) fn connected(&mut self, peer: &Contact) {
-        let current = self.address_of(peer);
+        let current = self.address_of(&peer.name, &peer.address);
         self.by_address.retain(|address, target| {
             if target.name == peer.name {
                 target.loss = None;
@@ -290,8 +298,9 @@ impl Targets {
         if *session.1 == End::PeerLeft {
             return self.by_address.retain(|_, it| it.name != peer.name);
         }
-        self.entry(peer);
-        let Some(target) = self.by_address.get_mut(self.address_of(peer)) else {
+        self.entry(&peer.name, &peer.address);
+        let address = self.address_of(&peer.name, &peer.address);
+        let Some(target) = self.by_address.get_mut(address) else {
             return;
         };
         (target.retry).resume(now, session, self.timing, &mut self.random);
@@ -299,9 +308,9 @@ impl Targets {
         // Peers have listed the node all along, which says nothing about its address from now on.
         target
             .listing
-            .take_if(|it| it.instance.is_none() || it.instance == peer.instance);
-        target.loss = peer.instance.map(|instance| Loss {
-            instance,
+            .take_if(|it| it.instance.is_none_or(|it| it == peer.instance));
+        target.loss = Some(Loss {
+            instance: peer.instance,
             time: now,
             is_reported: [false; 2],
         });
@@ -316,15 +325,12 @@ impl Targets {
         self.by_address.iter().filter(|it| order(*it) > own).count()
     }
 
-    fn address_of<'a>(&self, contact: &'a Contact) -> &'a str {
-        match self.dials_by_name {
-            true => &contact.name,
-            false => &contact.address,
-        }
+    fn address_of<'a>(&self, name: &'a str, address: &'a str) -> &'a str {
+        if self.dials_by_name { name } else { address }
     }
 
-    fn entry(&mut self, contact: &Contact) -> Option<&mut Target> {
-        let address = self.address_of(contact);
+    fn entry(&mut self, name: &str, address: &str) -> Option<&mut Target> {
+        let address = self.address_of(name, address);
         if self.by_address.len() >= MAX_TARGETS && !self.by_address.contains_key(address) {
             // Nodes that vanished long ago must not keep new ones out.
             let failed = (self.by_address.iter())
@@ -334,10 +340,10 @@ impl Targets {
             self.by_address.remove(&oldest);
         }
         let target = self.by_address.entry(address.to_owned()).or_default();
-        if target.name != contact.name {
+        if target.name != name {
             let is_running = target.retry.is_running;
             *target = Target::default();
-            target.name.clone_from(&contact.name);
+            name.clone_into(&mut target.name);
             target.retry.is_running = is_running;
         }
         Some(target)

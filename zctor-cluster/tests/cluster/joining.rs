@@ -43,7 +43,7 @@ pub async fn refused(system: &System, config: Config, words: &[&str]) -> JoinErr
 }
 
 /// Opens a lane to `node`, and reads its hello.
-pub async fn open(from: &dyn Endpoint, node: &Cluster) -> Box<dyn Lane> {
+async fn open(from: &dyn Endpoint, node: &Cluster) -> Box<dyn Lane> {
     let mut lane = from.open(&node.address()).await.unwrap();
     assert!(
         receive(&mut lane)
@@ -54,7 +54,7 @@ pub async fn open(from: &dyn Endpoint, node: &Cluster) -> Box<dyn Lane> {
     lane
 }
 
-/// Returns the hello of node `a`, as version 0.1.1 sends it.
+/// Returns the hello of node `a`, which has no cluster name.
 pub fn hello(address: &str) -> Vec<u8> {
     let mut hello = b"zctor\x01\x00".to_vec();
     hello.extend(7u64.to_le_bytes());
@@ -62,6 +62,7 @@ pub fn hello(address: &str) -> Vec<u8> {
     hello.extend(1_000_000u32.to_le_bytes());
     hello.extend([1, b'a', address.len() as u8]);
     hello.extend(address.bytes());
+    hello.extend(b"\x00\x050.2.0");
     hello
 }
 

@@ -1,5 +1,7 @@
 //! Tests of the cluster, with a module for each topic.
 
+#[path = "../../../tests/support/disguise.rs"]
+mod disguise;
 #[path = "../../../tests/support/executors.rs"]
 mod executors;
 #[path = "../../../tests/rig/src/port.rs"]
@@ -19,4 +21,5 @@ mod namesakes;
 mod partitions;
 #[cfg(unix)]
 mod processes;
+mod releases;
 mod strangers;

@@ -9,12 +9,12 @@ use std::time::Duration;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
 use zctor::prelude::*;
-use zctor_cluster::link::{Direct, Link, Tls};
+use zctor_cluster::link::{Direct, Tls};
 use zctor_cluster::{Cluster, ClusterEvent, Config};
 
-use crate::joining::{config, frame, hello, last_words, link, open, refused, start, system};
+use crate::joining::{config, link, refused, start, system};
 use crate::links::certificates::Authority;
-use crate::links::support::{PATIENCE, receive, send, within};
+use crate::links::support::{PATIENCE, within};
 
 #[actor]
 enum Watcher {
@@ -74,49 +74,6 @@ fn node_of_another_cluster_is_refused_and_both_learn_both_names() {
             "{problem}"
         );
         assert_eq!(a.nodes(), []);
-    });
-}
-
-/// Version 0.1.1 ignores the end of a hello, and knows the kinds of frames up to 9.
-#[test]
-fn node_of_the_first_release_gets_only_frames_that_it_can_read() {
-    within(async {
-        let (_m, node) = start(config("m", link()).cluster_name("shop")).await;
-        let (_z, other) = start(config("z", link()).seed(node.address())).await;
-        let old = link().listen("a").await.unwrap();
-        let mut lane = old.open(&node.address()).await.unwrap();
-        let text = |text: &str| [&[text.len() as u8], text.as_bytes()].concat();
-        let greeting = receive(&mut lane).await.unwrap();
-        assert!(greeting.starts_with(b"zctor\x01\x00"));
-        assert_eq!(
-            greeting[27..],
-            [text("m"), text(&node.address()), text("shop")].concat()
-        );
-        send(&mut lane, &hello(old.address())).await.unwrap();
-        send(&mut lane, &frame(b"", 1, 3)).await.unwrap();
-        let peers = loop {
-            let frame = receive(&mut lane).await.unwrap();
-            match frame.last().unwrap() {
-                5 => break frame,
-                kind => assert!([0, 2, 3].contains(kind), "{frame:?}"),
-            }
-        };
-        assert_eq!(
-            peers[..peers.len() - 6],
-            [text("z"), text(&other.address())].concat()
-        );
-
-        let strict = config("s", link())
-            .cluster_name("shop")
-            .require_cluster_name();
-        let (_s, strict) = start(strict).await;
-        let mut lane = open(&*old, &strict).await;
-        send(&mut lane, &hello(old.address())).await.unwrap();
-        let abort = last_words(lane).await;
-        assert!(
-            abort.contains("without a cluster_name") && abort.ends_with('\x09'),
-            "{abort}"
-        );
     });
 }
 

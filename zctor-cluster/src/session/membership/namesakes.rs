@@ -30,9 +30,9 @@ pub(super) struct Namesake {
 impl Membership {
     /// Looks for namesakes in the list of a peer.
     pub(super) fn compare_names(&mut self, now: Duration, contacts: &[Contact]) {
-        for contact in contacts.iter().filter(|it| it.instance.is_some()) {
+        for contact in contacts {
             if contact.name == self.local.node.name() {
-                let wins = contact.instance < Some(self.local.node.instance());
+                let wins = contact.instance < self.local.node.instance();
                 self.namesake.outranked = wins.then_some(now);
             } else if let Some(&lane) = self.holders.get(&contact.name)
                 && self.is_other_instance(lane, contact)

@@ -59,6 +59,11 @@ impl Membership {
         self.departures.may_be_restarting(now, node)
     }
 
+    pub(crate) fn refusal_of(&self, now: Duration, node: &str, within: Duration) -> Option<String> {
+        let ago = now.saturating_sub(self.outdated.refused_at(node)?);
+        (ago <= within).then(|| End::outdated(node).to_string())
+    }
+
     pub(crate) fn overview(&self, now: Duration) -> Overview {
         let unreached = self.targets.unreached(now).filter(|(name, _)| {
             !self.holders.contains_key(*name) && !self.may_be_restarting(now, name)
@@ -67,6 +72,7 @@ impl Membership {
         let failed_seeds = (seeds.iter().filter(|seed| !seed.is_own && seed.has_failed))
             .filter_map(|seed| Some((seed.address, seed.failure?)));
         let as_text = |(name, end): (&str, &End)| (name.to_owned(), end.to_string());
+        let outdated = (self.outdated.names(now)).map(|name| as_text((name, &End::outdated(name))));
         let connected = self.holders.values().filter(|lane| self.is_up(**lane));
         Overview {
             age: now,
@@ -77,6 +83,7 @@ impl Membership {
             losses: self.departures.losses,
             expects_restart: self.departures.any_may_be_restarting(now),
             unreached: unreached.map(as_text).collect(),
+            outdated: outdated.collect(),
             failed_seeds: failed_seeds.map(as_text).collect(),
         }
     }

@@ -10,7 +10,7 @@ use crate::session::end::{Refusal, Violation};
 use crate::session::frame::Frame;
 use crate::session::fuzz::{MESSAGE_LIMIT, TIMEOUT, encoded, fuzz_frames, hello};
 use crate::session::limits::{MAX_PEERS, PART, PAYLOAD_ROOM};
-use crate::session::{Command, End, Event, Hello, Session};
+use crate::session::{Command, End, Event, Hello, RELEASE, Session};
 
 const START: Duration = Duration::ZERO;
 
@@ -132,14 +132,21 @@ fn bad_frame_ends_the_session_and_tells_the_peer() {
 #[test]
 fn bad_hello_ends_the_session() {
     let new = || Session::new(START, &hello("a", 1), Some("b"));
-    let good = hello("b", 2).encode();
-    // Without its last byte, it is the hello of version 0.1.1.
-    for length in 5..good.len() - 1 {
-        assert_violates(new(), &good[..length], Violation::Truncated);
+    let whole = hello("b", 2).encode();
+    let start = &whole[..whole.len() - RELEASE.len() - 2];
+    for length in (5..start.len()).chain(start.len() + 2..whole.len()) {
+        assert_violates(new(), &whole[..length], Violation::Truncated);
     }
-    let named = |end: &[u8]| [&good[..good.len() - 1], end].concat();
-    assert_violates(new(), &named(b"\x05shop"), Violation::Truncated);
-    assert_violates(new(), &named(b"\x01\n"), Violation::Invalid("cluster name"));
+    let node = "b".to_owned();
+    assert_violates(new(), start, Violation::Outdated { node });
+    let ending = |end: &[u8]| [start, end].concat();
+    assert_violates(new(), &ending(b"\x05shop"), Violation::Truncated);
+    assert_violates(
+        new(),
+        &ending(b"\x01\n"),
+        Violation::Invalid("cluster name"),
+    );
+    assert_violates(new(), &ending(b"\x00\x01\n"), Violation::Invalid("release"));
     assert_violates(new(), b"GET / HTTP/1.1", Violation::NoHello);
     assert_violates(new(), b"zctor\x02\x00", Violation::Version(2));
     assert_violates(
@@ -153,6 +160,49 @@ fn bad_hello_ends_the_session() {
         &hello("c", 2).encode(),
         Violation::Uncertified { claimed, certified },
     );
+}
+
+#[test]
+fn fields_after_the_release_are_ignored() {
+    let bytes = [&hello("b", 2).encode()[..], b"\xff later"].concat();
+    assert_eq!(Hello::decode(&bytes), Ok(hello("b", 2)));
+}
+
+/// Returns a session with a peer whose hello has no release, and whose list has overtaken its first payload.
+fn awaiting_level() -> Session {
+    let mut peer = hello("b", 2);
+    peer.release = None;
+    let mut session = offering(&peer);
+    while session.next_event().is_some() {}
+    session.receive(START, &encoded(1, &Frame::Accept));
+    session.receive(START, &encoded(2, &Frame::Peers(Vec::new())));
+    session.receive(START, &encoded(3, &Frame::Heartbeat));
+    assert_eq!(session.next_event(), None);
+    assert!(!session.wants_payload());
+    session
+}
+
+#[test]
+fn peer_without_a_release_joins_with_its_level() {
+    let first = b"12345678\x05\x00\x01\x03";
+    for frame in [Frame::Payload(first), Frame::Part(first)] {
+        let mut session = awaiting_level();
+        let bytes = encoded(4, &frame);
+        let is_whole = session.receive(START, &bytes).is_some();
+        assert_eq!(is_whole, frame == Frame::Payload(first));
+        assert!(matches!(session.next_event(), Some(Event::Up { .. })));
+        assert_eq!(session.next_event(), Some(Event::Peers(Vec::new())));
+    }
+}
+
+#[test]
+fn peer_without_a_release_or_a_level_ends_the_handshake() {
+    let node = "b".to_owned();
+    let short = encoded(4, &Frame::Payload(b"1234"));
+    assert_violates(awaiting_level(), &short, Violation::Outdated { node });
+    let mut session = awaiting_level();
+    session.tick(TIMEOUT);
+    assert_eq!(end(&mut session), Some(End::NoAnswer));
 }
 
 #[test]
@@ -223,11 +273,12 @@ fn leave_without_an_answer_ends_at_its_time_limit() {
 #[test]
 fn fuzz_target_holds_on_seeded_input() {
     let greeting = hello("b", 2).encode();
-    let bodies: [&[u8]; 6] = [
+    let bodies: [&[u8]; 7] = [
         b"",
         b"\x01",
         b"12345678",
-        b"\x01c\x03c:1",
+        b"\x01c\x03c:112345678",
+        b"12345678\x05\x00\x01\x03",
         &greeting,
         &[0; 200],
     ];
@@ -250,6 +301,7 @@ fn fuzz_target_holds_on_seeded_input() {
         "unknown kind",
         "message_limit",
         "version",
+        "older than",
         "silent",
         "has left",
     ] {
