@@ -4,8 +4,7 @@
 //! actor costs one record for many messages.
 //!
 //! The body of a record has the marks, in postcard: the last number that has arrived, the seal, and a list of runs. A
-//! run is the position of its mark in `Mark::ALL`, its first number and its length. A node of level 1 neither sends nor
-//! gets a body.
+//! run is the position of its mark in `Mark::ALL`, its first number and its length.
 
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::{Arc, Weak};
@@ -35,23 +34,18 @@ impl Wake for News {
 type MarksForm = (u64, bool, Vec<(u8, u64, u64)>);
 
 /// Returns a record with its body.
-fn record(actor: u64, (progress, marks): (Progress, Option<Marks>)) -> (Record<'static>, Vec<u8>) {
-    let report = Box::new(Report(progress));
-    let body = marks.map(|marks| {
-        let runs = marks
-            .runs
-            .iter()
-            .map(|it| (it.mark as u8, it.first, it.count));
-        let form: MarksForm = (marks.arrived, marks.is_sealed, runs.collect());
-        postcard::to_extend(&form, Vec::new()).expect("postcard can write numbers")
-    });
-    (Record::Progress { actor, report }, body.unwrap_or_default())
+fn record(actor: u64, (progress, marks): (Progress, Marks)) -> (Record<'static>, Vec<u8>) {
+    let report = Box::new(Report::of(progress));
+    let runs = marks
+        .runs
+        .iter()
+        .map(|it| (it.mark as u8, it.first, it.count));
+    let form: MarksForm = (marks.arrived, marks.is_sealed, runs.collect());
+    let body = postcard::to_extend(&form, Vec::new()).expect("postcard can write numbers");
+    (Record::Progress { actor, report }, body)
 }
 
-fn read_marks(body: &[u8]) -> Result<Option<Marks>, String> {
-    if body.is_empty() {
-        return Ok(None);
-    }
+fn read_marks(body: &[u8]) -> Result<Marks, String> {
     let (arrived, is_sealed, runs) = postcard::from_bytes::<MarksForm>(body)
         .map_err(|error| format!("a report of progress cannot be read: {error}"))?;
     let run = |(mark, first, count): (u8, u64, u64)| {
@@ -60,19 +54,19 @@ fn read_marks(body: &[u8]) -> Result<Option<Marks>, String> {
     };
     // A relay that missed a mark might send a message again that has begun.
     let runs: Option<_> = runs.into_iter().map(run).collect();
-    Ok(Some(Marks {
+    Ok(Marks {
         arrived,
         is_sealed,
         runs: runs.ok_or("a report of progress has an unknown mark")?,
-    }))
+    })
 }
 
 impl Peer {
-    /// Answers a spawn with the handle of a child. If both nodes can, the child reports its progress from now on.
+    /// Answers a spawn with the handle of a child. If the child can, it reports its progress from now on.
     pub(crate) fn reply_with_child(self: &Arc<Peer>, request: u64, child: &Lent) {
         let (target, actor) = (&child.export.target, child.export.key.actor);
         let news = Arc::new(News(Arc::downgrade(self), actor));
-        let is_hosted = self.has_level(1) && target.host(news.into(), self.has_level(2));
+        let is_hosted = target.host(news.into());
         // The first progress is read under the same lock that creates the lease. News is sent only for an actor
         // with a lease, so news between the two steps would be lost.
         self.with(|tables| {
@@ -131,7 +125,7 @@ pub(crate) fn expect_progress(child: &Actor, mut reply: &[u8]) {
         && let Some(route) = RemoteActor::of(child)
     {
         route.is_hosted.store(true, Relaxed);
-        child.report_progress(report.0, marks);
+        child.report_progress(report.progress(), marks);
     }
 }
 
@@ -143,5 +137,47 @@ impl Tables {
             let (record, marks) = record(actor, progress);
             self.outbox.push(&record, &marks);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use zctor::extend::remote::Intake;
+
+    use super::*;
+
+    const PROGRESS: Progress = Progress {
+        intake: Intake::Stalled,
+        is_leaving: true,
+        room: 30,
+        failed: 31,
+        skipped: 32,
+    };
+
+    #[test]
+    fn progress_has_the_layout_of_the_last_release() {
+        let run = Run {
+            mark: Mark::Begun,
+            first: 8,
+            count: 2,
+        };
+        let marks = Marks {
+            arrived: 9,
+            is_sealed: true,
+            runs: vec![run],
+        };
+        let (ours, body) = record(7, (PROGRESS, marks));
+        let mut bytes = Vec::new();
+        ours.write(&body, &mut bytes);
+        assert_eq!(bytes[..13], [22, 7, 1, 1, 0, 0, 0, 0, 30, 0, 31, 32, 0]);
+        assert_eq!(bytes[13..], [6, 9, 1, 1, 2, 8, 2]);
+
+        // The last release has counts in the reserved numbers.
+        bytes[..13].copy_from_slice(&[22, 7, 1, 1, 9, 1, 2, 3, 30, 4, 31, 32, 5]);
+        let Ok((Record::Progress { report, .. }, body)) = Record::read(&mut &bytes[..]) else {
+            panic!("no progress");
+        };
+        assert_eq!(report.progress(), PROGRESS);
+        assert_eq!(read_marks(body).unwrap().arrived, 9);
     }
 }

@@ -57,7 +57,10 @@ impl Peer {
             }
             let error = address.source.is_none().then_some(reason);
             if address.is_relayed {
-                actor.report_loss(address.message, count, kind, reason);
+                // The relay counts its tells itself, from the marks and at the exit of its target.
+                if kind == FailureKind::Refused {
+                    actor.report_refusal(address.message, reason);
+                }
             } else if reason.contains(UNREADABLE) {
                 // One unreadable tell says nothing about the next tell. So this avoids `record_lost`, which would
                 // return the next tell to its sender with an error.

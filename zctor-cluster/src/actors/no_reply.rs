@@ -1,8 +1,8 @@
 //! The record of an ask that has no reply.
 //!
 //! A node ends the session at a variant of [`Unanswered`] that it does not know, but ignores the
-//! body of this record. So a detail that not all nodes know is sent in the body, beside the general
-//! variant. The body is empty, or a byte that names the detail and then its data.
+//! body of this record. So details are sent in the body, beside the general variant. The body is
+//! empty, or a byte that names the detail and then its data.
 
 use zctor::extend::guard::plain;
 use zctor::extend::{RouteError, Unanswered};

@@ -15,9 +15,9 @@ use zctor::extend::{RouteError, Unanswered};
 use zctor::observe::FailureKind;
 
 use crate::Node;
-use crate::actors::record::LEVEL;
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Host, Lent, Peer, Tables, Waiting};
+use crate::session::LEVEL;
 
 /// Senders are refused when so many runs of tells are not confirmed.
 const MAX_RUNS: usize = 1 << 22;
@@ -48,7 +48,6 @@ impl Peer {
             tables: Mutex::new(Some(tables)),
             is_ready: AtomicBool::new(true),
             queued: AtomicUsize::new(0),
-            level: Default::default(),
             message_limit: host.limits.message.min(their_limit),
         })
     }
@@ -78,11 +77,6 @@ impl Peer {
             .unwrap_or_default();
         proxies.iter().for_each(|proxy| proxy.report_closing());
         wake_all(senders);
-    }
-
-    /// Returns true if the other node reads the records of this [`LEVEL`].
-    pub(crate) fn has_level(&self, level: u8) -> bool {
-        self.level.load(Relaxed) >= level
     }
 
     /// Calls `change` under the lock, and then wakes the driver and the senders that can go on.

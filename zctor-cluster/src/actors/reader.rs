@@ -3,7 +3,6 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
@@ -154,7 +153,9 @@ impl Reader {
                 is_relayed: true,
                 ..Incoming::plain(actor, body)
             }),
-            Record::Progress { actor, report } => peer.progressed(actor, report.0, body)?,
+            Record::Progress { actor, report } => {
+                peer.progressed(actor, report.progress(), body)?
+            }
             Record::Reply { request } => {
                 answer(peer, request, Ok((body, std::mem::take(&mut self.offers))))
             }
@@ -162,12 +163,7 @@ impl Reader {
                 answer(peer, request, Err(no_reply::with_detail(why, body)))
             }
             Record::Cancel { request } => peer.withdraw(request),
-            Record::Taken { tells } => {
-                if let [level, ..] = body {
-                    peer.level.store(*level, Relaxed);
-                }
-                drop(peer.with(|tables| tables.tells.settle(tells)));
-            }
+            Record::Taken { tells } => drop(peer.with(|tables| tables.tells.settle(tells))),
             Record::Lost {
                 tells,
                 count,
@@ -327,15 +323,11 @@ impl Reader {
             }
         };
         if let Some(export) = self.last.as_ref().filter(|_| is_relayed) {
-            export
-                .target
-                .count_arrival(matches!(delivered, Ok(true)), ask.is_some());
+            export.target.count_arrival(matches!(delivered, Ok(true)));
         }
         match delivered {
             // The relay takes it back, so it is not lost.
-            Err(Unanswered::Stopped(_)) if is_relayed && ask.is_none() && peer.has_level(2) => {
-                Ok(())
-            }
+            Err(Unanswered::Stopped(_)) if is_relayed && ask.is_none() => Ok(()),
             delivered => delivered.map(drop),
         }
     }

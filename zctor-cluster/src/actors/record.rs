@@ -12,10 +12,6 @@ use zctor::extend::remote::{ExitOrigin, ExitReport};
 use zctor::extend::remote::{Intake, Progress};
 use zctor::extend::{RouteError, Unanswered};
 
-/// The records that this release reads. It is the body of the first record of a session, a [`Record::Taken`].
-/// Version 0.1.4 sends no body and ignores it, so its level is 0. Version 0.1.5 has level 1, and 0.1.6 level 2.
-pub(crate) const LEVEL: u8 = 3;
-
 /// The most bytes of the name of an actor, a group or a kind.
 pub(crate) const MAX_NAME: usize = 255;
 /// The most handles in one message, and so the most members of a group on one node.
@@ -47,7 +43,8 @@ pub(crate) enum Record<'a> {
     Cancel {
         request: u64,
     },
-    /// The first `tells` of the session have reached their mailboxes, or were reported as lost.
+    /// The first `tells` of the session have reached their mailboxes, or were reported as lost. A session begins
+    /// with this record, whose body is then the sender's level: see `session/release.rs`.
     Taken {
         tells: u64,
     },
@@ -129,7 +126,7 @@ pub(crate) enum Record<'a> {
         request: u64,
         actor: u64,
     },
-    /// A tell or an ask that has a trace, or is from a relay. Like the next records, it needs a receiver of [`LEVEL`] 1.
+    /// A tell or an ask that has a trace, or is from a relay.
     Message {
         actor: u64,
         /// The request and the deadline.
@@ -140,7 +137,7 @@ pub(crate) enum Record<'a> {
         #[serde(borrow)]
         trace: Option<(&'a str, u8)>,
     },
-    /// For a receiver of level 2 the body has the marks: see `hosting.rs`.
+    /// The body has the marks: see `hosting.rs`.
     Progress {
         actor: u64,
         report: Box<Report>,
@@ -172,15 +169,14 @@ pub(crate) enum Order<'a> {
         tag: &'a str,
         plan: Option<(usize, Duration)>,
     },
-    /// The next `Stop` is from a supervisor, which kills the actor after this time. It needs [`LEVEL`] 1.
+    /// The next `Stop` is from a supervisor, which kills the actor after this time.
     ShutDown(Option<Duration>),
     /// The actor is to begin no further message of its relay, or none with this tag that has arrived. Like the next
     /// order, it is only for an actor that reports marks.
     Recall(#[serde(borrow)] Option<&'a str>),
     /// Like `Recall(None)`, once the actor's node leaves.
     RecallAtLeave,
-    /// Like `Recall(None)`, in the last third of the shutdown of the actor's node. False withdraws that. It needs
-    /// [`LEVEL`] 3.
+    /// Like `Recall(None)`, in the last third of the shutdown of the actor's node. False withdraws that.
     RecallWhenLate(bool),
 }
 
@@ -279,24 +275,41 @@ enum ExitOriginForm {
     },
 }
 
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Report(#[serde(with = "ProgressForm")] pub(crate) Progress);
-
-#[derive(Serialize, Deserialize)]
-#[serde(remote = "Progress")]
-struct ProgressForm {
+/// The form of a [`Progress`]. The reserved numbers are sent as 0, and ignored.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Report {
     #[serde(with = "IntakeForm")]
     intake: Intake,
     is_leaving: bool,
-    arrived: u64,
-    refused_asks: u64,
-    unseen: u64,
-    unfinished: u64,
+    reserved_1: [u64; 4],
     room: u64,
-    handled: u64,
+    reserved_2: u64,
     failed: u64,
     skipped: u64,
-    dropped: u64,
+    reserved_3: u64,
+}
+
+impl Report {
+    pub(crate) fn of(progress: Progress) -> Report {
+        Report {
+            intake: progress.intake,
+            is_leaving: progress.is_leaving,
+            room: progress.room,
+            failed: progress.failed,
+            skipped: progress.skipped,
+            ..Report::default()
+        }
+    }
+
+    pub(crate) fn progress(&self) -> Progress {
+        Progress {
+            intake: self.intake,
+            is_leaving: self.is_leaving,
+            room: self.room,
+            failed: self.failed,
+            skipped: self.skipped,
+        }
+    }
 }
 
 #[derive(Serialize, Deserialize)]

@@ -59,15 +59,15 @@ impl<P: Remote> Target for Inlet<P> {
         Box::pin(Inlet::credit(self))
     }
 
-    fn host(&self, reader: Waker, reads_marks: bool) -> bool {
-        Inlet::host(self, reader, reads_marks)
+    fn host(&self, reader: Waker) -> bool {
+        Inlet::host(self, reader)
     }
 
-    fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
-        Inlet::count_arrival(self, is_accepted, is_ask);
+    fn count_arrival(&self, is_accepted: bool) {
+        Inlet::count_arrival(self, is_accepted);
     }
 
-    fn progress(&self, is_last: bool) -> Option<(Progress, Option<Marks>)> {
+    fn progress(&self, is_last: bool) -> Option<(Progress, Marks)> {
         Inlet::progress(self, is_last)
     }
 

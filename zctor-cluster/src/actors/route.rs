@@ -1,7 +1,6 @@
 //! The route of a proxy: it encodes on the sender's thread, straight into the outbox.
 
 use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 use std::task::Waker;
 use std::time::Duration;
@@ -32,7 +31,7 @@ pub(crate) struct RemoteActor {
     pub(super) is_hosted: AtomicBool,
 }
 
-/// The facts about a message for which the records of version 0.1.4 have no field.
+/// The facts about a message for which `Record::Tell` and `Record::Ask` have no field.
 struct Extras {
     is_relayed: bool,
     trace: Option<(String, u8)>,
@@ -102,16 +101,9 @@ impl RemoteActor {
         self.peer.report_lost(vec![(address, 1)], kind, reason);
     }
 
-    /// Returns the facts that a message takes along, if the other node reads them.
-    fn extras(&self, is_from_relay: bool) -> Extras {
-        Extras {
-            is_relayed: is_from_relay && self.is_hosted.load(Relaxed),
-            trace: self
-                .peer
-                .has_level(1)
-                .then(|| self.peer.host.traces.current())
-                .flatten(),
-        }
+    fn extras(&self, is_relayed: bool) -> Extras {
+        let trace = self.peer.host.traces.current();
+        Extras { is_relayed, trace }
     }
 
     fn encode<P: Remote>(&self, envelope: &Envelope<P>) -> Result<Encoded, RouteError> {
@@ -215,14 +207,10 @@ impl RemoteActor {
             Command::Release => self.peer.with(|it| it.release(self.actor)).unwrap_or(()),
             Command::Stop => self.order(Order::Stop),
             Command::Kill => self.order(Order::Kill),
-            Command::ShutDown(limit) if self.peer.has_level(1) => {
-                self.order(Order::ShutDown(limit))
-            }
+            Command::ShutDown(limit) => self.order(Order::ShutDown(limit)),
             Command::Recall(Recall::All) => self.order(Order::Recall(None)),
             Command::Recall(Recall::AtLeave) => self.order(Order::RecallAtLeave),
-            Command::Recall(Recall::WhenLate(seals)) if self.peer.has_level(3) => {
-                self.order(Order::RecallWhenLate(seals))
-            }
+            Command::Recall(Recall::WhenLate(seals)) => self.order(Order::RecallWhenLate(seals)),
             Command::Recall(Recall::Variant(message)) => {
                 if let Some(tag) = self.tag(message) {
                     self.order(Order::Recall(Some(tag)));
@@ -265,9 +253,8 @@ impl<P: Remote> Route<P> for RemoteActor {
             Ok(encoded) => encoded,
             Err(error) => return Err((error, envelope)),
         };
-        // A relay that gets marks calls `send_kept`. The messages of a second relay must not get numbers.
-        let is_from_relay = matches!(caller, Caller::Relays(_)) && source.is_none();
-        let extras = self.extras(is_from_relay && !self.peer.has_level(2));
+        // The relay that gets the marks calls `send_kept`. The messages of a second relay must not get numbers.
+        let extras = self.extras(false);
         match WaitingCaller::of::<P>(envelope) {
             Some(waiting) => return Ok(self.ask(&encoded, &extras, caller, Box::new(waiting))),
             None => self.tell(&encoded, &extras, message, source.as_ref()),

@@ -5,7 +5,6 @@ use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::hash::RandomState;
 use std::pin::Pin;
-use std::sync::atomic::AtomicU8;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::Waker;
@@ -69,8 +68,6 @@ pub(crate) struct Peer {
     pub(super) is_ready: AtomicBool,
     pub(super) queued: AtomicUsize,
     pub(super) message_limit: usize,
-    /// The [level](crate::actors::record::LEVEL) of the other node. It is 0 until its first record has arrived.
-    pub(super) level: AtomicU8,
 }
 
 #[derive(Default)]
@@ -190,11 +187,11 @@ pub(crate) trait Target: Send + Sync {
     fn status(&self) -> usize;
 
     /// Makes the actor report its progress to `reader`. Returns false if it cannot.
-    fn host(&self, reader: Waker, reads_marks: bool) -> bool;
+    fn host(&self, reader: Waker) -> bool;
     /// Counts a message from the relay of a hosted actor.
-    fn count_arrival(&self, is_accepted: bool, is_ask: bool);
+    fn count_arrival(&self, is_accepted: bool);
     /// `is_last` means that this node leaves.
-    fn progress(&self, is_last: bool) -> Option<(Progress, Option<Marks>)>;
+    fn progress(&self, is_last: bool) -> Option<(Progress, Marks)>;
     /// The variant of a `recall` is named by its tag.
     fn recall(&self, recall: Recall<'_>);
     /// Announces a stop by a supervisor, which kills the actor after `limit`.

@@ -6,7 +6,6 @@ use std::sync::{Mutex, OnceLock};
 
 use crate::cell::remote::route::Proxy;
 use crate::cell::remote::route_calls::{Marks, Progress};
-use crate::metrics::failures::FailureKind;
 use crate::util::lock::lock;
 
 #[derive(Default)]
@@ -21,37 +20,24 @@ pub(crate) struct Feed {
 #[derive(Default)]
 pub(crate) struct News {
     pub(crate) progress: Progress,
-    /// None if the other node reports only counts.
-    pub(crate) marks: Option<Marks>,
-    pub(crate) losses: Vec<Loss>,
+    pub(crate) marks: Marks,
+    /// The variants of tells that the other node has refused, each with the reason.
+    pub(crate) refusals: Vec<(&'static str, String)>,
 }
 
 impl News {
-    pub(crate) fn add(&mut self, progress: Progress, marks: Option<Marks>) {
+    pub(crate) fn add(&mut self, progress: Progress, marks: Marks) {
         self.progress = progress;
-        match (&mut self.marks, marks) {
-            (Some(all), Some(new)) => {
-                (all.arrived, all.is_sealed) = (new.arrived, new.is_sealed);
-                all.runs.extend(new.runs);
-            }
-            (Some(_), None) => {}
-            (all, new) => *all = new,
-        }
+        self.marks.arrived = marks.arrived;
+        self.marks.is_sealed = marks.is_sealed;
+        self.marks.runs.extend(marks.runs);
     }
 }
 
-/// Tells of the relay that have not reached the mailbox.
-pub(crate) struct Loss {
-    pub(crate) message: &'static str,
-    pub(crate) count: u64,
-    pub(crate) kind: FailureKind,
-    pub(crate) reason: String,
-}
-
 impl Feed {
-    /// Returns None if the other node reports no progress. Called before the first news are taken.
-    pub(crate) fn has_marks(&self) -> Option<bool> {
-        Some(lock(self.news.get()?).marks.is_some())
+    /// Returns true if the other node reports progress.
+    pub(crate) fn has_progress(&self) -> bool {
+        self.news.get().is_some()
     }
 
     /// Returns true if the actor's node has said that it leaves in order.
@@ -68,8 +54,8 @@ impl Feed {
         self.has_news.store(false, Release);
         Some(News {
             progress: news.progress,
-            marks: news.marks.take(),
-            losses: std::mem::take(&mut news.losses),
+            marks: std::mem::take(&mut news.marks),
+            refusals: std::mem::take(&mut news.refusals),
         })
     }
 }

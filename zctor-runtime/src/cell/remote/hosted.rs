@@ -29,8 +29,6 @@ pub(crate) enum Relay {
     /// In another system of this process.
     SameProcess,
     Remote,
-    /// On a node of version 0.1.5. It reads only counts, and takes no message back.
-    Counting,
 }
 
 pub(crate) struct Hosted {
@@ -44,10 +42,9 @@ pub(crate) struct Hosted {
     seals_at_leave: AtomicBool,
     /// The relay has asked for the messages that would begin in the last third of the shutdown.
     seals_when_late: AtomicBool,
-    /// The relay's messages: all, those that the mailbox has accepted, and the other asks. Only the reader writes them.
+    /// The relay's messages: all, and those that the mailbox has accepted. Only the reader writes them.
     arrived: AtomicU64,
     accepted: AtomicU64,
-    refused_asks: AtomicU64,
     /// How many of them may be in the mailbox, whatever other senders have there. None if they get no such exception.
     pub(super) allowance: Option<usize>,
     journal: Mutex<Journal>,
@@ -68,10 +65,6 @@ impl Hosted {
 
     pub(super) fn journal(&self) -> MutexGuard<'_, Journal> {
         lock(&self.journal)
-    }
-
-    pub(super) fn takes_back(&self) -> bool {
-        self.relay != Relay::Counting
     }
 
     /// Returns the number for the relay's next message.
@@ -128,7 +121,7 @@ impl Hosted {
 
 impl<P: Protocol> Cell<P> {
     /// Counts a message of the relay. The task that reads the progress calls this, so it sees both together.
-    pub(crate) fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
+    pub(crate) fn count_arrival(&self, is_accepted: bool) {
         let Some(hosted) = self.hosted() else {
             return;
         };
@@ -137,12 +130,9 @@ impl<P: Protocol> Cell<P> {
         if is_accepted {
             let accepted = hosted.accepted.load(Relaxed);
             hosted.accepted.store(accepted + 1, Relaxed);
-        } else {
-            hosted.refused_asks.fetch_add(is_ask.into(), Relaxed);
+        } else if !self.mailbox.is_closed() {
             // The relay takes back what a closed mailbox has refused.
-            if !self.mailbox.is_closed() {
-                hosted.journal().refuse(number);
-            }
+            hosted.journal().refuse(number);
         }
         // The first report lets the relay measure the round trip.
         if !is_accepted || number == 1 {
@@ -188,8 +178,7 @@ impl<P: Protocol> Cell<P> {
         }
         // The relay's own mailbox applies the capacity to the senders. It may have accepted a window of messages
         // before it learns that `ready` holds a mailbox full of them, and one of those may release the others.
-        let may_grow =
-            relay != Relay::Counting && !self.overflow.drops() && !P::MAILBOX.is_lock_free();
+        let may_grow = !self.overflow.drops() && !P::MAILBOX.is_lock_free();
         let capacity = self.mailbox.capacity().filter(|_| may_grow);
         let is_in_process = matches!(relay, Relay::SameSystem | Relay::SameProcess);
         let hosted = Hosted {
@@ -202,9 +191,8 @@ impl<P: Protocol> Cell<P> {
             seals_when_late: AtomicBool::new(false),
             arrived: AtomicU64::new(0),
             accepted: AtomicU64::new(0),
-            refused_asks: AtomicU64::new(0),
             allowance: capacity.map(|it| it.saturating_mul(2)),
-            journal: Mutex::new(Journal::new(relay != Relay::Counting)),
+            journal: Mutex::default(),
             handed_back: Mutex::new(is_in_process.then(BTreeMap::new)),
         };
         let is_first = self.rare().role.set(Box::new(Role::Hosted(hosted))).is_ok();
@@ -215,7 +203,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Returns the progress of a hosted actor, and its marks since the last call.
-    pub(crate) fn take_progress(&self) -> Option<(Progress, Option<Marks>)> {
+    pub(crate) fn take_progress(&self) -> Option<(Progress, Marks)> {
         let hosted = self.hosted()?;
         // Unlike a store, the swap also acquires, so the counts below include all that preceded the last signal of
         // news.
@@ -228,9 +216,9 @@ impl<P: Protocol> Cell<P> {
         if has_ended {
             journal.finish();
         }
-        let totals = journal.totals(hosted.accepted.load(Relaxed));
+        let totals = journal.totals();
         let marks = journal.take_marks(hosted.arrived.load(Relaxed));
-        let own = (totals.unseen + journal.held()) as usize;
+        let own = journal.waiting(hosted.accepted.load(Relaxed)) as usize;
         drop(journal);
         let capacity = self.mailbox.capacity().filter(|_| !self.overflow.drops());
         let taken = self.mailbox.state.ordinary();
@@ -249,7 +237,6 @@ impl<P: Protocol> Cell<P> {
         let progress = Progress {
             intake,
             is_leaving: hosted.is_leaving.load(Acquire),
-            refused_asks: hosted.refused_asks.load(Relaxed),
             room: room.map_or(u64::MAX, |room| room as u64),
             ..totals
         };

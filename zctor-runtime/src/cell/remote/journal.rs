@@ -16,8 +16,8 @@ pub(crate) fn number_in(field: u64) -> u64 {
 
 #[derive(Default)]
 pub(crate) struct Journal {
-    /// The marks since the last report. None for a relay that reads only counts.
-    runs: Option<Vec<Run>>,
+    /// The marks since the last report.
+    runs: Vec<Run>,
     /// The position in `runs` of the last run of each mark.
     last_runs: [usize; Mark::ALL.len()],
     /// The messages of the current handler.
@@ -28,20 +28,11 @@ pub(crate) struct Journal {
     is_sealed: bool,
     seen: u64,
     held: u64,
-    handled: u64,
-    dropped: u64,
     failed: u64,
     skipped: u64,
 }
 
 impl Journal {
-    pub(crate) fn new(has_marks: bool) -> Journal {
-        Journal {
-            runs: has_marks.then(Vec::new),
-            ..Journal::default()
-        }
-    }
-
     /// Returns the number of messages that `ready` holds.
     pub(crate) fn held(&self) -> u64 {
         self.held
@@ -53,11 +44,8 @@ impl Journal {
         self.held = self.held + u64::from(mark == Mark::Held) - u64::from(*field & HELD != 0);
         let number = number_in(*field);
         *field = number | SEEN | if mark == Mark::Held { HELD } else { 0 };
-        match mark {
-            Mark::Begun => self.in_hand.push(number),
-            Mark::Handled => self.handled += 1,
-            Mark::Dropped => self.dropped += 1,
-            _ => {}
+        if mark == Mark::Begun {
+            self.in_hand.push(number);
         }
         self.log(number, mark);
     }
@@ -68,9 +56,8 @@ impl Journal {
     }
 
     fn log(&mut self, number: u64, mark: Mark) {
-        let (Some(runs), last) = (&mut self.runs, &mut self.last_runs[mark as usize]) else {
-            return;
-        };
+        let runs = &mut self.runs;
+        let last = &mut self.last_runs[mark as usize];
         match runs.get_mut(*last) {
             Some(run) if run.mark == mark && run.first + run.count == number => run.count += 1,
             _ => {
@@ -108,7 +95,6 @@ impl Journal {
         for at in 0..self.in_hand.len() {
             self.log(self.in_hand[at], Mark::Handled);
         }
-        self.handled += self.in_hand.len() as u64;
         self.in_hand.clear();
     }
 
@@ -129,32 +115,32 @@ impl Journal {
         self.recalled[variant] = up_to;
     }
 
-    /// Lets no further message begin, if the relay takes messages back.
+    /// Lets no further message begin.
     pub(crate) fn seal(&mut self) {
-        self.is_sealed = self.runs.is_some();
+        self.is_sealed = true;
     }
 
-    /// Returns the totals of the `accepted` messages.
-    pub(crate) fn totals(&self, accepted: u64) -> Progress {
+    /// Returns how many of the `accepted` messages are still in the mailbox.
+    pub(crate) fn waiting(&self, accepted: u64) -> u64 {
+        accepted.saturating_sub(self.seen) + self.held
+    }
+
+    /// Returns a progress that has only the totals.
+    pub(crate) fn totals(&self) -> Progress {
         Progress {
-            arrived: accepted,
-            unseen: accepted.saturating_sub(self.seen),
-            unfinished: accepted.saturating_sub(self.handled + self.dropped),
-            handled: self.handled + self.in_hand.len() as u64,
             failed: self.failed,
             skipped: self.skipped,
-            dropped: self.dropped,
             ..Progress::default()
         }
     }
 
     /// Takes the marks since the last call. `arrived` is the last number that was given to a message.
-    pub(crate) fn take_marks(&mut self, arrived: u64) -> Option<Marks> {
-        Some(Marks {
-            runs: std::mem::take(self.runs.as_mut()?),
+    pub(crate) fn take_marks(&mut self, arrived: u64) -> Marks {
+        Marks {
+            runs: std::mem::take(&mut self.runs),
             is_sealed: self.is_sealed,
             arrived,
-        })
+        }
     }
 }
 
@@ -163,13 +149,13 @@ mod tests {
     use super::*;
 
     fn runs(journal: &mut Journal) -> Vec<(Mark, u64, u64)> {
-        let runs = journal.take_marks(0).unwrap().runs;
+        let runs = journal.take_marks(0).runs;
         Vec::from_iter(runs.iter().map(|it| (it.mark, it.first, it.count)))
     }
 
     #[test]
     fn row_of_messages_is_one_run_for_each_mark() {
-        let mut journal = Journal::new(true);
+        let mut journal = Journal::default();
         for mut field in 1..=1000 {
             journal.mark(&mut field, Mark::Held);
             assert!(journal.begin(&mut field, 0, false));
@@ -177,14 +163,13 @@ mod tests {
         }
         let expected = [Mark::Held, Mark::Begun, Mark::Handled].map(|it| (it, 1, 1000));
         assert_eq!(runs(&mut journal), expected);
-        let totals = journal.totals(1002);
-        assert_eq!((totals.unseen, totals.unfinished), (2, 2));
+        assert_eq!(journal.waiting(1002), 2);
         assert_eq!(journal.held(), 0);
     }
 
     #[test]
     fn recall_stops_only_earlier_messages_of_its_variant_and_a_seal_all() {
-        let mut journal = Journal::new(true);
+        let mut journal = Journal::default();
         journal.recall(1, 2);
         let begun =
             [(1, 0), (2, 1), (3, 1)].map(|(mut it, kind)| journal.begin(&mut it, kind, false));
@@ -193,12 +178,5 @@ mod tests {
         journal.seal();
         assert!(!journal.begin(&mut 4, 0, false));
         assert_eq!(runs(&mut journal), []);
-    }
-
-    #[test]
-    fn relay_that_takes_nothing_back_gets_no_seal() {
-        let mut journal = Journal::new(false);
-        journal.seal();
-        assert!(journal.begin(&mut 1, 0, false));
     }
 }

@@ -44,8 +44,7 @@ impl Core {
 
     /// Returns the number of held messages that go back to a relay when the actor exits.
     pub(crate) fn held_for_relay(&self) -> usize {
-        let hosted = self.hosted().filter(|it| it.takes_back());
-        hosted.map_or(0, |it| it.journal().held() as usize)
+        self.hosted().map_or(0, |it| it.journal().held() as usize)
     }
 }
 
@@ -97,7 +96,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns true if a message that the actor drops now goes back to its relay.
     pub(crate) fn outlives(&self, envelope: &mut P::Envelope) -> bool {
-        self.is_ending() && self.numbered(envelope).is_some_and(|it| it.0.takes_back())
+        self.is_ending() && self.numbered(envelope).is_some()
     }
 
     /// Leaves a message to its relay. One on another node has kept its own copy.

@@ -133,27 +133,18 @@ pub struct Marks {
     pub runs: Vec<Run>,
 }
 
-/// How far an actor has come with the messages of its relay. The counts are totals since the relay has begun. A relay
-/// that gets [`Marks`] reads only `room`, `failed` and `skipped` of them.
+/// The state of an actor that a relay needs beside the [`Marks`].
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Progress {
     pub intake: Intake,
     /// The actor's system shuts down, and waits for the relay to stop the actor.
     pub is_leaving: bool,
-    /// The relay's messages that the mailbox has accepted.
-    pub arrived: u64,
-    pub refused_asks: u64,
-    /// The messages that the actor has not dequeued. Version 0.1.5 adds those of other senders.
-    pub unseen: u64,
-    /// The messages that wait now, are in a handler, or were dropped by the exit.
-    pub unfinished: u64,
     /// The free slots of the mailbox.
     pub room: u64,
-    pub handled: u64,
+    /// Totals since the relay has begun.
     pub failed: u64,
     pub skipped: u64,
-    pub dropped: u64,
 }
 
 /// The state of a mailbox, as a relay needs to know it.

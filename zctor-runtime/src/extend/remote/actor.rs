@@ -5,7 +5,6 @@ use std::ops::Deref;
 use std::sync::{Arc, Weak};
 
 use crate::cell::monitored::watchers::{Monitor, Observer, Scope, Watcher};
-use crate::cell::remote::feed::Loss;
 use crate::cell::remote::route::Proxy;
 use crate::cell::remote::route_calls::{Marks, Progress};
 use crate::exit::Exit;
@@ -145,25 +144,17 @@ impl Actor {
             .record_lost(message, count, FailureKind::Refused, reason);
     }
 
-    /// Like [`record_lost`](Actor::record_lost), for tells of a relay that gets progress, and counts them itself.
+    /// Tells the relay of a proxy why the other node has refused its tells of the variant `message`.
     #[doc(hidden)]
-    pub fn report_loss(&self, message: &'static str, count: u64, kind: FailureKind, reason: &str) {
+    pub fn report_refusal(&self, message: &'static str, reason: &str) {
         if let Some(proxy) = self.0.proxy() {
-            let reason = reason.to_owned();
-            proxy.add_news(|news| {
-                news.losses.push(Loss {
-                    message,
-                    count,
-                    kind,
-                    reason,
-                })
-            });
+            proxy.add_news(|news| news.refusals.push((message, reason.to_owned())));
         }
     }
 
     /// Passes the result of `Inlet::progress` to the relay of a proxy. The first call must precede the relay's start.
     #[doc(hidden)]
-    pub fn report_progress(&self, progress: Progress, marks: Option<Marks>) {
+    pub fn report_progress(&self, progress: Progress, marks: Marks) {
         if let Some(proxy) = self.0.proxy() {
             proxy.add_news(|news| news.add(progress, marks));
         }

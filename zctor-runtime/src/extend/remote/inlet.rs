@@ -107,15 +107,11 @@ impl<P: Protocol> Inlet<P> {
         }
     }
 
-    /// Makes the actor the child of a relay on another node, which `reads_marks` or only counts. `reader` is woken when
-    /// there is new [progress](Inlet::progress). Returns false for an actor that cannot report any, such as a proxy.
+    /// Makes the actor the child of a relay on another node. `reader` is woken when there is new
+    /// [progress](Inlet::progress). Returns false for an actor that cannot report any, such as a proxy.
     #[doc(hidden)]
-    pub fn host(&self, reader: Waker, reads_marks: bool) -> bool {
-        let relay = match reads_marks {
-            true => Relay::Remote,
-            false => Relay::Counting,
-        };
-        self.0.host(reader, relay)
+    pub fn host(&self, reader: Waker) -> bool {
+        self.0.host(reader, Relay::Remote)
     }
 
     /// Gives a message of that relay its number, before it is delivered.
@@ -128,13 +124,13 @@ impl<P: Protocol> Inlet<P> {
 
     /// Counts a message of that relay, even one that could not be decoded. Call it in the task that reads the progress.
     #[doc(hidden)]
-    pub fn count_arrival(&self, is_accepted: bool, is_ask: bool) {
-        self.0.count_arrival(is_accepted, is_ask);
+    pub fn count_arrival(&self, is_accepted: bool) {
+        self.0.count_arrival(is_accepted);
     }
 
     /// Returns the progress for that relay, which must get each result. `is_last` means that this node leaves.
     #[doc(hidden)]
-    pub fn progress(&self, is_last: bool) -> Option<(Progress, Option<Marks>)> {
+    pub fn progress(&self, is_last: bool) -> Option<(Progress, Marks)> {
         if is_last {
             self.0.hosted()?.leave();
         }

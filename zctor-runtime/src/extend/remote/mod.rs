@@ -11,7 +11,6 @@
 
 pub(super) mod actor;
 mod batches;
-mod counts;
 mod credit;
 mod inlet;
 pub(super) mod kept;

@@ -128,15 +128,11 @@ impl<P: Protocol> Numbers<P> {
     /// Counts the ends that the target has reported.
     pub(super) fn read(&mut self, news: News) {
         let (relay, target) = (&self.relay, &self.target);
-        let losses = news.losses.into_iter();
-        let refusals = losses.filter(|it| it.kind == FailureKind::Refused);
-        self.refusals
-            .extend(refusals.map(|it| (it.message, it.reason)));
+        self.refusals.extend(news.refusals);
         let (mut handled, mut dropped) = (0, 0);
-        let marks = news.marks.unwrap_or_default();
         let now = relay.executor().now();
         let (mut begun, mut served) = (Vec::new(), BTreeSet::new());
-        self.window.update(&marks, now, |entry, mark| {
+        self.window.update(&news.marks, now, |entry, mark| {
             if let Some(admission) = admission_of(entry) {
                 match mark {
                     Mark::Held | Mark::Collected => admission.wait_elsewhere(),

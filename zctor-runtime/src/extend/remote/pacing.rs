@@ -10,7 +10,6 @@ use crate::cell::remote::feed::News;
 use crate::cell::remote::hosted::Relay;
 use crate::cell::remote::route_calls::{Intake, Progress, Recall};
 use crate::exit::{ExitKind, ExitReason, Fate};
-use crate::extend::remote::counts::Counts;
 use crate::extend::remote::credit::Credit;
 use crate::extend::remote::inlet::Inlet;
 use crate::extend::remote::numbers::{Numbers, Sent};
@@ -40,9 +39,7 @@ pub(super) struct Pacing<P: Protocol> {
 
 enum Source<P: Protocol> {
     Numbers(Numbers<P>),
-    /// For a target on a node of version 0.1.5.
-    Counts(Counts),
-    /// For a target that reports no progress: one on a node of version 0.1.4, or one with its own supervisor.
+    /// For a target that reports no progress, such as one with its own supervisor.
     Credit(Credit),
 }
 
@@ -52,12 +49,12 @@ impl<P: Protocol> Pacing<P> {
         target: &Handle<P>,
         other_node: OtherNode,
     ) -> Pacing<P> {
-        let has_marks = match target.cell().proxy() {
+        let reports_progress = match target.cell().proxy() {
             // If two relays have the same target, only the first one gets its progress and counts its lost
             // messages.
             Some(proxy) => {
                 let is_first = proxy.relay.set(Arc::<Cell<P>>::downgrade(relay)).is_ok();
-                proxy.feed.has_marks().filter(|_| is_first)
+                is_first && proxy.feed.has_progress()
             }
             None => {
                 let distance = match Arc::ptr_eq(&relay.system, &target.cell().system) {
@@ -65,14 +62,14 @@ impl<P: Protocol> Pacing<P> {
                     false => Relay::SameProcess,
                 };
                 let reader = relay.task_context().waker().clone();
-                target.cell().host(reader, distance).then_some(true)
+                target.cell().host(reader, distance)
             }
         };
-        let pace = || Pace::new(relay.mailbox.capacity(), relay.executor().now());
-        let by = match has_marks {
-            Some(true) => Source::Numbers(Numbers::new(relay, target, pace())),
-            Some(false) => Source::Counts(Counts::new(pace())),
-            None => Source::Credit(Credit::refused(target)),
+        let by = if reports_progress {
+            let pace = Pace::new(relay.mailbox.capacity(), relay.executor().now());
+            Source::Numbers(Numbers::new(relay, target, pace))
+        } else {
+            Source::Credit(Credit::refused(target))
         };
         if let Some(link) = relay.parent_link() {
             link.is_draining.store(false, Release);
@@ -112,7 +109,7 @@ impl<P: Protocol> Pacing<P> {
     pub(super) fn numbers(&mut self) -> Option<&mut Numbers<P>> {
         match &mut self.by {
             Source::Numbers(numbers) => Some(numbers),
-            _ => None,
+            Source::Credit(_) => None,
         }
     }
 
@@ -121,7 +118,6 @@ impl<P: Protocol> Pacing<P> {
         !self.is_draining
             && match &self.by {
                 Source::Numbers(numbers) => numbers.allows(is_high),
-                Source::Counts(counts) => counts.allows(is_high),
                 Source::Credit(credit) => credit.allows(is_high),
             }
     }
@@ -164,7 +160,7 @@ impl<P: Protocol> Pacing<P> {
             self.drain();
             // The stop follows all messages, so the target refuses none.
             self.target.stop();
-            self.is_moving = matches!(self.by, Source::Numbers(_));
+            self.is_moving = true;
         }
     }
 
@@ -203,26 +199,24 @@ impl<P: Protocol> Pacing<P> {
 
     /// Counts the ends that the target has reported since the last call, and returns its report.
     fn read_news(&mut self, is_last: bool) -> Option<Progress> {
+        let Source::Numbers(numbers) = &mut self.by else {
+            return None;
+        };
         let target = self.target.cell();
-        let news = match (&self.by, target.proxy()) {
-            (Source::Credit(_), _) => return None,
-            (_, Some(proxy)) => proxy.feed.take_news()?,
-            (_, None) if is_last || target.hosted()?.has_news() => {
-                let ((progress, marks), losses) = (target.take_progress()?, Vec::new());
+        let news = match target.proxy() {
+            Some(proxy) => proxy.feed.take_news()?,
+            None if is_last || target.hosted()?.has_news() => {
+                let (progress, marks) = target.take_progress()?;
                 News {
                     progress,
                     marks,
-                    losses,
+                    refusals: Vec::new(),
                 }
             }
-            (_, None) => return None,
+            None => return None,
         };
         let progress = news.progress;
-        match &mut self.by {
-            Source::Numbers(numbers) => numbers.read(news),
-            Source::Counts(counts) => counts.read(&self.relay, news),
-            Source::Credit(_) => {}
-        }
+        numbers.read(news);
         Some(progress)
     }
 
@@ -233,11 +227,7 @@ impl<P: Protocol> Pacing<P> {
         match &mut self.by {
             Source::Numbers(numbers) => {
                 numbers.add(kind, sent, bytes);
-                self.target.cell().count_arrival(true, false);
-            }
-            Source::Counts(counts) => {
-                counts.add(kind.index(), variant.is_high(), || relay.executor().now());
-                relay.set_own_waiting(counts.len() as usize);
+                self.target.cell().count_arrival(true);
             }
             Source::Credit(credit) => {
                 // The target will not report its end.
@@ -253,7 +243,7 @@ impl<P: Protocol> Pacing<P> {
     pub(super) fn refused(&mut self) {
         match &mut self.by {
             Source::Credit(credit) => *credit = Credit::refused(&self.target),
-            _ => self.drain(),
+            Source::Numbers(_) => self.drain(),
         }
     }
 
@@ -261,8 +251,7 @@ impl<P: Protocol> Pacing<P> {
     pub(super) fn poll_stalled(&mut self) -> Poll<()> {
         match &mut self.by {
             Source::Numbers(numbers) if numbers.is_stalled() => Poll::Ready(()),
-            Source::Counts(counts) if counts.is_stalled() => Poll::Ready(()),
-            Source::Numbers(_) | Source::Counts(_) => Poll::Pending,
+            Source::Numbers(_) => Poll::Pending,
             Source::Credit(credit) => {
                 credit.poll_stalled(&self.target, &mut self.relay.task_context())
             }
@@ -276,12 +265,9 @@ impl<P: Protocol> Drop for Pacing<P> {
         let exit = self.target.cell().end_reason();
         let exit = exit.unwrap_or(ExitReason::Killed);
         self.read_news(true);
-        let reason = format!("its actor {} {}", self.target.label(), Fate(Some(&exit)));
-        let kind = FailureKind::of_exit(Some(&exit));
-        match &mut self.by {
-            Source::Numbers(numbers) => numbers.settle(kind, &reason),
-            Source::Counts(counts) => counts.lose_rest(&self.relay, kind, &reason),
-            Source::Credit(_) => {}
+        if let Source::Numbers(numbers) = &mut self.by {
+            let reason = format!("its actor {} {}", self.target.label(), Fate(Some(&exit)));
+            numbers.settle(FailureKind::of_exit(Some(&exit)), &reason);
         }
     }
 }
