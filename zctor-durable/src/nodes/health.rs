@@ -167,6 +167,9 @@ fn describe_status(node: &Node, report: &mut Report) {
         )
     } else if status.excluded_by.is_some() {
         let detail = match &node.trust {
+            _ if !lock(&node.refusals).is_empty() => {
+                "it leaves the shards to them; upgrade the nodes whose zctor is too old"
+            }
             Some(trust) if !trust.own.is_bridge => {
                 "it leaves the shards to them; check its network, `node_port` and `node_host`"
             }
@@ -253,7 +256,7 @@ fn describe_shards(node: &Node, directory: &Directory, report: &mut Report) -> V
         }
         if !node.reaches(member) {
             let mut detail = format!("{total} shards are on {}", node.unreached(member));
-            if node.trust.is_some() {
+            if node.trust.is_some() && node.refusal_of(member).is_none() {
                 detail = format!("{detail}; {}", node.remedy(member));
             }
             // A node without shards cannot reach the keys of this one.

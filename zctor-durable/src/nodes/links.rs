@@ -1,12 +1,14 @@
 //! Connects a node to the other members of the roster.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use futures_util::future::select;
-use zctor::extend::guard::lock;
+use futures_util::future::{Either, select};
+use zctor::extend::guard::{lock, plain};
+use zctor_cluster::Cluster;
 
 use super::network::Network;
 use super::node::{Node, until};
@@ -47,6 +49,7 @@ impl Links {
         let is_member =
             |process: &ProcessId| members.iter().any(|it| it.contact.process == *process);
         self.tasks.retain(|process, _| is_member(process));
+        lock(&self.node.refusals).retain(|process, _| is_member(process));
         let mut gateways = lock(&self.node.gateways);
         let all = std::mem::take(&mut *gateways).into_iter();
         let (kept, gone) = all.partition(|(process, _)| is_member(process));
@@ -81,6 +84,7 @@ impl Links {
 /// Keeps the gateway of a process in the node's table for as long as it can be reached.
 async fn keep(node: Arc<Node>, network: Network, peer: Contact) {
     let (system, name) = (&node.engine.system, gateway_name(peer.process));
+    let began = system.now();
     let cluster = || network.cluster_of(&peer, &node.contact);
     loop {
         let Some(cluster) = cluster() else {
@@ -89,11 +93,21 @@ async fn keep(node: Arc<Node>, network: Network, peer: Contact) {
             continue;
         };
         cluster.connect(&peer.name, &peer.address);
-        let found = match cluster.wait_for_node(&peer.name).timeout(PATIENCE).await {
+        let linked = cluster
+            .wait_for_node(&peer.name)
+            .timeout(PATIENCE)
+            .into_future();
+        let refusal = note_refusal(&node, cluster, &peer, began);
+        let linked = match select(pin!(linked), pin!(refusal)).await {
+            Either::Left((linked, _)) => linked,
+            Either::Right((never, _)) => match never {},
+        };
+        let found = match linked {
             Ok(_) => cluster.lookup_on::<Gateway>(&peer.name, &name).await,
             Err(error) => Err(error),
         };
         if let Ok(gateway) = found {
+            lock(&node.refusals).remove(&peer.process);
             // A sweep or the next read of the roster makes up for each tell to a gateway.
             zctor_cluster::ignore_lost_tells(&gateway);
             let replaced = lock(&node.gateways).insert(peer.process, gateway.clone());
@@ -106,5 +120,29 @@ async fn keep(node: Arc<Node>, network: Network, peer: Contact) {
             node.review.notify_one();
         }
         system.sleep(PAUSE).await;
+    }
+}
+
+/// Notes and reports that the cluster refuses `peer` for its release. It runs while the link is awaited.
+async fn note_refusal(
+    node: &Node,
+    cluster: &Cluster,
+    peer: &Contact,
+    began: Instant,
+) -> Infallible {
+    loop {
+        node.engine.system.sleep(PAUSE).await;
+        // An earlier refusal may be of a former process with this name, which has been upgraded since.
+        if let Some(reason) = cluster.refusal_of(&peer.name, node.engine.since(began))
+            && lock(&node.refusals)
+                .insert(peer.process, reason.clone())
+                .is_none()
+        {
+            node.engine.warn(format_args!(
+                "this node has no link with the node `{}`, so neither can call the other's keys: {reason}",
+                plain(&peer.name)
+            ));
+            node.changed.notify_waiters();
+        }
     }
 }

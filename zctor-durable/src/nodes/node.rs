@@ -55,6 +55,8 @@ pub(super) struct Node {
     pub(super) roster_read: Notify,
     /// The latest problems of the cluster, which say why a link is missing.
     pub(super) problems: Mutex<VecDeque<String>>,
+    /// The members that the cluster refuses for their release, each with the reason and the remedy.
+    pub(super) refusals: Mutex<BTreeMap<ProcessId, String>>,
     pub(super) moves: Mutex<Moves>,
     pub(super) coverage: Mutex<Coverage>,
     pub(super) quarantine: Quarantine,
@@ -99,6 +101,7 @@ impl Node {
             compare: Notify::new(),
             roster_read: Notify::new(),
             problems: Mutex::default(),
+            refusals: Mutex::default(),
             moves: Mutex::default(),
             coverage: Mutex::default(),
             quarantine: Quarantine::default(),
@@ -185,12 +188,13 @@ impl Node {
         self.is(member) || lock(&self.gateways).contains_key(&member.contact.process)
     }
 
-    /// Waits until each shard of a kind has an owner that this node reaches, but at most for `START`.
+    /// Waits until each shard of a kind has an owner that this node reaches or refuses, but at most for `START`.
     pub(super) async fn until_reachable(&self, kind: &str) {
         let reachable = until(&self.changed, || {
             let directory = self.directory();
             let owner = |shard| directory.owner(kind, shard);
-            (0..=u8::MAX).all(|shard| owner(shard).is_some_and(|it| self.reaches(it.0)))
+            let is_settled = |owner| self.reaches(owner) || self.refusal_of(owner).is_some();
+            (0..=u8::MAX).all(|shard| owner(shard).is_some_and(|it| is_settled(it.0)))
         });
         let _ = self.engine.system.timeout(START, reachable).await;
     }

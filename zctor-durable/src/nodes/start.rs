@@ -202,6 +202,7 @@ async fn check_links(
         let Some(cause) = node.reaches_none_of(&owners) else {
             return Ok(());
         };
+        is_certain |= owners.iter().all(|it| node.refusal_of(it).is_some());
         if is_certain || since(begun) >= 6 * limit {
             return Err(StoreError::configuration(format_args!(
                 "this node reaches none of the nodes that run the store's actors, {cause}"

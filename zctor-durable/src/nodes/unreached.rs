@@ -52,6 +52,11 @@ impl Node {
         }
     }
 
+    /// Returns the reason with the remedy, if this node refuses a member for its release.
+    pub(super) fn refusal_of(&self, member: &Member) -> Option<String> {
+        lock(&self.refusals).get(&member.contact.process).cloned()
+    }
+
     /// Returns an example with its remedy, if there are `owners` and this node reaches none of them.
     pub(super) fn reaches_none_of<'a>(
         &self,
@@ -61,6 +66,9 @@ impl Node {
         let first = owners
             .first()
             .filter(|_| !owners.iter().any(|it| self.reaches(it)))?;
+        if let Some(refused) = owners.iter().find(|it| self.refusal_of(it).is_some()) {
+            return Some(format!("such as {}", self.unreached(refused)));
+        }
         Some(format!(
             "such as {}; {}",
             self.unreached(first),
@@ -68,9 +76,12 @@ impl Node {
         ))
     }
 
-    /// Says that a member cannot be reached, with the cause if one is known.
+    /// Says that a member cannot be reached, with the cause if one is known. A refusal includes its remedy.
     pub(super) fn unreached(&self, member: &Member) -> String {
         let (name, addresses) = (plain(&member.contact.name), self.addresses(member));
+        if let Some(reason) = self.refusal_of(member) {
+            return format!("the node `{name}` at {addresses}: {reason}");
+        }
         let cause = self.failed_dial(member).or_else(|| {
             let (problems, mark) = (lock(&self.problems), format!("`{name}`"));
             problems.iter().rfind(|text| text.contains(&mark)).cloned()

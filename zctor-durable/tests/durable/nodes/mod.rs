@@ -16,6 +16,7 @@ mod load;
 mod lost_owners;
 mod offers;
 mod outages;
+mod outdated;
 mod progress;
 mod readiness;
 pub mod troubles;
