@@ -236,14 +236,6 @@ impl Database {
         lock(&self.0).live_fences(node)
     }
 
-    /// Makes the next processes of the node with this name look like 0.1.3 to others, or ends that.
-    #[doc(hidden)]
-    pub fn set_outdated(&self, node: &str, is_outdated: bool) {
-        let outdated = &mut lock(&self.0).outdated;
-        outdated.remove(node);
-        outdated.extend(is_outdated.then(|| node.to_owned()));
-    }
-
     /// Begins a new timeline, as the promotion of a standby does.
     #[doc(hidden)]
     pub fn promote(&self) {

@@ -144,7 +144,7 @@ impl Staged {
 
 fn answers(parts: &Parts, job: &Message) -> Option<Answers> {
     let begun = answer(&parts.engine, job, BEGUN)?;
-    let untouched = if parts.queues.records_attempts(job) {
+    let untouched = if Body::parse(&job.body).header.is_tracked {
         answer(&parts.engine, job, UNTOUCHED)?.body
     } else {
         Arc::clone(&begun.body)

@@ -21,10 +21,6 @@ pub(crate) const MAX_NODES: usize = 257;
 
 /// The part of a database that only a shared store has.
 pub(crate) trait Registry: Send + Sync + 'static {
-    /// Returns the ID under which a process joins. A simulation can make it the ID of an earlier release.
-    fn mark(&self, process: ProcessId) -> ProcessId {
-        process
-    }
     /// Adds a fence row with the number 0 and the lowest free slot, or returns None if all are taken.
     /// In the same transaction, revokes the earlier rows of the same process, and those without shards
     /// that have stood still for the applicant's `patience`. It may delete rows that were revoked long ago.

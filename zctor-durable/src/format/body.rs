@@ -41,7 +41,8 @@ pub(crate) struct Header {
     /// The name by which the sender of a job can cancel it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) name: Option<String>,
-    /// True in a job whose sender's release records each attempt before it begins. 0.1.3 does not.
+    /// True in a job of which each attempt is recorded before it begins. A job without it may have begun even if it
+    /// has no record.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_tracked: bool,
 }

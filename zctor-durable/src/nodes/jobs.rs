@@ -4,26 +4,13 @@ use std::sync::Arc;
 
 use super::directory::Directory;
 use super::node::Node;
-use crate::backend::roster::Member;
 use crate::work::jobs::hosts::Hosts;
 
 /// Tells each queue which other nodes run its worker.
 pub(super) fn publish_hosts(node: &Node, directory: &Directory) {
-    let ignores_claims = |member: &&Member| !member.contact.process.obeys_claims();
-    let outdated = Vec::from_iter(directory.members.iter().filter(ignores_claims));
-    let kinds = outdated.iter().flat_map(|it| &it.kinds).cloned();
-    let now = node.engine.now();
-    node.parts.queues.set_hosts(now, kinds, |kind| {
+    node.parts.queues.set_hosts(|kind| {
         let others = directory.hosts(kind).filter(|it| !node.is(it));
-        let others = Vec::from_iter(others.map(|it| it.node));
-        let runs_it = |it: &&&Member| {
-            others.contains(&it.node) || directory.owners(kind).contains(&Some(it.node))
-        };
-        let outdated = outdated
-            .iter()
-            .find(runs_it)
-            .map(|it| it.contact.name.clone());
-        Hosts { others, outdated }
+        Hosts(others.map(|it| it.node).collect())
     });
 }
 

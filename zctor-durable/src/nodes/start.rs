@@ -57,7 +57,7 @@ pub(crate) async fn join(
     let (cluster, keys) = (&network.cluster, network.keys.clone());
     let system = cluster.system();
     let contact = Contact {
-        process: registry.mark(ProcessId::obeying_claims(new_id(system))),
+        process: ProcessId::obeying_claims(new_id(system)),
         name: cluster.name().to_owned(),
         address: cluster.address(),
         host: network.host.clone(),

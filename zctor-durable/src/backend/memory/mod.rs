@@ -53,8 +53,6 @@ pub(crate) struct MemoryDatabase {
     pub(crate) is_down: bool,
     pub(crate) lane_reads: u64,
     pub(crate) job_reads: u64,
-    /// The names of the nodes that join as if they ignored the claims of jobs.
-    pub(crate) outdated: HashSet<String>,
     /// The names of the nodes whose calls all fail.
     pub(crate) cut_off: HashSet<String>,
     /// The names of the nodes whose calls reach another database.
@@ -409,10 +407,6 @@ impl Backend for Memory {
 }
 
 impl Registry for Memory {
-    fn mark(&self, process: ProcessId) -> ProcessId {
-        ProcessId(process.0 ^ i64::from(lock(&self.tables).outdated.contains(&self.name)))
-    }
-
     fn join(&self, applicant: Applicant) -> Answer<Option<Joined>> {
         let seen = Arc::clone(&self.seen);
         self.call(move |tables, fault| {

@@ -1,10 +1,10 @@
 //! The workers of this node, and what each waits for.
 
 use zctor::extend::guard::plain;
-use zctor_health::{Panel, Problem, Report, Severity};
+use zctor_health::{Panel, Report, Severity};
 
 use super::text::age;
-use super::work::{BACKLOG, obstacle};
+use super::work::obstacle;
 use crate::ops::parts::Parts;
 
 const WORKERS: Panel = Panel::new(
@@ -17,15 +17,6 @@ pub(super) fn describe(parts: &Parts, kind: &str, severity: Severity, report: &m
     let Some(status) = parts.queues.status(kind) else {
         return;
     };
-    let name = plain(kind);
-    if let Some(node) = &status.voided_by {
-        let problem = Problem::warning(format!("the worker {name} can exceed its limits"));
-        let detail = format!(
-            "the node `{}` runs zctor 0.1.3, which ignores `total_concurrency` and `rate_limit`; complete the rollout",
-            plain(node)
-        );
-        report.problem(BACKLOG, problem.detail(detail));
-    }
     let waits_for = match (status.waiting_since, status.next_retry) {
         (Some(_), _) => obstacle(status.limit).to_owned(),
         _ if status.suspects > 0 => "the end of a pause after crashes".to_owned(),
@@ -36,5 +27,5 @@ pub(super) fn describe(parts: &Parts, kind: &str, severity: Severity, report: &m
         (None, None) => "new jobs".to_owned(),
     };
     let running = format!("{} of {}", status.running, status.concurrency);
-    report.row(WORKERS, severity, [name, running, waits_for]);
+    report.row(WORKERS, severity, [plain(kind), running, waits_for]);
 }

@@ -167,8 +167,7 @@ impl Claim {
             && is_job_key(&job.message.lane.to.key, job.message.id)
             && outcome.body.len() <= MAX_HANDOFF
             && Arc::ptr_eq(&tenure.term, &self.choice.term)
-            && !engine.is_stopping()
-            && self.queue.state().hosts.share_jobs();
+            && !engine.is_stopping();
         (is_usual && engine.holds.reserve_idle(asker)).then(|| Arc::clone(tenure))
     }
 

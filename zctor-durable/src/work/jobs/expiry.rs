@@ -24,7 +24,6 @@ use crate::base::ids::{Epoch, MessageId};
 use crate::base::time::{Millis, Uptime, WallTime, millis};
 use crate::engine::tenure::Tenure;
 use crate::engine::transaction::Chain;
-use crate::format::json::shard_of;
 
 /// The time for which jobs wait before the first pass, and the least time between two passes.
 const REST: Millis = 500;
@@ -170,21 +169,10 @@ async fn pass(queue: &Arc<JobQueue>) -> Result<Passed, StoreError> {
 /// Returns true if all these jobs have given up here.
 async fn expire(
     queue: &Arc<JobQueue>,
-    mut slots: Vec<MessageKey>,
+    slots: Vec<MessageKey>,
     at: &Moment,
 ) -> Result<bool, StoreError> {
-    let (count, hosts) = (slots.len(), queue.state().hosts.clone());
-    // A node that ignores claims may be running any job of its shards, so it must get none of these meanwhile.
-    let mut pins = Vec::new();
-    slots.retain(|(lane, _)| {
-        let pin = hosts.pin(&at.owned, shard_of(&lane.to.key));
-        let is_allowed = hosts.share_jobs() || pin.is_some();
-        pins.extend(pin);
-        is_allowed
-    });
-    if slots.is_empty() {
-        return Ok(false);
-    }
+    let count = slots.len();
     let lookup: &dyn Lookup = &*queue.engine.backend;
     let jobs = lookup.at(slots, SHOWN_BODY).await?;
     let (whole, large): (Vec<_>, Vec<_>) = jobs.into_iter().partition(Listed::is_whole);

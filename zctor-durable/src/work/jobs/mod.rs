@@ -8,7 +8,7 @@
 //! A job that waits beyond its deadline gives up without a claim (`expiry.rs`).
 //!
 //! A worker has shards like any enum, but they are only a preference, which keeps busy nodes from competing for the
-//! same jobs. Beside a node of 0.1.3, which ignores claims, each node keeps to its shards (`hosts.rs`).
+//! same jobs.
 //!
 //! Begin with `worker.rs`.
 

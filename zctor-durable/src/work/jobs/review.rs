@@ -8,30 +8,29 @@ use super::worker::JobQueue;
 use crate::backend::jobs::change::{Action, Condition, JobChange, Verdict, Version};
 use crate::backend::jobs::search::ClaimRow;
 use crate::backend::records::{RunningOn, Write};
-use crate::backend::roster::Shards;
 use crate::engine::tenure::Term;
 use crate::engine::transaction::Chain;
-use crate::format::json::shard_of;
 
-/// Returns the shards whose jobs run on other nodes, or None if the review must be repeated.
-pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Shards> {
+/// Returns false if the review must be repeated.
+pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> bool {
     let engine = &queue.engine;
     // A job that ends during the read is no forgotten claim.
     let was_taken = Vec::from_iter(queue.state().taken.keys().copied());
     let claims = engine.backend.claims(Arc::clone(&queue.kind)).await;
     engine.note_scan(claims.as_ref().err());
-    let (owned, now) = (engine.owned.of(&queue.kind), engine.now());
-    let (mut lent, mut changes) = (Shards::default(), Vec::new());
+    let Ok(claims) = claims else {
+        return false;
+    };
+    let now = engine.now();
+    let mut changes = Vec::new();
     for ClaimRow {
         id,
         record,
         is_held,
         attempts,
-    } in claims.ok()?
+    } in claims
     {
         let state = &mut *queue.state();
-        let shard = shard_of(&record.lane.to.key);
-        let tenure = owned.tenure(shard);
         let is_own = matches!(record.running_on, RunningOn::Begun(node) | RunningOn::Parked(node) if node == term.node);
         let next = match state.taken.get_mut(&id) {
             Some(taken) if is_own => {
@@ -43,11 +42,7 @@ pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Shar
             }
             _ if is_own && was_taken.binary_search(&id).is_ok() => continue,
             _ if is_own && is_held => released(&record, now),
-            _ if is_held => {
-                lent.insert(shard);
-                continue;
-            }
-            _ if tenure.is_none() && !state.hosts.share_jobs() => continue,
+            _ if is_held => continue,
             _ => after_crash(&record, now),
         };
         let seen = attempts.map_or(Version::GONE, |attempts| Version {
@@ -62,12 +57,18 @@ pub(super) async fn review(queue: Arc<JobQueue>, term: Arc<Term>) -> Option<Shar
         ));
     }
     if changes.is_empty() {
-        return Some(lent);
+        return true;
     }
     let writes = changes.iter().cloned().map(Write::Job).collect();
-    engine.commit(Some(&Chain::of(&term)), writes).await.ok()?;
+    if engine
+        .commit(Some(&Chain::of(&term)), writes)
+        .await
+        .is_err()
+    {
+        return false;
+    }
     queue.state().expect_retry(now);
     let is_decided =
         |it: &Arc<JobChange>| matches!(it.verdict.get(), Some(Verdict::Applied | Verdict::Stale));
-    changes.iter().all(is_decided).then_some(lent)
+    changes.iter().all(is_decided)
 }

@@ -75,7 +75,7 @@ impl Searcher {
     }
 
     pub(super) fn begin(&mut self, queue: &JobQueue, state: &mut State, at: Moment) {
-        let is_confined = !state.hosts.share_jobs() || at.now < state.contended_until;
+        let is_confined = at.now < state.contended_until;
         let own = at.owned.usable_shards();
         self.keeps_to_shards = (is_confined || state.is_failing(at.now)) && own != Shards::ALL;
         let shards = |keeps_to_own| if keeps_to_own { own } else { Shards::ALL };

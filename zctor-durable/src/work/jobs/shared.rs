@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, Weak};
 use zctor::extend::guard::lock;
 
 use super::handoff::Askers;
-use super::hosts::{Hosts, OutdatedHosts};
+use super::hosts::Hosts;
 use super::slots::Limit;
 use super::worker::{Bid, JobQueue};
 use crate::backend::Head;
@@ -17,7 +17,6 @@ use crate::backend::records::Message;
 use crate::base::time::{Uptime, WallTime};
 use crate::engine::hook::CommitHook;
 use crate::engine::queue::Queue;
-use crate::format::body::Body;
 
 #[derive(Default)]
 pub(crate) struct Queues {
@@ -30,7 +29,6 @@ pub(crate) struct Queues {
     askers: Mutex<BTreeMap<Arc<str>, Weak<dyn Askers>>>,
     /// The workers for whose jobs other nodes should look.
     pub(crate) calls_for_help: Queue<Arc<str>>,
-    outdated: Mutex<OutdatedHosts>,
 }
 
 /// One worker on this node, for the health report.
@@ -42,8 +40,6 @@ pub(crate) struct Status {
     pub(crate) limit: Option<Limit>,
     pub(crate) next_retry: Option<WallTime>,
     pub(crate) suspects: usize,
-    /// A node that ignores the worker's shared limits.
-    pub(crate) voided_by: Option<String>,
 }
 
 impl Queues {
@@ -72,29 +68,17 @@ impl Queues {
         lock(&self.workers).get(kind).cloned()
     }
 
-    /// Takes the news of a roster. `outdated` has the kinds of its nodes that ignore claims.
+    /// Takes the news of a roster.
     #[cfg_attr(not(feature = "postgres"), allow(dead_code))]
-    pub(crate) fn set_hosts(
-        &self,
-        now: WallTime,
-        outdated: impl Iterator<Item = Arc<str>>,
-        hosts_of: impl Fn(&str) -> Hosts,
-    ) {
-        lock(&self.outdated).update(now, outdated);
+    pub(crate) fn set_hosts(&self, hosts_of: impl Fn(&str) -> Hosts) {
         for queue in self.all() {
             let hosts = hosts_of(&queue.kind);
             let state = &mut *queue.state();
             if state.hosts != hosts {
-                state.set_hosts(hosts, &queue.engine.owned.of(&queue.kind));
+                state.set_hosts(hosts);
                 queue.bell.push(());
             }
         }
-    }
-
-    /// Returns false if a node of 0.1.3, which records no attempt, has stored this job or has run its worker since.
-    pub(crate) fn records_attempts(&self, job: &Message) -> bool {
-        Body::parse(&job.body).header.is_tracked
-            && !lock(&self.outdated).may_have_run(&job.lane.to.kind, job.id.sent_at())
     }
 
     pub(crate) fn status(&self, kind: &str) -> Option<Status> {
@@ -107,7 +91,6 @@ impl Queues {
             limit: state.slots.limit,
             next_retry: state.next_retry,
             suspects: state.suspects.len(),
-            voided_by: state.hosts.outdated.clone().filter(|_| queue.is_limited()),
         })
     }
 

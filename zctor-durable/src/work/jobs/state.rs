@@ -10,11 +10,10 @@ use super::window::Window;
 use crate::backend::jobs::{CLAIMED, NodeSet};
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Failure, RunningOn};
-use crate::backend::roster::Shards;
 use crate::base::ids::MessageId;
 use crate::base::time::{Millis, Uptime, WallTime};
 use crate::engine::shared::Engine;
-use crate::engine::tenure::{KindShards, Pin, Term};
+use crate::engine::tenure::{KindShards, Term};
 use crate::format::body::Body;
 use crate::format::json::shard_of;
 use crate::work::poison::crashes::{MAX_CRASHES, begun, cooldown};
@@ -55,9 +54,6 @@ pub(super) struct Taken {
     /// Dropping it cancels the attempt.
     pub(super) stop: Option<oneshot::Sender<()>>,
     pub(super) is_stopped: bool,
-    shard: u8,
-    /// Keeps the shard from a node that would ignore the claim, while there is one.
-    pin: Option<Pin>,
 }
 
 impl Taken {
@@ -67,8 +63,6 @@ impl Taken {
             term: Arc::clone(&of.term),
             stop: Some(stop),
             is_stopped: false,
-            shard: shard_of(&of.record.lane.to.key),
-            pin: None,
         }
     }
 
@@ -79,8 +73,6 @@ impl Taken {
 
 pub(super) struct State {
     pub(super) hosts: Hosts,
-    /// The shards whose jobs ran on other nodes at the last review, and their pins.
-    pub(super) lent: (Shards, Vec<Pin>),
     pub(super) is_limited: bool,
     /// The variants of which a job could not be read here, each until it is trusted again.
     unreadable: Vec<(String, Uptime)>,
@@ -150,7 +142,6 @@ impl State {
     pub(super) fn new(concurrency: usize, is_limited: bool) -> State {
         State {
             hosts: Hosts::default(),
-            lent: Default::default(),
             is_limited,
             unreadable: Vec::new(),
             slots: Slots::new(concurrency),
@@ -173,22 +164,11 @@ impl State {
         }
     }
 
-    /// Notes the nodes that run this worker. Call it before this node decides which shards to release. Otherwise a
-    /// node of a release that ignores claims could get the shard of a running job, and run that job too.
-    pub(super) fn set_hosts(&mut self, hosts: Hosts, owned: &KindShards) {
-        for taken in self.taken.values_mut() {
-            taken.pin = hosts.pin(owned, taken.shard);
-        }
-        (self.hosts, self.needs_review) = (hosts, true);
-        self.set_lent(self.lent.0, owned);
+    /// A node that has gone may have left claims, and retries that were waiting for it.
+    pub(super) fn set_hosts(&mut self, hosts: Hosts) {
+        self.hosts = hosts;
+        self.needs_review = true;
         self.search_from(Uptime::START);
-    }
-
-    pub(super) fn set_lent(&mut self, shards: Shards, owned: &KindShards) {
-        let pins = shards
-            .iter()
-            .filter_map(|shard| self.hosts.pin(owned, shard));
-        self.lent = (shards, pins.collect());
     }
 
     pub(super) fn search_from(&mut self, time: Uptime) {
@@ -276,12 +256,7 @@ impl State {
 
     /// Returns None if the job is left to another node.
     pub(super) fn take(&mut self, job: Listed, at: &Moment) -> Option<Choice> {
-        let shard = shard_of(&job.message.lane.to.key);
-        let (tenure, pin) = (at.owned.tenure(shard), self.hosts.pin(&at.owned, shard));
-        let is_left = match self.hosts.share_jobs() {
-            true => tenure.is_none() && job.failure.is_none() && self.is_failing(at.now),
-            false => pin.is_none(),
-        };
+        let is_left = self.is_failing(at.now) && job.failure.is_none() && !at.owns(&job);
         if is_left || self.taken.contains_key(&job.message.id) {
             return None;
         }
@@ -301,8 +276,6 @@ impl State {
             term: Arc::clone(&at.term),
             stop: None,
             is_stopped: false,
-            shard,
-            pin,
         };
         self.taken.insert(job.message.id, taken);
         self.starts += 1;

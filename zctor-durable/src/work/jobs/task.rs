@@ -20,7 +20,6 @@ use super::worker::{JobQueue, PAUSE};
 use crate::backend::jobs::change::SharedLimits;
 use crate::backend::lookup::Listed;
 use crate::backend::records::Message;
-use crate::backend::roster::Shards;
 use crate::base::time::{Millis, Uptime, WallTime, millis, to_duration};
 use crate::engine::queue::{Queue, yield_now};
 use crate::engine::tenure::Term;
@@ -44,7 +43,7 @@ const RESERVE: Duration = Duration::from_secs(8);
 const MIN_GRACE: Millis = 2_000;
 const LAST_COMMITS: Millis = 1_000;
 
-type Review = Pin<Box<dyn Future<Output = Option<Shards>> + Send>>;
+type Review = Pin<Box<dyn Future<Output = bool> + Send>>;
 
 struct Task {
     queue: Arc<JobQueue>,
@@ -160,7 +159,6 @@ impl Task {
         // A handler that blocks its thread cannot release its claim, which would then count as a crash.
         let is_unfinished = {
             let state = &mut *queue.state();
-            state.lent = Default::default();
             !std::mem::take(&mut state.taken).is_empty() || state.needs_review
         };
         if let Some(term) = self
@@ -290,7 +288,7 @@ impl Task {
         let pause = match state.needs_review {
             true => self.review_pause.min(PAUSE),
             false if !self.queue.engine.is_shared() => return None,
-            false if state.taken.is_empty() && state.lent.1.is_empty() => POLL,
+            false if state.taken.is_empty() => POLL,
             false => self.review_pause.clamp(TICK, POLL),
         };
         if now < self.reviewed_at + pause {
@@ -370,14 +368,11 @@ impl Task {
             has_news |= self.searcher.poll(&queue, cx).is_ready();
             has_news |= self.expiry.poll(&queue, cx).is_ready();
             if let Some((review, begun)) = &mut self.review
-                && let Poll::Ready(lent) = review.as_mut().poll(cx)
+                && let Poll::Ready(is_complete) = review.as_mut().poll(cx)
             {
                 self.reviewed_at = engine.uptime();
                 self.review_pause = PAUSE.max(20 * (self.reviewed_at - *begun));
-                match lent {
-                    Some(lent) => queue.state().set_lent(lent, &engine.owned.of(&queue.kind)),
-                    None => queue.state().needs_review = true,
-                }
+                queue.state().needs_review |= !is_complete;
                 (self.review, has_news) = (None, true);
             }
             if let Poll::Ready(events) = self.events.poll_all(cx) {

@@ -54,7 +54,6 @@ pub struct Attempt {
     /// Unlike `at`, these are exact, so the times of different nodes can be compared.
     pub began: SystemTime,
     pub ended: Option<SystemTime>,
-    pub obeys_claims: bool,
     /// The positions of the attempts that were running at its start. Nodes that were taken over are left out.
     pub beside: Vec<usize>,
     fences: Vec<i64>,
@@ -104,7 +103,7 @@ impl Site {
 }
 
 /// An attempt, by its position.
-pub struct Running<'a>(&'a WorkshopState, usize);
+struct Running<'a>(&'a WorkshopState, usize);
 
 impl Drop for Running<'_> {
     fn drop(&mut self) {
@@ -115,12 +114,7 @@ impl Drop for Running<'_> {
 }
 
 impl Running<'_> {
-    pub async fn work(
-        self,
-        tag: u32,
-        time: Duration,
-        end: End,
-    ) -> zctor::Result<Result<u32, String>> {
+    async fn work(self, tag: u32, time: Duration, end: End) -> zctor::Result<Result<u32, String>> {
         let WorkshopState { site, node } = self.0;
         if matches!(end, End::FailOn(name) if node.name().starts_with(name)) {
             return Err("the node is broken".into());
@@ -153,7 +147,7 @@ pub struct WorkshopState {
 }
 
 impl WorkshopState {
-    pub fn begin(&self, tag: u32, id: String, at: SystemTime, obeys_claims: bool) -> Running<'_> {
+    fn begin(&self, tag: u32, id: String, at: SystemTime) -> Running<'_> {
         let (site, node) = (&*self.site, self.node.name());
         let fences = |node: &str| {
             site.database
@@ -171,7 +165,6 @@ impl WorkshopState {
             has_finished: false,
             began: self.node.time(),
             ended: None,
-            obeys_claims,
             beside: Vec::new(),
             fences: fences(node),
         };
@@ -200,7 +193,7 @@ impl WorkshopActor for WorkshopState {
         if let End::FailAtFirst(_, Some(delay)) = end {
             ctx.retry_after(delay);
         }
-        let running = self.begin(tag, ctx.message_id().unwrap(), ctx.time(), true);
+        let running = self.begin(tag, ctx.message_id().unwrap(), ctx.time());
         running.work(tag, time, end).await
     }
 

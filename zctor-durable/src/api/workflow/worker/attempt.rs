@@ -214,9 +214,8 @@ impl<'a> JobAttempt<'a> {
     }
 
     fn give_up(&self, attempts: u32, error: String) -> Action {
-        let (kind, stored) = (&self.policy.kind, &self.stored);
         let (action, failure) =
-            ending::conclude(kind, self.job, self.tenure, stored, attempts, error);
+            ending::conclude(self.job, self.tenure, &self.stored, attempts, error);
         self.report(Some(&failure));
         action
     }

@@ -14,14 +14,13 @@ use crate::work::jobs::expiry::Overdue;
 
 /// Returns the write by which a job gives up after so many further attempts.
 pub(super) fn conclude(
-    kind: &KindState,
     job: &Listed,
     tenure: &Tenure,
     stored: &StoredAttempt<'_>,
     attempts: u32,
     error: String,
 ) -> (Action, FailedAttempt) {
-    if !kind.parts.queues.records_attempts(&job.message) {
+    if !stored.body.header.is_tracked {
         tenure.doubt_up_to(job.message.id);
     }
     let (remains, failure) = stored.conclude(attempts, error);
@@ -69,7 +68,7 @@ async fn expire(kind: Arc<KindState>, tags: Tags, overdue: Overdue) {
     let stored = StoredAttempt::of_job(&job, &tenure, &kind.parts);
     let variant = tags.iter().find(|(_, tag)| *tag == stored.body.variant());
     let work = async {
-        let (action, failure) = conclude(&kind, &job, &tenure, &stored, 0, stored.expiry());
+        let (action, failure) = conclude(&job, &tenure, &stored, 0, stored.expiry());
         if overdue.commit(action).await {
             report(
                 &kind,

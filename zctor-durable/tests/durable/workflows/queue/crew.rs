@@ -8,19 +8,11 @@ use std::time::{Duration, SystemTime};
 use zctor_durable::StoreError;
 use zctor_durable::prelude::*;
 
-use super::outdated;
 use crate::nodes::fleet::Fleet;
 use crate::workflows::planner::{Plan, Planner, Settings, job, planners};
 use crate::workflows::workshop::{End, Site, Workshop, WorkshopState};
 
 pub const NAMES: [&str; 3] = ["a", "b", "c"];
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Release {
-    Current,
-    /// See `outdated.rs`.
-    Outdated,
-}
 
 pub struct Crew {
     pub fleet: Fleet,
@@ -44,41 +36,38 @@ impl Crew {
     pub async fn of_three(fleet: &Fleet, settings: Settings) -> Crew {
         let mut crew = Crew::empty(fleet, settings);
         for name in NAMES {
-            crew.start(name, Release::Current).await;
+            crew.start(name).await;
         }
         fleet.until_even("Workshop", &NAMES).await;
         crew
     }
 
-    async fn try_start(&mut self, name: &'static str, release: Release) -> Result<(), StoreError> {
+    async fn try_start(&mut self, name: &'static str) -> Result<(), StoreError> {
         let fleet = &self.fleet;
-        fleet
-            .database
-            .set_outdated(name, release == Release::Outdated);
         let store = fleet.database.join(&fleet.cluster(name).await).await?;
-        let (site, node) = (Arc::clone(&self.site), fleet.sim.node(name));
-        let (builder, state) = (Workshop::worker_builder(), WorkshopState { site, node });
-        match release {
-            Release::Current => (self.settings)(builder).build(&store, state).await?,
-            Release::Outdated => outdated::start(&store, state).await?,
-        }
+        let state = WorkshopState {
+            site: Arc::clone(&self.site),
+            node: fleet.sim.node(name),
+        };
+        let builder = (self.settings)(Workshop::worker_builder());
+        builder.build(&store, state).await?;
         self.planners
             .insert(name, planners(&store, &Arc::default(), false).await?);
         Ok(())
     }
 
     /// A start can meet a fault of the database.
-    pub async fn start(&mut self, name: &'static str, release: Release) {
-        while self.try_start(name, release).await.is_err() {
+    pub async fn start(&mut self, name: &'static str) {
+        while self.try_start(name).await.is_err() {
             self.fleet.sim.node(name).kill();
         }
     }
 
-    pub async fn deploy(&mut self, name: &'static str, release: Release) {
+    pub async fn deploy(&mut self, name: &'static str) {
         // The database may be away.
         drop(self.fleet.system(name).shutdown().await);
         self.fleet.sim.node(name).kill();
-        self.start(name, release).await;
+        self.start(name).await;
     }
 
     pub async fn plan(&self, plans: Vec<Plan>) {

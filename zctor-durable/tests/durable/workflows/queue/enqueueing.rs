@@ -9,7 +9,7 @@ use zctor_durable::prelude::*;
 use zctor_durable::{Enqueue, ErrorKind};
 
 use super::costs::commits;
-use super::crew::{Crew, NAMES, Release, between};
+use super::crew::{Crew, NAMES, between};
 use crate::health::sample;
 use crate::nodes::fleet::{on_fleet, on_fleets};
 use crate::notebook::{Notebook, Step, lines};
@@ -281,10 +281,10 @@ fn ids_that_two_nodes_repeat_under_faults_give_one_job_each() {
             };
             join_all(stores.iter().map(insist)).await;
             match tag {
-                10 => crew.deploy("a", Release::Current).await,
+                10 => crew.deploy("a").await,
                 20 => {
                     fleet.sim.node("b").kill();
-                    crew.start("b", Release::Current).await;
+                    crew.start("b").await;
                 }
                 _ => {}
             }

@@ -7,9 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use zctor::sim::{Schedule, Sim, SimSystem};
 
-use super::crew::Release::{self, Current, Outdated};
 use super::crew::{Crew, NAMES};
-use super::outdated::MAX_ATTEMPTS;
 use crate::nodes::fleet::Fleet;
 use crate::support::{rounds, within};
 use crate::workflows::planner::{Plan, Settings};
@@ -17,6 +15,7 @@ use crate::workflows::workshop::{Attempt, End};
 use crate::{MINUTE, MS, SECOND};
 
 const PLANNERS: [&str; 4] = ["p", "q", "r", "s"];
+const MAX_ATTEMPTS: u32 = 3;
 const SLOTS: usize = 3;
 const TOTAL: usize = 5;
 const RATE: u32 = 4;
@@ -36,8 +35,6 @@ enum Limit {
 struct Run {
     crew: Crew,
     limit: Limit,
-    /// Each start of a node picks one.
-    releases: &'static [Release],
     /// By their tags, each with its deadline.
     jobs: Vec<(End, Option<Duration>)>,
     cancelled: Vec<u32>,
@@ -103,17 +100,14 @@ impl Run {
     async fn make_trouble(&mut self) {
         let (name, fleet) = (self.pick(&NAMES), self.crew.fleet.clone());
         let (node, time) = (fleet.sim.node(name), self.pick(&[SECOND, 8 * SECOND]));
-        let (trouble, release) = (self.pick(&[0, 0, 1, 1, 2, 3, 4]), self.pick(self.releases));
-        println!(
-            "{:?}: trouble {trouble} for {name}, {release:?}",
-            self.now()
-        );
+        let trouble = self.pick(&[0, 0, 1, 1, 2, 3, 4]);
+        println!("{:?}: trouble {trouble} for {name}", self.now());
         match trouble {
             0 => {
                 node.kill();
-                self.crew.start(name, release).await;
+                self.crew.start(name).await;
             }
-            1 => self.crew.deploy(name, release).await,
+            1 => self.crew.deploy(name).await,
             2 => {
                 node.freeze();
                 fleet.sleep(time).await;
@@ -175,21 +169,17 @@ impl Run {
 
     fn check_limits(&self) {
         let attempts = self.crew.site.attempts();
-        let is_mixed = self.releases.contains(&Outdated);
-        for attempt in attempts.iter().filter(|it| it.obeys_claims) {
+        for attempt in &attempts {
             let beside = || attempt.beside.iter().map(|it| &attempts[*it]);
             assert!(beside().filter(|it| it.node == attempt.node).count() < SLOTS);
-            // An outdated node overwrites claims.
-            if !is_mixed {
-                let twin = beside().find(|it| it.tag == attempt.tag);
-                assert!(twin.is_none(), "{attempt:?} runs beside {twin:?}");
-                assert!(
-                    self.limit != Limit::Total || beside().count() < TOTAL,
-                    "{attempt:?} exceeds the total"
-                );
-            }
+            let twin = beside().find(|it| it.tag == attempt.tag);
+            assert!(twin.is_none(), "{attempt:?} runs beside {twin:?}");
+            assert!(
+                self.limit != Limit::Total || beside().count() < TOTAL,
+                "{attempt:?} exceeds the total"
+            );
         }
-        if self.limit == Limit::Rate && !is_mixed {
+        if self.limit == Limit::Rate {
             // On each node, a hanging commit or a freeze can delay a start that the store has counted.
             let most = self.crew.site.most_starts(SECOND);
             assert!(
@@ -238,13 +228,7 @@ impl Run {
     }
 }
 
-/// At the end of the trouble, all nodes get the release `last`.
-async fn scenario(
-    sim: SimSystem,
-    limit: Limit,
-    releases: &'static [Release],
-    last: Option<Release>,
-) {
+async fn scenario(sim: SimSystem, limit: Limit) {
     let settings: Settings = match limit {
         Limit::None => |it| it.concurrency(SLOTS).max_attempts(MAX_ATTEMPTS),
         Limit::Total => |it| {
@@ -262,25 +246,18 @@ async fn scenario(
     let mut run = Run {
         crew: Crew::empty(&fleet, settings),
         limit,
-        releases,
         jobs: Vec::new(),
         cancelled: Vec::new(),
         stored: Arc::default(),
     };
-    for (name, release) in NAMES.into_iter().zip(releases.iter().cycle()) {
-        run.crew.start(name, *release).await;
+    for name in NAMES {
+        run.crew.start(name).await;
     }
     fleet.database.set_fault_rate(run.pick(&[1e-9, 0.02, 0.08]));
     for _ in 0..24 {
         run.add_jobs().await;
         if run.pick(&[true, false, false, false]) {
             run.make_trouble().await;
-        }
-    }
-    if let Some(release) = last {
-        for name in NAMES {
-            run.add_jobs().await;
-            run.crew.deploy(name, release).await;
         }
     }
     fleet.database.set_fault_rate(1e-9);
@@ -293,40 +270,21 @@ async fn scenario(
     run.crew.finish(3 * MINUTE).await;
     run.check_outcomes().await;
     run.check_limits();
-    if releases == [Current] || last == Some(Current) {
-        run.check_waits(calm);
-    }
-}
-
-fn explore(seeds: u64, courses: &'static [(&[Release], Option<Release>)]) {
-    let run = move |seed: u64| {
-        println!("ZCTOR_SIM_SEED={seed}");
-        let schedule = [Schedule::Random, Schedule::pct(3, 10_000)][seed as usize % 2];
-        let limit = [Limit::None, Limit::Total, Limit::Rate][seed as usize % 3];
-        let (releases, last) = courses[seed as usize / 3 % courses.len()];
-        let builder = Sim::builder(seed).schedule(schedule).quiet();
-        let sim = builder.time_limit(20 * MINUTE).build();
-        sim.run(|sim| scenario(sim, limit, releases, last)).unwrap();
-    };
-    within(30, move || match std::env::var("ZCTOR_SIM_SEED") {
-        Ok(seed) => run(seed.trim().parse().expect("a number")),
-        Err(_) => (0..rounds(seeds)).for_each(run),
-    });
+    run.check_waits(calm);
 }
 
 #[test]
 fn jobs_run_alone_soon_and_within_their_limits() {
-    explore(20, &[(&[Current], None)]);
-}
-
-#[test]
-fn no_job_is_stranded_in_a_rollback_in_a_rollout_or_beside_outdated_nodes() {
-    explore(
-        9,
-        &[
-            (&[Current, Current, Outdated], Some(Outdated)),
-            (&[Outdated, Current], Some(Current)),
-            (&[Current, Outdated], None),
-        ],
-    );
+    let run = move |seed: u64| {
+        println!("ZCTOR_SIM_SEED={seed}");
+        let schedule = [Schedule::Random, Schedule::pct(3, 10_000)][seed as usize % 2];
+        let limit = [Limit::None, Limit::Total, Limit::Rate][seed as usize % 3];
+        let builder = Sim::builder(seed).schedule(schedule).quiet();
+        let sim = builder.time_limit(20 * MINUTE).build();
+        sim.run(|sim| scenario(sim, limit)).unwrap();
+    };
+    within(30, move || match std::env::var("ZCTOR_SIM_SEED") {
+        Ok(seed) => run(seed.trim().parse().expect("a number")),
+        Err(_) => (0..rounds(20)).for_each(run),
+    });
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use zctor_durable::prelude::*;
 
-use super::crew::{Crew, NAMES, Release, detached, jobs};
+use super::crew::{Crew, NAMES, detached, jobs};
 use crate::nodes::fleet::on_fleet;
 use crate::rig::{fails_with, in_memory_once, on_both};
 use crate::workflows::planner::{Plan, Settings};
@@ -19,7 +19,7 @@ async fn run_during_deployment(crew: &mut Crew, count: usize, time: Duration) {
     crew.plan(detached(count, time)).await;
     for name in NAMES {
         crew.fleet.sleep(2 * SECOND).await;
-        crew.deploy(name, Release::Current).await;
+        crew.deploy(name).await;
     }
     crew.finish(MINUTE).await;
     let took = crew.fleet.sim.elapsed() - begun;

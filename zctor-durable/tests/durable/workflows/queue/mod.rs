@@ -9,7 +9,6 @@ mod exploration;
 mod health;
 mod limits;
 mod order;
-mod outdated;
 mod retries;
 mod steps;
 mod versions;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::crew::{Crew, Release, detached, jobs};
+use super::crew::{Crew, detached, jobs};
 use crate::nodes::fleet::on_fleet;
 use crate::rig::{in_memory_once, on_both};
 use crate::workflows::planner::{Plan, job};
@@ -118,13 +118,13 @@ fn large_jobs_run_whole_after_they_have_waited() {
 fn deep_backlog_runs_roughly_in_order_beside_a_node_that_is_stuck() {
     on_fleet(async |fleet| {
         let mut crew = Crew::empty(&fleet, |it| it.concurrency(32));
-        crew.start("a", Release::Current).await;
+        crew.start("a").await;
         fleet.until_even("Workshop", &["a"]).await;
         crew.plan(detached(32, HOUR)).await;
         fleet
             .until("`a` is full", SECOND, || crew.site.running() == 32)
             .await;
-        crew.start("b", Release::Current).await;
+        crew.start("b").await;
         fleet.until_even("Workshop", &["a", "b"]).await;
         let detach = |tag| Plan::Detach(tag, 300 * MS, End::Reply, None);
         crew.plan((1..=1_000).map(detach).collect()).await;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::crew::{Crew, Release, between, detached, jobs};
+use super::crew::{Crew, between, detached, jobs};
 use crate::nodes::fleet::on_fleet;
 use crate::rig::{in_memory_once, on_both};
 use crate::workflows::planner::{Plan, Settings, job};
@@ -26,10 +26,10 @@ fn job_that_fails_on_one_node_is_tried_on_another() {
 fn retry_waits_only_briefly_for_a_node_that_is_full() {
     on_fleet(async |fleet| {
         let mut crew = Crew::empty(&fleet, |it| it.concurrency(2));
-        crew.start("a", Release::Current).await;
+        crew.start("a").await;
         crew.plan(detached(2, 30 * MINUTE)).await;
         fleet.sleep(SECOND).await;
-        crew.start("b", Release::Current).await;
+        crew.start("b").await;
         fleet.sleep(10 * SECOND).await;
         for tag in 1..4 {
             crew.plan(vec![job(tag, MS, End::FailAtFirst(1, None))])

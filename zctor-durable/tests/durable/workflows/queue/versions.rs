@@ -6,7 +6,7 @@ use zctor::prelude::*;
 use zctor_durable::prelude::*;
 use zctor_durable::sim::Database;
 
-use super::crew::{Crew, Release, jobs};
+use super::crew::{Crew, jobs};
 use crate::nodes::fleet::on_fleet;
 use crate::rig::in_memory_once;
 use crate::workflows::planner::{Plan, job, planners};
@@ -31,7 +31,7 @@ impl WorkshopActor for WorkshopState {
 fn unreadable_jobs_move_to_a_node_that_can_read_them_and_use_no_attempt() {
     on_fleet(async |fleet| {
         let mut crew = Crew::empty(&fleet, |it| it.concurrency(2).max_attempts(1));
-        crew.start("a", Release::Current).await;
+        crew.start("a").await;
         for name in ["b", "c"] {
             Workshop::worker(&fleet.join(name).await, WorkshopState)
                 .await
