@@ -7,18 +7,20 @@ use zctor::AskError;
 use zctor::extend::guard::{lock, plain};
 
 use super::node::Node;
-use super::wire::{GatewayHandle, Request};
+use super::wire::GatewayHandle;
 use crate::backend::records::Address;
 use crate::base::ids::NodeId;
 use crate::engine::tenure::Term;
 use crate::format::json::shard_of;
-use crate::watch::peers::{Broken, PeerFuture, Peers};
-use crate::watch::protocol::{Content, Exchange, Query, Updates};
+use crate::watch::peers::{Exchanging, Peers, UNKNOWN_SESSION};
+use crate::watch::protocol::Exchange;
 
 /// A node that has had no database for this time may soon be taken over without noticing.
 const OUTAGE: Duration = Duration::from_secs(3);
 
 const UNREACHABLE: &str = "the node of its key cannot be reached";
+const REFUSED: &str =
+    "the cluster has refused a message; its `message_limit` must be at least 128 KiB";
 
 impl Node {
     fn gateway_of(&self, node: NodeId) -> Result<GatewayHandle, String> {
@@ -64,39 +66,13 @@ impl Peers for Node {
         self.gateway_of(node).map(drop)
     }
 
-    fn exchange(
-        &self,
-        node: NodeId,
-        session: u64,
-        exchange: Exchange,
-    ) -> PeerFuture<Result<Updates, Broken>> {
-        let gateway = self.gateway_of(node).map_err(Broken::Failed);
+    fn exchange(&self, node: NodeId, session: u64, exchange: Exchange) -> Exchanging {
+        let gateway = self.gateway_of(node);
         Box::pin(async move {
             match gateway?.watch(session, exchange).await {
-                Ok(updates) => updates.ok_or_else(Broken::unknown_session),
-                Err(AskError::Encoding { .. }) => Err(Broken::Unsupported),
-                Err(_) => Err(Broken::Failed(UNREACHABLE.to_owned())),
-            }
-        })
-    }
-
-    fn query(&self, Query { to, body }: &Query) -> PeerFuture<Content> {
-        let directory = self.directory();
-        let route = self.route(&directory, &to.kind, shard_of(&to.key));
-        let call = route.map(|(owner, epoch, gateway)| {
-            (gateway, Request::new(to, (owner.node, epoch), body.clone()))
-        });
-        Box::pin(async move {
-            let (gateway, request) = match call {
-                Ok(call) => call,
-                Err(reason) => return Content::Lost(reason),
-            };
-            match gateway.call(request).await {
-                Ok(answer) => answer
-                    .into_result()
-                    .map_or_else(Content::from, Content::Reply),
-                Err(error @ AskError::Encoding { .. }) => Content::Refused(error.to_string()),
-                Err(_) => Content::Lost(UNREACHABLE.to_owned()),
+                Ok(updates) => updates.ok_or_else(|| UNKNOWN_SESSION.to_owned()),
+                Err(AskError::Encoding { .. }) => Err(REFUSED.to_owned()),
+                Err(_) => Err(UNREACHABLE.to_owned()),
             }
         })
     }

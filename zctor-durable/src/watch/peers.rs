@@ -4,25 +4,15 @@ use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use super::protocol::{Content, Exchange, Query, Updates};
+use super::protocol::{Exchange, Updates};
 use crate::backend::records::Address;
 use crate::base::ids::NodeId;
 use crate::engine::tenure::Term;
 
-pub(crate) type PeerFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+/// The answer to an exchange, or the reason why it has none.
+pub(crate) type Exchanging = Pin<Box<dyn Future<Output = Result<Updates, String>> + Send>>;
 
-/// The reason why an exchange has no answer.
-pub(crate) enum Broken {
-    /// The other node's release has no watches.
-    Unsupported,
-    Failed(String),
-}
-
-impl Broken {
-    pub(crate) fn unknown_session() -> Broken {
-        Broken::Failed("the node of its key has dropped its watches".to_owned())
-    }
-}
+pub(crate) const UNKNOWN_SESSION: &str = "the node of its key has dropped its watches";
 
 /// A node is named by its fence row, and each error is a reason that a watcher can be shown.
 pub(crate) trait Peers: Send + Sync {
@@ -37,21 +27,11 @@ pub(crate) trait Peers: Send + Sync {
     fn check(&self, node: NodeId) -> Result<(), String>;
 
     /// Sends a message to another node.
-    fn exchange(
-        &self,
-        node: NodeId,
-        session: u64,
-        exchange: Exchange,
-    ) -> PeerFuture<Result<Updates, Broken>>;
-
-    /// Sends an ordinary query to the owner of its key, which is another node.
-    fn query(&self, query: &Query) -> PeerFuture<Content>;
+    fn exchange(&self, node: NodeId, session: u64, exchange: Exchange) -> Exchanging;
 }
 
 /// The only process of a store. No other can change a state, so its values are never in doubt.
 pub(crate) struct Alone(pub(crate) Arc<Term>);
-
-const NO_PEER: &str = "this store has no other node";
 
 impl Peers for Alone {
     fn term(&self) -> Arc<Term> {
@@ -70,11 +50,7 @@ impl Peers for Alone {
         Ok(())
     }
 
-    fn exchange(&self, _: NodeId, _: u64, _: Exchange) -> PeerFuture<Result<Updates, Broken>> {
-        Box::pin(ready(Err(Broken::Failed(NO_PEER.to_owned()))))
-    }
-
-    fn query(&self, _: &Query) -> PeerFuture<Content> {
-        Box::pin(ready(Content::Lost(NO_PEER.to_owned())))
+    fn exchange(&self, _: NodeId, _: u64, _: Exchange) -> Exchanging {
+        Box::pin(ready(Err("this store has no other node".to_owned())))
     }
 }

@@ -1,12 +1,12 @@
 //! The parts that the tasks of both sides share.
 
 use std::collections::VecDeque;
+use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Instant;
 
-use zctor::System;
+use zctor::{Sleep, System};
 
-use super::peers::PeerFuture;
 use super::protocol::TICK;
 use crate::engine::queue::Queue;
 use crate::engine::shared::Engine;
@@ -36,7 +36,7 @@ pub(super) fn next_slice<T>(
 /// The timer of a task.
 pub(super) struct Alarm {
     system: System,
-    sleep: Option<(Instant, PeerFuture<()>)>,
+    sleep: Option<(Instant, Sleep)>,
     /// None in a store with one process, so that a simulation can skip years while a watch is open.
     tick: Option<Instant>,
 }
@@ -65,8 +65,8 @@ impl Alarm {
         let left = || at.saturating_duration_since(self.system.now());
         let (_, sleep) = self
             .sleep
-            .get_or_insert_with(|| (at, Box::pin(self.system.sleep(left()))));
-        if sleep.as_mut().poll(cx).is_ready() {
+            .get_or_insert_with(|| (at, self.system.sleep(left())));
+        if Pin::new(sleep).poll(cx).is_ready() {
             self.sleep = None;
             cx.waker().wake_by_ref();
         }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::base::ids::NodeId;
 use crate::watch::owner::publisher::Publisher;
-use crate::watch::peers::{Broken, PeerFuture};
+use crate::watch::peers::{Exchanging, UNKNOWN_SESSION};
 use crate::watch::protocol::{
     BATCH, Content, Exchange, HEARTBEAT, OVERHEAD, Query, Request, Update, Updates,
 };
@@ -16,20 +16,12 @@ use crate::watch::round_robin::RoundRobin;
 /// The values of an owner that has sent nothing for this time are in doubt.
 const SILENCE: Duration = HEARTBEAT.saturating_mul(3);
 
-/// An owner of an earlier release gets at most so many queries at a time, and in each `QUERY_PAUSE`.
-const MAX_QUERIES: usize = 64;
-const QUERY_PAUSE: Duration = Duration::from_millis(20);
-
-type Exchanging = PeerFuture<Result<Updates, Broken>>;
-
 enum Mode {
     Opening(Exchanging),
     Open {
         send: Option<Exchanging>,
         poll: Exchanging,
     },
-    /// The owner's release has no watches, so each read is an ordinary query.
-    Querying(Vec<PeerFuture<Update>>),
 }
 
 pub(super) struct Link {
@@ -58,17 +50,7 @@ impl ClientSession {
         let (answer, answered) = oneshot::async_channel();
         let answer = Box::new(|updates| drop(answer.send(updates)));
         self.publisher.exchange(self.number, exchange, answer);
-        Box::pin(async { answered.await.map_err(|_| Broken::unknown_session()) })
-    }
-
-    fn query(&self, id: u64, (serial, query): Read) -> PeerFuture<Update> {
-        let pause = self.publisher.engine.system.sleep(QUERY_PAUSE);
-        let reply = self.publisher.peers.query(&query);
-        Box::pin(async move {
-            let content = reply.await;
-            pause.await;
-            Update::new(id, serial, content)
-        })
+        Box::pin(async { answered.await.map_err(|_| UNKNOWN_SESSION.to_owned()) })
     }
 }
 
@@ -96,21 +78,12 @@ impl Link {
         }
     }
 
-    /// Returns false if the owner only answers reads, so that a feed has to repeat them.
-    pub(super) fn pushes(&self) -> bool {
-        !matches!(self.mode, Mode::Querying(_))
-    }
-
     pub(super) fn read(&mut self, id: u64, serial: u64, query: Arc<Query>) {
         self.unsent.insert(id, Some((serial, query)));
     }
 
     pub(super) fn cancel(&mut self, id: u64) {
-        if self.pushes() {
-            self.unsent.insert(id, None);
-        } else {
-            self.unsent.remove(id);
-        }
+        self.unsent.insert(id, None);
     }
 
     /// Sends requests, and returns the updates that have arrived. At a tick it also checks the owner.
@@ -125,19 +98,12 @@ impl Link {
     ) -> Result<Vec<Update>, String> {
         if is_tick {
             self.session.publisher.peers.check(self.session.node)?;
-            if self.pushes() && now >= self.heard_at + SILENCE {
+            if now >= self.heard_at + SILENCE {
                 self.doubt
                     .get_or_insert_with(|| "the node of its key does not answer".into());
             }
         }
-        let answer = self.advance(cx).map_err(|broken| match broken {
-            Broken::Failed(reason) => reason,
-            Broken::Unsupported => {
-                "the cluster has refused a message; its `message_limit` must be at least 128 KiB"
-                    .to_owned()
-            }
-        })?;
-        let Some(Updates { mut updates, doubt }) = answer else {
+        let Some(Updates { mut updates, doubt }) = self.advance(cx)? else {
             return Ok(Vec::new());
         };
         // The next exchange is sent by its first poll.
@@ -147,20 +113,18 @@ impl Link {
         Ok(updates)
     }
 
-    fn advance(&mut self, cx: &mut Context<'_>) -> Result<Option<Updates>, Broken> {
+    fn advance(&mut self, cx: &mut Context<'_>) -> Result<Option<Updates>, String> {
         let Link {
             session, unsent, ..
         } = self;
         match &mut self.mode {
             Mode::Opening(open) => {
-                self.mode = match open.as_mut().poll(cx) {
-                    Poll::Pending => return Ok(None),
-                    Poll::Ready(Ok(_)) => Mode::Open {
-                        send: None,
-                        poll: session.exchange(Exchange::Poll),
-                    },
-                    Poll::Ready(Err(Broken::Unsupported)) => Mode::Querying(Vec::new()),
-                    Poll::Ready(Err(broken)) => return Err(broken),
+                if open.as_mut().poll(cx)?.is_pending() {
+                    return Ok(None);
+                }
+                self.mode = Mode::Open {
+                    send: None,
+                    poll: session.exchange(Exchange::Poll),
                 };
                 Ok(Some(Updates::default()))
             }
@@ -182,25 +146,6 @@ impl Link {
                 };
                 *poll = session.exchange(Exchange::Poll);
                 Ok(Some(updates))
-            }
-            Mode::Querying(queries) => {
-                while queries.len() < MAX_QUERIES
-                    && let Some((id, read)) = unsent.pop()
-                {
-                    queries.extend(read.map(|read| session.query(id, read)));
-                }
-                let mut updates = Vec::new();
-                queries.retain_mut(|query| {
-                    query
-                        .as_mut()
-                        .poll(cx)
-                        .map(|update| updates.push(update))
-                        .is_pending()
-                });
-                Ok((!updates.is_empty()).then_some(Updates {
-                    updates,
-                    doubt: None,
-                }))
             }
         }
     }

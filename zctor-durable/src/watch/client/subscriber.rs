@@ -27,7 +27,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The pause before the next read doubles from `MIN_PAUSE`. It stays short during a takeover, and reaches
-/// `MAX_PAUSE` only in a longer outage, or if an owner of an earlier release keeps sending the same reply.
+/// `MAX_PAUSE` only in a longer outage.
 const MIN_PAUSE: Duration = Duration::from_millis(20);
 const SHORT_PAUSE: Duration = Duration::from_millis(320);
 const MAX_PAUSE: Duration = Duration::from_secs(2);
@@ -139,7 +139,7 @@ impl Subscriber {
     fn joined(&mut self, feed: Arc<Feed>) {
         let id = feed.id;
         match self.entries.get(&id) {
-            // The feed pauses after an answer, which the new watcher must not get.
+            // The feed pauses after a refusal, which the new watcher must not get.
             Some(entry) if entry.subscription.is_none() && entry.doubt_at.is_none() => {
                 return self.subscribe(id);
             }
@@ -219,12 +219,7 @@ impl Subscriber {
             (entry.serial, entry.is_reading) = (entry.serial + 1, true);
             entry.feed.begin_read();
             link.read(id, entry.serial, Arc::clone(&entry.feed.query));
-            let patience = if link.pushes() {
-                READ_TIMEOUT
-            } else {
-                PATIENCE
-            };
-            self.await_read(id, patience);
+            self.await_read(id, READ_TIMEOUT);
         }
     }
 
@@ -271,10 +266,10 @@ impl Subscriber {
         let was_in_doubt = link.doubt.is_some();
         match link.poll(is_tick, self.now, cx) {
             Ok(updates) => {
-                let (is_in_doubt, pushes) = (link.doubt.is_some(), link.pushes());
+                let is_in_doubt = link.doubt.is_some();
                 updates
                     .into_iter()
-                    .for_each(|update| self.update(node, update, pushes));
+                    .for_each(|update| self.update(node, update));
                 if is_in_doubt != was_in_doubt {
                     self.feeds_of(node)
                         .into_iter()
@@ -300,7 +295,7 @@ impl Subscriber {
             .collect()
     }
 
-    fn update(&mut self, node: NodeId, update: Update, pushes: bool) {
+    fn update(&mut self, node: NodeId, update: Update) {
         let Update { id, serial, .. } = update;
         let is_current = |(owner, first)| owner == node && serial >= first;
         let Some(entry) = self
@@ -322,19 +317,17 @@ impl Subscriber {
             self.timers.remove(&(at, id, Timer::Doubt));
         }
         let has_changed = entry.feed.publish(content, answers_read);
-        if has_changed || pushes {
-            entry.pause = None;
-        }
+        entry.pause = None;
         let has_newcomers = entry.feed.needs_read();
         self.show(id, has_changed);
-        if pushes && !is_refused {
+        if !is_refused {
             self.subscribe_in(id, (!is_reply).then_some(RETRY));
             self.read(id);
-        } else if is_refused && !has_newcomers {
+        } else if has_newcomers {
+            self.subscribe_later(id, MIN_PAUSE);
+        } else {
             self.unsubscribe(id);
             self.subscribe_in(id, Some(RETRY));
-        } else {
-            self.subscribe_later(id, if has_newcomers { MIN_PAUSE } else { MAX_PAUSE });
         }
     }
 
