@@ -68,7 +68,6 @@ impl GatewayActor for GatewayState {
                 bytes,
                 reply: Some(reply),
                 held: Bytes::new(),
-                knows_codes: request.knows_codes,
             })),
         };
         inbox.attempt(&request.key, attempt, Some(&contact.name));
@@ -193,7 +192,6 @@ struct Forwarded {
     bytes: usize,
     reply: Option<Reply<Answer>>,
     held: Bytes,
-    knows_codes: bool,
 }
 
 impl Replier for Forwarded {
@@ -209,10 +207,7 @@ impl Replier for Forwarded {
     fn settle(mut self: Box<Self>, result: Result<(), Miss>) {
         let held = std::mem::take(&mut self.held);
         if let Some(reply) = self.reply.take() {
-            reply.send(result.map_or_else(
-                |miss| Answer::of(miss, self.knows_codes),
-                |()| Answer::Reply(held),
-            ));
+            reply.send(result.map_or_else(Answer::of, |()| Answer::Reply(held)));
         }
     }
 }
@@ -221,7 +216,7 @@ impl Drop for Forwarded {
     fn drop(&mut self) {
         self.node.counts.received.remove(self.bytes);
         if let Some(reply) = self.reply.take() {
-            reply.send(Answer::of(Miss::dropped(), self.knows_codes));
+            reply.send(Answer::of(Miss::dropped()));
         }
     }
 }

@@ -168,7 +168,7 @@ impl Lookout {
         reports
     }
 
-    /// A node of an earlier release has no gateway under this name, so it gets no question.
+    /// A node of another store has no gateway under this name, so it gets no question.
     async fn ask(&self, cluster: &Cluster, name: &str) -> Option<Report> {
         let witness = witness_name(&self.node.engine.store_id, name);
         let gateway = cluster.lookup_on::<Gateway>(name, &witness);

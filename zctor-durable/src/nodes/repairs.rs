@@ -4,7 +4,6 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use futures_util::future::{Either, select};
-use zctor::AskError;
 use zctor::extend::guard::plain;
 
 use super::node::Node;
@@ -60,9 +59,6 @@ async fn attempt(node: &Node, key: Address, repair: Repair) -> Result<Repaired, 
     );
     let trouble = match select(pin!(ask), pin!(node.replaced(owner.node))).await {
         Either::Left((Ok(result), _)) => return result.map_err(StoreError::unavailable),
-        Either::Left((Err(AskError::Encoding { .. }), _)) => {
-            "runs an earlier release; complete the rollout first"
-        }
         Either::Left(_) => "has not answered",
         Either::Right(_) => "was taken over",
     };

@@ -48,8 +48,7 @@ impl SilentOwner {
     /// over because it had no database. The cluster ends the wait if the process is dead.
     async fn has_survived(&self, asker: NodeId, limit: Duration) -> bool {
         match self.gateway.standing(asker).timeout(limit).await {
-            // An earlier release answers that it does not know the variant.
-            Ok(_) | Err(AskError::Encoding { .. }) => true,
+            Ok(_) => true,
             Err(AskError::Stopped {
                 reason: Some(reason),
                 ..

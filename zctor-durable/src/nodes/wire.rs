@@ -26,23 +26,22 @@ use crate::watch::protocol::{Exchange, Updates};
 pub(super) enum Gateway {
     #[reply(Answer, deferred)]
     Call { request: Request },
-    /// Tells to the receiver's shards of this kind were stored. Earlier releases neither send nor read
-    /// the notice, and sweep instead.
+    /// Tells to the receiver's shards of this kind were stored. Without a notice, the receiver sweeps.
     Look {
         kind: String,
         notice: Option<Notice>,
     },
     /// The sender has changed the roster.
     Review,
-    /// None while the receiver does not serve. Nodes that know this variant have a `witness_name`.
+    /// None while the receiver does not serve.
     #[reply(Option<Standing>)]
     Standing { asker: NodeId },
     #[reply(Listing)]
     Directory,
-    /// None if the receiver does not have the session. Earlier releases do not know this variant.
+    /// None if the receiver does not have the session.
     #[reply(Option<Updates>, deferred)]
     Watch { session: u64, exchange: Exchange },
-    /// Runs only under this claim of the key's shard. Earlier releases do not know this variant.
+    /// Runs only under this claim of the key's shard.
     #[reply(Result<Repaired, String>, deferred)]
     Repair {
         kind: String,
@@ -198,8 +197,7 @@ pub(super) struct Request {
     /// The milliseconds since an attempt of unknown outcome was sent.
     pub(super) doubt: Option<u64>,
     pub(super) body: Bytes,
-    /// True if the sender can decode the answers that have the code of an `ErrorKind`.
-    #[serde(default)]
+    /// Always true. It asks for `RejectedAs` and `UnavailableAs`, which a receiver need not send without it.
     pub(super) knows_codes: bool,
 }
 
@@ -224,33 +222,26 @@ impl Request {
 pub(super) enum Answer {
     Reply(Bytes),
     Passing(String),
-    Unavailable(String),
     Unknown(String),
-    Rejected(String),
     BadMessage(String),
     BadReply(String),
-    /// Like `Rejected` and `Unavailable`, with the code of an `ErrorKind`.
+    /// These two have the code of an `ErrorKind`.
     RejectedAs(u8, String),
     UnavailableAs(u8, String),
 }
 
 impl Answer {
-    /// Returns the most precise answer that the sender of the request can decode.
-    pub(super) fn of(miss: Miss, knows_codes: bool) -> Answer {
+    pub(super) fn of(miss: Miss) -> Answer {
         match miss {
-            Miss::Final(RouteError::Rejected(reason), kind) if knows_codes => {
-                Answer::RejectedAs(kind.code(), reason)
-            }
-            Miss::Final(RouteError::Unavailable(reason), kind) if knows_codes => {
-                Answer::UnavailableAs(kind.code(), reason)
-            }
             Miss::Retryable(reason) => Answer::Passing(reason),
-            Miss::Final(RouteError::Unavailable(reason), _) => Answer::Unavailable(reason),
             Miss::Unknown(reason) => Answer::Unknown(reason),
-            Miss::Final(RouteError::Rejected(reason), _) => Answer::Rejected(reason),
-            Miss::Final(RouteError::MessageEncoding(reason), _) => Answer::BadMessage(reason),
-            Miss::Final(RouteError::Encoding(reason), _) => Answer::BadReply(reason),
-            Miss::Final(other, _) => Answer::Unknown(other.to_string()),
+            Miss::Final(error, kind) => match error {
+                RouteError::Rejected(reason) => Answer::RejectedAs(kind.code(), reason),
+                RouteError::Unavailable(reason) => Answer::UnavailableAs(kind.code(), reason),
+                RouteError::MessageEncoding(reason) => Answer::BadMessage(reason),
+                RouteError::Encoding(reason) => Answer::BadReply(reason),
+                other => Answer::Unknown(other.to_string()),
+            },
         }
     }
 
@@ -263,11 +254,6 @@ impl Answer {
             Answer::Reply(reply) => return Ok(reply),
             Answer::Passing(reason) => Miss::Retryable(reason),
             Answer::Unknown(reason) => Miss::Unknown(reason),
-            Answer::Unavailable(reason) => Miss::of(RouteError::Unavailable(reason)),
-            Answer::Rejected(reason) if is_reused_id(&reason) => {
-                Miss::Final(RouteError::Rejected(reason), ErrorKind::ReusedId)
-            }
-            Answer::Rejected(reason) => Miss::of(RouteError::Rejected(reason)),
             Answer::BadMessage(reason) => Miss::of(RouteError::MessageEncoding(reason)),
             Answer::BadReply(reason) => Miss::of(RouteError::Encoding(reason)),
             Answer::RejectedAs(code, reason) => coded(RouteError::Rejected(reason), code),
@@ -276,7 +262,65 @@ impl Answer {
     }
 }
 
-/// Recognizes the answer of releases up to 0.1.3, which send no codes. Their text cannot change any more.
-fn is_reused_id(reason: &str) -> bool {
-    reason.starts_with("the ID \"") && reason.contains("\" was used for another message; ")
+#[cfg(test)]
+mod tests {
+    use zctor_codec::{decode_value, encode_value};
+
+    use super::*;
+
+    fn bytes(value: &impl Serialize) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        encode_value(value, &mut bytes).unwrap();
+        bytes
+    }
+
+    #[test]
+    fn request_keeps_its_bytes() {
+        let known =
+            b"\x89\xa4kind\xa1K\xa3key\xa1k\xa4node\x07\xa5epoch\x02\xa2id\xc0\xafis_id_automatic\xc2\
+            \xa5doubt\xc0\xa4body\xc4\x01m\xabknows_codes\xc3";
+        let claim = (NodeId(7), Epoch(2));
+        let request = Request::new(&Address::new("K", "k"), claim, "m".into());
+        assert_eq!(bytes(&request), known);
+        assert_eq!(bytes(&decode_value::<Request>(known).unwrap()), known);
+    }
+
+    #[test]
+    fn answers_keep_their_bytes_and_their_kinds() {
+        let why = || "x".to_owned();
+        let cases: [(Result<Bytes, Miss>, &[u8]); 7] = [
+            (Ok("x".into()), b"\x81\xa5Reply\xc4\x01x"),
+            (Err(Miss::Retryable(why())), b"\x81\xa7Passing\xa1x"),
+            (Err(Miss::Unknown(why())), b"\x81\xa7Unknown\xa1x"),
+            (
+                Err(Miss::of(RouteError::MessageEncoding(why()))),
+                b"\x81\xaaBadMessage\xa1x",
+            ),
+            (
+                Err(Miss::of(RouteError::Encoding(why()))),
+                b"\x81\xa8BadReply\xa1x",
+            ),
+            (
+                Err(Miss::Final(
+                    RouteError::Rejected(why()),
+                    ErrorKind::ReusedId,
+                )),
+                b"\x81\xaaRejectedAs\x92\x03\xa1x",
+            ),
+            (
+                Err(Miss::Final(
+                    RouteError::Unavailable(why()),
+                    ErrorKind::Unreadable,
+                )),
+                b"\x81\xadUnavailableAs\x92\x07\xa1x",
+            ),
+        ];
+        let encode =
+            |result: Result<Bytes, Miss>| bytes(&result.map_or_else(Answer::of, Answer::Reply));
+        for (result, known) in cases {
+            assert_eq!(encode(result), known);
+            let received = decode_value::<Answer>(known).unwrap().into_result();
+            assert_eq!(encode(received), known);
+        }
+    }
 }
