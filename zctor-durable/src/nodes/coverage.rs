@@ -36,8 +36,6 @@ pub(super) struct Coverage {
     /// The highest clock in the last roster, including the revoked nodes.
     highest: IdClock,
     trusted_since: Option<Instant>,
-    /// The last time that a member's clock has risen although it sends no notices, like an earlier release.
-    pub(super) unannounced_at: Option<Instant>,
 }
 
 impl Coverage {
@@ -71,11 +69,8 @@ impl Coverage {
             peer.awaited = peer.awaited.filter(|(clock, _)| *clock > peer.covered);
             if member.clock > peer.covered {
                 let (_, since) = *peer.awaited.get_or_insert((member.clock, now));
-                // A node of an earlier release, or one without a link, sends no notice.
+                // A node without a link sends no notice.
                 must_sweep |= peer.serial.is_none() || is_older(since, PATIENCE);
-                if peer.serial.is_none() {
-                    self.unannounced_at = Some(now);
-                }
             }
         }
         if must_sweep {
@@ -127,10 +122,7 @@ mod tests {
             };
             coverage.observe(&[&member], IdClock(0), clock, start + ticks * PATIENCE)
         };
-        assert!(
-            observe(&mut coverage, 1, 0),
-            "it may be of an earlier release"
-        );
+        assert!(observe(&mut coverage, 1, 0), "it may have no link");
         receive(&mut coverage, 1, 1, 0);
         assert!(!observe(&mut coverage, 2, 1), "its notice is on the way");
         receive(&mut coverage, 2, 2, 0);

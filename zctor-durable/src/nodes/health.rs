@@ -148,10 +148,6 @@ pub(super) fn register(node: &Arc<Node>) -> Registration {
             seen.insert(text, absences);
         }
         node.parts.surveyor.kinds.set_unreached(unreached);
-        let has_old_node = lock(&node.coverage)
-            .unannounced_at
-            .is_some_and(|at| now < at + GRACE);
-        node.parts.surveyor.doubt_ids(has_old_node);
     })
 }
 

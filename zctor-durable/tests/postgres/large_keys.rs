@@ -45,7 +45,7 @@ fn remedies(node: &Node, shelves: &Durable<Shelf>) -> [String; 2] {
     let append = shelves.get(u64::MAX).edit(vec![Log(1, None)]);
     let refused = append.timeout(HANG).wait().unwrap_err().to_string();
     [&omitted.detail, &refused].map(|advice| {
-        assert!(advice.contains("one way"), "{advice}");
+        assert!(advice.contains("restart each node"), "{advice}");
         sql_in(advice).to_owned()
     })
 }

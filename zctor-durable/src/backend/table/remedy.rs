@@ -41,8 +41,8 @@ pub(crate) fn widen_key(table: &str, dialect: &Dialect) -> String {
     };
     let run = Remedies { table, dialect }.change_type(&key, "bigint", "numeric");
     format!(
-        "{run}. Then restart each node, because only a start notices the wider column. This is one way: \
-         zctor 0.1.3 can neither read that table nor start, and your own SQL gets another type for `key`"
+        "{run}. Then restart each node, because only a start notices the wider column. Your own SQL then \
+         gets another type for `key`"
     )
 }
 

@@ -130,7 +130,7 @@ impl Rewrite<'_> {
                 Some(version) if version >= self.form.version => continue,
                 Some(version) => format!("runs version {version} of the state"),
                 None if self.form.version <= 1 => continue,
-                None => "runs version 1 of the state, or an earlier release of zctor".to_owned(),
+                None => "runs version 1 of the state, or has not recorded its version".to_owned(),
             };
             return Err(StoreError::unavailable(format_args!(
                 "the node `{}` {trouble}; complete the rollout, and call `rewrite_states` again",

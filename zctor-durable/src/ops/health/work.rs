@@ -161,12 +161,7 @@ impl KindFacts<'_> {
             .filter(|_| self.parts.surveyor.stays_late(self.kind))?
             .late_timers;
         let problem = Problem::warning(format!("timers of {} are late", plain(self.kind)));
-        let remedy = if self.reading(true).is_some() && self.parts.engine.is_shared() {
-            "; they are jobs with a start time, so if a node runs zctor 0.1.4, complete the rollout or restart that node"
-        } else {
-            ""
-        };
-        Some(problem.detail(format!("{late} by more than 5 s{remedy}")))
+        Some(problem.detail(format!("{late} by more than 5 s")))
     }
 
     /// In a store with one process, callers wait at the actor's mailbox, where the inspector sees them.

@@ -1,7 +1,7 @@
 //! [`Ages`]: for how long the oldest stored message of each kind has waited.
 //!
-//! The ID of a tell has the time at which it was sent. But a dead letter that is retried keeps its ID, and an
-//! earlier release counts from its start. So the time is corrected by what earlier surveys have seen.
+//! The ID of a tell has the time at which it was sent. But a dead letter that is retried keeps its ID, and a
+//! stored ID can be a plain count. So the time is corrected by what earlier surveys have seen.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,8 +13,6 @@ use crate::base::time::{Millis, WallTime};
 #[derive(Clone, Default)]
 pub(crate) struct Ages {
     pub(crate) surveyed_at: Option<WallTime>,
-    /// True while a node of an earlier release may be sending. Only a message that stays the oldest ages then.
-    pub(crate) doubts_ids: bool,
     kinds: HashMap<Arc<str>, Oldest>,
 }
 
@@ -31,7 +29,7 @@ impl Ages {
         let kinds = survey.kinds.iter().filter_map(|kind| {
             let (id, known) = (kind.oldest?, self.kinds.get(&kind.kind));
             let earliest = known
-                .filter(|known| known.id <= id && !self.doubts_ids)
+                .filter(|known| known.id <= id)
                 .map(|known| known.sent)
                 .or(self.surveyed_at);
             let sent = match known {
@@ -65,13 +63,10 @@ mod tests {
     use crate::base::ids::IdClock;
 
     #[test]
-    fn flowing_tells_of_an_earlier_release_stay_young_and_a_backlog_ages() {
+    fn flowing_tells_stay_young_and_a_backlog_ages() {
         const START: WallTime = WallTime(1_800_000_000_000);
-        for (doubts_ids, step, age) in [(true, 1, 1_000), (true, 0, 20_000), (false, 1, 20_000)] {
-            let mut ages = Ages {
-                doubts_ids,
-                ..Ages::default()
-            };
+        for (step, age) in [(1_000_000, 0), (0, 20_000), (1, 20_000)] {
+            let mut ages = Ages::default();
             for second in 0..=20 {
                 let oldest = Some(IdClock(IdClock::at(START).0 + second * step).highest_id());
                 let kinds = vec![KindSurvey {

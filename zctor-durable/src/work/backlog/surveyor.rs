@@ -83,11 +83,6 @@ impl Surveyor {
         lock(&self.ages).clone()
     }
 
-    /// Notes whether a node of an earlier release may be sending, whose IDs do not show their ages.
-    pub(crate) fn doubt_ids(&self, doubts: bool) {
-        lock(&self.ages).doubts_ids = doubts;
-    }
-
     /// Notes that a node has joined or left, or that shards have moved.
     pub(crate) fn note_move(&self) {
         lock(&self.lateness).note_move(self.engine.now());

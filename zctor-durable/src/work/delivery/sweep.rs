@@ -1,8 +1,8 @@
 //! [`Sweep`]: a pass over all tells of a kind, a page at a time.
 //!
 //! A healthy store sweeps at the start, when shards move, and every five minutes while other nodes
-//! store tells. Beside nodes of an earlier release, which announce no lanes, it sweeps for each of
-//! their tells.
+//! store tells. It also sweeps for the tells of a node that has no link to it, and so cannot announce
+//! them.
 
 use std::sync::Arc;
 

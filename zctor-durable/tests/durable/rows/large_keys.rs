@@ -46,7 +46,7 @@ fn narrow_tables_name_the_sql_that_widens_them() {
         }
         assert_eq!(rig.problems().await, [OMITTED]);
         let refused = shelves.get(u64::MAX).edit(vec![Log(1, None)]).await;
-        let for_notes = fails_with(refused, &["`notes`", "one way"]).to_string();
+        let for_notes = fails_with(refused, &["`notes`", "restart each node"]).to_string();
         rig.stop().await;
 
         let shelves = start(&rig.open().await).await;
@@ -122,7 +122,10 @@ fn check_and_waiting_tell_name_the_whole_widening() {
         assert!(report.contains("help: widen the column"), "{report}");
         rig.stop().await;
 
-        for advice in report.lines().filter(|line| line.contains("one way")) {
+        for advice in report
+            .lines()
+            .filter(|line| line.contains("restart each node"))
+        {
             rig.sql().execute_batch(sql_in(advice)).unwrap();
         }
         let shelves = start(&rig.open().await).await;
