@@ -10,18 +10,13 @@ pub(super) struct Peer<'a> {
     pub(super) process: ProcessId,
     /// True if it has or takes shards.
     pub(super) is_host: bool,
-    /// The processes that it cannot reach, or None if its release does not say.
-    pub(super) unreached: Option<&'a [ProcessId]>,
+    /// The processes that it cannot reach.
+    pub(super) unreached: &'a [ProcessId],
 }
 
 impl Peer<'_> {
     fn is_apart_from(&self, other: &Peer<'_>) -> bool {
-        let lists = |peer: &Peer<'_>, process| peer.unreached.map(|list| list.contains(process));
-        match (lists(self, &other.process), lists(other, &self.process)) {
-            // Nothing shows that two nodes of an earlier release are connected.
-            (None, None) => self.process != other.process,
-            (first, second) => first == Some(true) || second == Some(true),
-        }
+        self.unreached.contains(&other.process) || other.unreached.contains(&self.process)
     }
 }
 
@@ -34,11 +29,8 @@ pub(super) fn connected(peers: &[Peer<'_>]) -> Option<BTreeSet<ProcessId>> {
             .count()
     };
     let mut left = Vec::from_iter(peers.iter().map(|peer| (gaps(peer), peer)));
-    // A node of an earlier release would not step out, so it goes last. A node without shards goes first,
-    // so one that has stepped out stays the one to step out.
-    let rank = |(gaps, peer): &(usize, &Peer<'_>)| {
-        (*gaps, peer.unreached.is_some(), !peer.is_host, peer.process)
-    };
+    // A node without shards goes first, so one that has stepped out stays the one to step out.
+    let rank = |(gaps, peer): &(usize, &Peer<'_>)| (*gaps, !peer.is_host, peer.process);
     while let Some(worst) = (0..left.len()).max_by_key(|place| rank(&left[*place]))
         && left[worst].0 > 0
     {
@@ -56,13 +48,13 @@ mod tests {
     use super::*;
 
     /// The processes are numbered from 1. Those from `callers` on have no shards.
-    fn majority(lists: &[Option<&[i64]>], callers: i64) -> Option<Vec<i64>> {
+    fn majority(lists: &[&[i64]], callers: i64) -> Option<Vec<i64>> {
         let ids = |list: &[i64]| Vec::from_iter(list.iter().copied().map(ProcessId));
-        let lists = Vec::from_iter(lists.iter().map(|list| list.map(ids)));
+        let lists = Vec::from_iter(lists.iter().copied().map(ids));
         let peers = (1..).zip(&lists).map(|(process, unreached)| Peer {
             process: ProcessId(process),
             is_host: process < callers,
-            unreached: unreached.as_deref(),
+            unreached,
         });
         let group = connected(&Vec::from_iter(peers))?;
         Some(group.iter().map(|process| process.0).collect())
@@ -70,32 +62,18 @@ mod tests {
 
     #[test]
     fn node_that_reaches_no_other_is_left_out() {
-        let lists: [Option<&[i64]>; 3] = [Some(&[2, 3]), Some(&[1]), Some(&[1])];
-        assert_eq!(majority(&lists, 9), Some(vec![2, 3]));
+        assert_eq!(majority(&[&[2, 3], &[1], &[1]], 9), Some(vec![2, 3]));
     }
 
     #[test]
     fn one_broken_link_leaves_one_of_its_ends_out() {
-        let lists: [Option<&[i64]>; 3] = [Some(&[2]), Some(&[]), Some(&[])];
-        assert_eq!(majority(&lists, 9), Some(vec![1, 3]));
+        assert_eq!(majority(&[&[2], &[], &[]], 9), Some(vec![1, 3]));
     }
 
     #[test]
     fn half_of_the_nodes_or_only_callers_are_no_majority() {
-        assert_eq!(majority(&[Some(&[2]), Some(&[1])], 9), None);
-        let apart: [Option<&[i64]>; 3] = [Some(&[2, 3]), Some(&[1, 3]), Some(&[1, 2])];
-        assert_eq!(majority(&apart, 9), None);
-        assert_eq!(majority(&[Some(&[2, 3]), Some(&[1]), Some(&[1])], 2), None);
-    }
-
-    #[test]
-    fn nodes_of_an_earlier_release_count_only_if_another_reaches_them() {
-        assert_eq!(majority(&[Some(&[2, 3]), None, None], 9), None);
-        assert_eq!(
-            majority(&[Some(&[3]), Some(&[]), None], 9),
-            Some(vec![2, 3])
-        );
-        let lists: [Option<&[i64]>; 3] = [Some(&[2, 3]), Some(&[1]), None];
-        assert_eq!(majority(&lists, 9), Some(vec![2, 3]));
+        assert_eq!(majority(&[&[2], &[1]], 9), None);
+        assert_eq!(majority(&[&[2, 3], &[1, 3], &[1, 2]], 9), None);
+        assert_eq!(majority(&[&[2, 3], &[1], &[1]], 2), None);
     }
 }

@@ -74,10 +74,13 @@ fn is_host(directory: &Directory, member: &Member) -> bool {
 }
 
 fn majority_of(directory: &Directory, lists: &Unreached) -> Option<BTreeSet<ProcessId>> {
-    let peers = directory.members.iter().map(|member| Peer {
-        process: member.contact.process,
-        is_host: is_host(directory, member),
-        unreached: lists.get(&member.node).map(Vec::as_slice),
+    // A member without a list was revoked after the directory was read.
+    let peers = directory.members.iter().filter_map(|member| {
+        Some(Peer {
+            process: member.contact.process,
+            is_host: is_host(directory, member),
+            unreached: lists.get(&member.node)?,
+        })
     });
     majority::connected(&Vec::from_iter(peers))
 }
