@@ -250,7 +250,7 @@ impl Entity {
         let text = if kind == ErrorKind::Panic {
             format!("the factory of {address} {error}")
         } else {
-            format!("the stored state of {address:#} cannot be read, and is left as it is: {error}")
+            format!("the stored state of {address} cannot be read, and is left as it is: {error}")
         };
         let unreadable = &self.kind.parts.delivery.unreadable;
         unreadable.report(&self.kind.engine, address, Record::State, &text, error);

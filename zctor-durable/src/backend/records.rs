@@ -40,13 +40,12 @@ impl Address {
     }
 }
 
-/// A string has quotes, as in the label of its actor. `{:#}` has the key as it is stored, for the texts that
-/// released programs match.
+/// A string has quotes, as in the label of its actor.
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let key = match serde_json::from_str::<serde::de::IgnoredAny>(&self.key) {
-            Err(_) if !f.alternate() => zctor_keyed::key_text(&self.key),
-            _ => plain(&self.key),
+            Ok(_) => plain(&self.key),
+            Err(_) => zctor_keyed::key_text(&self.key),
         };
         write!(f, "{}[{key}]", plain(&self.kind))
     }

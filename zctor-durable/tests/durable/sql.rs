@@ -52,7 +52,10 @@ fn unreadable_state_fails_only_its_key_until_it_is_repaired() {
         ] {
             edit(set);
             let before = stored();
-            fails_with(notebooks.get("a").append(9).await, &["Notebook[a]", word]);
+            fails_with(
+                notebooks.get("a").append(9).await,
+                &[r#"Notebook["a"]"#, word],
+            );
             notebooks.get("b").append(1).await.unwrap();
             assert_eq!(stored(), before);
         }

@@ -95,14 +95,14 @@ fn full_backlog_refuses_callers_and_lets_stored_messages_wait() {
         .await;
         assert_eq!(
             rig.problems().await,
-            ["Notebook[slow] cannot keep up with its tells"]
+            [r#"Notebook["slow"] cannot keep up with its tells"#]
         );
         rig.sleep(20 * SECOND).await;
         assert_eq!(
             rig.problems().await,
             [
                 "the stored `Run` of Notebook keeps failing",
-                "Notebook[slow] refuses tells, and its stored `Run` does not succeed"
+                r#"Notebook["slow"] refuses tells, and its stored `Run` does not succeed"#
             ]
         );
         rig.world.set_broken(false);

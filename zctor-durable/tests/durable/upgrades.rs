@@ -54,7 +54,10 @@ fn unknown_field_fails_only_its_key_and_is_kept() {
         run(&notebooks, "a", &[Write(1), Grow(1)]).await;
         run(&notebooks, "b", &[Write(2)]).await;
         let (_, pads) = downgrade(&rig).await;
-        fails_with(pads.get("a").append(9).await, &["Notebook[a]", "padding"]);
+        fails_with(
+            pads.get("a").append(9).await,
+            &[r#"Notebook["a"]"#, "padding"],
+        );
         assert_eq!(pads.get("b").forward("a".to_owned()).await.unwrap(), [2]);
         assert_eq!(rig.problems().await, ["stored rows cannot be read"]);
         let cause = rig.report().await.problems.remove(0).1.cause.unwrap();
@@ -115,7 +118,7 @@ fn older_row_is_upgraded_by_a_command_and_then_refused_by_the_older_program() {
         assert_eq!(run(&notebooks, "written", &[]).await, [1, 20]);
         fails_with(
             notebooks.get("bad").append(9).await,
-            &["Notebook[bad]", "no rule for 3"],
+            &[r#"Notebook["bad"]"#, "no rule for 3"],
         );
 
         let notebooks = rig.restart().await;

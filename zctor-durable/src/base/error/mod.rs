@@ -65,13 +65,6 @@ impl StoreError {
         self.kind
     }
 
-    /// Returns true if the kind is [`InvalidInput`](ErrorKind::InvalidInput).
-    #[deprecated(note = "use `error.kind() == zctor_durable::ErrorKind::InvalidInput`")]
-    #[must_use]
-    pub fn is_invalid_input(&self) -> bool {
-        self.kind == ErrorKind::InvalidInput
-    }
-
     pub(crate) fn of_kind(kind: ErrorKind, text: impl fmt::Display) -> StoreError {
         StoreError {
             text: text.to_string().into(),

@@ -143,11 +143,11 @@ impl KindFacts<'_> {
             let count = format!("{tells} wait, and further ones are refused");
             match retries.stuck_at(actor, now) {
                 Some((variant, error)) => Problem::warning(format!(
-                    "{actor:#} refuses tells, and its stored `{variant}` does not succeed"
+                    "{actor} refuses tells, and its stored `{variant}` does not succeed"
                 ))
                 .plural("durable actors refuse tells, and have stored messages that do not succeed")
                 .detail(format!("{error}; {count}")),
-                None => Problem::warning(format!("{actor:#} cannot keep up with its tells"))
+                None => Problem::warning(format!("{actor} cannot keep up with its tells"))
                     .plural("durable actors cannot keep up with their tells")
                     .detail(count),
             }

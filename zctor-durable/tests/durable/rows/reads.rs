@@ -1,7 +1,7 @@
 //! The typed read, beside the same filter and order in Rust.
 
-use zctor_durable::Rows;
 use zctor_durable::prelude::*;
+use zctor_durable::{ErrorKind, Rows};
 
 use super::shelf::Edit::Log;
 use super::shelf::{Note, Shelf, edit, notes, start};
@@ -151,9 +151,7 @@ fn bad_cursor_limit_or_condition_is_an_error() {
             );
         }
         let error = by().after("?".to_owned()).page(1).await.unwrap_err();
-        #[expect(deprecated, reason = "released programs call it")]
-        let is_invalid = error.is_invalid_input();
-        assert!(is_invalid, "{error}");
+        assert_eq!(error.kind(), ErrorKind::InvalidInput, "{error}");
         fails_with(by().page(0).await, &["1 to 10000"]);
         fails_with(by().page(usize::MAX).await, &["1 to 10000"]);
         fails_with(by().equal(text("\0")).page(1).await, &["`notes`", "NUL"]);
