@@ -17,8 +17,8 @@ use crate::format::body::NEVER;
 use crate::ops::admin::letters::{as_tell, retried_timer};
 use crate::ops::admin::withdrawal::forget;
 
-/// The marker is a timer that is never due. It is named like the marker of an ask, so that every release leaves it
-/// out of reports and checks. This is a stored format.
+/// The marker is a timer that is never due. It is named like the marker of an ask, so that reports and checks
+/// leave it out. This is a stored format.
 const HAS_DEAD_TICKS: &str = "#ask-dead-ticks";
 
 /// The rows of one read.

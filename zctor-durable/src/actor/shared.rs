@@ -152,7 +152,7 @@ impl KindState {
             reason: format!("its new state cannot be stored: {}", error.reason),
             ..error
         })?;
-        // Marks do not count, or a state that an earlier release has stored could become too large.
+        // Marks do not count, or a state that was stored without them could become too large.
         if json.len() > MAX_BYTES {
             check_size("its new state", json::unmarked(&json).len())?;
         }

@@ -56,8 +56,8 @@ pub(crate) enum Rest {
     Empty,
     /// The read has stopped at a limit.
     Unread,
-    /// The next message is not due. It is missing from [`ScanIndex::Retries`] if a node of an earlier
-    /// release has made its last attempt.
+    /// The next message is not due. It is missing from [`ScanIndex::Retries`] if the store has no record
+    /// of its last attempt.
     Later { due: WallTime, is_indexed: bool },
 }
 

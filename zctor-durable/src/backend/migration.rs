@@ -1,7 +1,7 @@
 //! [`Migration`]: one numbered step of a store's own schema. `internals/durable.md` says how to add one.
 
-/// A release refuses any other format, but accepts migrations that it does not know. So all releases
-/// with this number can share a store, and a migration must keep each of them working.
+/// A release refuses any other format, but accepts migrations that it does not know. So a
+/// migration must keep the nodes of the last release working.
 pub(super) const FORMAT: i32 = 1;
 
 /// Its number is its position in the database's list, from 1.

@@ -135,7 +135,7 @@ impl Message {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Failure {
     pub(crate) lane: Lane,
-    /// The time of the next attempt. The message has the same one, which earlier releases read.
+    /// The time of the next attempt. The message has the same one, which a read of its lane goes by.
     pub(crate) due: WallTime,
     /// The time at which the message was first due. A periodic timer counts its ticks from there.
     pub(crate) scheduled: WallTime,

@@ -3,13 +3,13 @@
 //! Asks, jobs and answers are rows of the table of tells, so they share its order, retries and commits:
 //!
 //! 1. The asker's commit stores the *request*, which includes the continuation. It also sets a *marker*,
-//!    a timer that is never due. Any release deletes the marker with the key's other timers.
+//!    a timer that is never due. So the marker is deleted with the key's other timers.
 //! 2. The receiver's commit replaces the request with the *answer*: the continuation, with the outcome.
 //! 3. The asker's commit deletes the answer and the marker. Without a marker, no handler is called.
 //!
 //! A tell or a timer is the encoded message alone. A request or an answer begins with a tag that is not
-//! UTF-8, so a release without asks takes it for an unknown variant, and leaves it waiting. Then follow a
-//! header and the continuation, each behind its length (`u32`, little-endian), and the message.
+//! UTF-8, so no variant has it. Then follow a header and the continuation, each behind its length (`u32`,
+//! little-endian), and the message.
 
 use std::sync::Arc;
 
@@ -166,15 +166,7 @@ pub(crate) fn is_job_key(key: &str, id: MessageId) -> bool {
 mod tests {
     use super::*;
 
-    /// The header of 0.1.3.
-    #[derive(Default, Serialize, Deserialize)]
-    struct Released {
-        asker: Option<Asker>,
-        deadline: Option<i64>,
-        answers: Option<i64>,
-    }
-
-    fn bytes(header: &impl Serialize) -> Vec<u8> {
+    fn bytes(header: &Header) -> Vec<u8> {
         let mut bytes = Vec::new();
         encode_value(header, &mut bytes).unwrap();
         bytes
@@ -193,8 +185,10 @@ mod tests {
     }
 
     #[test]
-    fn earlier_release_reads_the_header_of_a_named_job() {
-        assert_eq!(bytes(&Header::default()), bytes(&Released::default()));
+    fn known_headers_keep_their_bytes() {
+        let plain = b"\x83\xa5asker\xc0\xa8deadline\xc0\xa7answers\xc0";
+        assert_eq!(bytes(&Header::default()), plain);
+        assert!(!decode_value::<Header>(plain).unwrap().is_tracked);
         let named = Header {
             deadline: Some(WallTime(7)),
             name: Some("a".to_owned()),
@@ -202,8 +196,8 @@ mod tests {
             ..Header::default()
         };
         assert_eq!(
-            decode_value::<Released>(&bytes(&named)).unwrap().deadline,
-            Some(7)
+            bytes(&named),
+            b"\x85\xa5asker\xc0\xa8deadline\x07\xa7answers\xc0\xa4name\xa1a\xaais_tracked\xc3"
         );
     }
 }

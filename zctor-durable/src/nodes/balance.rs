@@ -28,8 +28,8 @@ pub(super) struct Eligibility {
 }
 
 impl Eligibility {
-    /// A node of an earlier release has no recorded version, and expects all hosts to deal as it does. Beside such
-    /// a node, any other rule would leave shards free, or pass them back and forth.
+    /// Versions count only if each host has recorded one. A host without a record may not have read the others', and
+    /// hosts that deal by different rules would leave shards free, or pass them back and forth.
     pub(super) fn new(
         versions: KindVersions,
         mut live_hosts: impl Iterator<Item = NodeId>,
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_are_ignored_beside_a_host_of_an_earlier_release() {
+    fn versions_are_ignored_beside_a_host_without_a_record() {
         let versions = KindVersions {
             hosts: [(NodeId(1), 1), (NodeId(2), 2)].into(),
             shards: (0..=u8::MAX).map(|shard| (shard, 2)).collect(),

@@ -40,8 +40,7 @@ pub(super) struct Rank {
     /// The first clock of the node's fence, which is about the time at which it joined.
     pub(super) joined_at: IdClock,
     pub(super) node: NodeId,
-    /// PostgreSQL's system identifier. Earlier releases send none.
-    #[serde(default)]
+    /// PostgreSQL's system identifier, if the server tells it.
     pub(super) system: Option<i64>,
 }
 
@@ -50,7 +49,7 @@ impl Rank {
     /// former primary. Ask this only about nodes that have shared a roster, because a copy for staging
     /// has a later timeline too.
     pub(super) fn is_promoted_over(&self, other: &Rank) -> bool {
-        // An earlier release compares any timelines, and both nodes must come to the same result.
+        // The timelines decide if an identifier is unknown. Both nodes must come to the same result.
         let is_foreign =
             matches!((self.system, other.system), (Some(own), Some(other)) if own != other);
         !is_foreign

@@ -11,7 +11,7 @@ use crate::base::error::StoreError;
 pub(crate) struct Progress {
     /// The shards with a current mark, and without a stamp of another version.
     pub(crate) filled: Shards,
-    /// The shards with a current stamp. Earlier releases keep none, so their version is unknown.
+    /// The shards with a current stamp. A mark without one is of an unknown version.
     pub(super) stamped: Shards,
 }
 

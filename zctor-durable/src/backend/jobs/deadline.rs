@@ -1,7 +1,7 @@
 //! [`DeadlineSearch`]: one read of the *index of deadlines*. Its cost does not depend on the backlog.
 //!
-//! SQLite and PostgreSQL take a job's deadline from the bytes of its body, so the index needs no further write, and
-//! includes the jobs of each release. A body with a header begins with `0b ff`. The header is MessagePack, in which
+//! SQLite and PostgreSQL take a job's deadline from the bytes of its body, so the index needs no further write.
+//! A body with a header begins with `0b ff`. The header is MessagePack, in which
 //! the deadline is `cf` and eight big-endian bytes. It is followed by `answers: nil`, or `a7 616e7377657273 c0`,
 //! which no earlier string can contain, because `c0` is not UTF-8. A deadline that does not begin with two zeros is
 //! thousands of years away, and has no entry.

@@ -1,6 +1,6 @@
 //! [`Jobs`]: the reads and the conditional writes by which any node can take any job.
 //!
-//! A job is a tell, so each release can run it. Its *record* is its row among the failures. A record whose `due` is
+//! A job is stored as a tell. Its *record* is its row among the failures. A record whose `due` is
 //! [`CLAIMED`] is a *claim* of the node in `running_on`. A claim is *held* while that node's fence is not revoked,
 //! and *abandoned* afterwards. The database only checks conditions, and `work/jobs/` chooses the jobs.
 
@@ -52,7 +52,7 @@ impl NodeSet {
     }
 }
 
-/// A job's record keeps two more facts in columns that earlier releases do not read for jobs.
+/// A job's record keeps two more facts in the columns `uptime` and `scheduled`, which a job does not need otherwise.
 impl Failure {
     /// Returns false if the job's handler has never been called.
     pub(crate) fn has_begun(&self) -> bool {

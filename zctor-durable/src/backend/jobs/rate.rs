@@ -21,10 +21,8 @@ pub(crate) struct Rate {
     pub(crate) interval: i64,
     /// A start may be so much earlier than expected.
     pub(crate) tolerance: i64,
-    /// The state counts by a clock that is so far ahead.
-    ///
-    /// Nodes of 0.1.4 share the state, with a tolerance of 2% of the period. The lead makes up the difference, so
-    /// both releases allow a start at the same time, and neither discards the other's state as too far ahead.
+    /// The state counts by a clock that is so far ahead. The lead and the tolerance add up to 2% of the period, so
+    /// the stored time does not depend on `MAX_TOLERANCE`. This is a stored format.
     pub(crate) lead: Millis,
 }
 

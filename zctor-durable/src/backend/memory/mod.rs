@@ -366,7 +366,7 @@ impl Backend for Memory {
         Box::pin(ready(prepared))
     }
 
-    /// There is no SQL to widen a key here, and no earlier release shares this database.
+    /// There is no SQL to widen a key here.
     fn key_column(&self, _: String) -> Answer<KeyColumn> {
         Box::pin(ready(Ok(KeyColumn::Wide)))
     }

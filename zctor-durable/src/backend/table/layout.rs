@@ -58,7 +58,7 @@ pub(crate) struct Host {
 
 /// The column that a database has for a key whose Rust type gives `bigint`.
 pub(crate) enum KeyColumn {
-    /// With the advice for widening it. A new table has this, because earlier releases start on no other.
+    /// With the advice for widening it. A new table has this.
     Narrow(String),
     Wide,
 }

@@ -1,7 +1,7 @@
 //! [`Stamp`]: a second mark of a view's shard, whose signature has the version of the state and the key's type.
 //!
-//! The first mark cannot have them. Earlier releases and clients compare its whole signature, so they would
-//! consider the view incomplete, and old nodes would fill it again after each move.
+//! The first mark cannot have them, because clients compare its whole signature, and do not know the state's
+//! version. Both marks are a stored format.
 
 use super::layout::{KEY, SEQ, Table};
 

@@ -3,8 +3,8 @@
 //! A mark is whitespace, which every reader of JSON ignores. It fills the gap between a value and the
 //! next `,` or `}`, where no formatter writes a tab, and where `LIKE '%"limit":500%'` still matches.
 //!
-//! The *seal* is a tab after the whole state. A row without it can be from zctor 0.1.3 or earlier, and
-//! can have a variant that the program has retired into `#[serde(other)]` long ago.
+//! The *seal* is a tab after the whole state. A row without it can have a variant that the program has retired
+//! into `#[serde(other)]` long ago.
 
 use std::borrow::Cow;
 

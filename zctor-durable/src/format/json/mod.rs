@@ -23,8 +23,8 @@
 //! With `unknown_fields = keep`, `kept/` takes the unknown fields out of the text first, and puts them back at each
 //! commit.
 //!
-//! zctor 0.1.3 and earlier accepted such variants, and told no fields apart by their tags. Their rows must
-//! still load, so only a *sealed* row gets these two checks (`marks.rs`).
+//! Only a *sealed* row is searched for such variants, and for fields that only their tags tell apart (`marks.rs`).
+//! A service may rely on those losses for its other rows, which must still load.
 
 mod comparison;
 mod decode;

@@ -14,8 +14,8 @@ const MAX_DENIALS: usize = 64;
 
 /// Returns true if a message has the field of marks, which asks its receiver to look for losses.
 ///
-/// An earlier release of zctor does not mark what its own program loses, such as a field that is never
-/// decoded. Such a message would wait permanently, so it is read as that release reads it.
+/// A stored message without that field does not show what its own program loses, such as a field that is never
+/// decoded. A search for losses would make such a message wait permanently.
 pub(crate) fn is_marked(mut message: &[u8]) -> bool {
     read_name(&mut message).is_some()
         && from_fn(|| read_field(&mut message)).any(|(name, _)| name.first() == Some(&MARKS))

@@ -1,8 +1,8 @@
 //! Decides whether a request repeats the one of a receipt, although another release has sent it.
 //!
-//! A receipt's digest covers the whole message, because earlier releases compare only that. Behind the
-//! reply, where no decoder looks, follows a *summary* of the request. This is a stored format: the byte 193,
-//! and if the request has a nil or a mark, the digest without its defaults, and its [`Fact`]s.
+//! A receipt's digest covers the whole message. Behind the reply, where no decoder looks, can follow a
+//! *summary* of the request. This is a stored format: the byte 193, and if the request has a nil or a mark, the
+//! digest without its defaults, and its [`Fact`]s.
 
 use std::collections::BTreeSet;
 

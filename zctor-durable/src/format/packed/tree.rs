@@ -2,7 +2,7 @@
 //!
 //! The mark of a nested field is a needlessly wide length before its name. The marks of a variant's fields
 //! are the name of a further field, whose value is `None`: the byte 254, and one byte for each field. A
-//! release without marks reads both as if they were not there, and computes the same digest.
+//! plain decoder reads both as if they were not there, and neither changes the digest.
 //! Each message with a string or a map has that field, if need be with only the first byte.
 
 use std::iter::successors;

@@ -1,7 +1,7 @@
 //! The *ledger*: the stored records of one enum's errands. This is a stored format.
 //!
-//! The records are the receipts of a made-up actor. So one read lists them, they expire, and earlier releases
-//! ignore them. They have only hashes of keys, because the purge of such a release leaves them behind.
+//! The records are the receipts of a made-up actor. So one read lists them, and they expire. They have only
+//! hashes of keys, because a purge leaves the row of a chunk behind.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -39,7 +39,18 @@ fn view_is_filled_once_for_a_higher_version_and_again_after_a_rollback() {
 }
 
 #[test]
-fn view_of_an_earlier_release_stays_complete_while_it_is_checked() {
+fn stamp_keeps_its_stored_name_and_signature() {
+    on_file(async |rig| {
+        store_one_key(&rig).await;
+        let read = "SELECT group_concat(DISTINCT name || ': ' || signature)
+            FROM zctor_view_marks WHERE name <> 'items'";
+        let stamps: String = rig.sql().query_row(read, [], |row| row.get(0)).unwrap();
+        assert_eq!(stamps, "stamp of items: version 1 of (key bigint)");
+    });
+}
+
+#[test]
+fn view_without_stamps_stays_complete_while_it_is_checked() {
     on_file(async |rig| {
         store_one_key(&rig).await;
         let run = |sql| rig.sql().execute_batch(sql).unwrap();

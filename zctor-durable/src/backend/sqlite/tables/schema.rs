@@ -38,7 +38,7 @@ pub(crate) fn prepare(
     let mut renames = Vec::new();
     let additions = if is_new {
         let columns = list(&table.columns, |column| column.definition(storage_class));
-        // In a table WITHOUT ROWID, as 0.1.3 has made them, a row of over 1,000 bytes takes an extra page.
+        // In a table WITHOUT ROWID, a row of over 1,000 bytes takes an extra page.
         file.execute_batch(&format!(
             "CREATE TABLE \"{name}\" ({columns}, PRIMARY KEY (key, seq)) STRICT"
         ))?;

@@ -21,7 +21,7 @@ suite! {
     only_a_new_start_uses_the_limits,
     rate_ignores_a_time_that_is_far_ahead,
     each_worker_has_separate_limits,
-    long_period_allows_no_burst_and_shares_its_state_with_an_earlier_release,
+    long_period_allows_no_burst_and_stores_its_time_with_a_lead,
     each_quota_counts_the_starts_of_its_last_period,
     only_a_new_start_uses_a_quota,
     quota_keeps_its_count_if_its_limit_changes_but_not_from_a_wrong_clock,
@@ -35,19 +35,6 @@ fn rationed(burst: i64, quotas: &[(u32, u64)]) -> SharedLimits {
     SharedLimits {
         quotas: quotas.iter().map(quota).collect(),
         ..paced(burst)
-    }
-}
-
-/// Returns 100 starts in a day as 0.1.4 computes them, with bursts of two.
-fn released() -> SharedLimits {
-    let (interval, tolerance) = (898_560_001, 1_728_000_000);
-    SharedLimits {
-        rate: Some(Rate {
-            interval,
-            tolerance,
-            lead: 0,
-        }),
-        ..SharedLimits::default()
     }
 }
 
@@ -163,28 +150,26 @@ fn each_worker_has_separate_limits(join: Join) {
     assert_eq!(node.claimed(), [(1, true, Some(0))]);
 }
 
-fn long_period_allows_no_burst_and_shares_its_state_with_an_earlier_release(join: Join) {
-    let node = join().with_jobs(6);
+fn long_period_allows_no_burst_and_stores_its_time_with_a_lead(join: Join) {
+    let node = join().with_jobs(3);
     let limits = SharedLimits {
         rate: Rate::new(100, DAY),
         ..SharedLimits::default()
     };
-    let new = |id| node.begin_within(id, limits.clone());
-    let old = |id| node.begin_within(id, released());
+    let begin = |id| node.begin_within(id, limits.clone());
     let early = Early(WallTime(899_461));
     assert_eq!(
-        node.verdicts(&[new(1), node.begin_job(6), new(2)]),
+        node.verdicts(&[begin(1), node.begin_job(3), begin(2)]),
         [Applied, Applied, early]
     );
-    assert_eq!(node.verdicts(&[old(2)]), [early]);
-
-    let (later, early) = (10_000_000, Early(WallTime(10_069_121)));
-    assert_eq!(
-        node.verdicts_at(later, &[2, 3, 4].map(old)),
-        [Applied, Applied, early]
-    );
-    assert_eq!(node.verdicts_at(later, &[new(4)]), [early]);
-    assert_eq!(node.verdicts_at(10_069_121, &[new(4)]), [Applied]);
+    let Found::Receipt(Some(state)) = node.read(Read::Receipt(at("K", ""), Rate::RECEIPT.into()))
+    else {
+        panic!("the rate has no receipt");
+    };
+    // The microseconds of the start, the lead and the interval.
+    assert_eq!(state.digest, 1_000_000 + 1_727_900_000 + 898_560_001);
+    assert_eq!(node.verdicts_at(899_460, &[begin(2)]), [early]);
+    assert_eq!(node.verdicts_at(899_461, &[begin(2)]), [Applied]);
 }
 
 fn each_quota_counts_the_starts_of_its_last_period(join: Join) {
@@ -236,25 +221,4 @@ fn quota_keeps_its_count_if_its_limit_changes_but_not_from_a_wrong_clock(join: J
         node.verdicts(&[begin(3, 2), begin(4, 2)]),
         [Applied, Early(WallTime(11_300))]
     );
-}
-
-#[cfg(all(unix, feature = "postgres"))]
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn earlier_release_that_keeps_one_of_several_limits_gets_no_further_start() {
-    crate::backend::tests::postgres::rig::on_postgres(|join| {
-        let node = join().with_jobs(6);
-        let new = |id| node.begin_within(id, rationed(1, &[(100, 86_400)]));
-        let early = |time| Early(WallTime(time));
-        assert_eq!(node.verdicts(&[node.begin_within(1, paced(1))]), [Applied]);
-        assert_eq!(node.verdicts(&[new(2)]), [early(1_100)]);
-
-        let old = |id| node.begin_within(id, released());
-        assert_eq!(node.verdicts(&[2, 3].map(old)), [Applied; 2]);
-        assert_eq!(node.verdicts(&[new(4)]), [Applied]);
-        assert_eq!(
-            node.verdicts(&[new(5), old(6)]),
-            [early(1_100), early(70_221)]
-        );
-    });
 }

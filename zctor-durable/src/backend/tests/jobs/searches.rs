@@ -86,7 +86,7 @@ fn retry_waits_for_a_node_on_which_it_has_not_failed(join: Join) {
         record.set_failed_on(NodeSet(nodes));
         node.write(&[store(id, record)]);
     }
-    // An earlier release stores a time in this column.
+    // The record of a plain tell has a time in this column.
     node.write(&[store(
         6,
         Failure {

@@ -1,4 +1,4 @@
-//! Changes of jobs beside the open transactions of other nodes, which may run 0.1.3.
+//! Changes of jobs beside the open transactions of other nodes.
 
 use std::thread;
 
@@ -264,10 +264,10 @@ fn withdrawal_waits_before_later_jobs_and_receipts_and_sees_the_new_claim() {
     assert_eq!(verdicts(&writes), [Applied, Claimed]);
 }
 
-/// These writes make the calls with which 0.1.3 ends an attempt.
+/// These writes end an attempt on a node whose program has keys for the enum, which has since become a worker.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn old_node_cannot_finish_or_restore_a_job_that_is_being_deleted() {
+fn plain_write_cannot_finish_or_restore_a_job_that_is_being_deleted() {
     let race = Race::new();
     let delete = |id| Write::Message(job(id).message_key(), None);
     for (id, mut writes) in (1..).zip([
@@ -287,7 +287,7 @@ fn old_node_cannot_finish_or_restore_a_job_that_is_being_deleted() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn record_that_an_old_node_writes_blocks_no_change() {
+fn record_in_an_open_plain_write_blocks_no_change() {
     let race @ Race { second, .. } = &Race::new();
     second.write(&[begin(second, 2, UNLIMITED)]);
     let changes = || apply(second, &[begin(second, 1, UNLIMITED), finish(2)]);

@@ -60,7 +60,7 @@ impl Comparison<'_> {
             floats.any(|(inner, _)| outwards(inner).any(|it| it == path))
         };
         match (&old.default, &new.default) {
-            // Earlier versions of zctor took an `f32` such as 1.2 for a time.
+            // A committed file can record an `f32` such as 1.2 as a time.
             (Some(before), Some(_)) if before == VARIES && old.is_unchecked && has_f32() => None,
             (Some(before), Some(after))
                 if before != after && !self.only_gains_fields(path, before, after) =>

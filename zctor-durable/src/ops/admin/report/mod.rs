@@ -107,7 +107,6 @@ pub struct StoredMessage {
     /// stored as bytes, such as `Uuid` and `u128`, are hexadecimal strings.
     pub json: Option<String>,
     /// True for a job whose attempt has begun on a node, and has no result yet.
-    #[serde(default)]
     pub is_running: bool,
     /// The time of a timer, or of the next attempt after a failure.
     pub due: Option<i64>,
