@@ -1,4 +1,4 @@
-// Mocks for what no example provides on demand: an older node, a cluster, and the panels of other crates.
+// Mocks for what no example provides on demand: a rare problem, a cluster, and the panels of other crates.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -7,25 +7,49 @@ export const ref = (id, name) => ({ id, name });
 
 export function problem(fields) {
   const empty = { who: null, detail: "", since: 25, hurts: [], hurt_count: 0, chain: [], event: null };
-  return { check: "blocked", rule: "a rule", ...empty, ...fields };
+  return { check: "blocked", severity: "critical", count: 1, protocol: null, rule: "a rule", ...empty, ...fields };
 }
 
-/** Returns the news of a healthy node that has only the fields of the first release. */
-export function oldNews() {
+/** Returns the news of a healthy node. */
+export function healthyNews() {
   const figures = { actors: 4, rate: 180, mail: 0, lost: 0, restarts: 0, busy: 0.1 };
-  const message = { name: "Pay", rate: 180, handled: 5400, failed: 0, dropped: 0, handling: null, waiting: null };
-  const check = { check: "blocked", title: "Handlers that block", status: "well", rule: "a rule", why_not: null };
+  const failing = { failures: null, failure_rate: null, failure_share: null, skipped: 0 };
+  const times = { handling: null, waiting: null };
+  const message = {
+    name: "Pay",
+    rate: 180,
+    handled: 5400,
+    failed: 0,
+    dropped: 0,
+    last_error: null,
+    ...times,
+    ...failing,
+  };
+  const well = { status: "well", severity: "ok" };
+  const check = { check: "blocked", title: "Handlers that block", ...well, rule: "a rule", why_not: null };
+  const kind = { mail: 0, restarts: 0, spawned: 2, actor_growth: 0, mail_growth: 0, trouble: null, ...failing };
   const actor = (id, name, protocol, parent) => ({ id, name, protocol, parent, state: "running" });
   const frame = {
     n: 31,
     at: 30,
     window: 5,
-    health: { status: "well", text: "All well", checked: 1, problem_count: 0, checks: [check], problems: [] },
-    totals: { ...figures, blocked_workers: 0, handling: null, ready_wait: null },
+    health: {
+      ...well,
+      live: true,
+      starting: false,
+      text: "All well",
+      checked: 1,
+      problem_count: 0,
+      checks: [check],
+      problems: [],
+    },
+    totals: { ...figures, ...failing, blocked_workers: 0, handling: null, ready_wait: null },
     workers: [],
+    process: null,
+    panels: [],
     protocols: [
-      { name: "Bank", actors: 1, mail: 0, rate: 180, restarts: 0, messages: [message] },
-      { name: "Customer", actors: 2, mail: 0, rate: 0, restarts: 0, messages: [] },
+      { name: "Bank", actors: 1, rate: 180, ...kind, messages: [message] },
+      { name: "Customer", actors: 2, rate: 0, ...kind, messages: [] },
     ],
     lists: { mail: [], slowest: [], failures: [] },
     graph: { groups: [], counted: false, sampled: false, left_out: 0, edges: [], actor_edges: [] },
@@ -38,10 +62,12 @@ export function oldNews() {
     left_out: 0,
     cut: false,
   };
-  const point = (n) => ({ n, at: n - 1, ...figures, p99: null, crashes: 0, problems: 0 });
-  const modes = { metrics: "sampled", tracing: false, controls: false };
+  const calm = { crashes: 0, problems: 0, failures: 0, severity: "ok" };
+  const point = (n) => ({ n, at: n - 1, ...figures, ...calm, p99: null, memory: null, cpu: null });
+  const modes = { metrics: "sampled", tracing: false, controls: false, show_data: false };
   return {
     info: { instance: "1", system: "shop", started: 0, interval: 1, keeps: 300, ...modes },
+    node: null,
     n: 31,
     oldest: 1,
     ended: false,

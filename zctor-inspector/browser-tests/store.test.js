@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { browserTest } from "./browser-test.js";
-import { oldNews, openMock, problem, withProblems } from "./mock.js";
+import { healthyNews, openMock, problem, withProblems } from "./mock.js";
 import { click, press, row, sees, until } from "./support.js";
 
 /** @import { Locator, Page } from "playwright-core" */
@@ -26,7 +26,7 @@ function message(id, fields) {
 }
 
 function shop() {
-  const live = { ...oldNews(), stores: [{ store: 0, kinds: ["Event", "Order"] }] };
+  const live = { ...healthyNews(), stores: [{ store: 0, kinds: ["Event", "Order"] }] };
   Object.assign(live.info, { controls: true, show_data: true });
   live.frame.internal_protocols = ["Gateway"];
   live.frame.actors.push({ id: 5, name: "Gateway#5", protocol: "Gateway", state: "running" });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { browserTest } from "./browser-test.js";
-import { oldNews, openMock, problem, ref, withProblems } from "./mock.js";
+import { healthyNews, openMock, problem, ref, withProblems } from "./mock.js";
 import { click, press, row, sees } from "./support.js";
 
 const count = (page, selector) => page.locator(selector).count();
@@ -27,12 +27,12 @@ async function showsInOrder(locator, words) {
   assert.deepEqual(await locator.first().evaluate(fromTheLeft, words.toReversed()), words);
 }
 
-browserTest("older node shows its problem as critical, and no figure that it lacks", async (stage) => {
-  const live = withProblems(oldNews(), problem({ who: ref(4, "bank"), text: "bank is stuck" }));
+browserTest("critical problem marks its cause, and what is not measured is left out", async (stage) => {
+  const live = withProblems(healthyNews(), problem({ who: ref(4, "bank"), text: "bank is stuck" }));
   live.frame.actors[3].trouble = "cause";
   const page = await openMock(stage, { live });
   await sees(page, "#verdict.wrong", "bank is stuck");
-  assert.equal(await count(page, "#figure-failures, #figure-memory, #tab-Panels"), 0);
+  assert.equal(await count(page, "#figure-memory, #tab-Panels"), 0);
   await sees(page, ".tops", "200/s");
   assert.deepEqual((await page.locator(".ticks span").allTextContents()).slice(0, 3), ["now", "−10 s", "−20 s"]);
   await row(page, "bank").click();
@@ -46,7 +46,7 @@ browserTest("older node shows its problem as critical, and no figure that it lac
 
 browserTest("warning is amber and says so, and an unknown severity is critical", async (stage) => {
   const polls = problem({ severity: "warning", count: 30, who: ref(3, "alice"), protocol: "Customer", text: "polls" });
-  const live = withProblems(oldNews(), polls);
+  const live = withProblems(healthyNews(), polls);
   Object.assign(live.frame.health.checks[0], { status: "wrong", severity: "warning" });
   live.frame.actors[2].trouble = "cause";
   const page = await openMock(stage, { live });
@@ -69,7 +69,7 @@ browserTest("warning is amber and says so, and an unknown severity is critical",
 browserTest("failed requests, growth and memory are shown, also on a phone with a long first line", async (stage) => {
   const error = `no route to ${"postgres.internal.".repeat(9)}:5432`;
   const found = problem({ check: "failures", severity: "critical", protocol: "Bank", text: `Pay fails: ${error}` });
-  const live = withProblems(oldNews(), found);
+  const live = withProblems(healthyNews(), found);
   const { frame } = live;
   const failing = { failures: { timed_out: 3, refused: 1200, eaten: 9 }, failure_rate: 45, failure_share: 0.25 };
   frame.health.checks.push({ check: "failures", title: "Failures", status: "wrong", severity: "critical", rule: "" });
@@ -101,7 +101,10 @@ browserTest("failed requests, growth and memory are shown, also on a phone with 
 });
 
 browserTest("stuck actor is not running, and marks each folded row above it", async (stage) => {
-  const live = withProblems(oldNews(), problem({ severity: "critical", who: ref(3, "alice"), text: "alice hangs" }));
+  const live = withProblems(
+    healthyNews(),
+    problem({ severity: "critical", who: ref(3, "alice"), text: "alice hangs" }),
+  );
   Object.assign(live.frame.actors[2], { stuck: true, trouble: "cause", in_hand: { message: "Buy", since: 20 } });
   live.frame.actors[3].stuck = true;
   const page = await openMock(stage, { live });
@@ -116,7 +119,7 @@ browserTest("stuck actor is not running, and marks each folded row above it", as
 });
 
 browserTest("lost node is red, one that said goodbye is not, and panels of other crates are shown", async (stage) => {
-  const live = { ...oldNews(), node: "a" };
+  const live = { ...healthyNews(), node: "a" };
   const rows = [
     { severity: "ok", cells: ["a", "in 80 days"] },
     { severity: "warning", cells: ["b", "in 3 days", "a cell without a column"] },
@@ -128,7 +131,7 @@ browserTest("lost node is red, one that said goodbye is not, and panels of other
     node("a", { status: "wrong", severity: "warning" }),
     node("b", { status: "left", left_ago: 4, lost: true }),
     node("c", { status: "left", left_ago: 9 }),
-    node("d", { status: "wrong" }),
+    node("d", { status: "wrong", severity: "critical" }),
   ];
   const page = await openMock(stage, { live, nodes: { own: "a", nodes } });
   await sees(page, "#nodes .toned.wrong", "Lost 4 s ago: why");
@@ -143,7 +146,7 @@ browserTest("lost node is red, one that said goodbye is not, and panels of other
 browserTest("overrides and Hebrew names do not reorder the text around them", async (stage) => {
   const [name, hebrew] = ["evil\u202ename", "שלום עולם"];
   const text = `${name} holds up ${hebrew} 37 times`;
-  const live = withProblems(oldNews(), problem({ who: ref(4, name), text, detail: "\u2067one, 22 two" }));
+  const live = withProblems(healthyNews(), problem({ who: ref(4, name), text, detail: "\u2067one, 22 two" }));
   live.frame.actors[3].name = name;
   live.frame.graph.groups = [{ key: "Bank", kind: "pool", name: "שלום 37\u202e ab", actors: 1, mail: 0, rate: 0 }];
   live.events = [{ n: 1, frame: 1, at: 0, kind: "reported", level: "info", actor: null, text }];
@@ -164,7 +167,7 @@ browserTest("overrides and Hebrew names do not reorder the text around them", as
 
 browserTest("page works below a prefix, with and without the last slash", async (stage) => {
   for (const path of ["/admin/v1.0/actors", "/admin/v1.0/actors/", "/admin/v1.0/actors?node=b"]) {
-    const page = await openMock(stage, { live: oldNews() }, { prefix: "/admin/v1.0/actors", path });
+    const page = await openMock(stage, { live: healthyNews() }, { prefix: "/admin/v1.0/actors", path });
     await sees(page, "#verdict.well", "All well");
   }
 });

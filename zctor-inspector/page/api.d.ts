@@ -1,5 +1,4 @@
 // The JSON of internals/inspector-api.md, as far as the page reads it. Only the type checker uses this file.
-// Optional fields are missing in the answers of older nodes.
 
 type Ref = { id: number; name: string };
 type Times = { count: number; mean: number; p50: number; p90: number; p99: number; max: number; sampled: boolean };
@@ -15,7 +14,7 @@ interface Info {
   metrics: "off" | "sampled" | "exact";
   tracing: boolean;
   controls: boolean;
-  show_data?: boolean;
+  show_data: boolean;
 }
 
 interface Cluster {
@@ -26,14 +25,14 @@ interface Cluster {
 interface ClusterNode {
   name: string;
   status: "well" | "wrong" | "unknown" | "left";
-  severity?: Severity | null;
-  lost?: boolean;
+  severity: Severity | null;
+  lost: boolean;
   text: string;
   left_ago: number | null;
   figures: {
     actors: number;
     rate: number;
-    failure_rate?: number | null;
+    failure_rate: number | null;
     mail: number;
     p99: number | null;
     busy: number | null;
@@ -65,10 +64,10 @@ interface Point {
   restarts: number;
   crashes: number;
   problems: number;
-  severity?: Severity;
-  failures?: number;
-  memory?: number | null;
-  cpu?: number | null;
+  severity: Severity;
+  failures: number;
+  memory: number | null;
+  cpu: number | null;
 }
 
 interface LogEvent {
@@ -86,7 +85,7 @@ interface LogEvent {
 
 interface Check {
   check: string;
-  severity?: Severity;
+  severity: Severity;
   title: string;
   status: "well" | "wrong" | "not_checked";
   rule: string;
@@ -95,9 +94,9 @@ interface Check {
 
 interface Problem {
   check: string;
-  severity?: Severity;
-  count?: number;
-  protocol?: string | null;
+  severity: Severity;
+  count: number;
+  protocol: string | null;
   who: Ref | null;
   text: string;
   detail: string;
@@ -110,9 +109,9 @@ interface Problem {
 }
 
 interface Failing {
-  failures?: Record<string, number> | null;
-  failure_rate?: number | null;
-  failure_share?: number | null;
+  failures: Record<string, number> | null;
+  failure_rate: number | null;
+  failure_share: number | null;
 }
 
 interface Protocol extends Failing {
@@ -121,10 +120,10 @@ interface Protocol extends Failing {
   mail: number;
   rate: number;
   restarts: number;
-  actor_growth?: number;
-  mail_growth?: number;
-  spawned?: number;
-  trouble?: Severity | null;
+  actor_growth: number;
+  mail_growth: number;
+  spawned: number;
+  trouble: Severity | null;
   messages: Variant[];
 }
 
@@ -132,7 +131,7 @@ interface Process {
   memory: number;
   memory_limit: number | null;
   memory_growth: number;
-  cpu: number | null;
+  cpu: number;
 }
 
 interface Panel {
@@ -150,8 +149,8 @@ interface Variant extends Failing {
   handled: number;
   failed: number;
   dropped: number;
-  skipped?: number;
-  last_error?: string | null;
+  skipped: number;
+  last_error: string | null;
   handling: Times | null;
   waiting: Times | null;
 }
@@ -171,9 +170,9 @@ interface Frame {
   window: number;
   health: {
     status: "well" | "wrong";
-    severity?: Severity;
-    live?: boolean;
-    starting?: boolean;
+    severity: Severity;
+    live: boolean;
+    starting: boolean;
     text: string;
     checked: number;
     problem_count: number;
@@ -181,7 +180,7 @@ interface Frame {
     problems: Problem[];
   };
   totals: Failing & {
-    skipped?: number;
+    skipped: number;
     actors: number;
     rate: number;
     mail: number;
@@ -194,8 +193,8 @@ interface Frame {
   };
   workers: { index: number; busy: number; steals: number }[];
   protocols: Protocol[];
-  process?: Process | null;
-  panels?: Panel[];
+  process: Process | null;
+  panels: Panel[];
   internal_protocols?: string[];
   lists: {
     mail: { actor: Ref; mail: number; growth: number }[];
@@ -295,7 +294,7 @@ interface StoredMessage extends KeyName {
   timer: string | null;
   bytes: number;
   json: string | null;
-  is_running?: boolean;
+  is_running: boolean;
   due: number | null;
   period: number | null;
   attempts: number;

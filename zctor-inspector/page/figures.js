@@ -34,7 +34,7 @@ export function figures(frame) {
 
   /** @param {"actor_growth" | "mail_growth"} field */
   function growth(field) {
-    const sum = protocols.reduce((total, kind) => total + (kind[field] ?? 0), 0);
+    const sum = protocols.reduce((total, kind) => total + kind[field], 0);
     return sum !== 0 && `${signed(sum)} in 1 min`;
   }
 
@@ -47,21 +47,20 @@ export function figures(frame) {
     { "aria-label": "Figures" },
     figure("actors", "Actors", number(totals.actors), 1, growth("actor_growth")),
     figure("rate", "Messages/s", number(totals.rate), 1),
-    totals.failure_rate !== undefined &&
-      figure(
-        "failures",
-        opens("failures", "Failed requests"),
-        h("span", { class: tone && `toned ${tone}` }, percent(totals.failure_share)),
-        5,
-        h("span.marked", {}, mark(tone), !!totals.failure_rate && `${number(totals.failure_rate)} a second`),
-      ),
+    figure(
+      "failures",
+      opens("failures", "Failed requests"),
+      h("span", { class: tone && `toned ${tone}` }, percent(totals.failure_share)),
+      5,
+      h("span.marked", {}, mark(tone), !!totals.failure_rate && `${number(totals.failure_rate)} a second`),
+    ),
     figure("mail", "Mail waiting", number(totals.mail), 50, growth("mail_growth")),
     figure("p99", "99 % handled in", duration(totals.handling?.p99), 1e-6, sampledTag()),
     figure("busy", opens("workers", "Workers busy"), percent(totals.busy), 1, blocked),
     figure("lost", "Messages lost", number(totals.lost), 1, totals.lost > 0 && "since the start"),
     process && [
       figure("memory", memoryLabel(process), bytes(process.memory), 1, memoryGrowth(process)),
-      figure("cpu", "CPU", process.cpu?.toFixed(2) ?? "–", 1, "cores"),
+      figure("cpu", "CPU", process.cpu.toFixed(2), 1, "cores"),
     ],
   );
 }

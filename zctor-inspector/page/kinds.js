@@ -36,19 +36,14 @@ export function kinds(frame) {
 }
 
 /** @param {Frame} frame @returns {(SheetColumn<Protocol> | false)[]} */
-function columns({ totals, protocols }) {
+function columns({ totals }) {
   return [
     { head: "Kind", cell: name },
     { head: "Actors", cell: (kind) => growing(kind.actors, kind.actor_growth) },
     { head: "Mail", cell: (kind) => growing(kind.mail, kind.mail_growth) },
     { head: "Msg/s", cell: (kind) => rare(kind.rate) },
     !!totals.failures && { head: "Failing", help: "The share of the requests that fail now", cell: failing },
-    protocols.some((kind) => kind.spawned !== undefined) && {
-      head: "Spawned",
-      help: "Since the start",
-      minor: true,
-      cell: (kind) => number(kind.spawned),
-    },
+    { head: "Spawned", help: "Since the start", minor: true, cell: (kind) => number(kind.spawned) },
     { head: "Restarts", help: "Since the start", minor: true, cell: (kind) => rare(kind.restarts) },
   ];
 }
@@ -59,7 +54,7 @@ function name({ name, trouble }) {
   return h("span.marked", {}, mark(markTone(trouble)), h("button.link", props, h("strong", {}, name)));
 }
 
-/** @param {number} count @param {number | undefined} growth */
+/** @param {number} count @param {number} growth */
 function growing(count, growth) {
   return [rare(count), !!growth && h("span.growth", {}, ` ${signed(growth)}`)];
 }

@@ -26,7 +26,7 @@ export function panelsTone(frame) {
 
 /** @param {Frame} frame */
 function ordinary(frame) {
-  return (frame.panels ?? []).filter((each) => !each.first_page);
+  return frame.panels.filter((each) => !each.first_page);
 }
 
 /** @param {Panel} shown */

@@ -32,7 +32,7 @@ export function problems({ health }) {
 
 /** @param {Problem} found */
 function problem(found) {
-  const { who, since, protocol, count = 1 } = found;
+  const { who, since, protocol, count } = found;
   const tone = problemTone(found);
   const event = state.events.find((each) => each.n === found.event);
   const detail = sentence(found.detail).map((part) => (typeof part === "string" ? withKeyLinks(part) : part));

@@ -16,7 +16,7 @@ const FIGURE = /^(|[-–]|[<>≥]? ?[\d,]+(\.\d+)?\+?( ?[\p{L}%/]{1,4})?)$/u;
 
 /** @param {Frame} frame */
 export function service(frame) {
-  const tables = (frame.panels ?? []).filter((panel) => panel.first_page).map(table);
+  const tables = frame.panels.filter((panel) => panel.first_page).map(table);
   const overview = tables.length ? h("div.parts", {}, tables) : empty("No store has reported at this moment");
   return h(
     "div.view.service",

@@ -1,10 +1,10 @@
-// How grave a thing is, as the class that colours it. Older nodes send no severities, and newer ones may send others.
+// How grave a thing is, as the class that colours it. A node of a later release may send other severities.
 
 /** @typedef {"well" | "warning" | "wrong" | "unknown"} Tone */
 
 /**
  * Returns the tone of a problem. Only a known warning is less than critical.
- * @param {{ severity?: Severity | null }} problem
+ * @param {{ severity: Severity | null }} problem
  */
 export function problemTone({ severity }) {
   return severity === "warning" ? "warning" : "wrong";
@@ -12,7 +12,7 @@ export function problemTone({ severity }) {
 
 /**
  * Returns the tone of a check, a node or a whole frame.
- * @param {{ status: string, severity?: Severity | null }} checked
+ * @param {{ status: string, severity: Severity | null }} checked
  * @returns {Tone}
  */
 export function statusTone(checked) {

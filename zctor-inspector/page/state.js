@@ -98,13 +98,13 @@ export function toast(news) {
 
 /** Returns the tabs on the page. The tab "Panels" is included only if there are panels, or if it is open. */
 export function tabNames() {
-  const hasPanels = state.frame?.panels?.some((panel) => !panel.first_page);
+  const hasPanels = state.frame?.panels.some((panel) => !panel.first_page);
   const names = TABS.filter((tab) => tab !== "Panels" || tab === state.tab || hasPanels);
   return hasService() || state.tab === SERVICE ? [SERVICE, ...names] : names;
 }
 
 export function hasService() {
-  return state.stores.length > 0 || !!state.newest?.panels?.some((panel) => panel.first_page);
+  return state.stores.length > 0 || !!state.newest?.panels.some((panel) => panel.first_page);
 }
 
 /** Opens the tab of a service when it first appears, unless the user is looking at something else. */

@@ -124,7 +124,7 @@ export function strip(frame) {
  * @param {number} index
  */
 function failureRate(points, index) {
-  const { at, failures = 0 } = points[index];
+  const { at, failures } = points[index];
   return failures / (index > 0 ? at - points[index - 1].at : (state.info?.interval ?? 1)) || 0;
 }
 
@@ -151,14 +151,13 @@ function ticks(span, end) {
  * @param {Point[]} takeovers
  */
 function legend(point, failed, takeovers) {
-  const hasFailures = state.points.at(-1)?.failures !== undefined;
   const crashes = point && `${plural(point.crashes, "crash", "crashes")}, ${plural(point.restarts, "restart")}`;
   const tone = point?.problems ? problemTone(point) : "wrong";
   return h(
     "span.legend",
     {},
     h("span.rate", {}, point && `${number(point.rate)} `, "messages/s"),
-    hasFailures && h("span.failures", {}, point && `${number(failed)} `, "failed/s"),
+    h("span.failures", {}, point && `${number(failed)} `, "failed/s"),
     h("span.mail", {}, point && `${number(point.mail)} `, "mail"),
     h("span.crashes", {}, crashes ?? "crashes"),
     h(
@@ -166,7 +165,7 @@ function legend(point, failed, takeovers) {
       { class: tone },
       point ? plural(point.problems, tone === "warning" ? "warning" : "problem") : "critical",
     ),
-    !point && hasFailures && h("span.problem-band.warning", {}, "warning"),
+    !point && h("span.problem-band.warning", {}, "warning"),
     takeovers.some((each) => !point || each === point) && h("span.takeover", {}, "takeover"),
   );
 }

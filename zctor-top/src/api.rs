@@ -1,6 +1,4 @@
 //! The answers of the inspector, with the fields that are shown. internals/inspector-api.md defines them.
-//!
-//! Older nodes lack some fields, which are optional here or have a default.
 
 use serde::Deserialize;
 
@@ -46,7 +44,7 @@ pub struct Point {
     pub rate: f64,
     pub crashes: u64,
     pub problems: u64,
-    pub severity: Option<Severity>,
+    pub severity: Severity,
 }
 
 #[derive(Deserialize)]
@@ -78,7 +76,6 @@ pub struct Frame {
     pub lists: Lists,
     pub graph: Graph,
     pub process: Option<Process>,
-    #[serde(default)]
     pub panels: Vec<Panel>,
     #[serde(default)]
     pub internal_protocols: Vec<String>,
@@ -94,7 +91,7 @@ pub struct Process {
     pub memory: u64,
     pub memory_limit: Option<u64>,
     pub memory_growth: i64,
-    pub cpu: Option<f64>,
+    pub cpu: f64,
 }
 
 #[derive(Deserialize)]
@@ -110,13 +107,13 @@ pub struct Panel {
 
 #[derive(Deserialize)]
 pub struct PanelRow {
-    pub severity: Option<Severity>,
+    pub severity: Severity,
     pub cells: Vec<String>,
 }
 
 #[derive(Deserialize)]
 pub struct Health {
-    pub severity: Option<Severity>,
+    pub severity: Severity,
     pub status: String,
     pub text: String,
     pub problem_count: u64,
@@ -126,7 +123,7 @@ pub struct Health {
 
 #[derive(Deserialize)]
 pub struct Check {
-    pub severity: Option<Severity>,
+    pub severity: Severity,
     pub title: String,
     pub status: String,
     pub rule: String,
@@ -135,8 +132,8 @@ pub struct Check {
 
 #[derive(Deserialize)]
 pub struct Problem {
-    pub severity: Option<Severity>,
-    pub count: Option<u64>,
+    pub severity: Severity,
+    pub count: u64,
     pub who: Option<Reference>,
     pub text: String,
     pub detail: String,
@@ -162,8 +159,7 @@ pub struct Failing {
     pub failure_share: Option<f64>,
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
+#[derive(Deserialize)]
 pub struct Failures {
     pub timed_out: u64,
     pub cancelled: u64,
@@ -206,9 +202,9 @@ pub struct Worker {
 pub struct Protocol {
     pub name: String,
     pub actors: u64,
-    pub actor_growth: Option<i64>,
+    pub actor_growth: i64,
     pub mail: u64,
-    pub mail_growth: Option<i64>,
+    pub mail_growth: i64,
     pub rate: f64,
     pub restarts: u64,
     pub trouble: Option<Severity>,
@@ -224,7 +220,6 @@ pub struct Message {
     pub handled: u64,
     pub failed: u64,
     pub dropped: u64,
-    #[serde(default)]
     pub skipped: u64,
     #[serde(flatten)]
     pub failing: Failing,

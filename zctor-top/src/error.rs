@@ -54,7 +54,8 @@ impl fmt::Display for Error {
                 "no answer from {url}: {cause}. Does the program serve its inspector there?"
             ),
             Error::NoInspector { url, cause } => &format!(
-                "{url} is no inspector that this zctor-top can read: {cause}. Check the port."
+                "{url} is no inspector that this zctor-top can read: {cause}. Check the port, and use the \
+                 zctor-top of the program's release."
             ),
             Error::Refused(text) => text,
             Error::NoTerminal => "the output is no terminal: use --once for plain text",

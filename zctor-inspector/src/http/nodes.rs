@@ -27,7 +27,7 @@ const ANSWER_TIME: Duration = Duration::from_secs(10);
 #[derive(Deserialize, Serialize)]
 pub(super) struct Summary {
     status: String,
-    /// None if it is unknown. A node of an earlier release does not send it.
+    /// None if it is unknown.
     severity: Option<String>,
     text: String,
     figures: Option<Figures>,
@@ -162,18 +162,4 @@ pub(super) async fn forward(server: &Server, node: &str, target: &str) -> Answer
 async fn read(nodes: &dyn Nodes, node: &str, target: &str, limit: Duration) -> Document {
     let answer = timeout(limit, nodes.read(node, target)).await;
     answer.unwrap_or_else(|_| Err(format!("no answer within {}", span(seconds(limit)))))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn summary_of_an_earlier_release_is_read_without_the_new_fields() {
-        let figures = json!({"actors": 1, "rate": 0.0, "mail": 0, "lost": 0});
-        let summary = json!({"status": "well", "text": "All well", "figures": figures});
-        let summary: Summary = serde_json::from_value(summary).unwrap();
-        assert_eq!(summary.severity, None);
-        assert_eq!(summary.figures.unwrap().failure_rate, None);
-    }
 }

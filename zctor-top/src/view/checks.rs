@@ -52,12 +52,10 @@ pub fn checks(sheet: &mut Sheet, frame: &Frame) {
 
 /// Returns the number of equal problems, their duration and their rule.
 pub fn circumstances(frame: &Frame, problem: &Problem) -> String {
-    let equal = problem.count.filter(|equal| *equal > 1);
+    let equal = (problem.count > 1).then(|| format!("{} equal problems, ", count(problem.count)));
     format!(
         "  {}for {}; rule: {}",
-        equal
-            .map(|equal| format!("{} equal problems, ", count(equal)))
-            .unwrap_or_default(),
+        equal.unwrap_or_default(),
         time(frame.at - problem.since),
         problem.rule
     )

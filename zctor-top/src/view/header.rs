@@ -113,8 +113,7 @@ pub fn figures(state: &State, frame: &Frame, width: usize) -> Vec<Line<'static>>
         frame
             .process
             .as_ref()
-            .and_then(|process| process.cpu)
-            .map(|cpu| format!("CPU {cpu:.2} cores")),
+            .map(|process| format!("CPU {:.2} cores", process.cpu)),
         (!state.has_metrics()).then(|| "metrics are off".to_owned()),
     ];
     let mut lines: Vec<Line<'_>> = Vec::new();

@@ -17,12 +17,10 @@ pub fn kinds(sheet: &mut Sheet, frame: &Frame) {
             "actors", "in 1 min", "waiting", "in 1 min", "failing", "/s", "restarts",
         ],
     ));
-    let growth =
-        |change: Option<i64>| change.map_or_else(|| "-".to_owned(), |change| signed(change, count));
     let mut kinds: Vec<_> = frame.protocols.iter().collect();
-    kinds.sort_by_key(|kind| Reverse((Level::of_row(kind.trouble), kind.actors)));
+    kinds.sort_by_key(|kind| Reverse((kind.trouble.and_then(Level::of_row), kind.actors)));
     for kind in kinds {
-        let level = Level::of_row(kind.trouble);
+        let level = kind.trouble.and_then(Level::of_row);
         let name = level.map_or_else(
             || kind.name.clone(),
             |level| format!("{} ({})", kind.name, level.word()),
@@ -31,9 +29,9 @@ pub fn kinds(sheet: &mut Sheet, frame: &Frame) {
             &name,
             &[
                 &count(kind.actors),
-                &growth(kind.actor_growth),
+                &signed(kind.actor_growth, count),
                 &count(kind.mail),
-                &growth(kind.mail_growth),
+                &signed(kind.mail_growth, count),
                 &failures::share(&kind.failing),
                 &rate(kind.rate),
                 &count(kind.restarts),

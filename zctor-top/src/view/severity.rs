@@ -12,9 +12,9 @@ pub enum Level {
 }
 
 impl Level {
-    /// Only a known warning is less than critical: older nodes send no severity.
-    pub fn of_problem(severity: Option<Severity>) -> Level {
-        if severity == Some(Severity::Warning) {
+    /// Only a known warning is less than critical, because a later release may add severities.
+    pub fn of_problem(severity: Severity) -> Level {
+        if severity == Severity::Warning {
             Level::Warning
         } else {
             Level::Critical
@@ -22,8 +22,8 @@ impl Level {
     }
 
     /// Returns the level of a row that may need a mark.
-    pub fn of_row(severity: Option<Severity>) -> Option<Level> {
-        match severity? {
+    pub fn of_row(severity: Severity) -> Option<Level> {
+        match severity {
             Severity::Warning => Some(Level::Warning),
             Severity::Critical => Some(Level::Critical),
             Severity::Ok | Severity::Unknown => None,
@@ -44,9 +44,9 @@ impl Level {
             .iter()
             .find(|kind| kind.name == actor.protocol);
         let severity = own
-            .and_then(|problem| problem.severity)
+            .map(|problem| problem.severity)
             .or(kind.and_then(|kind| kind.trouble))
-            .or(frame.health.severity);
+            .unwrap_or(frame.health.severity);
         Some(Level::of_problem(severity))
     }
 

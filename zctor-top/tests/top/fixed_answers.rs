@@ -1,4 +1,4 @@
-//! Frames that a small program does not give on demand: those of older nodes and of other crates.
+//! Frames that a small program does not give on demand, such as frames with the panels of other crates.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
@@ -10,25 +10,26 @@ use zctor_top::{App, Client};
 
 use crate::support::{Top, assert_has};
 
-/// Returns the news of a node that has only the fields of version 0.1.1, with one problem.
-fn old_news() -> Value {
+/// Returns the news of a node with one critical problem.
+fn plain_news() -> Value {
     let actor = |id, name, protocol, parent: Option<u64>| json!({"id": id, "name": name, "protocol": protocol, "parent": parent, "state": "running"});
     let health = json!({
-        "status": "wrong", "text": "bank hangs", "problem_count": 1,
-        "checks": [{"title": "Blocked", "status": "wrong", "rule": "5 s"}],
+        "status": "wrong", "severity": "critical", "text": "bank hangs", "problem_count": 1,
+        "checks": [{"title": "Blocked", "status": "wrong", "severity": "critical", "rule": "5 s"}],
         "problems": [{"who": {"id": 3, "name": "bank"}, "text": "bank hangs", "detail": "in Pay",
-            "rule": "5 s", "since": 2.0, "hurts": [], "hurt_count": 0, "chain": []}],
+            "severity": "critical", "count": 1, "rule": "5 s", "since": 2.0, "hurts": [], "hurt_count": 0, "chain": []}],
     });
     let mut news = json!({
         "info": {"api": 1, "instance": "1", "system": "shop", "interval": 1.0, "metrics": "exact",
             "tracing": false, "controls": false},
         "n": 1, "oldest": 1, "ended": false, "events": [],
-        "points": [{"n": 1, "at": 9.0, "rate": 180.0, "crashes": 0, "problems": 1}],
+        "points": [{"n": 1, "at": 9.0, "rate": 180.0, "crashes": 0, "problems": 1, "severity": "critical"}],
         "frame": {
-            "n": 1, "at": 9.0, "health": health, "workers": [], "left_out": 0, "cut": false,
+            "n": 1, "at": 9.0, "health": health, "workers": [], "panels": [], "left_out": 0, "cut": false,
             "totals": {"actors": 3, "rate": 180.0, "mail": 0, "lost": 0, "restarts": 0},
             "protocols": [{"name": "Bank", "actors": 1, "mail": 0, "rate": 180.0, "restarts": 0,
-                "messages": [{"name": "Pay", "rate": 180.0, "handled": 9, "failed": 0, "dropped": 0}]}],
+                "actor_growth": 0, "mail_growth": 0,
+                "messages": [{"name": "Pay", "rate": 180.0, "handled": 9, "failed": 0, "dropped": 0, "skipped": 0}]}],
             "lists": {"mail": [], "slowest": [], "failures": []},
             "graph": {"groups": [], "counted": false, "sampled": false, "left_out": 0, "edges": [],
                 "actor_edges": []},
@@ -40,9 +41,9 @@ fn old_news() -> Value {
     news
 }
 
-/// Returns the old news with more fields, each object at the JSON pointer before it.
+/// Returns the news with more fields, each object at the JSON pointer before it.
 fn news_with(additions: &[(&str, Value)]) -> Value {
-    let mut news = old_news();
+    let mut news = plain_news();
     for (pointer, fields) in additions {
         let object = news.pointer_mut(pointer).unwrap().as_object_mut().unwrap();
         object.extend(fields.as_object().unwrap().clone());
@@ -83,7 +84,7 @@ fn top_of(additions: &[(&str, Value)]) -> Top {
 #[test]
 fn request_keeps_prefix_with_or_without_last_slash() {
     for path in ["/admin/actors", "/admin/actors/"] {
-        let (_, head) = read_from(path, &old_news());
+        let (_, head) = read_from(path, &plain_news());
         assert_eq!(head[0], "GET /admin/actors/api/live HTTP/1.1");
         assert_has(
             &head.join("\n"),
@@ -95,7 +96,11 @@ fn request_keeps_prefix_with_or_without_last_slash() {
 #[test]
 fn only_a_known_warning_is_yellow_and_says_so() {
     for (severity, color, line) in [
-        (json!({}), Color::Red, "shop bank hangs\n"),
+        (
+            json!({"severity": "critical"}),
+            Color::Red,
+            "shop bank hangs\n",
+        ),
         (
             json!({"severity": "apocalyptic"}),
             Color::Red,
@@ -120,7 +125,8 @@ fn only_a_known_warning_is_yellow_and_says_so() {
 
 #[test]
 fn failures_growth_memory_and_panels_are_shown_and_printed() {
-    let failing = json!({"failures": {"timed_out": 3, "refused": 1200, "eaten": 9},
+    let failing = json!({"failures": {"timed_out": 3, "cancelled": 0, "refused": 1200, "crashed": 0,
+        "unreachable": 0, "eaten": 9},
         "failure_rate": 45.0, "failure_share": 0.25, "skipped": 2, "last_error": "no route"});
     let process = json!({"memory": 400 << 20, "memory_limit": 1 << 30, "memory_growth": 50 << 20, "cpu": 0.35});
     let rows = json!([{"severity": "warning", "cells": ["b", "in 3 days", "extra"]}, {"severity": "ok", "cells": []}]);
