@@ -15,12 +15,10 @@ use crate::backend::jobs::change::{Answers, IfClaimed};
 use crate::backend::lookup::{SHOWN_BODY, SentJobs};
 use crate::backend::records::{Message, Write};
 use crate::base::error::StoreError;
+use crate::engine::shared::Engine;
 use crate::engine::transaction::Chain;
 use crate::format::body::Body;
-use crate::ops::admin::withdrawal::{
-    answer, answerable, delete_letter, forget, gave_up, has_claims, withdraw,
-};
-use crate::ops::parts::Parts;
+use crate::ops::admin::withdrawal::{answer, answerable, delete_letter, forget, gave_up, withdraw};
 
 const UNTOUCHED: &str = "it was cancelled before its first attempt";
 const BEGUN: &str = "it was cancelled, and an attempt may have begun";
@@ -104,32 +102,17 @@ impl Staged {
             let mut page = engine.backend.jobs(search.clone()).await?;
             page.found
                 .retain(|row| self.cancelled_at(&row.message, names).is_some());
-            let has_claims = !page.found.is_empty() && has_claims(engine).await?;
             for row in &page.found {
                 let job = answerable(engine, row).await?;
                 forget(&parts, &job);
                 self.changes.writes.extend(delete_letter(&job));
-                if has_claims {
-                    let change = withdraw(&job, IfClaimed::Stop, answers(&parts, &job));
-                    self.write(Write::Job(change));
-                } else if row.death.is_none() {
-                    self.delete_job(&job);
-                }
+                let change = withdraw(&job, IfClaimed::Stop, answers(engine, &job));
+                self.write(Write::Job(change));
             }
             let Some(key) = page.next else { break };
             search.after = key;
         }
         Ok(())
-    }
-
-    /// For a store without claims. The transaction fails if an earlier release finishes the job first.
-    fn delete_job(&mut self, job: &Message) {
-        self.write(Write::Handled(job.message_key()));
-        self.write(Write::Message(job.message_key(), None));
-        self.write(Write::Failure(job.id, None));
-        if let Some(answer) = gave_up(&self.kind.engine, job, BEGUN) {
-            self.write(answer);
-        }
     }
 
     fn cancelled_at(&self, job: &Message, names: &Names) -> Option<usize> {
@@ -142,10 +125,10 @@ impl Staged {
     }
 }
 
-fn answers(parts: &Parts, job: &Message) -> Option<Answers> {
-    let begun = answer(&parts.engine, job, BEGUN)?;
+fn answers(engine: &Engine, job: &Message) -> Option<Answers> {
+    let begun = answer(engine, job, BEGUN)?;
     let untouched = if Body::parse(&job.body).header.is_tracked {
-        answer(&parts.engine, job, UNTOUCHED)?.body
+        answer(engine, job, UNTOUCHED)?.body
     } else {
         Arc::clone(&begun.body)
     };

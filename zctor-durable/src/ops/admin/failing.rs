@@ -8,7 +8,6 @@ use super::causes::{self, COUNTED, Tally, cause_of, other_errors_of};
 use super::repair::job::due_now;
 use super::repair::order::Repair;
 use super::report::{DeadLetterCauses, Locator, MessageRole};
-use super::withdrawal::has_claims;
 use crate::backend::jobs::change::Verdict;
 use crate::backend::lookup::{Listed, Lookup, RetryPosition};
 use crate::backend::records::{Address, Write};
@@ -111,15 +110,12 @@ impl Admin {
             return Ok(());
         };
         let changes = Vec::from_iter(others.iter().map(|job| due_now(job, now)));
-        let has_claims = has_claims(&self.engine).await?;
-        if has_claims {
-            let writes = changes.iter().cloned().map(Write::Job);
-            self.engine.commit(None, writes.collect()).await?;
-        }
+        let writes = changes.iter().cloned().map(Write::Job);
+        self.engine.commit(None, writes.collect()).await?;
         let left = others
             .iter()
             .zip(&changes)
-            .filter(|(_, change)| !has_claims || change.verdict.get() == Some(&Verdict::Locked));
+            .filter(|(_, change)| change.verdict.get() == Some(&Verdict::Locked));
         // This node may not run the worker. So one job goes through a node that does, which then finds the others.
         let left = Vec::from_iter(left.map(|(job, _)| job).chain([first]));
         for job in left {

@@ -7,7 +7,7 @@ use super::letters;
 use super::own_handler;
 use super::repair::order::Repair;
 use super::report::{Locator, MessageRole, Purged};
-use super::withdrawal::{delete_letter, forget, has_claims, withdraw};
+use super::withdrawal::{delete_letter, forget, withdraw};
 use crate::backend::jobs::change::{IfClaimed, Verdict};
 use crate::backend::lookup::{LetterSearch, Listed, SHOWN_BODY, SentJobs};
 use crate::backend::records::{Address, MessageKey, Write};
@@ -115,7 +115,14 @@ impl Admin {
             page.found.retain(|(_, id)| *id <= last_id);
             let mut asks = self.lookup().at(page.found, SHOWN_BODY).await?;
             asks.retain(|row| is_request(row, MessageRole::Ask, sender));
-            running.extend(self.withdraw_on_owners(asks, IfClaimed::Spare).await?);
+            // The owner of an ask's shard may be handling it, so only that node can withdraw it.
+            for ask in asks {
+                let repair = Repair::Withdraw(Locator::of(&ask));
+                let repaired = self.on_owner(&ask.message.lane.to, repair).await?;
+                if repaired.is_running {
+                    running.push(ask);
+                }
+            }
             next = page.next;
         }
         Ok(running)
@@ -128,8 +135,8 @@ impl Admin {
         jobs: Vec<Listed>,
         if_claimed: IfClaimed,
     ) -> Result<Vec<Listed>, StoreError> {
-        if jobs.is_empty() || !has_claims(&self.engine).await? {
-            return self.withdraw_on_owners(jobs, if_claimed).await;
+        if jobs.is_empty() {
+            return Ok(jobs);
         }
         let changes = Vec::from_iter(
             jobs.iter()
@@ -154,28 +161,7 @@ impl Admin {
         Ok(left)
     }
 
-    /// Like [`withdraw`](Admin::withdraw), for requests that only the owners of their shards can be handling.
-    async fn withdraw_on_owners(
-        &self,
-        requests: Vec<Listed>,
-        if_claimed: IfClaimed,
-    ) -> Result<Vec<Listed>, StoreError> {
-        let mut left = Vec::new();
-        for row in requests {
-            let (to, locator) = (&row.message.lane.to, Locator::of(&row));
-            let is_left = if if_claimed == IfClaimed::Spare {
-                self.on_owner(to, Repair::Withdraw(locator))
-                    .await?
-                    .is_running
-            } else {
-                !self.on_owner(to, Repair::Abandon(locator)).await?.is_done
-            };
-            left.extend(is_left.then_some(row));
-        }
-        Ok(left)
-    }
-
-    /// In a store without claims, a job may have become a dead letter before it was withdrawn.
+    /// No withdrawal finds a job that has just become a dead letter, if this node does not know its worker.
     async fn delete_dead_jobs(
         &self,
         sender: &Address,

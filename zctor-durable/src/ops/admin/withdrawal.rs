@@ -8,19 +8,11 @@ use super::report::Locator;
 use crate::backend::jobs::change::{Action, Answers, Condition, IfClaimed, JobChange};
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Message, Write};
-use crate::base::error::{ErrorKind, StoreError};
+use crate::base::error::StoreError;
 use crate::engine::shared::Engine;
 use crate::format::body::Body;
 use crate::ops::parts::Parts;
 use crate::work::delivery::unreadable::Record;
-
-/// Returns false if the store lacks the migration for claims. Then it takes no [`JobChange`], and no job is claimed.
-pub(crate) async fn has_claims(engine: &Engine) -> Result<bool, StoreError> {
-    match engine.backend.prepare_jobs().await {
-        Err(error) if error.kind() == ErrorKind::Configuration => Ok(false),
-        prepared => prepared.map(|()| true),
-    }
-}
 
 pub(crate) fn withdraw(
     job: &Message,

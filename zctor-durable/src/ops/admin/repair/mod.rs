@@ -12,7 +12,6 @@ use std::sync::Arc;
 use self::edit::Edit;
 use self::order::{Repair, Repaired};
 use super::report::{MessageRole, Purged};
-use super::withdrawal::has_claims;
 use crate::backend::Answer;
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Failure, Write};
@@ -77,7 +76,7 @@ async fn run(
     };
     // A worker also claims the tells from a time when its enum had keys.
     let is_job = MessageRole::of(&row.message) == MessageRole::Job || row.claim().is_some();
-    if is_job && has_claims(engine).await? {
+    if is_job {
         return job::repair(edit, &row, &repair).await;
     }
     match repair {

@@ -15,6 +15,7 @@ pub(crate) enum Repair {
     /// Removes a request whose asker was purged, unless it is a running job.
     Withdraw(Locator),
     /// Like `Withdraw`, even for a running job. Its attempt continues, because it may be the one that purges.
+    /// Only a node of the last release sends it.
     Abandon(Locator),
     Purge {
         keeps_state: bool,
