@@ -270,8 +270,7 @@ impl<P: DurableActor> DurableBuilder<P> {
     ///
     /// A program with a lower version cannot load a state that this version has stored, and fails the calls to
     /// that key as [`Unavailable`](crate::ErrorKind::Unavailable). So a key that has been on a new node moves to an
-    /// old node only if no new node runs, and the nodes' shares can be uneven during the rollout. That needs
-    /// [the migration `0003_versions`](crate::guide::durable_postgres#upgrading-zctor).
+    /// old node only if no new node runs, and the nodes' shares can be uneven during the rollout.
     ///
     /// After a rollback, the first new node of the next rollout can get all keys, so start two together if one
     /// cannot carry the load.

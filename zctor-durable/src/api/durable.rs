@@ -199,7 +199,6 @@ impl<P: DurableActor> Durable<P> {
     /// | `Unavailable` | A node runs the enum with a lower version, or has stored such a state meanwhile. A node that has recorded no version is considered to have version 1 |
     /// | `Unavailable` | The version is above 1, and a node of the enum has vanished without a shutdown in the last 10 minutes |
     /// | `Unavailable` | The database has failed, or has kept a state locked, for 30 s |
-    /// | `Configuration` | The version is above 1, and PostgreSQL lacks [the migration `0003_versions`](crate::guide::durable_postgres#upgrading-zctor) |
     /// | `Configuration` | This is a [client](crate::SpawnDurable::durable_client), which does not know the state's type, or the scratch store of [`Store::check`] |
     ///
     /// A vanished node may only be frozen. If it wakes after those 10 minutes, it can write old states again, so

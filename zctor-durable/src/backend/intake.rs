@@ -17,10 +17,8 @@ pub(crate) const PAGE: usize = 512;
 pub(crate) trait IntakeTable: Sync {
     /// Returns the caller's statement, whose one parameter is an encoded entry.
     fn insert_sql(&self) -> &'static str;
-    /// Fails unless the store can take an [`Admission`]. It is cheap after a success.
-    fn require(&self) -> Answer<()>;
-    /// Returns the first committed rows of a choice, and none if the store lacks the table. If it `skips_locked`, it
-    /// passes over the rows that another program has locked, which costs a lock on each row.
+    /// Returns the first committed rows of a choice. If it `skips_locked`, it passes over the rows that another
+    /// program has locked, which costs a lock on each row.
     fn page(&self, choice: Choice, skips_locked: bool) -> Answer<IntakePage>;
     /// Lists the first rows of many receivers at one moment, about `max_rows` of each kind. The receivers of a kind
     /// begin behind the one in `served`, and wrap around. None if the store lacks the index of receivers.

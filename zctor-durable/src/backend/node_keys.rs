@@ -6,21 +6,14 @@ use super::Answer;
 use super::roster::Contact;
 
 pub(crate) trait KeyTable: Send + Sync + 'static {
-    /// Returns why this process cannot store and read keys, if it cannot.
-    fn obstacle(&self) -> Answer<Option<KeyObstacle>>;
+    /// Fails with the remedy unless this process can store and read keys.
+    fn check_rights(&self) -> Answer<()>;
     /// Returns this machine's address on the way to the database, unless that is on this machine.
     fn local_ip(&self) -> Answer<Option<IpAddr>>;
     /// Makes each later join store this key, in the same transaction as its fence row.
     fn join_with(&self, key: NodeKey);
     /// Reads one moment of the other live nodes. Stores the own key again if it is missing.
     fn peers(&self, own: Contact) -> Answer<Vec<KeyedContact>>;
-}
-
-pub(crate) struct KeyObstacle {
-    /// The cause and the remedy.
-    pub(crate) text: String,
-    /// True if the start has warned of it already.
-    pub(crate) is_logged: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,6 +30,6 @@ pub(crate) struct NodeKey {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct KeyedContact {
     pub(crate) contact: Contact,
-    /// None for an earlier release, and for a plain `Store::join`.
+    /// None for a node that uses only a cluster of the program, or that has lost its row.
     pub(crate) key: Option<NodeKey>,
 }

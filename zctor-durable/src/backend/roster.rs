@@ -131,8 +131,6 @@ pub(crate) struct Roster {
     pub(crate) shards: BTreeMap<Arc<str>, Vec<ShardRow>>,
     /// By kind, if the shards were asked for.
     pub(crate) versions: BTreeMap<Arc<str>, KindVersions>,
-    /// False if the store lacks the optional tables of versions, or the shards were not asked for.
-    pub(crate) keeps_versions: bool,
     /// The highest clock of any node, including the revoked ones.
     pub(crate) clock: IdClock,
     /// The time of the database's server, if it has one.

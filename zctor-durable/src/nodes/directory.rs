@@ -12,7 +12,7 @@ pub(super) struct Directory {
     /// In the order of `node`.
     pub(super) members: Vec<Member>,
     pub(super) shards: Arc<BTreeMap<Arc<str>, Vec<ShardRow>>>,
-    /// None if the store keeps none, or if another node has sent this directory.
+    /// None if another node has sent this directory.
     pub(super) versions: Option<Arc<BTreeMap<Arc<str>, KindVersions>>>,
     /// The number of all claims so far. Two nodes that have the same number go by the same owners.
     pub(super) claims: i64,

@@ -4,18 +4,15 @@
 //! A *bridge* has both, so that a service can move from one to the other in rolling updates.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor_cluster::link::Direct;
 use zctor_cluster::link::pinned::{KeyPair, Keyring, Pinned};
 use zctor_cluster::{Cluster, Config};
 
 use super::addresses::{Exposure, cannot_listen};
 use super::loopback::{host_name, is_out_of_reach};
 use super::trust::{Trust, Way};
-use crate::backend::node_keys::{KeyObstacle, KeyTable, NodeKey};
+use crate::backend::node_keys::{KeyTable, NodeKey};
 use crate::backend::roster::Contact;
 use crate::base::error::StoreError;
 
@@ -49,20 +46,12 @@ impl Network {
     ) -> Result<Network, StoreError> {
         let host = host_name();
         let name = program.map_or_else(|| node_name(system, &host), |it| it.name().to_owned());
-        let pair = match table.obstacle().await?.map_or_else(generate, Err) {
-            Ok(pair) => pair,
-            Err(KeyObstacle { text, .. }) if exposure.is_some() => {
-                return Err(StoreError::configuration(format_args!(
-                    "`on_private_network` needs a key for each node, but {text}"
-                )));
-            }
-            Err(obstacle) => {
-                return Ok(Network::of(
-                    without_keys(system, name, obstacle).await?,
-                    host,
-                ));
-            }
-        };
+        table.check_rights().await?;
+        let pair = KeyPair::generate().map_err(|error| {
+            StoreError::configuration(format_args!(
+                "this process cannot make the key by which the store's other nodes recognize it: {error}"
+            ))
+        })?;
         let (keyring, public_key) = (Keyring::default(), pair.public_key().to_vec());
         let (ips, port) = match exposure.clone() {
             Some(exposure) => {
@@ -148,33 +137,6 @@ fn node_name(system: &System, host: &str) -> String {
         std::process::id(),
         system.random() as u16
     )
-}
-
-fn generate() -> Result<KeyPair, KeyObstacle> {
-    KeyPair::generate().map_err(|error| KeyObstacle {
-        text: format!("this process cannot make a key: {error}"),
-        is_logged: false,
-    })
-}
-
-/// Listens as releases up to 0.1.3 do, because an upgrade must not stop a service from starting.
-async fn without_keys(
-    system: &System,
-    name: String,
-    obstacle: KeyObstacle,
-) -> Result<Cluster, StoreError> {
-    if !obstacle.is_logged {
-        system.report(
-            LogEntry::warn("durable"),
-            format_args!(
-                "any process of this machine can call the store's actors, because {}",
-                obstacle.text
-            ),
-        );
-    }
-    // A reply waits for a commit, so polling the socket for it would only cost processor time.
-    let link = Direct::new("127.0.0.1:0").busy_poll(Duration::ZERO);
-    join(system, Config::new(name, link)).await
 }
 
 async fn join(system: &System, config: Config) -> Result<Cluster, StoreError> {

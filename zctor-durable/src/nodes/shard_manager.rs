@@ -20,7 +20,7 @@ use super::liveness::TICK;
 use super::node::Node;
 use super::pace::Pace;
 use super::shards::Handovers;
-use super::versions::{Recorder, awaits_migration};
+use super::versions::Recorder;
 use crate::backend::records::Write;
 use crate::backend::roster::{
     Applicant, Change, Joined, MAX_NODES, Member, Registry, Roster, Timeline,
@@ -30,9 +30,6 @@ use crate::base::error::StoreError;
 use crate::base::ids::{CommitNumber, IdClock, NodeId};
 use crate::engine::tenure::Term;
 use crate::engine::transaction::Chain;
-
-/// A node that cannot record its versions looks for their migration once in so many reads of the roster.
-const READS_PER_PROBE: u64 = 5;
 
 enum Round {
     Calm,
@@ -232,21 +229,15 @@ impl ShardManager {
     }
 
     /// Reads the roster, with the shards only if one of them may have moved.
-    async fn read(&self, known: &Directory, number: u64) -> Result<(Roster, bool), StoreError> {
+    async fn read(&self, known: &Directory) -> Result<(Roster, bool), StoreError> {
         let engine = &self.node.engine;
         let sent = self.now();
         let roster = self.registry.roster(false).await?;
         if let Some(server) = roster.now {
             engine.clock.correct(server, sent, self.now());
         }
-        if known.is_current(&roster.members) {
-            // A migration changes no member, and only a read of the shards notices it.
-            if number.is_multiple_of(READS_PER_PROBE) && awaits_migration(&self.node, known) {
-                let whole = self.registry.roster(true).await?;
-                if whole.keeps_versions {
-                    return Ok((whole, true));
-                }
-            }
+        // A directory from another node has no versions.
+        if known.versions.is_some() && known.is_current(&roster.members) {
             return Ok((roster, false));
         }
         Ok((self.registry.roster(true).await?, true))
@@ -276,7 +267,7 @@ impl ShardManager {
             *begun += 1;
             *begun
         };
-        let read = self.beating(self.read(&known, number)).await;
+        let read = self.beating(self.read(&known)).await;
         let at = self.now();
         let elapsed = at.saturating_duration_since(std::mem::replace(&mut self.read_at, at));
         let (roster, has_moved) = read.map_err(|error| node.engine.note_failure(&error, true))?;
@@ -293,7 +284,7 @@ impl ShardManager {
             Arc::clone(&known.shards)
         };
         let versions = if has_moved {
-            roster.keeps_versions.then(|| Arc::new(roster.versions))
+            Some(Arc::new(roster.versions))
         } else {
             known.versions.clone()
         };

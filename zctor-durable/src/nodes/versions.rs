@@ -70,14 +70,6 @@ impl Recorder {
     }
 }
 
-/// Returns true if this node has a version to record, and the store had no tables for versions at the last read.
-pub(super) fn awaits_migration(node: &Node, directory: &Directory) -> bool {
-    directory.versions.is_none()
-        && lock(&node.versions)
-            .values()
-            .any(|version| *version != FIRST_VERSION)
-}
-
 fn missing_record(
     node: NodeId,
     kind: Arc<str>,

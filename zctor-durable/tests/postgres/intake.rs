@@ -272,30 +272,18 @@ fn other_role_needs_a_grant_and_its_bad_bytes_become_dead_letters() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn role_without_the_migration_or_its_right_learns_the_remedy() {
+fn missing_right_on_the_intake_is_reported_and_loses_no_job() {
     let (server, folder) = (Server::start(), Folder::new());
     let printer = PrinterState::in_folder(&folder);
     Node::start(server.url()).stop();
     add_role(&server, "service");
     server.sql(
-        "DROP TABLE zctor.zctor_intake; DROP FUNCTION zctor.zctor_admit_1, zctor.zctor_intake_1;
-        DROP VIEW zctor.zctor_migrations;
-        GRANT USAGE ON SCHEMA zctor TO service;
+        "GRANT USAGE ON SCHEMA zctor TO service;
         GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA zctor TO service;
         GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA zctor TO service",
     );
     let node = printing(&url_as("service", &[server.port()]), &printer);
     print(&node, 1).wait().unwrap();
-    let error = print(&node, 2).id(2).wait().unwrap_err();
-    has(
-        &error.to_string(),
-        &["`Print` for Printer", "0009_intake", "zctor-durable schema"],
-    );
-    assert_eq!(error.kind(), ErrorKind::Configuration);
-
-    server.sql(&crate::rig::succeeds(&mut crate::rig::program(&[
-        "schema", "zctor",
-    ])));
     print(&node, 2).id(2).wait().unwrap();
     server.sql("REVOKE DELETE ON zctor.zctor_intake FROM service");
     let insert = line(print(&node, 3).to_sql().unwrap());

@@ -78,7 +78,7 @@ fn node_that_cannot_record_its_version_serves_and_records_it_later() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn role_that_may_not_migrate_serves_and_records_versions_after_the_printed_sql() {
+fn role_that_may_not_migrate_records_versions_after_the_printed_sql() {
     let server = Server::start();
     server.sql(&include_str!("db44560.sql").replace("format_1", "zctor"));
     server.sql(&format!(
@@ -100,12 +100,9 @@ fn role_that_may_not_migrate_serves_and_records_versions_after_the_printed_sql()
             store,
         }
     };
+    server.sql(&succeeds(&mut program(&["schema"])));
     let first = start();
     assert_eq!(first.deposit("a", 1), 1);
-    let refusal = first.wallets.rewrite_states().wait().unwrap_err();
-    has(&refusal.to_string(), &["`zctor-durable schema`"]);
-
-    server.sql(&succeeds(&mut program(&["schema"])));
     let hosts = "SELECT count(*) FROM zctor.zctor_node_versions";
     eventually(hosts, || server.sql(hosts) == "1");
     first.wallets.rewrite_states().wait().unwrap();

@@ -27,12 +27,8 @@ pub(crate) const NOT_BEGUN: Millis = -1;
 
 /// Each read sees all commits that any node has had answered.
 pub(crate) trait Jobs: Send + Sync + 'static {
-    /// Makes sure that the store can take the other calls, and changes of jobs. It is cheap after a success.
+    /// Begins to build the indexes that only workers use. It is cheap after a success.
     fn prepare_jobs(&self) -> Answer<()> {
-        Box::pin(std::future::ready(Ok(())))
-    }
-    /// Makes sure that the store can take claims with quotas.
-    fn prepare_quotas(&self) -> Answer<()> {
         Box::pin(std::future::ready(Ok(())))
     }
     /// Returns jobs that have a deadline and no claim as `Begun`, or None while the index of deadlines is missing.

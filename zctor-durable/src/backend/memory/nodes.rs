@@ -298,7 +298,6 @@ impl Nodes {
             } else {
                 BTreeMap::new()
             },
-            keeps_versions: with_shards,
             clock: self.clock(),
             now: None,
             timeline: Some(self.timeline),

@@ -151,10 +151,6 @@ impl Fault {
         self.rollback_code() == Some(TOO_MANY_ROWS)
     }
 
-    pub(super) fn is_missing_function(&self) -> bool {
-        self.rollback_code() == Some(NO_FUNCTION)
-    }
-
     pub(super) fn is_missing_function_or_table(&self) -> bool {
         matches!(self.rollback_code(), Some(NO_FUNCTION | NO_TABLE))
     }

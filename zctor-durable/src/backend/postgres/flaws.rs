@@ -6,7 +6,7 @@ use zctor::extend::guard::plain;
 use super::Target;
 use super::connection::Connection;
 use super::errors::Fault;
-use super::schema::{fill_in, identifier};
+use super::schema::fill_in;
 use super::statement::Statement;
 
 /// The worst comes first.
@@ -48,12 +48,12 @@ async fn find(connection: &Connection, schema: &str) -> Result<Vec<(Harm, String
     let json = row.as_ref().and_then(|row| row.get(0)).unwrap_or_default();
     let found: Vec<[String; 3]> = serde_json::from_str(json)
         .map_err(|error| Fault::Unfit(format!("its tables cannot be checked: {error}")))?;
-    let mut flaws = Vec::from_iter(found.iter().map(|flaw| describe(flaw, schema)));
+    let mut flaws = Vec::from_iter(found.iter().map(describe));
     flaws.sort_by_key(|(harm, _)| *harm);
     Ok(flaws)
 }
 
-fn describe([flaw, table, detail]: &[String; 3], schema: &str) -> (Harm, String) {
+fn describe([flaw, table, detail]: &[String; 3]) -> (Harm, String) {
     let (table, detail) = (plain(table), plain(detail));
     let (harm, flaw) = match flaw.as_str() {
         "key" => (Harm::Wrong, format!(
@@ -65,13 +65,6 @@ fn describe([flaw, table, detail]: &[String; 3], schema: &str) -> (Harm, String)
             "is inherited by `{detail}`, whose rows a commit cannot replace, so outdated rows would be read; \
              stop all nodes, drop any trigger that fills the child, and run `ALTER TABLE {detail} NO INHERIT {table}; \
              INSERT INTO {table} SELECT * FROM {detail} ON CONFLICT DO NOTHING`"
-        )),
-        "purge" => (Harm::Wrong, format!(
-            "has partitions, and without the migration `0004_operations` live receipts would be deleted, so calls \
-             could be applied twice; have an administrator run `DROP VIEW IF EXISTS {}.zctor_migrations` and then \
-             the SQL that `zctor-durable schema {}` prints",
-            identifier(schema),
-            plain(schema)
         )),
         "marks" => (Harm::Wrong,
             "has partitions, so an incomplete view could be marked as filled; make it a plain table again".to_owned()),

@@ -1,19 +1,16 @@
-//! The table `zctor_intake` and the admissions of a commit, which need the optional migration `0009_intake`.
-//! Without `0011_intake_turns` and its index, the table only has pages of its oldest rows.
+//! The table `zctor_intake` and the admissions of a commit. Without its index of receivers, the table only has
+//! pages of its oldest rows.
 
 use std::collections::BTreeSet;
-use std::future::ready;
 use std::sync::Mutex;
-use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::extend::guard::lock;
 
 use super::calls::Via;
 use super::connection::Connection;
 use super::errors::Fault;
-use super::migrations::FOR_INTAKE;
 use super::statement::{Scope, Statement, bigint, escape};
-use super::{Postgres, opening, schema};
+use super::{Postgres, schema};
 use crate::backend::batch::Batch;
 use crate::backend::delivery::READ_BYTES;
 use crate::backend::intake::{Choice, Head, IntakePage, IntakeTable, PAGE, Served};
@@ -34,28 +31,10 @@ impl IntakeTable for Postgres {
         sql
     }
 
-    fn require(&self) -> Answer<()> {
-        if self.shared.has_intake.load(Relaxed) {
-            return Box::pin(ready(Ok(())));
-        }
-        self.ask(Via::Urgent, "prepare jobs in", |connection, shared| {
-            Box::pin(async {
-                opening::require(&FOR_INTAKE, connection, &shared.pool.target).await?;
-                shared.has_intake.store(true, Relaxed);
-                Ok(())
-            })
-        })
-    }
-
     fn page(&self, choice: Choice, skips_locked: bool) -> Answer<IntakePage> {
         self.query(Via::Prompt, move |connection, shared| {
             Box::pin(async move {
                 let schema = shared.pool.target.schema();
-                if !shared.has_intake.load(Relaxed)
-                    && !opening::has_function(connection, schema, "zctor_intake_1").await?
-                {
-                    return Ok(IntakePage::default());
-                }
                 let (function, filter) = match &choice {
                     Choice::Among(ids) => {
                         let ids = Vec::from_iter(ids.iter().map(|id| &id[..]));
@@ -73,11 +52,8 @@ impl IntakeTable for Postgres {
                 if let Some((ids, sample)) = filter {
                     call.bind_array(ids).bind(sample);
                 }
-                let rows = connection.query(&call).await;
-                // The restore of an earlier dump may have removed the migration.
-                shared.has_intake.store(rows.is_ok(), Relaxed);
                 let mut page = IntakePage::default();
-                for row in rows? {
+                for row in connection.query(&call).await? {
                     page.rows.push((row.try_get(0)?, row.try_get(1)?));
                     page.clock = row.try_get(2)?;
                 }
@@ -110,13 +86,10 @@ impl IntakeTable for Postgres {
     }
 }
 
-/// Returns true if the store has the functions and the index of `0011_intake_turns`.
+/// Returns true if the store has the index of receivers.
 async fn has_turns(connection: &Connection, name: &str) -> Result<bool, Fault> {
-    let (function, index) = (
-        schema::has(name, "zctor_intake_2"),
-        schema::is_valid(name, "zctor_intake_receivers"),
-    );
-    let select = Statement::new(format!("SELECT {function} AND {index}"));
+    let has_index = schema::is_valid(name, "zctor_intake_receivers");
+    let select = Statement::new(format!("SELECT {has_index}"));
     Ok(connection.query_one(&select).await?.try_get(0)?)
 }
 

@@ -120,10 +120,6 @@ struct Shared {
     cursors: Mutex<Cursors>,
     /// `prepare_jobs` has succeeded.
     has_jobs: AtomicBool,
-    /// The migration `0009_intake` was found.
-    has_intake: AtomicBool,
-    /// The last search for deadlines has found its function.
-    has_deadlines: AtomicBool,
     /// Stored with each fence row.
     own_key: OnceLock<NodeKey>,
 }
@@ -142,8 +138,6 @@ impl Postgres {
             lineage: Lineage::default(),
             cursors: Mutex::default(),
             has_jobs: AtomicBool::new(false),
-            has_intake: AtomicBool::new(false),
-            has_deadlines: AtomicBool::new(false),
             own_key: OnceLock::new(),
         });
         let thread = IoThread::start().await?;
@@ -248,15 +242,7 @@ impl Backend for Postgres {
         Box::pin(async move {
             let result = done.await.map_err(Failed::Unknown)?;
             let result = result.map(Erased::restore::<(Commit, Heads)>);
-            let target = &shared.pool.target;
-            result.map_err(|fault| {
-                // A node without workers may withdraw a job. That must not fail the rest of the batch.
-                if let Some(need) = jobs::changes::unmet_need(&fault) {
-                    let fault = opening::without(need, target, "its functions are missing");
-                    return Failed::Refused(fault.explain("write to", target));
-                }
-                fault.into_failed(target)
-            })
+            result.map_err(|fault| fault.into_failed(&shared.pool.target))
         })
     }
 

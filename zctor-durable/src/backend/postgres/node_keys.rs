@@ -1,29 +1,26 @@
-//! The statements about the public keys of nodes. Their migration is optional.
+//! The statements about the public keys of nodes.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
 use futures_util::FutureExt;
 use tokio_postgres::{Error, Row};
-use zctor::extend::guard::plain;
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::opening::has_function;
 use super::pool::ConnectionUse;
 use super::statement::Statement;
-use super::{Postgres, Shared};
+use super::{Postgres, Shared, rights};
 use crate::backend::Answer;
-use crate::backend::node_keys::{KeyObstacle, KeyTable, KeyedContact, NodeKey};
+use crate::backend::node_keys::{KeyTable, KeyedContact, NodeKey};
 use crate::backend::roster::Contact;
-use crate::base::error::ErrorKind;
 use crate::base::ids::ProcessId;
 
 pub(super) const PUBLISH: &str = "zctor_publish_key_1";
 
 impl KeyTable for Postgres {
-    fn obstacle(&self) -> Answer<Option<KeyObstacle>> {
+    fn check_rights(&self) -> Answer<()> {
         self.ask(ConnectionUse::Write, "join", |connection, shared| {
-            obstacle(connection, shared).boxed()
+            check_rights(connection, shared).boxed()
         })
     }
 
@@ -66,32 +63,13 @@ fn source_for(server: SocketAddr) -> Option<IpAddr> {
     Some(socket.local_addr().ok()?.ip().to_canonical()).filter(|ip| !ip.is_loopback())
 }
 
-async fn obstacle(connection: &Connection, shared: &Shared) -> Result<Option<KeyObstacle>, Fault> {
-    let target = &shared.pool.target;
-    let is_missing = !has_function(connection, target.schema(), PUBLISH).await?;
-    let text = if is_missing {
-        format!(
-            "the store lacks the migration `0007_node_keys`; have an administrator run the SQL that \
-             `zctor-durable schema {}` prints, which disturbs no running node, and start again",
-            plain(target.schema())
-        )
-    } else {
-        match rehearse(connection, shared).await {
-            Err(fault) if fault.kind() != ErrorKind::Unavailable => format!(
-                "this role cannot use the table `zctor_node_keys` ({}); give it the grants and the \
-                 policies that a node needs on `zctor_nodes`, and start again",
-                fault.explain("join", target)
-            ),
-            result => return result.map(|()| None),
-        }
-    };
-    Ok(Some(KeyObstacle {
-        text,
-        is_logged: is_missing,
-    }))
+async fn check_rights(connection: &Connection, shared: &Shared) -> Result<(), Fault> {
+    let schema = shared.pool.target.schema();
+    rights::require(connection, schema, rights::TO_HAVE_A_KEY).await?;
+    rehearse(connection, shared).await
 }
 
-/// Only an attempt shows what grants and policies allow. No node has this process, so no row remains.
+/// Only an attempt shows what the policies allow. No node has this process, so no row remains.
 async fn rehearse(connection: &Connection, shared: &Shared) -> Result<(), Fault> {
     let nobody = Contact {
         process: ProcessId(-1),

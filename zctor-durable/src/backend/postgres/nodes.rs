@@ -8,7 +8,6 @@ use super::connection::Connection;
 use super::errors::Fault;
 use super::statement::{Scope, Statement, bigint};
 use super::{Shared, lineage, node_keys, store_row, versions};
-use crate::backend::node_keys::NodeKey;
 use crate::backend::roster::{
     Applicant, Joined, MAX_NODES, Member, Roster, SHARDS, ShardRow, Unreached,
 };
@@ -20,27 +19,7 @@ pub(super) async fn join(
     shared: &Shared,
     applicant: &Applicant,
 ) -> Result<Option<Joined>, Fault> {
-    let (schema, key) = (&shared.schema, shared.own_key.get());
-    match join_with(connection, schema, applicant, key).await {
-        // The database has gone back to before the migration for the keys of nodes. This node joins again without
-        // storing its key, which the running nodes still know.
-        Err(fault)
-            if key.is_some()
-                && applicant.store_id.is_some()
-                && fault.is_missing_function_or_table() =>
-        {
-            join_with(connection, schema, applicant, None).await
-        }
-        result => result,
-    }
-}
-
-async fn join_with(
-    connection: &Connection,
-    schema: &str,
-    applicant: &Applicant,
-    key: Option<&NodeKey>,
-) -> Result<Option<Joined>, Fault> {
+    let schema = &*shared.schema;
     let scope = Scope { schema, seen: None };
     let (node, contact) = (applicant.node, &applicant.contact);
     let mut call = Statement::call(scope, "zctor_join_2");
@@ -53,7 +32,7 @@ async fn join_with(
     call.bind(lineage::lowest_timeline(connection, timeline).await?);
     call.bind(timeline.map(|timeline| timeline.mark.node));
     call.bind(timeline.map(|timeline| timeline.mark.number));
-    if let Some(key) = key {
+    if let Some(key) = shared.own_key.get() {
         call.follow_with(
             scope,
             node_keys::PUBLISH,
@@ -152,9 +131,7 @@ pub(super) async fn roster(
     shared: &Shared,
     with_shards: bool,
 ) -> Result<Roster, Fault> {
-    let keeps_versions =
-        with_shards && versions::are_kept(connection, shared.pool.target.schema()).await?;
-    let function = if keeps_versions {
+    let function = if with_shards {
         "zctor_roster_3"
     } else {
         "zctor_roster_2"
@@ -164,10 +141,7 @@ pub(super) async fn roster(
         call.bind(with_shards);
         call
     };
-    let mut roster = Roster {
-        keeps_versions,
-        ..Roster::default()
-    };
+    let mut roster = Roster::default();
     for row in shared.lineage.query(connection, call).await? {
         match row.try_get("part")? {
             "node" => roster.members.push(member(&row)?),

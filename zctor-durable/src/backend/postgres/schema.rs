@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::time::Duration;
 
-use super::migrations::{FOR_JOBS, MIGRATIONS, Need, required};
+use super::migrations::MIGRATIONS;
 use crate::backend::jobs::CLAIMED;
 use crate::backend::migration::{Migration, values};
 
@@ -45,9 +45,8 @@ pub(super) const IS_TABLE_OF_ROWS: &str = r#"EXISTS (
 )"#;
 
 /// The query for the latest migration. One that was applied under another name of the schema must be
-/// repeated, because its functions use the tables of that name. So must the fifth, if its corrections were reverted.
-pub(super) const RECORDED: &str = "SELECT coalesce(max(number), 0) FROM {schema}.zctor_migrations
-    WHERE applied_in = {schema_text} AND (number < 5 OR {has_jobs})";
+/// repeated, because its functions use the tables of that name.
+pub(super) const RECORDED: &str = "SELECT coalesce(max(number), 0) FROM {schema}.zctor_migrations WHERE applied_in = {schema_text}";
 
 const OBJECTS: &str = "ARRAY(
     SELECT o.oid FROM (SELECT oid, relnamespace FROM pg_class UNION ALL SELECT oid, pronamespace FROM pg_proc) o
@@ -122,7 +121,6 @@ pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> Str
     let sql = include_str!("sql/migrate.sql")
         .replace("{migrations}", &steps)
         .replace("{latest}", &migrations.len().to_string())
-        .replace("{required}", &required(migrations).to_string())
         .replace("{values}", &values(migrations))
         .replace("{recorded}", RECORDED)
         .replace("{store_text}", &literal(&qualified(schema, "zctor_store")))
@@ -167,15 +165,6 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     // A constant of the type regclass is looked up once, with the plan.
     let secured =
         (tables.each_ref()).map(|table| format!("row_security_active({table}::regclass)"));
-    // The releases of the first two migrations kept no list, and look for these functions too. The third
-    // is optional, so it must not depend on the list either.
-    let recognized = format!(
-        "CASE WHEN NOT {{has_store}} OR NOT {} THEN 0 WHEN NOT {} THEN 1 WHEN NOT {} THEN 2 ELSE 3 END",
-        has(schema, "zctor_commit_1"),
-        has(schema, "zctor_letters_1"),
-        has(schema, "zctor_roster_3"),
-    );
-    let is_readable = "has_table_privilege(c.oid, 'SELECT')";
     let is_own = "pg_has_role(c.relowner, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE')";
     // The lock timeout is below the client's, so that the server has no queue of abandoned statements.
     let settings = format!("{PLAN_SETTINGS} SET lock_timeout = '3s'");
@@ -186,18 +175,12 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     let functions = catalogue.find("IF NOT {has_functions}").unwrap_or_default();
     let catalogue_functions =
         catalogue[functions..].replace("{has_functions}", &has(schema, "zctor_select_1"));
-    let has_jobs = meets(schema, &FOR_JOBS);
     sql.replace("{catalogue_functions}", &catalogue_functions)
         .replace("{callers}", &restricting_block("false"))
         .replace("{users}", concat!("\n", include_str!("sql/users.sql")))
-        .replace("{recognized}", &recognized)
         .replace("{has_store}", &exists(schema, "zctor_store"))
-        .replace(
-            "{has_list}",
-            &holds(schema, "zctor_migrations", is_readable),
-        )
+        .replace("{has_list}", &exists(schema, "zctor_migrations"))
         .replace("{may_migrate}", &holds(schema, "zctor_nodes", is_own))
-        .replace("{has_jobs}", &has_jobs)
         .replace("{claimed}", &CLAIMED.0.to_string())
         .replace("{messages}", &name("messages"))
         .replace("{objects}", OBJECTS)
@@ -246,21 +229,11 @@ fn holds(schema: &str, name: &str, test: &str) -> String {
 
 /// Returns the condition that the schema has this function, and that it uses the schema's own tables.
 pub(super) fn has(schema: &str, function: &str) -> String {
-    has_using(schema, function, "zctor_")
-}
-
-/// Returns the condition that the schema has the migration that a feature needs.
-pub(super) fn meets(schema: &str, need: &Need) -> String {
-    has_using(schema, need.sign.0, need.sign.1)
-}
-
-/// `used` is the start of the name of an object in the same schema.
-fn has_using(schema: &str, function: &str, used: &str) -> String {
     let (name, prefix) = (literal(schema), literal(&identifier(schema)));
     format!(
         "EXISTS (
     SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
-    WHERE n.nspname = {name} AND p.proname = '{function}' AND strpos(p.prosrc, {prefix} || '.{used}') > 0
+    WHERE n.nspname = {name} AND p.proname = '{function}' AND strpos(p.prosrc, {prefix} || '.zctor_') > 0
 )"
     )
 }

@@ -27,7 +27,7 @@ impl Postgres {
     ) -> Result<Postgres, StoreError> {
         let postgres = Postgres::new(system, target).await?;
         let checked = postgres.query(ConnectionUse::Survey, |connection, shared| {
-            opening::require_current(connection, shared.pool.target.schema()).boxed()
+            opening::require_lookups(connection, shared.pool.target.schema()).boxed()
         });
         checked.await.map(|()| postgres)
     }
@@ -100,7 +100,8 @@ impl Diagnosis for Postgres {
 
     fn missing_grants(&self) -> Answer<Option<String>> {
         self.query(Via::Spare, |connection, shared| {
-            rights::missing_grants(connection, shared.pool.target.schema()).boxed()
+            let schema = shared.pool.target.schema();
+            rights::missing_grants(connection, schema, rights::TO_RUN_KEYS).boxed()
         })
     }
 

@@ -1,17 +1,12 @@
-//! The statements about the versions of nodes and shards. Their migration is optional.
+//! The statements about the versions of nodes and shards.
 
 use tokio_postgres::{Error, Row};
 
 use super::connection::Connection;
 use super::errors::Fault;
-use super::opening::has_function;
 use super::schema::identifier;
 use super::statement::{Scope, Statement};
 use crate::backend::roster::{Roster, VersionRecord};
-
-pub(super) async fn are_kept(connection: &Connection, schema: &str) -> Result<bool, Fault> {
-    has_function(connection, schema, "zctor_roster_3").await
-}
 
 pub(super) async fn record(
     connection: &Connection,
@@ -27,9 +22,6 @@ pub(super) async fn record(
 
 /// Deletes the versions of a retired kind's shards, unless a node has claimed one since.
 pub(super) async fn forget(connection: &Connection, schema: &str, kind: &str) -> Result<(), Fault> {
-    if !are_kept(connection, schema).await? {
-        return Ok(());
-    }
     let schema = identifier(schema);
     let mut delete = Statement::new(format!(
         "DELETE FROM {schema}.zctor_shard_versions

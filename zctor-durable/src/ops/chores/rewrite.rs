@@ -117,12 +117,6 @@ impl Rewrite<'_> {
     async fn check_nodes(&mut self) -> Result<(), StoreError> {
         let backend = &self.engine.backend;
         let roster = self.pace.call(&|| backend.nodes()).await?;
-        if self.engine.is_shared() && !roster.keeps_versions && self.form.version > 1 {
-            return Err(StoreError::configuration(
-                "the versions of the nodes are unknown without the migration `0003_versions`; have an administrator \
-                 run the SQL that `zctor-durable schema` prints, wait a few seconds, and call `rewrite_states` again",
-            ));
-        }
         let versions = roster.versions.get(self.kind);
         for member in runners(&roster, self.kind) {
             let version = versions.and_then(|versions| versions.hosts.get(&member.node));

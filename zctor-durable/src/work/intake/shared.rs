@@ -80,15 +80,6 @@ impl Intake {
         // A plain write lets the same commit claim a job. But a lane must not mix both kinds of writes, and
         // tells share their lanes.
         let is_plain = entry.id.is_none() && entry.key.is_none();
-        if !is_plain
-            && !engine.is_closed()
-            && let Some(table) = engine.backend.intake()
-        {
-            table.require().await.map_err(|error| match error.kind() {
-                ErrorKind::Unavailable => Lost::Aborted(error),
-                _ => Lost::Refused(error),
-            })?;
-        }
         let term = match access {
             Access::Sole(tenure) => Ok(Arc::clone(&tenure.term)),
             Access::Shared(router) => router.serving_term(),

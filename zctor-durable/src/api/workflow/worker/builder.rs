@@ -174,9 +174,6 @@ impl<W> WorkerBuilder<W> {
     /// Call it once for each period that the provider limits. All limits hold, and only the one with the shortest
     /// period spreads the starts. So with 3 in a second and 2,000 in a day, about 3 jobs start in each second until
     /// 2,000 have started within the last day. A call with the same period replaces the earlier limit.
-    ///
-    /// On PostgreSQL, more than one limit needs the migration `0008_job_limits`. If that is missing and this role may
-    /// not apply it, `build` fails.
     #[doc(alias = "quota")]
     #[doc(alias = "throttle")]
     pub fn rate_limit(mut self, jobs: u32, per: Duration) -> Self {
@@ -246,9 +243,6 @@ impl<W> WorkerBuilder<W> {
             })?;
             self.settings.max_attempts = self.max_attempts.unwrap_or(self.settings.max_attempts);
             owned.engine.backend.prepare_jobs().await?;
-            if !limits.quotas.is_empty() {
-                owned.engine.backend.prepare_quotas().await?;
-            }
             let kind = KindState::claim(
                 &owned,
                 W::KIND,

@@ -13,7 +13,6 @@ use crate::backend::jobs::change::{
 };
 use crate::backend::jobs::rate::{Quota, Rate};
 use crate::backend::postgres::errors::Fault;
-use crate::backend::postgres::migrations::{FOR_INTAKE, FOR_JOBS, FOR_QUOTAS, Need};
 use crate::backend::postgres::statement::{Scope, Statement, escape};
 use crate::backend::records::{Dead, Failure, Message, RunningOn};
 use crate::base::time::{Millis, WallTime};
@@ -141,18 +140,6 @@ impl<'a> JobCalls<'a> {
             }
         }
         Ok(())
-    }
-}
-
-/// Returns the migration for whose lack a commit has failed.
-pub(in crate::backend::postgres) fn unmet_need(fault: &Fault) -> Option<&'static Need> {
-    let lacks = |name| fault.is_missing_function() && fault.mentions(name);
-    if lacks("zctor_ration_jobs_1(") {
-        Some(&FOR_QUOTAS)
-    } else if lacks("zctor_admit_1(") {
-        Some(&FOR_INTAKE)
-    } else {
-        lacks("_jobs_1(").then_some(&FOR_JOBS)
     }
 }
 

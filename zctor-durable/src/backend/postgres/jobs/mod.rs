@@ -1,5 +1,4 @@
-//! The queue of jobs, which needs the optional migration `0005_jobs`. Quotas and the search for deadlines need
-//! `0008_job_limits`.
+//! The queue of jobs.
 
 pub(super) mod changes;
 mod search;
@@ -11,7 +10,6 @@ use std::sync::atomic::Ordering::Relaxed;
 use futures_util::FutureExt;
 
 use super::calls::Via;
-use super::migrations::FOR_QUOTAS;
 use super::{Postgres, opening};
 use crate::backend::Answer;
 use crate::backend::jobs::Jobs;
@@ -35,26 +33,10 @@ impl Jobs for Postgres {
         })
     }
 
-    fn prepare_quotas(&self) -> Answer<()> {
-        self.ask(Via::Urgent, "prepare jobs in", |connection, shared| {
-            opening::require(&FOR_QUOTAS, connection, &shared.pool.target).boxed()
-        })
-    }
-
     fn deadlines(&self, search: DeadlineSearch) -> Answer<Option<Deadlines>> {
         // The search may pass over many deleted rows, so it stays off the connection that loads states.
         self.query(Via::Urgent, |connection, shared| {
-            Box::pin(async {
-                let schema = shared.pool.target.schema();
-                if !shared.has_deadlines.load(Relaxed)
-                    && !opening::has_function(connection, schema, "zctor_deadlines_1").await?
-                {
-                    return Ok(None);
-                }
-                let found = search::deadlines(connection, shared.scope(), search).await;
-                shared.has_deadlines.store(found.is_ok(), Relaxed);
-                found
-            })
+            search::deadlines(connection, shared.scope(), search).boxed()
         })
     }
 

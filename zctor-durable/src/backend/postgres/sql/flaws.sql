@@ -20,7 +20,7 @@ WITH RECURSIVE needs(name, is_key, columns, condition) AS (VALUES
     UNION
     SELECT t.name, t.root, i.inhrelid FROM tree t JOIN pg_inherits i ON i.inhparent = t.oid
 ), tables AS (
-    SELECT t.*, c.relkind, c.relispartition, c.relpersistence, c.relnamespace FROM tree t JOIN pg_class c USING (oid)
+    SELECT t.*, c.relkind, c.relispartition, c.relpersistence FROM tree t JOIN pg_class c USING (oid)
 ), indexes AS MATERIALIZED (
     SELECT i.indrelid, i.indimmediate, i.indisunique AND i.indpred IS NULL AS is_unique, ARRAY(
         SELECT (SELECT a.attname FROM pg_attribute a WHERE a.attrelid = i.indrelid AND a.attnum = i.indkey[k])
@@ -40,22 +40,15 @@ WITH RECURSIVE needs(name, is_key, columns, condition) AS (VALUES
     FROM tables t WHERE t.oid <> t.root AND NOT t.relispartition
         AND t.name IN ('zctor_states', 'zctor_messages', 'zctor_receipts', 'zctor_failures')
     UNION ALL
-    -- This reads the functions and not the list of migrations, because the SQL of an earlier release replaces them.
-    SELECT f.flaw, t.oid, '' FROM tables t JOIN (VALUES
-        ('purge', 'zctor_receipts', '{zctor_commit_1, zctor_commit_2}'::name[]),
-        ('marks', 'zctor_view_marks', '{zctor_mark_1}')
-    ) f(flaw, name, functions) USING (name)
-    WHERE t.oid = t.root AND (SELECT count(*) FROM tables p WHERE p.root = t.oid AND p.relkind = 'r') > 1 AND EXISTS (
-        SELECT FROM pg_proc p WHERE p.pronamespace = t.relnamespace AND p.proname = ANY (f.functions)
-            AND strpos(p.prosrc, 'WHERE ctid = ') > 0
-    )
+    -- zctor_mark_1 finds a row by its ctid, which is unique only within one partition.
+    SELECT 'marks', t.oid, '' FROM tables t WHERE t.name = 'zctor_view_marks' AND t.oid = t.root
+        AND (SELECT count(*) FROM tables p WHERE p.root = t.oid AND p.relkind = 'r') > 1
     UNION ALL
-    -- ON CONFLICT allows no rule for UPDATE (2), even a disabled one, or INSERT (3). The earlier purge
-    -- allows none for DELETE.
+    -- ON CONFLICT allows no rule for UPDATE (2), even a disabled one, or INSERT (3).
     SELECT 'rule', t.oid, quote_ident(r.rulename) FROM tables t JOIN needs n USING (name)
     JOIN pg_rewrite r ON r.ev_class = t.oid
     WHERE n.is_key AND t.oid = t.root AND (
-        r.ev_type = '2' OR r.ev_enabled IN ('O', 'A') AND (r.ev_type = '3' OR r.is_instead OR t.name = 'zctor_receipts')
+        r.ev_type = '2' OR r.ev_enabled IN ('O', 'A') AND (r.ev_type = '3' OR r.is_instead)
     )
     UNION ALL
     -- Only a trigger BEFORE (2) each ROW (1) can change or skip that row. A partition's copy goes with its original.

@@ -1,6 +1,6 @@
 -- The tables and functions of a zctor-durable store, format 1, for PostgreSQL 13 or later.
 -- This is one statement. If the schema has a store, it only applies the missing migrations, with the
--- rights of the existing tables. Nodes can keep running meanwhile, and earlier releases still start.
+-- rights of the existing tables. Nodes can keep running meanwhile, and the previous release still starts.
 --
 -- A service that connects with another role than the one that runs this needs these rights:
 --
@@ -13,8 +13,7 @@
 DO $create$
 DECLARE
     patience text := current_setting('lock_timeout');
-    applied integer;
-    recorded integer := 0;
+    applied integer := 0;
     earlier oid[];
     is_new boolean;
 BEGIN
@@ -40,33 +39,22 @@ IF NOT is_new THEN
     PERFORM set_config('lock_timeout', '500ms', true);
 END IF;
 
-applied := {recognized};
-IF applied = 3 AND {has_list} THEN
-    recorded := ({recorded});
-    applied := greatest(applied, recorded);
+-- A store without the list gets all migrations, each of which can be repeated.
+IF NOT is_new AND {has_list} THEN
+    applied := ({recorded});
 END IF;
 
-IF applied < {required} OR recorded < {latest} AND {may_migrate} THEN
+IF applied < {latest} THEN
 earlier := {objects};
 
 {migrations}
 -- A view, so that the list is copied with the schema, and is not truncated or replicated with the data.
 -- It depends on zctor_store, so that it cannot outlive the tables in the restore of an earlier dump.
-BEGIN
-    CREATE OR REPLACE VIEW {schema}.zctor_migrations AS
-    SELECT m.number, m.name, {schema_text}::text AS applied_in FROM ({values}) m(number, name)
-    WHERE {store_text}::regclass IS NOT NULL;
-EXCEPTION WHEN insufficient_privilege THEN
-    -- Another role may own the view. The first three migrations are recognized without it, and later
-    -- optional ones are only repeated.
-    IF {required} > 3 THEN
-        RAISE;
-    END IF;
-END;
+CREATE OR REPLACE VIEW {schema}.zctor_migrations AS
+SELECT m.number, m.name, {schema_text}::text AS applied_in FROM ({values}) m(number, name)
+WHERE {store_text}::regclass IS NOT NULL;
 
 {rights}
-ELSIF applied < {latest} THEN
-    RAISE WARNING 'an optional migration was skipped; run this as the role that owns the tables of the store';
 END IF;
 
 -- A new store does not know its service yet, which may get only the tables and rely on PUBLIC for the rest.

@@ -1,10 +1,7 @@
 //! The store's own tables, after an operator has changed them.
 
 use super::opening::log;
-use super::rig::{
-    Frozen, SERVER, assert_says, connect, eventually, grant, join, new_schema, new_store, refusal,
-    url_of_new_role,
-};
+use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store, refusal};
 use super::support::Server;
 use crate::backend::Commit;
 use crate::backend::chores::{Chores, Erasure, Part};
@@ -33,22 +30,10 @@ pub(super) fn remedy(message: &str) -> &str {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn partitioned_receipts_are_refused_until_the_migration_and_then_only_expired_ones_go() {
-    let name = new_schema();
-    let url = url_of_new_role(&name);
+fn purge_of_partitioned_receipts_deletes_only_expired_ones() {
+    let (name, url) = new_store();
     SERVER.sql(&schema::migrate(&name, &MIGRATIONS[..3]));
-    grant(&name);
-    connect(&url).unwrap();
     SERVER.sql(&partition(&name, "zctor_receipts", "key", "old"));
-    grant(&name);
-    let error = refusal(&url);
-    assert_says(
-        &error,
-        &["zctor_receipts` has partitions", "zctor-durable schema"],
-    );
-    SERVER.sql(remedy(&error.to_string()));
-    SERVER.sql(&schema::sql(&name));
-
     let node = join(&url, 1);
     // A deletion takes the other of the two functions.
     for write in [state("K", "a", "1"), Write::State(at("K", "a"), None)] {
@@ -142,8 +127,6 @@ fn migration_and_commits_work_beside_harmless_changes_and_a_repack() {
     ));
     let lock = format!("LOCK {name}.zctor_receipts IN SHARE UPDATE EXCLUSIVE MODE");
     let _repack = Frozen::after(&SERVER, &lock);
-    // A node would not wait for the migrations of other tests.
-    SERVER.sql(&schema::sql(&name));
     let node = join(&url, 1);
     node.write(&[state("K", "a", "1"), receipt("a", "r", 9)]);
     node.write(&[Write::State(at("K", "a"), None)]);

@@ -1,11 +1,8 @@
-//! The start of a worker on a store that lacks the functions for jobs, or their indexes.
+//! The start of a worker on a store that lacks the indexes for jobs.
 
-use super::job_races::{LIMITED, UNLIMITED, apply, begin, daily, finish, job, withdraw};
+use super::job_races::{LIMITED, UNLIMITED, apply, begin, daily, finish, job};
 use super::migrations::restore;
-use super::rig::{
-    SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
-};
-use crate::backend::Failed;
+use super::rig::{SERVER, eventually, grant, join, new_schema, new_store, url_of_new_role};
 use crate::backend::jobs::change::Verdict::Applied;
 use crate::backend::jobs::search::{Candidates, JobSearch, RetrySearch, SenderSearch};
 use crate::backend::jobs::{Jobs, NodeSet};
@@ -13,7 +10,7 @@ use crate::backend::postgres::migrations::MIGRATIONS;
 use crate::backend::postgres::{Postgres, schema};
 use crate::backend::roster::Shards;
 use crate::backend::tests::jobs::deadlines::ending;
-use crate::backend::tests::rig::{Node, block_on, put};
+use crate::backend::tests::rig::{Node, put};
 use crate::base::time::WallTime;
 
 pub(super) fn search(node: &Node<'_, Postgres>) -> Candidates {
@@ -39,21 +36,14 @@ pub(super) fn search(node: &Node<'_, Postgres>) -> Candidates {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn role_without_rights_gets_jobs_from_the_printed_sql_without_a_restart() {
+fn role_without_rights_runs_jobs_and_uses_the_index_of_senders_while_it_is_valid() {
     let name = new_schema();
     let url = url_of_new_role(&name);
     restore("db44560", &name);
     grant(&name);
-    let node = join(&url, 2);
-    let remedy = ["`0005_jobs`", &format!("`zctor-durable schema {name}`")];
-    assert_says(&block_on(node.backend.prepare_jobs()).unwrap_err(), &remedy);
-    match block_on(node.send(0, 0, &[withdraw(7)])) {
-        Err(Failed::Refused(error)) => assert_says(&error, &remedy),
-        other => panic!("{other:?}"),
-    }
-
     let sql = schema::sql(&name);
     SERVER.sql(&sql);
+    let node = join(&url, 2);
     node.wait(node.backend.prepare_jobs());
     let writes = [put(job(7)), put(job(8)), begin(&node, 7, UNLIMITED)];
     assert_eq!(apply(&node, &writes), [Applied]);
@@ -67,20 +57,6 @@ fn role_without_rights_gets_jobs_from_the_printed_sql_without_a_restart() {
         "UPDATE pg_index SET indisvalid = false WHERE indexrelid = '{name}.zctor_senders'::regclass"
     ));
     assert!(search(&node).by_sender.is_empty());
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn worker_repeats_the_migration_if_its_corrections_were_reverted() {
-    let (name, url) = new_store();
-    let node = join(&url, 1);
-    let source =
-        format!("SELECT prosrc FROM pg_proc WHERE oid = '{name}.zctor_check_tells_1'::regproc");
-    let expected = SERVER.sql(&source);
-    let old = format!("DO $old$ BEGIN {} END $old$", MIGRATIONS[1].sql);
-    SERVER.sql(&schema::fill_in(&old, &name));
-    node.wait(node.backend.prepare_jobs());
-    assert_eq!(SERVER.sql(&source), expected);
 }
 
 #[test]
@@ -108,27 +84,19 @@ fn partitioned_messages_get_the_index_and_lose_only_finished_jobs() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn role_without_rights_keeps_one_limit_and_gets_quotas_and_deadlines_without_a_restart() {
+fn role_without_rights_has_quotas_and_gets_the_index_of_deadlines_without_a_restart() {
     let name = new_schema();
     let url = url_of_new_role(&name);
     SERVER.sql(&schema::migrate(&name, &MIGRATIONS[..7]));
     grant(&name);
+    let sql = schema::sql(&name);
+    SERVER.sql(&sql);
     let node = join(&url, 1);
     node.wait(node.backend.prepare_jobs());
     node.write(&[job(1), job(2), ending(job(3), 7)].map(put));
     let mut spread = LIMITED;
     spread.rate.as_mut().unwrap().lead = 999_000;
     assert_eq!(apply(&node, &[begin(&node, 1, spread)]), [Applied]);
-    assert_eq!(node.deadlines((0, 0), 9, 9), None);
-    let remedy = ["`rate_limit`", "`0008_job_limits`", "`zctor-durable schema"];
-    assert_says(
-        &block_on(node.backend.prepare_quotas()).unwrap_err(),
-        &remedy,
-    );
-
-    let sql = schema::sql(&name);
-    SERVER.sql(&sql);
-    node.wait(node.backend.prepare_quotas());
     assert_eq!(apply(&node, &[begin(&node, 2, daily(1))]), [Applied]);
     assert_eq!(node.deadlines((0, 0), 9, 9), None);
     let build = sql

@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use zctor::sim::Sim;
 
+use super::altered::remedy;
 use super::opening::log;
 use super::rig::{
-    Frozen, SERVER, assert_says, eventually, grant, join, new_schema, new_store, url_of_new_role,
+    Frozen, SERVER, assert_says, eventually, grant, join, new_schema, new_store, refusal,
+    url_of_new_role,
 };
 use crate::backend::jobs::Jobs;
 use crate::backend::migration::Migration;
@@ -18,7 +20,7 @@ use crate::backend::postgres::{Postgres, Target, schema};
 use crate::backend::tests::migrations::{assert_unchanged, digest};
 use crate::backend::tests::orders::orders;
 use crate::backend::tests::rig::{block_on, state};
-use crate::base::error::StoreError;
+use crate::base::error::{ErrorKind, StoreError};
 
 static LATER: LazyLock<Vec<Migration>> = LazyLock::new(|| {
     let later = [
@@ -133,10 +135,6 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
                 scope.spawn(move || assert_eq!(join(url, process).keys(None, 9), "a"));
             }
         });
-        if release == "db44560" {
-            // The nodes skip optional migrations while another test has the advisory lock.
-            SERVER.sql(&schema::sql(name));
-        }
         let worker = join(url, 5);
         worker.wait(worker.backend.prepare_jobs());
         eventually(|| validity_of(name, "zctor_senders") == "t");
@@ -149,21 +147,24 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn role_without_rights_starts_on_a_complete_store_and_else_names_the_command() {
+fn role_that_may_not_migrate_changes_nothing_and_names_the_command() {
     let name = new_schema();
     let url = url_of_new_role(&name);
+    let command = format!("`zctor-durable schema {name}`");
     restore("db44560", &name);
     grant(&name);
+    let before = dump(&name, "--no-sync");
+    let error = refusal(&url);
+    assert_says(&error, &[&command]);
+    assert_eq!(error.kind(), ErrorKind::Configuration);
+    assert_eq!(dump(&name, "--no-sync"), before);
+    SERVER.sql(&schema::sql(&name));
     assert_eq!(join(&url, 1).keys(None, 9), "a");
-    assert!(log(url.clone()).contains(&format!("`zctor-durable schema {name}`")));
     // As in a copy from SQLite.
     SERVER.sql(&format!("SET ROLE {name}; {}", schema::sql(&name)));
 
     let error = start_later(&url).map(drop).unwrap_err();
-    assert_says(
-        &error,
-        &["`later`", &format!("`zctor-durable schema {name}`")],
-    );
+    assert_says(&error, &["`later`", &command]);
     let sql = schema::migrate(&name, &LATER);
     SERVER.sql(&format!(
         "BEGIN; {sql} {sql} COMMIT; SET ROLE {name}; TABLE {name}.zctor_later"
@@ -174,6 +175,23 @@ fn role_without_rights_starts_on_a_complete_store_and_else_names_the_command() {
         .rfind(|line| line.starts_with("-- CREATE INDEX CONCURRENTLY"));
     SERVER.sql(&build.unwrap()[3..]);
     assert_eq!(validity(&name), "t");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn role_that_cannot_read_the_list_is_told_its_grant() {
+    let name = new_schema();
+    let url = url_of_new_role(&name);
+    SERVER.sql(&schema::sql(&name));
+    grant(&name);
+    SERVER.sql(&format!(
+        "REVOKE ALL ON {name}.zctor_migrations FROM {name}"
+    ));
+    let error = refusal(&url).to_string();
+    let expected = format!("GRANT SELECT ON {name}.zctor_migrations TO {name}");
+    assert_eq!(remedy(&error), expected);
+    SERVER.sql(&expected);
+    join(&url, 1).write(&[state("K", "a", "1")]);
 }
 
 #[test]
@@ -209,7 +227,7 @@ fn migration_widens_no_right() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn start_skips_optional_work_that_is_locked_or_refused() {
+fn start_restores_the_list_and_only_warns_if_it_cannot_restrict_the_functions() {
     // Advisory locks and event triggers affect a whole database.
     let database = new_schema();
     SERVER.sql(&format!("CREATE DATABASE {database}"));
@@ -234,14 +252,14 @@ fn start_skips_optional_work_that_is_locked_or_refused() {
     sql("DROP VIEW zctor.zctor_migrations");
 
     let copy = Frozen::at(&url, &create);
-    assert!(log_of_start().contains("migrations `0004_operations`"));
     assert!(error_of(&schema::in_turn("", Duration::ZERO)).contains("advisory lock"));
     assert!(copy.runs("ROLLBACK"));
+    assert_eq!(log_of_start(), "");
 
     sql("GRANT ALL ON FUNCTION zctor.zctor_select_1 TO PUBLIC");
     sql("CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no DDL'; END $$;
          CREATE EVENT TRIGGER refuse ON ddl_command_start EXECUTE FUNCTION refuse()");
-    assert_eq!(log_of_start().matches("no DDL").count(), 2);
+    assert_eq!(log_of_start().matches("no DDL").count(), 1);
     sql("DROP EVENT TRIGGER refuse");
     assert_eq!(log_of_start(), "");
     assert_eq!(
@@ -272,8 +290,8 @@ fn tables_of_versions_get_row_security_and_no_default_privileges() {
          CREATE POLICY service ON {name}.zctor_nodes TO {name} USING (true);
          CREATE POLICY few ON {name}.zctor_nodes USING (slot < 0) WITH CHECK (slot < 0)"
     ));
-    let running = join(&url, 2);
     SERVER.sql(&schema::sql(&name));
+    let running = join(&url, 2);
     for table in ["node", "shard"].map(|of| format!("{name}.zctor_{of}_versions")) {
         let access = SERVER.sql(&format!(
             "SET ROLE {name}; INSERT INTO {table} VALUES ('K', 1, 2); SET ROLE {name}_guest;
@@ -286,25 +304,37 @@ fn tables_of_versions_get_row_security_and_no_default_privileges() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn start_skips_an_optional_migration_that_fails() {
+fn migration_that_fails_refuses_the_start_and_undoes_the_earlier_ones() {
     let (name, url) = new_store();
-    restore("db44560", &name);
-    SERVER.sql(&format!("CREATE DOMAIN {name}.zctor_shard_versions text"));
-    assert!(!join(&url, 2).roster().keeps_versions);
+    restore("format-1", &name);
+    let before = catalogue(&name);
+    let steps = MIGRATIONS.to_vec().leak();
+    steps[9].sql = "RAISE 'as ordered';";
+    let error = start_with(&url, steps).map(drop).unwrap_err();
+    assert_says(&error, &["as ordered"]);
+    assert_eq!(catalogue(&name), before);
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn optional_migration_that_fails_leaves_the_earlier_ones_applied() {
+fn start_migrates_the_intake_once_an_open_insert_has_ended() {
     let (name, url) = new_store();
-    restore("format-1", &name);
-    let steps = MIGRATIONS.to_vec().leak();
-    steps[3].sql = "RAISE 'as ordered';";
-    start_with(&url, steps).unwrap();
-    assert_eq!(
-        SERVER.sql(&format!("SELECT max(number) FROM {name}.zctor_migrations")),
-        "3"
+    SERVER.sql(&schema::migrate(&name, &MIGRATIONS[..11]));
+    let insert = format!("INSERT INTO {name}.zctor_intake (entry) VALUES ('')");
+    let caller = Frozen::after(&SERVER, &insert);
+    let waiters = format!(
+        "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = '{name}.zctor_intake'::regclass"
     );
+    thread::scope(|scope| {
+        scope.spawn(|| drop(join(&url, 1)));
+        eventually(|| SERVER.sql(&waiters) == "1");
+        eventually(|| SERVER.sql(&waiters) == "0");
+        assert!(caller.runs("COMMIT"));
+    });
+    let counts = format!(
+        "SELECT count(*), (SELECT count(*) FROM {name}.zctor_intake) FROM {name}.zctor_migrations"
+    );
+    assert_eq!(SERVER.sql(&counts), format!("{}|1", MIGRATIONS.len()));
 }
 
 /// Returns the name and the URL of a store whose role owns it, and is no superuser.
@@ -317,13 +347,17 @@ fn owned_store() -> (String, String) {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn renamed_store_starts_if_another_role_owns_its_list() {
+fn renamed_store_whose_list_another_role_owns_starts_after_the_printed_sql() {
     let (name, url) = owned_store();
     join(&url, 1).write(&[state("K", "a", "1")]);
     SERVER.sql(&format!(
         "ALTER VIEW {name}.zctor_migrations OWNER TO postgres; ALTER SCHEMA {name} RENAME TO {name}_new"
     ));
-    assert_eq!(join(&format!("{url}_new"), 2).keys(None, 9), "a");
+    let url = format!("{url}_new");
+    let command = format!("`zctor-durable schema {name}_new`");
+    assert_says(&refusal(&url), &[&command]);
+    SERVER.sql(&schema::sql(&format!("{name}_new")));
+    assert_eq!(join(&url, 2).keys(None, 9), "a");
 }
 
 #[test]
@@ -381,13 +415,8 @@ fn later_migrations_survive_a_rollback_and_are_repeated_after_a_renaming() {
 
     let (renamed, url) = new_store();
     SERVER.sql(&format!("ALTER SCHEMA {name} RENAME TO {renamed}"));
-    // A node of db44560 now creates its own functions again, and leaves the list as it is.
-    for Migration { sql, .. } in &MIGRATIONS[..2] {
-        SERVER.sql(&schema::fill_in(
-            &format!("DO $old$ BEGIN {sql} END $old$"),
-            &renamed,
-        ));
-    }
+    // The previous release now repeats its own migrations, and lists only those.
+    join(&url, 2);
     start_later(&url).unwrap();
     assert_eq!(catalogue(&renamed), expected);
 }

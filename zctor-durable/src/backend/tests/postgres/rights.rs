@@ -133,14 +133,12 @@ fn role_that_row_security_keeps_out_gets_no_row_and_no_function() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn running_service_that_relied_on_public_keeps_the_functions() {
+fn service_that_relied_on_public_keeps_the_functions() {
     let site = Site::released(&["group", "guest"]);
     site.sql("GRANT ALL ON ALL TABLES IN SCHEMA @ TO @_group; GRANT @_group TO @");
-    let running = join(&site.service, 2);
     site.sql(&schema::sql(&site.name));
-    running.write(&[state("K", "b", "1")]);
+    join(&site.service, 2).write(&[state("K", "b", "1")]);
     assert_eq!(site.callers(""), "@ @_group");
-    // A node of 0.1.3 finds this function, and does not create it again.
     assert_eq!(site.callers("select_1"), "@ @_group");
 
     site.sql("CREATE FUNCTION @.zctor_write_1_old() RETURNS boolean LANGUAGE sql AS 'SELECT true'");
