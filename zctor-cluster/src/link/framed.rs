@@ -32,16 +32,6 @@ pub(super) struct Framed<S> {
 
 impl<S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Framed<S> {
     pub(super) fn lane(stream: S, peer: String, certified_name: Option<String>) -> Box<dyn Lane> {
-        Self::lane_after(Vec::new(), stream, peer, certified_name)
-    }
-
-    /// Like [`lane`](Self::lane), for a stream from which `input` has already been read.
-    pub(super) fn lane_after(
-        input: Vec<u8>,
-        stream: S,
-        peer: String,
-        certified_name: Option<String>,
-    ) -> Box<dyn Lane> {
         Box::new(Self {
             stream: Ok(stream),
             peer,
@@ -49,8 +39,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin + Send + 'static> Framed<S> {
             output: Vec::new(),
             written: 0,
             send_error: None,
-            unread: 0..input.len(),
-            input,
+            unread: 0..0,
+            input: Vec::new(),
             sender: Waker::noop().clone(),
             receiver: Waker::noop().clone(),
         })

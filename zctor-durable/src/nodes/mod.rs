@@ -20,6 +20,7 @@ mod directory;
 mod gateway;
 mod health;
 mod jobs;
+mod keyless;
 mod links;
 mod liveness;
 mod load;

@@ -24,7 +24,7 @@ use super::router::Router;
 use super::shard_manager::{ShardManager, admitted, new_id};
 use super::status::{Comparison, Status};
 use super::wire::{Gateway, gateway_name};
-use super::{health, loopback, notices, partitions, repairs, solitude};
+use super::{health, keyless, loopback, notices, partitions, repairs, solitude};
 use crate::backend::Backend;
 use crate::backend::roster::{Applicant, Contact, Joined, Member, Registry, Roster};
 use crate::base::error::StoreError;
@@ -131,6 +131,11 @@ pub(crate) async fn join(
     // Nodes that start at the same moment see one another only if both commit meanwhile.
     if !node.trust.as_ref().is_some_and(|it| it.is_on_network) {
         loopback::check(&engine.system, &*registry, &node.contact).await?;
+    }
+    if let Some((trust, table)) = &network.keys
+        && !trust.own.is_bridge
+    {
+        keyless::check(&engine.system, &*registry, &**table, &node.contact).await?;
     }
     check_links(&node, &*registry, failure_timeout).await?;
     check_copy(&node, &*registry, failure_timeout).await?;
@@ -258,7 +263,7 @@ async fn check_copy(
             .await
             .map_err(|error| refusal().unwrap_or(error))?;
         owners.retain(|owner| node.reaches(owner));
-        // A node of an earlier release cannot be asked, but its fence moves, or else it is revoked.
+        // An owner may not answer, but its fence moves, or else it is revoked.
         let has_committed =
             |owner: &Member| *numbers.entry(owner.node).or_insert(owner.number) < owner.number;
         let is_shared = owners.is_empty() || owners.iter().any(has_committed);

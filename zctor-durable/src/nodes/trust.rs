@@ -25,8 +25,8 @@ use crate::base::ids::ProcessId;
 /// calls on, or may have to learn that it uses a former primary.
 const KEY_GRACE: Duration = Duration::from_secs(300);
 
-/// The time for the last replies of a node without a key. Any local process can use its name meanwhile.
-const PLAIN_GRACE: Duration = Duration::from_secs(5);
+/// The time for the last replies of a process that has no key, is replaced, or is one of many that have left.
+const BRIEF_GRACE: Duration = Duration::from_secs(5);
 
 /// The link on which a member is reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -128,9 +128,7 @@ impl Trust {
         match key {
             Some(key) if key.is_bridge && self.own.is_bridge => Way::Program,
             Some(_) if is_here || self.is_on_network => Way::Own,
-            // Even a node that listens elsewhere, with `Direct::insecure`, dials this one on loopback.
-            None if is_here && !self.own.is_bridge => Way::Own,
-            None if self.own.is_bridge || !is_on_loopback(contact) => Way::Program,
+            None if is_here || self.own.is_bridge || !is_on_loopback(contact) => Way::Program,
             _ => Way::OutOfReach,
         }
     }
@@ -138,17 +136,17 @@ impl Trust {
     fn admitted(&self, known: &KnownPeers) -> Vec<Peer> {
         let peers = known.values().map(|it| &it.peer);
         let peers = peers.filter(|it| self.way_to(it) == Way::Own);
-        Vec::from_iter(peers.map(|peer| Peer {
-            name: peer.contact.name.clone(),
-            key: peer.key.as_ref().map(|it| it.public_key.clone()),
-            addresses: self.to_dial(peer),
+        Vec::from_iter(peers.filter_map(|KeyedContact { contact, key }| {
+            let key = key.as_ref()?;
+            Some(Peer {
+                name: contact.name.clone(),
+                key: key.public_key.clone(),
+                addresses: self.to_dial(contact, key),
+            })
         }))
     }
 
-    fn to_dial(&self, KeyedContact { contact, key }: &KeyedContact) -> Vec<String> {
-        let Some(key) = key else {
-            return vec![contact.address.clone()];
-        };
+    fn to_dial(&self, contact: &Contact, key: &NodeKey) -> Vec<String> {
         let local = (contact.host == self.host).then(|| format!("127.0.0.1:{}", key.port));
         let is_further = |it: &&String| self.is_on_network && Some(*it) != local.as_ref();
         let further = key.addresses.iter().filter(is_further);
@@ -166,8 +164,7 @@ impl Trust {
 
     /// Returns true if the process has proved its key, and has not found this node's key in its database.
     pub(super) fn is_refused_by(&self, contact: &Contact) -> bool {
-        self.key_of(contact).is_some()
-            && matches!(self.last_dial(contact), Some(Dial::Refused { .. }))
+        matches!(self.last_dial(contact), Some(Dial::Refused { .. }))
     }
 
     /// Returns true if the link waits for a read of the keys, here or there.
@@ -178,7 +175,7 @@ impl Trust {
 
     /// Returns true if the process has not answered yet. It may be busy on another copy of the store.
     pub(super) fn may_yet_refuse(&self, contact: &Contact) -> bool {
-        let is_pinned = self.way(contact) == Way::Own && self.key_of(contact).is_some();
+        let is_pinned = self.way(contact) == Way::Own;
         self.awaits_keys(contact) || is_pinned && is_unanswered(self.last_dial(contact))
     }
 }
@@ -195,7 +192,7 @@ fn learn(known: &mut KnownPeers, peers: Vec<KeyedContact>) -> bool {
     let mut has_news = false;
     for mut peer in peers {
         let before = known.remove(&peer.contact.process).map(|it| it.peer);
-        // A lost row must not let a caller in under this name without the key.
+        // A lost row must not end the links of its process.
         peer.key = peer.key.or_else(|| before.as_ref()?.key.clone());
         has_news |= before.as_ref() != Some(&peer);
         known.insert(
@@ -223,7 +220,7 @@ fn forget(known: &mut KnownPeers, members: &[Member], now: Instant) -> bool {
             .iter()
             .any(|it| it.contact.name == peer.contact.name);
         let is_brief = peer.key.is_none() || is_replaced || is_crowded;
-        let grace = if is_brief { PLAIN_GRACE } else { KEY_GRACE };
+        let grace = if is_brief { BRIEF_GRACE } else { KEY_GRACE };
         now.saturating_duration_since(*left_at.get_or_insert(now)) < grace
     });
     known.len() < before
@@ -244,11 +241,11 @@ mod tests {
     }
 
     #[test]
-    fn node_without_key_is_admitted_only_from_the_same_host() {
+    fn node_without_key_is_never_reached_on_the_own_cluster() {
         let trust = Trust::new(NodeKey::default(), true, "here".into(), Keyring::default());
         for (host, address, way) in [
-            ("here", "127.0.0.1:7400", Way::Own),
-            ("here", "192.0.2.1:7400", Way::Own),
+            ("here", "127.0.0.1:7400", Way::Program),
+            ("here", "192.0.2.1:7400", Way::Program),
             ("there", "127.0.0.1:7400", Way::OutOfReach),
             ("there", "192.0.2.1:7400", Way::Program),
         ] {
@@ -279,7 +276,7 @@ mod tests {
             vec![peer(1, Some(NodeKey::default())), peer(2, None)]
         ));
         assert!(!learn(&mut known, vec![peer(1, None)]));
-        for (elapsed, left) in [(Duration::ZERO, 2), (PLAIN_GRACE, 1), (KEY_GRACE, 0)] {
+        for (elapsed, left) in [(Duration::ZERO, 2), (BRIEF_GRACE, 1), (KEY_GRACE, 0)] {
             forget(&mut known, &[], start + elapsed);
             assert_eq!(known.len(), left);
         }

@@ -25,12 +25,15 @@ const STOP_FIRST: &str = "that node listens only on the loopback of its machine,
 const NAME_HOST: &str = "this node has found no private address of its machine, so it listens only on loopback; \
     set `node_host` on the store's builder of each node, to the address at which the others reach it";
 
-const BRIDGE_THERE: &str = "that node uses `Store::join`; deploy \
+pub(super) const BRIDGE_THERE: &str = "that node uses `Store::join`; deploy \
     `Store::builder(url).on_private_network().join(&cluster)` to all nodes before you replace `join` by `open`";
 
 const BRIDGE_HERE: &str = "if that node uses `open` with `on_private_network`, this one needs \
     `Store::builder(url).on_private_network()` too, even with `join`; otherwise stop that node first, \
     because it listens only on loopback";
+
+const BRIDGE_BESIDE: &str = "if that node uses `open`, it accepts only nodes with a key, so use `open` \
+    here too, or `Store::builder(url).on_private_network().join(&cluster)`";
 
 const CHECK_DATABASE: &str =
     "check that both nodes use the same database, and can read `zctor_node_keys`";
@@ -106,9 +109,12 @@ impl Node {
     /// Says how this node can reach a member, provided that the member is running.
     pub(super) fn remedy(&self, Member { contact, .. }: &Member) -> String {
         let Some(trust) = &self.trust else {
-            return match is_out_of_reach(contact, &self.contact) {
-                true => format!("{CHECK_CLUSTER}; {BRIDGE_HERE}"),
-                false => CHECK_CLUSTER.to_owned(),
+            return if is_out_of_reach(contact, &self.contact) {
+                format!("{CHECK_CLUSTER}; {BRIDGE_HERE}")
+            } else if is_on_loopback(contact) {
+                format!("{CHECK_CLUSTER}; {BRIDGE_BESIDE}")
+            } else {
+                CHECK_CLUSTER.to_owned()
             };
         };
         let key = trust.key_of(contact);
@@ -117,13 +123,6 @@ impl Node {
             Way::Program if !trust.own.is_bridge => BRIDGE_THERE,
             Way::Program if is_out_of_reach(contact, &self.contact) => STOP_FIRST,
             Way::Program => CHECK_CLUSTER,
-            Way::Own if !keeps_to_loopback && trust.key_of(contact).is_none() => BRIDGE_THERE,
-            // On one machine, a node without a key fails only if its cluster has TLS or a name.
-            Way::Own if trust.key_of(contact).is_none() => {
-                return format!(
-                    "if it is in another container, {STOP_FIRST}; otherwise {BRIDGE_THERE}"
-                );
-            }
             _ if trust.awaits_keys(contact) || trust.is_refused_by(contact) => CHECK_DATABASE,
             _ if !trust.is_on_network => LEAVE_LOOPBACK,
             _ if trust.own.addresses.is_empty() => NAME_HOST,

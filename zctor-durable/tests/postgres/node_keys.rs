@@ -58,7 +58,7 @@ fn only_node(server: &Server) -> Peer {
     let byte = |at| u8::from_str_radix(&key[at..at + 2], 16).unwrap();
     Peer {
         name: column("name"),
-        key: Some((0..key.len()).step_by(2).map(byte).collect()),
+        key: (0..key.len()).step_by(2).map(byte).collect(),
         addresses: vec![column("'127.0.0.1:' || port")],
     }
 }
@@ -101,7 +101,7 @@ fn add_role(server: &Server, name: &str, privileges: &str) -> String {
     url_as(name, &[server.port()])
 }
 
-fn restore_0_1_3(server: &Server) {
+fn restore_store_without_keys(server: &Server) {
     server.sql(&include_str!("db44560.sql").replace("format_1", "zctor"));
     server.sql("TRUNCATE zctor.zctor_nodes, zctor.zctor_shards");
 }
@@ -168,7 +168,7 @@ fn keys_are_read_once_in_a_tick_for_unknown_callers_and_else_not() {
 #[ignore = "needs PostgreSQL"]
 fn role_that_cannot_write_nodes_cannot_join_or_write_keys() {
     let server = Server::start();
-    restore_0_1_3(&server);
+    restore_store_without_keys(&server);
     let reader = add_role(&server, "reader", "SELECT");
     let service = add_role(&server, "bank", "ALL");
     add_role(&server, "guest", "ALL");
@@ -188,37 +188,62 @@ fn role_that_cannot_write_nodes_cannot_join_or_write_keys() {
         ));
         has(&error, &[cause]);
     }
-    is_refused(&reader, &["permission denied"]);
-    has(&refusal(on_network(&reader)), &["permission denied"]);
+    is_refused(&reader, &["`GRANT INSERT", "TO reader`"]);
     open(on_network(&service)).stop();
 
-    // A hidden key would make its node look like one of an earlier release.
+    // A hidden key would leave its node without links.
     server.sql("ALTER POLICY service ON zctor.zctor_node_keys USING (port = 0)");
-    has(
-        &refusal(on_network(&service)),
-        &["zctor_node_keys", "policies"],
-    );
-    Node::start(&service).stop();
+    is_refused(&service, &["zctor_node_keys", "`USING (true)`"]);
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn role_that_cannot_migrate_starts_without_a_key_and_links_with_later_nodes() {
+fn role_without_rights_on_the_keys_does_not_start_and_is_told_its_grant() {
     let server = Server::start();
-    restore_0_1_3(&server);
+    server.sql(&succeeds(&mut program(&["schema"])));
     let url = add_role(&server, "bank", "SELECT, INSERT, UPDATE, DELETE");
-    let old = Node::start(&url);
-    has(
-        &refusal(on_network(&url)),
-        &["`0007_node_keys`", "`zctor-durable schema zctor`"],
-    );
-    server.sql(&succeeds(&mut program(&["schema", "zctor"])));
-    let new = open(on_network(&url));
-    assert_linked(&server, [&old, &new]);
-    assert_eq!(
-        server.sql("SELECT count(*) FROM zctor.zctor_node_keys"),
-        "1"
-    );
+    server.sql("REVOKE ALL ON zctor.zctor_node_keys FROM bank");
+    let grant = "GRANT SELECT, INSERT, UPDATE, DELETE ON zctor.zctor_node_keys TO bank";
+    is_refused(&url, &[grant]);
+    has(&refusal(on_network(&url)), &[grant]);
+    assert_eq!(server.sql("SELECT count(*) FROM zctor.zctor_nodes"), "0");
+
+    server.sql(grant);
+    let node = Node::start(&url);
+    let address = server.sql("SELECT address FROM zctor.zctor_nodes");
+    let visitor = Config::new("visitor", Direct::new("127.0.0.1:0")).seed(address);
+    let visitor = Cluster::join(&system(), visitor).wait();
+    assert!(!visitor.is_ok_and(|it| !it.nodes().is_empty()));
+    node.stop();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn open_is_refused_beside_a_running_node_without_a_key_but_not_beside_its_row() {
+    let server = Server::start();
+    let url = &server.url();
+    let plain = join(Store::builder(url), "plain");
+    plain.deposit("alice", 1);
+    is_refused(url, &["`plain`", "has no key", "`Store::join`"]);
+    assert_eq!(plain.deposit("alice", 1), 2);
+
+    plain.stop();
+    server.sql("UPDATE zctor.zctor_nodes SET revoked = false WHERE name = 'plain'");
+    assert_eq!(Node::start(url).balance("alice"), 2);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn join_beside_open_is_refused_with_the_remedy() {
+    let server = Server::start();
+    let node = Node::start(server.url());
+    node.deposit("alice", 1);
+    let config = Config::new("plain", Direct::new("127.0.0.1:0"));
+    let config = config.failure_timeout(Duration::from_secs(3));
+    let system = system();
+    let cluster = Cluster::join(&system, config).wait().unwrap();
+    let error = Store::join(&cluster, server.url()).wait().unwrap_err();
+    has(&error.to_string(), &["only nodes with a key", "`open`"]);
 }
 
 #[test]
@@ -229,10 +254,7 @@ fn lost_key_is_stored_again_and_clients_reach_its_node() {
     node.deposit("alice", 1);
     server.sql("DELETE FROM zctor.zctor_node_keys; UPDATE zctor.zctor_nodes SET revoked = true, revoked_at = now()");
     assert_eq!(node.deposit("alice", 1), 2);
-    only_node(&server)
-        .key
-        .filter(|key| !key.is_empty())
-        .unwrap();
+    assert!(!only_node(&server).key.is_empty());
 
     server.sql("DELETE FROM zctor.zctor_node_keys");
     let system = system();

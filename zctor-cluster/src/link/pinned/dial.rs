@@ -11,17 +11,12 @@ use super::endpoint::Local;
 use super::handshake::{self, ACCEPTED, Encrypted, REFUSED};
 use super::revocable::lane;
 use super::{Dial, Failure, Peer};
-use crate::link::tcp::{self, Address, Socket, first_success};
+use crate::link::tcp::{self, Address, first_success};
 use crate::link::traits::LaneResult;
 use crate::link::{Lane, LinkError, LinkErrorKind};
 
 /// The lead of each address over the next. In a data centre, it usually saves the other handshakes.
 const HEAD_START: Duration = Duration::from_millis(20);
-
-enum Stream {
-    Plain(Socket),
-    Encrypted(Box<Encrypted>),
-}
 
 struct Dialing {
     local: Local,
@@ -63,21 +58,15 @@ impl Dialing {
             }
         }
         self.set(Dial::Failed(silent));
-        let (peer, address, stream) = first_success(HEAD_START, attempts).await.ok()?;
-        let (keyring, at) = (&self.local.keyring, address.clone());
-        let lane = match stream {
-            Stream::Plain(socket) => lane(keyring, peer, at, Vec::new(), socket),
-            Stream::Encrypted(mut stream) => {
-                self.set(Dial::Undecided {
-                    address: at.clone(),
-                });
-                if let Err(result) = verdict(&mut stream, at.clone()).await {
-                    self.set(result);
-                    return None;
-                }
-                lane(keyring, peer, at, Vec::new(), *stream)
-            }
-        };
+        let (peer, address, mut stream) = first_success(HEAD_START, attempts).await.ok()?;
+        self.set(Dial::Undecided {
+            address: address.clone(),
+        });
+        if let Err(result) = verdict(&mut stream, address.clone()).await {
+            self.set(result);
+            return None;
+        }
+        let lane = lane(&self.local.keyring, peer, address.clone(), stream);
         self.set(Dial::Accepted { address });
         Some(lane)
     }
@@ -87,7 +76,7 @@ impl Dialing {
         index: usize,
         peer: Peer,
         address: String,
-    ) -> io::Result<(Peer, String, Stream)> {
+    ) -> io::Result<(Peer, String, Encrypted)> {
         let connected = connect(&self.local, &peer, &address).await;
         if let Err(error) = &connected
             && let Dial::Failed(all) = &mut *lock(&self.progress)
@@ -110,18 +99,10 @@ impl Dialing {
     }
 }
 
-async fn connect(local: &Local, peer: &Peer, address: &str) -> io::Result<Stream> {
-    let address =
-        Address::parse(address, peer.key.is_none()).map_err(|error| match error.kind() {
-            LinkErrorKind::Insecure => io::Error::other("it has no key, and is not on loopback"),
-            _ => io::Error::other(error),
-        })?;
+async fn connect(local: &Local, peer: &Peer, address: &str) -> io::Result<Encrypted> {
+    let address = Address::parse(address, false).map_err(io::Error::other)?;
     let socket = local.socket(tcp::dial(&address).await?);
-    let Some(key) = peer.key.clone() else {
-        return Ok(Stream::Plain(socket));
-    };
-    let stream = handshake::connect(&local.keys, socket, key).await?;
-    Ok(Stream::Encrypted(Box::new(stream)))
+    handshake::connect(&local.keys, socket, peer.key.clone()).await
 }
 
 async fn verdict(stream: &mut Encrypted, address: String) -> Result<(), Dial> {

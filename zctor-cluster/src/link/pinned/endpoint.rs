@@ -18,8 +18,8 @@ use crate::link::tcp::{Acceptor, Arrival, Socket};
 use crate::link::traits::LaneResult;
 use crate::link::{Endpoint, Lane, Link, LinkError, LinkErrorKind, Opening};
 
-/// A link to the peers of a [`Keyring`], for one join. The node advertises `127.0.0.1:port`, because
-/// only nodes of earlier releases use that address.
+/// A link to the peers of a [`Keyring`], for one join. The node advertises `127.0.0.1:port`, and
+/// its peers take its addresses from their keyrings.
 #[derive(Clone, Debug)]
 pub struct Pinned {
     keys: KeyPair,

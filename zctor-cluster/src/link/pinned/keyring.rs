@@ -1,6 +1,6 @@
 //! The peers that a node trusts, as its owner has last read them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use tokio::sync::{Notify, oneshot};
@@ -13,9 +13,8 @@ use super::Dial;
 pub struct Peer {
     /// The name of the node. After a restart, it can be listed with several keys.
     pub name: String,
-    /// None for a node of an earlier release, which uses plain text on loopback. Such an entry is
-    /// ignored if the name also has a key.
-    pub key: Option<Vec<u8>>,
+    /// Its public key.
+    pub key: Vec<u8>,
     /// Each is a `host:port`. The most promising comes first.
     pub addresses: Vec<String>,
 }
@@ -100,10 +99,7 @@ impl Keyring {
         lock(&self.state).dials.get(name).map(|it| it.dial.clone())
     }
 
-    fn replace(&self, reading: Option<Reading>, mut peers: Vec<Peer>) {
-        let keyed = peers.iter().filter(|it| it.key.is_some());
-        let keyed: BTreeSet<_> = keyed.map(|it| it.name.clone()).collect();
-        peers.retain(|it| it.key.is_some() || !keyed.contains(&it.name));
+    fn replace(&self, reading: Option<Reading>, peers: Vec<Peer>) {
         let mut state = lock(&self.state);
         match reading {
             Some(Reading(number)) if number < state.finished => return,
@@ -126,14 +122,14 @@ impl Keyring {
         named(&lock(&self.state).peers, name).cloned().collect()
     }
 
-    /// Returns the entry of a caller. If there is none, asks for a read and waits for it.
-    pub(super) async fn identify(&self, is_caller: impl Fn(&Peer) -> bool) -> Option<Peer> {
+    /// Returns the entry of a caller's key. If there is none, asks for a read and waits for it.
+    pub(super) async fn identify(&self, key: &[u8]) -> Option<Peer> {
         let begun = lock(&self.state).begun;
         loop {
             let changed = self.changed.notified();
             {
                 let mut state = lock(&self.state);
-                let found = state.peers.iter().find(|it| is_caller(it));
+                let found = state.peers.iter().find(|it| it.key == key);
                 if found.is_some() || state.finished > begun {
                     return found.cloned();
                 }

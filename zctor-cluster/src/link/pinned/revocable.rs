@@ -10,21 +10,15 @@ use super::keyring::{Keyring, Peer, Revocation};
 use crate::link::framed::Framed;
 use crate::link::{Lane, LinkError, LinkErrorKind};
 
-/// Returns a lane on which only the name of `peer` is valid. `input` has already been read.
+/// Returns a lane on which only the name of `peer` is valid.
 pub(super) fn lane(
     keyring: &Keyring,
     peer: Peer,
     address: String,
-    input: Vec<u8>,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
 ) -> Box<dyn Lane> {
     let revocation = keyring.revocation(&peer);
-    Framed::lane_after(
-        input,
-        Revocable { stream, revocation },
-        address,
-        Some(peer.name),
-    )
+    Framed::lane(Revocable { stream, revocation }, address, Some(peer.name))
 }
 
 /// Only reads fail, because `Framed` drops its stream after a failed read.

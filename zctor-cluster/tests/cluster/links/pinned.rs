@@ -31,11 +31,12 @@ struct Node {
 impl Node {
     fn at(name: &str, ips: &[IpAddr], port: u16) -> Result<Self, LinkError> {
         let (keys, keyring) = (KeyPair::generate()?, Keyring::default());
-        let key = Some(keys.public_key().to_vec());
+        let key = keys.public_key().to_vec();
         let link = Pinned::bind(keys, keyring.clone(), ips, port)?;
         let peer = Peer {
+            name: name.into(),
             key,
-            ..old(name, &format!("127.0.0.1:{}", link.port()))
+            addresses: vec![format!("127.0.0.1:{}", link.port())],
         };
         Ok(Self {
             link,
@@ -75,14 +76,6 @@ impl Node {
             }
         })
         .await
-    }
-}
-
-fn old(name: &str, address: &str) -> Peer {
-    Peer {
-        name: name.into(),
-        key: None,
-        addresses: vec![address.into()],
     }
 }
 
@@ -203,50 +196,16 @@ fn silent_closed_and_reused_addresses_are_listed_and_do_not_hide_the_right_one()
 }
 
 #[test]
-fn plain_caller_needs_a_listed_name_without_a_key() {
+fn caller_in_plain_text_is_refused_even_under_a_listed_name() {
     within(async {
         let (b, to) = Node::listening("b").await;
+        b.keyring.set(vec![Node::new("a").peer]);
         let from = link().listen("a").await.unwrap();
-        let (listed, greeting) = (old("a", from.address()), hello(from.address()));
-        for (peers, is_accepted) in [
-            (vec![], false),
-            (vec![old("c", from.address())], false),
-            (vec![listed.clone(), Node::new("a").peer], false),
-            (vec![listed], true),
-        ] {
-            let mut one = from.open(to.address()).await.unwrap();
-            send(&mut one, &greeting).await.unwrap();
-            let other = b.reading(&peers, accept(&*to)).await;
-            assert_eq!(other.is_ok(), is_accepted, "{peers:?}");
-            if let Ok(mut other) = other {
-                assert_eq!(other.certified_name(), Some("a"));
-                assert_eq!(receive(&mut other).await.unwrap(), greeting);
-                b.keyring.set(Vec::new());
-                assert_fails(receive(&mut other).await, Closed, &["no longer a node"]);
-            }
-            assert_fails(receive(&mut one).await, Closed, &[]);
-        }
-        b.keyring.set(vec![old(
-            "a",
-            &from.address().replace("127.0.0.1", "0.0.0.0"),
-        )]);
-        assert_fails(to.open("a").await, Unreachable, &["not on loopback"]);
-    });
-}
-
-#[test]
-fn nodes_without_keys_dial_and_are_dialed() {
-    within(async {
-        let node = Node::new("m");
-        let (_m, m) = start(node.config()).await;
-        let (_a, a) = start(config("a", link())).await;
-        let (_z, z) = start(config("z", link())).await;
-        node.keyring
-            .set(vec![old("a", &a.address()), old("z", &z.address())]);
-        m.connect("a", "unused");
-        m.wait_for_node("a").await.unwrap();
-        z.connect("m", &m.address());
-        m.wait_for_node("z").await.unwrap();
+        let mut one = from.open(to.address()).await.unwrap();
+        send(&mut one, &hello(from.address())).await.unwrap();
+        assert_fails(accept(&*to).await, Protocol, &["handshake"]);
+        assert!(receive(&mut one).await.is_err());
+        assert!(!b.keyring.is_wanted());
     });
 }
 
