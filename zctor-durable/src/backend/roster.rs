@@ -16,7 +16,7 @@ use crate::base::time::WallTime;
 pub(crate) const SHARDS: usize = 256;
 
 /// The most live nodes: each connects to all others, and a cluster allows it 256 peers. An ID has ten bits for
-/// its node's slot, and nodes up to 0.1.3 may take any of those slots.
+/// its node's slot.
 pub(crate) const MAX_NODES: usize = 257;
 
 /// The part of a database that only a shared store has.
@@ -36,7 +36,7 @@ pub(crate) trait Registry: Send + Sync + 'static {
     fn roster(&self, with_shards: bool) -> Answer<Roster>;
 }
 
-/// The processes that each node cannot reach. Nodes of an earlier release are missing.
+/// The processes that each live node cannot reach.
 pub(crate) type Unreached = BTreeMap<NodeId, Vec<ProcessId>>;
 
 /// A process that joins, for the first time or again.
@@ -110,7 +110,7 @@ pub(crate) struct ShardRow {
 /// The versions of one kind's state: see `nodes/versions.rs`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct KindVersions {
-    /// Nodes of an earlier release are missing, and revoked nodes may remain.
+    /// A node that has not recorded its version yet is missing, and revoked nodes may remain.
     pub(crate) hosts: BTreeMap<NodeId, u32>,
     /// The highest version of the nodes that have claimed each shard.
     pub(crate) shards: BTreeMap<u8, u32>,

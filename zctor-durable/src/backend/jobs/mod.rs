@@ -48,7 +48,7 @@ impl NodeSet {
     }
 }
 
-/// A job's record keeps two more facts in the columns `uptime` and `scheduled`, which a job does not need otherwise.
+/// A job's record keeps two more facts in columns that earlier releases do not read for jobs.
 impl Failure {
     /// Returns false if the job's handler has never been called.
     pub(crate) fn has_begun(&self) -> bool {

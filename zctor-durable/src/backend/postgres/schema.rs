@@ -170,13 +170,7 @@ pub(in crate::backend) fn fill_in(sql: &str, schema: &str) -> String {
     let settings = format!("{PLAN_SETTINGS} SET lock_timeout = '3s'");
     // A commit waits only briefly for a user's row, because all enums share it.
     let table_settings = format!("{PLAN_SETTINGS} SET lock_timeout = '50ms' SET row_security = on");
-    // A migration may include this file, because `released_migrations_are_unchanged` freezes it too.
-    let catalogue = include_str!("sql/catalogue.sql");
-    let functions = catalogue.find("IF NOT {has_functions}").unwrap_or_default();
-    let catalogue_functions =
-        catalogue[functions..].replace("{has_functions}", &has(schema, "zctor_select_1"));
-    sql.replace("{catalogue_functions}", &catalogue_functions)
-        .replace("{callers}", &restricting_block("false"))
+    sql.replace("{callers}", &restricting_block("false"))
         .replace("{users}", concat!("\n", include_str!("sql/users.sql")))
         .replace("{has_store}", &exists(schema, "zctor_store"))
         .replace("{has_list}", &exists(schema, "zctor_migrations"))

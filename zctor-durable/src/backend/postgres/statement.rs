@@ -94,7 +94,7 @@ impl<'a> Statement<'a> {
     }
 
     /// Returns a call of one of the store's functions. It fails on a server whose answer could be
-    /// outdated or incomplete: see `checks.sql`.
+    /// outdated or incomplete: see `zctor_check_1`.
     pub(super) fn call(scope: Scope<'_>, function: &str) -> Self {
         let mut call = Statement::new(format!("{}.{function}", scope.schema));
         call.bind(scope.seen.map(|mark| mark.node));

@@ -3,8 +3,8 @@ DECLARE
     added pg_class;
     statement text;
 BEGIN
-    -- The version of each state that a node runs. Nodes of an earlier release have no row, and a kind has
-    -- none until some node has another version than 1.
+    -- The version of each state that a node runs. A kind has no row until some node has another
+    -- version than 1.
     CREATE TABLE IF NOT EXISTS {schema}.zctor_node_versions (
         kind text COLLATE "C" NOT NULL,
         node bigint NOT NULL,
@@ -46,7 +46,8 @@ BEGIN
     END LOOP;
 END;
 
--- As before, and it also checks the new tables.
+-- Precedes each call. Fails if the server could answer with outdated rows, or with too few: see
+-- backend/seen.rs. It is volatile, so that a pooler which knows that chooses the primary.
 CREATE OR REPLACE FUNCTION {schema}.zctor_check_1(seen_node bigint, seen_number bigint) RETURNS boolean
 LANGUAGE plpgsql AS $$
 DECLARE

@@ -2,8 +2,8 @@ DECLARE
     nodes pg_class := (SELECT c FROM pg_class c WHERE c.oid = format('%I.zctor_nodes', {schema_text})::regclass);
     statement text;
 BEGIN
-    -- The public key by which other nodes recognize a process, and its addresses besides loopback. Nodes of
-    -- an earlier release have no row, nor have those that use only a cluster of the program.
+    -- The public key by which other nodes recognize a process, and its addresses besides loopback. A node that
+    -- uses only a cluster of the program has no row.
     CREATE TABLE IF NOT EXISTS {schema}.zctor_node_keys (
         process bigint PRIMARY KEY,
         name text NOT NULL,

@@ -1,12 +1,13 @@
-//! The migrations of a store in PostgreSQL. Never change one that was released.
+//! The migrations of a store in PostgreSQL. Each function is in the last migration that has changed it, and all
+//! else in a released migration stays as it is.
 
 use crate::backend::migration::{Migration, migration};
 
 pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
-    migration!("0001_store": "tables", "nodes", "commit", "reads"),
+    migration!("0001_store": "tables", "nodes", "reads"),
     migration!("0002_delivery": "members", "checks", "delivery", "calls", "support"),
     migration!("0003_versions"),
-    migration!("0004_operations": "rights", "statements"),
+    migration!("0004_operations": "rows", "statements"),
     migration!("0005_jobs": "locks", "changes", "bulk", "search", "survey"),
     migration!("0006_senders"),
     migration!("0007_node_keys"),

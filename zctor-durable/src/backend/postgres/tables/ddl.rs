@@ -10,9 +10,6 @@ use crate::backend::table::sql::list;
 use crate::backend::table::value::Type;
 use crate::format::json::fnv;
 
-/// The last function of `sql/catalogue.sql`.
-pub(super) const LATEST_FUNCTION: &str = "zctor_select_1";
-
 /// The OID of the table in a template.
 const OID: &str = "to_regclass({table_text})";
 
@@ -39,8 +36,8 @@ pub(super) fn function(table: &Table) -> String {
     )
 }
 
-/// The condition that the function `p` is from zctor 0.1.3. It deletes nothing in partitions, and does not make
-/// vacuum yield.
+/// The condition that the function `p` has its first stored form, which deletes nothing in partitions, and does
+/// not make vacuum yield.
 pub(super) const MISSES_PARTITIONS: &str = "strpos(p.prosrc, 'pg_relation_filenode(') = 0";
 
 /// The condition that the function `p` deletes nothing in inheriting tables.
@@ -82,8 +79,7 @@ pub(crate) fn sql<'a>(
     indexed: Indexed,
 ) -> String {
     let catalogue = include_str!("../sql/catalogue.sql")
-        .replace("{has_catalogue}", &exists(schema, "zctor_tables"))
-        .replace("{has_functions}", &has(schema, LATEST_FUNCTION));
+        .replace("{has_catalogue}", &exists(schema, "zctor_tables"));
     let tables = String::from_iter(
         tables
             .into_iter()

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
 
-use super::ddl::{self, Indexed, LATEST_FUNCTION};
+use super::ddl::{self, Indexed};
 use super::{obstacles, partitions};
 use crate::backend::postgres::connection::Connection;
 use crate::backend::postgres::errors::Fault;
@@ -25,7 +25,7 @@ use crate::backend::table::rename::{self, Rename};
 
 struct Found {
     existing: Existing,
-    has_functions: bool,
+    has_writer: bool,
     may_correct_writer: bool,
     is_owner: bool,
     /// True if the store has created it, but `zctor_tables` has lost its entry. `sql/user_table.sql`
@@ -55,7 +55,7 @@ pub(in crate::backend::postgres) async fn prepare(
             if !additions.indexes.is_empty() && !found.is_owner {
                 return Err(no_right(schema, &table));
             }
-            if additions.columns.is_empty() && found.has_functions && !found.is_unlisted {
+            if additions.columns.is_empty() && found.has_writer && !found.is_unlisted {
                 for risk in found.risks.iter().map(plain) {
                     let warning = format_args!("in the store {target}, the table {risk}");
                     target.report(LogEntry::warn("durable"), warning);
@@ -190,7 +190,7 @@ fn inspection(schema: &str, table: &Table) -> String {
     let misses_heirs =
         ddl::has_writer(table, "t.oid", ddl::MISSES_HEIRS) + " AND NOT " + &may_correct;
     format!(
-        "SELECT {}, {} AND {} AND NOT {}, pg_has_role(t.relowner, 'USAGE'),
+        "SELECT {}, {} AND NOT {}, pg_has_role(t.relowner, 'USAGE'),
             {IS_TABLE_OF_ROWS},
             coalesce(a.names, '{{}}'), coalesce(a.types, '{{}}'), coalesce(a.are_nullable, '{{}}'),
             ARRAY(SELECT k.attname::text FROM pg_index i JOIN pg_attribute k ON k.attrelid = i.indexrelid
@@ -205,7 +205,6 @@ fn inspection(schema: &str, table: &Table) -> String {
             FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0 AND NOT attisdropped
         ) a WHERE t.oid = to_regclass($1)",
         exists(schema, "zctor_tables"),
-        has(schema, LATEST_FUNCTION),
         has(schema, &ddl::function(table)),
         ddl::has_writer(table, "t.oid", &format!("t.relkind = 'p' AND {}", ddl::MISSES_PARTITIONS)),
         obstacles::to_writes(),
@@ -283,7 +282,7 @@ async fn inspect(
     }
     Ok(Some(Found {
         existing,
-        has_functions: row.try_get(1)?,
+        has_writer: row.try_get(1)?,
         may_correct_writer: row.try_get(11)?,
         is_owner: row.try_get(2)?,
         is_unlisted,

@@ -18,7 +18,7 @@ pub(in crate::backend) fn apply(file: &Transaction<'_>, migrations: &[Migration]
         let latest = "SELECT max(number) FROM zctor_migrations";
         file.query_row(latest, [], |row| row.get(0))?
     } else {
-        // Earlier releases kept no list. Their file may have the second migration, which can be repeated.
+        // A file without the list may have the second migration, which can be repeated.
         has_store(file)?.into()
     };
     let Some(missing @ [_, ..]) = migrations.get(applied as usize..) else {

@@ -117,7 +117,7 @@ fn released_migrations_are_unchanged() {
     assert_eq!(
         digest(&catalogue),
         0x7db6_70e9_e523_7c98,
-        "catalogue.sql is released, and `0004_operations` includes it; replace its functions in a migration"
+        "existing stores would miss this change of catalogue.sql, so put it into a new migration"
     );
 }
 

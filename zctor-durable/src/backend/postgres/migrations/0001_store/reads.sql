@@ -81,38 +81,6 @@ BEGIN
 END
 $$;
 
--- Returns a row for each kind, one with a key for each crowded actor, and one without a kind for the
--- dead letters.
-CREATE OR REPLACE FUNCTION {schema}.zctor_survey_1(late_by bigint, max_late bigint, crowded bigint)
-RETURNS TABLE (kind text, key text, total bigint, late_timers bigint) LANGUAGE plpgsql STABLE
-{settings} AS $$
-DECLARE
-    previous text := '';
-BEGIN
-    LOOP
-        -- This jumps from one kind to the next. DISTINCT would read every row.
-        kind := least(
-            (SELECT s.kind FROM {schema}.zctor_states s WHERE s.kind > previous ORDER BY s.kind LIMIT 1),
-            (SELECT m.kind FROM {schema}.zctor_messages m WHERE m.kind > previous ORDER BY m.kind LIMIT 1)
-        );
-        EXIT WHEN kind IS NULL;
-        previous := kind;
-        SELECT count(*) INTO total FROM {schema}.zctor_messages m WHERE m.kind = previous AND NOT m.timer;
-        SELECT count(*) INTO late_timers FROM (
-            SELECT FROM {schema}.zctor_messages m
-            WHERE m.kind = previous AND m.timer AND m.position = 0 AND m.due <= late_by
-            ORDER BY m.due LIMIT max_late
-        ) late;
-        RETURN NEXT;
-        IF total >= crowded THEN
-            RETURN QUERY SELECT previous, m.key, count(*), NULL::bigint FROM {schema}.zctor_messages m
-            WHERE m.kind = previous AND NOT m.timer GROUP BY m.key HAVING count(*) >= crowded ORDER BY m.key;
-        END IF;
-    END LOOP;
-    RETURN QUERY SELECT NULL::text, NULL::text, count(*), NULL::bigint FROM {schema}.zctor_dead_letters;
-END
-$$;
-
 CREATE OR REPLACE FUNCTION {schema}.zctor_keys_1(of_kind text, first_key text, max_rows bigint)
 RETURNS SETOF text LANGUAGE plpgsql STABLE
 {settings} AS $$

@@ -38,54 +38,6 @@ BEGIN
 END
 $$;
 
--- Precedes each call. Fails if the server could answer with outdated rows, or with too few: see
--- backend/seen.rs. It is volatile, so that a pooler which knows that chooses the primary.
-CREATE OR REPLACE FUNCTION {schema}.zctor_check_1(seen_node bigint, seen_number bigint) RETURNS boolean
-LANGUAGE plpgsql AS $$
-DECLARE
-    setting text;
-BEGIN
-    IF pg_is_in_recovery() THEN
-        RAISE 'the server is a standby' USING ERRCODE = 'ZC002';
-    END IF;
-    IF {has_row_security} THEN
-        PERFORM {schema}.zctor_check_policies_1({tables});
-    ELSE
-        -- If it is turned on while this transaction waits for a table, the query fails. An assignment
-        -- is faster than PERFORM, which starts the executor.
-        setting := set_config('row_security', 'off', true);
-    END IF;
-    IF seen_node IS NOT NULL THEN
-        RETURN {schema}.zctor_check_seen_1(seen_node, seen_number);
-    END IF;
-    RETURN true;
-END
-$$;
-
--- Precedes a commit. Fails if a tell that was handled has no row, because it would count twice.
-CREATE OR REPLACE FUNCTION {schema}.zctor_check_tells_1(
-    self bigint, from_number bigint, kinds text[], keys text[], lanes text[], ids bigint[]
-) RETURNS boolean LANGUAGE plpgsql
-{settings} AS $$
-BEGIN
-    IF EXISTS (
-        SELECT FROM unnest(kinds, keys, lanes, ids) u(kind, key, lane, id)
-        LEFT JOIN LATERAL (
-            SELECT m.id FROM {schema}.zctor_messages m
-            WHERE m.kind = u.kind AND NOT m.timer AND m.key = u.key AND m.lane = u.lane AND m.position = u.id
-            LIMIT 1
-        ) m ON true
-        WHERE m.id IS NULL
-    -- An earlier attempt of this commit may have deleted the row. It has then moved the fence too.
-    ) AND EXISTS (
-        SELECT FROM {schema}.zctor_nodes n WHERE n.id = self AND n.commit_number = from_number AND NOT n.revoked
-    ) THEN
-        RAISE 'a tell that was handled is not stored' USING ERRCODE = 'ZC004';
-    END IF;
-    RETURN true;
-END
-$$;
-
 -- Returns the number of a fence and 1 if it is revoked, or null if the fence is missing.
 CREATE OR REPLACE FUNCTION {schema}.zctor_fence_2(self bigint) RETURNS bigint[] LANGUAGE plpgsql
 SET enable_seqscan = off SET plan_cache_mode = force_generic_plan SET lock_timeout = '3s' AS $$

@@ -1,5 +1,5 @@
--- The attempts of a waiting tell or timer, by its ID. Nodes of an earlier release ignore this table,
--- so a row may be missing, or may outlast its message.
+-- The attempts of a waiting tell or timer, by its ID. In a store that is older than this table,
+-- a row may be missing, or may outlast its message.
 CREATE TABLE IF NOT EXISTS {schema}.zctor_failures (
     id bigint PRIMARY KEY,
     kind text COLLATE "C" NOT NULL,
@@ -38,45 +38,6 @@ BEGIN
         UPDATE {schema}.zctor_nodes n SET commit_number = n.commit_number + 1 WHERE n.id = self;
     END IF;
     RETURN FOUND;
-END
-$$;
-
--- Precedes a commit. If heartbeats have moved the fence, takes it back to where the commit expects it,
--- which no other transaction sees. The commit is then certain to pass the fence, so this also writes
--- the batch's failures.
-CREATE OR REPLACE FUNCTION {schema}.zctor_prepare_commit_1(
-    self bigint, from_number bigint, slack bigint,
-    ids bigint[], kinds text[], timers boolean[], keys text[], lanes text[], shards smallint[],
-    dues bigint[], schedules bigint[], first_attempts bigint[], crash_counts bigint[], runners bigint[],
-    uptimes bigint[], errors text[], deleted_ids bigint[]
-) RETURNS boolean LANGUAGE plpgsql
-{settings} AS $$
-DECLARE
-    number bigint;
-BEGIN
-    SELECT n.commit_number INTO number FROM {schema}.zctor_nodes n
-    WHERE n.id = self AND n.commit_number BETWEEN from_number AND from_number + slack AND NOT n.revoked
-    FOR NO KEY UPDATE;
-    IF NOT FOUND THEN
-        RETURN true;
-    ELSIF number > from_number THEN
-        UPDATE {schema}.zctor_nodes n SET commit_number = from_number WHERE n.id = self;
-    END IF;
-    IF ids IS NOT NULL THEN
-        INSERT INTO {schema}.zctor_failures
-            (id, kind, timer, key, lane, shard, due, scheduled, first_attempt, crashes, running_on, uptime, error)
-        SELECT unnest(ids), unnest(kinds), unnest(timers), unnest(keys), unnest(lanes), unnest(shards),
-            unnest(dues), unnest(schedules), unnest(first_attempts), unnest(crash_counts), unnest(runners),
-            unnest(uptimes), unnest(errors)
-        ON CONFLICT (id) DO UPDATE SET
-            timer = excluded.timer, lane = excluded.lane, due = excluded.due, scheduled = excluded.scheduled,
-            first_attempt = excluded.first_attempt, crashes = excluded.crashes,
-            running_on = excluded.running_on, uptime = excluded.uptime, error = excluded.error;
-    END IF;
-    IF deleted_ids IS NOT NULL THEN
-        DELETE FROM {schema}.zctor_failures f WHERE f.id = ANY (deleted_ids);
-    END IF;
-    RETURN true;
 END
 $$;
 

@@ -5,7 +5,7 @@ CREATE TABLE IF NOT EXISTS {schema}.zctor_sightings (
     seen_at timestamptz NOT NULL
 );
 
--- The processes that each live node cannot reach. Nodes of an earlier release have no row.
+-- The processes that each live node cannot reach.
 CREATE TABLE IF NOT EXISTS {schema}.zctor_links (
     node bigint PRIMARY KEY,
     unreached bigint[] NOT NULL

@@ -1,5 +1,9 @@
--- Corrects the purge at the end of both commits, because a ctid is unique only within one partition,
--- and the read of a fence that has moved.
+-- Applies a batch if the fence is at from_number. The arrays are the columns of its rows, and null
+-- if there are none.
+--
+-- Plans are kept for as long as the connection, and may be made while a table is empty. So no
+-- statement joins a table, and the settings leave the planner only one index for each. The purge names
+-- the partition of each receipt, because a ctid is unique only within one.
 CREATE OR REPLACE FUNCTION {schema}.zctor_commit_1(
     self bigint, from_number bigint, to_number bigint, new_clock bigint,
     state_kinds text[], state_keys text[], state_versions bigint[], state_texts text[],
@@ -143,6 +147,9 @@ BEGIN
 END
 $$;
 
+-- Like zctor_commit_1, for a batch that only writes states, messages and receipts. Returns null if the
+-- fence is not at from_number. Otherwise returns where the next purge can begin, and then the ID of the
+-- first tell of each of the given lanes.
 CREATE OR REPLACE FUNCTION {schema}.zctor_commit_2(
     self bigint, from_number bigint, to_number bigint, new_clock bigint,
     state_kinds text[], state_keys text[], state_versions bigint[], state_texts text[],

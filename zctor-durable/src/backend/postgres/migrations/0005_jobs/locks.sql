@@ -35,7 +35,8 @@ BEGIN
 END
 $$;
 
--- Without the locks, a node of 0.1.3 could finish a job, or store it again, while another node deletes it.
+-- Precedes a commit. Fails if a tell that was handled has no row, because it would count twice.
+-- The locks keep other nodes from deleting a job while this one finishes it, or stores it again.
 CREATE OR REPLACE FUNCTION {schema}.zctor_check_tells_1(
     self bigint, from_number bigint, kinds text[], keys text[], lanes text[], ids bigint[]
 ) RETURNS boolean LANGUAGE plpgsql AS $$
@@ -48,7 +49,11 @@ BEGIN
 END
 $$;
 
--- Locks each tell before its record. In the other order, a node of 0.1.3 would deadlock with a change of the job.
+-- Precedes a commit. If heartbeats have moved the fence, takes it back to where the commit expects it,
+-- which no other transaction sees. The commit is then certain to pass the fence, so this also writes
+-- the batch's failures.
+--
+-- It locks each tell before its record. In the other order, it would deadlock with a change of the job.
 CREATE OR REPLACE FUNCTION {schema}.zctor_prepare_commit_1(
     self bigint, from_number bigint, slack bigint,
     ids bigint[], kinds text[], timers boolean[], keys text[], lanes text[], shards smallint[],

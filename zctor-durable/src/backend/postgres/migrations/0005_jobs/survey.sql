@@ -1,4 +1,5 @@
--- Leaves out the error in a claim, because the next attempt has begun, and may simply be a long one.
+-- The first column says what a row is about, and `detail` has a kind's oldest error or an actor's key.
+-- It leaves out the error in a claim, because the next attempt has begun, and may simply be a long one.
 CREATE OR REPLACE FUNCTION {schema}.zctor_survey_2(late_by bigint, max_late bigint, crowded bigint)
 RETURNS TABLE (subject text, kind text, detail text, total bigint, late_timers bigint, oldest bigint)
 LANGUAGE plpgsql STABLE

@@ -1,9 +1,9 @@
 -- Claims jobs of one worker that has several rate limits: see backend/jobs/rate.rs. The parameters up to
 -- `tolerances` and the verdicts are those of zctor_change_jobs_1, and all jobs have the same limits.
 --
--- A node of 0.1.4 keeps only the last of the limits, in the receipt `#rate`. If that has a long period, its time is
--- too far ahead for the shortest limit, and replacing it would give that node a new burst. So such a receipt is left
--- alone, and the quotas' receipts have a copy of the rate's state in their digests.
+-- A worker with one limit keeps its state in the receipt `#rate`. If that limit has a long period, its time is too
+-- far ahead for the shortest limit here, and replacing it would give such a worker a new burst. So that receipt is
+-- left alone, and the quotas' receipts have a copy of the rate's state in their digests.
 CREATE OR REPLACE FUNCTION {schema}.zctor_ration_jobs_1(
     self bigint, kinds text[], keys text[], lanes text[], ids bigint[], actions text[],
     if_own boolean[], seen_attempts bigint[], seen_dues bigint[], seen_runners bigint[],
