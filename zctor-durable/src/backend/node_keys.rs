@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use super::Answer;
 use super::roster::Contact;
+use crate::base::ids::NodeId;
 
 pub(crate) trait KeyTable: Send + Sync + 'static {
     /// Fails with the remedy unless this process can store and read keys.
@@ -14,6 +15,8 @@ pub(crate) trait KeyTable: Send + Sync + 'static {
     fn join_with(&self, key: NodeKey);
     /// Reads one moment of the other live nodes. Stores the own key again if it is missing.
     fn peers(&self, own: Contact) -> Answer<Vec<KeyedContact>>;
+    /// Returns the release of zctor with which a node has joined, if it has recorded that.
+    fn release_of(&self, node: NodeId) -> Answer<Option<String>>;
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -24,6 +24,7 @@ pub(crate) trait Registry: Send + Sync + 'static {
     /// Adds a fence row with the number 0 and the lowest free slot, or returns None if all are taken.
     /// In the same transaction, revokes the earlier rows of the same process, and those without shards
     /// that have stood still for the applicant's `patience`. It may delete rows that were revoked long ago.
+    /// Fails if the process does not obey the claims of jobs, or if such a process is running.
     fn join(&self, applicant: Applicant) -> Answer<Option<Joined>>;
     /// Stores the processes that a node cannot reach, and returns the lists of all live nodes.
     fn exchange_links(&self, node: NodeId, unreached: Vec<ProcessId>) -> Answer<Unreached>;

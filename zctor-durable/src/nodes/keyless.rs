@@ -44,11 +44,17 @@ pub(super) async fn check(
         return Ok(());
     };
     let name = plain(&member.contact.name);
-    Err(StoreError::configuration(format_args!(
-        "the node `{name}` on this host has no key, so this node cannot connect to it; if {BRIDGE_THERE}; \
-         otherwise it has started without the migration `0007_node_keys` or its rights on `zctor_node_keys`, as \
-         its log says, so grant those rights, restart that node, and start this one again"
-    )))
+    let problem =
+        format!("the node `{name}` on this host has no key, so this node cannot connect to it");
+    // A release that records itself starts without a key only in a cluster of the program.
+    Err(match table.release_of(member.node).await? {
+        Some(_) => StoreError::configuration(format_args!("{problem}; {BRIDGE_THERE}")),
+        None => StoreError::configuration(format_args!(
+            "{problem}; if it uses `open`, it has started without the migration `0007_node_keys` or without its \
+             rights on `zctor_node_keys`, so run the SQL of `zctor-durable schema` with the GRANTs in its first \
+             comment, restart that node, and then start this one; otherwise {BRIDGE_THERE}"
+        )),
+    })
 }
 
 async fn without_keys(

@@ -89,7 +89,8 @@ impl Store {
     ///
     /// Fails, and leaves the database as it is, if it is not a store or has a newer format. A file must
     /// not be open in another process, and its folder must exist. A server must be up and writable, and
-    /// the store must have no live node on another machine. No error shows the password.
+    /// the store must have no live node on another machine, or of plain `Store::join`. The role must be
+    /// able to apply the store's missing migrations, and to store the node's key. No error shows the password.
     ///
     /// Also fails instead of creating a store under a name that looks like a mistake, such as one with
     /// a comment or an unreplaced variable in it, or one that differs from another store's only by case.

@@ -86,8 +86,8 @@ fn enrol(server: &Server, schema: &str, keys: &KeyPair) {
     let key = Vec::from_iter(keys.public_key().iter().map(|byte| format!("{byte:02x}"))).concat();
     server.sql(&format!(
         "BEGIN; INSERT INTO {schema}.zctor_nodes (id, clock, process, slot, name, address, host)
-         SELECT 1, 0, 1, 9, 'guest', address, host FROM zctor.zctor_nodes LIMIT 1;
-         SELECT {schema}.zctor_publish_key_1(1, 'guest', '\\x{key}', '{{}}', 0, false); COMMIT"
+         SELECT 1, 0, 6975330, 9, 'guest', address, host FROM zctor.zctor_nodes LIMIT 1;
+         SELECT {schema}.zctor_publish_key_1(6975330, 'guest', '\\x{key}', '{{}}', 0, false); COMMIT"
     ));
 }
 
@@ -224,7 +224,12 @@ fn open_is_refused_beside_a_running_node_without_a_key_but_not_beside_its_row() 
     let url = &server.url();
     let plain = join(Store::builder(url), "plain");
     plain.deposit("alice", 1);
-    is_refused(url, &["`plain`", "has no key", "`Store::join`"]);
+    let error = refusal(Store::builder(url));
+    has(&error, &["`plain`", "has no key", "`Store::join`"]);
+    assert!(!error.contains("GRANT"), "{error}");
+    // A node that has recorded no release may also lack its rights.
+    server.sql("DELETE FROM zctor.zctor_node_releases");
+    is_refused(url, &["`plain`", "GRANT", "restart that node"]);
     assert_eq!(plain.deposit("alice", 1), 2);
 
     plain.stop();

@@ -14,7 +14,7 @@ fn node_beyond_the_limit_is_refused_until_another_has_stopped() {
         server.sql(
             "UPDATE zctor.zctor_nodes SET revoked = true, revoked_at = now();
              INSERT INTO zctor.zctor_nodes (id, clock, process, slot, name, address, host)
-             SELECT n, n, n, n - 1, 'n' || n, '127.0.0.1:0', 'elsewhere' FROM generate_series(1, 257) n;
+             SELECT n, n, n::bigint << 24 | 6975330, n - 1, 'n' || n, '127.0.0.1:0', 'elsewhere' FROM generate_series(1, 257) n;
              INSERT INTO zctor.zctor_shards SELECT 'Kind' || n, 0, n, 1 FROM generate_series(1, 257) n",
         );
         is_refused(&server.url(), &["257 live nodes", "stop some"]);

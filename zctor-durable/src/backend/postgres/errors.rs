@@ -29,6 +29,7 @@ const MISSING_TELL: &str = "ZC004";
 const OTHER_DATABASE: &str = "ZC005";
 const NOT_EMPTY: &str = "ZC006";
 const SCHEMA_LOCKED: &str = "ZC007";
+const UNTAGGED_NODE: &str = "ZC008";
 
 const READ_ONLY: &str = "25006";
 const NO_TABLE: &str = "42P01";
@@ -214,9 +215,13 @@ impl Fault {
             (Fault::Unsent(error), _) => error.kind(),
             (Fault::Table(.., kind), _) => *kind,
             (Fault::Unfit(_), _)
-            | (_, Some(WRONG_ISOLATION | HIDDEN_ROWS | OTHER_DATABASE | NOT_EMPTY | "3F000")) => {
-                ErrorKind::Configuration
-            }
+            | (
+                _,
+                Some(
+                    WRONG_ISOLATION | HIDDEN_ROWS | OTHER_DATABASE | NOT_EMPTY | UNTAGGED_NODE
+                    | "3F000",
+                ),
+            ) => ErrorKind::Configuration,
             // A right, table, column or function is missing or changed.
             (_, Some(code)) if code.starts_with("42") || code.starts_with("0A") => {
                 ErrorKind::Configuration

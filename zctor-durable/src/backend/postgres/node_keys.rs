@@ -13,7 +13,7 @@ use super::{Postgres, Shared, rights};
 use crate::backend::Answer;
 use crate::backend::node_keys::{KeyTable, KeyedContact, NodeKey};
 use crate::backend::roster::Contact;
-use crate::base::ids::ProcessId;
+use crate::base::ids::{NodeId, ProcessId};
 
 pub(super) const PUBLISH: &str = "zctor_publish_key_1";
 
@@ -47,6 +47,18 @@ impl KeyTable for Postgres {
                     publish(connection, shared, &own, key).await?;
                 }
                 Ok(peers)
+            })
+        })
+    }
+
+    fn release_of(&self, node: NodeId) -> Answer<Option<String>> {
+        self.query(ConnectionUse::Load, move |connection, shared| {
+            Box::pin(async move {
+                let mut select = Statement::new(format!(
+                    "SELECT min(release) FROM {}.zctor_node_releases WHERE node = $1",
+                    shared.schema
+                ));
+                Ok(connection.query_one(select.bind(node)).await?.try_get(0)?)
             })
         })
     }

@@ -14,6 +14,8 @@ use crate::backend::roster::{
 use crate::backend::{Fence, FenceMove, Session};
 use crate::base::ids::{CommitNumber, Epoch, IdClock, NodeId, ProcessId};
 
+const HAS_JOINED: &str = "c.free_slot IS NOT NULL";
+
 pub(super) async fn join(
     connection: &Connection,
     shared: &Shared,
@@ -23,6 +25,7 @@ pub(super) async fn join(
     let scope = Scope { schema, seen: None };
     let (node, contact) = (applicant.node, &applicant.contact);
     let mut call = Statement::call(scope, "zctor_join_2");
+    call.check_with(scope, "zctor_expel_untagged_1");
     call.bind(node).bind(contact.process).bind(&*contact.name);
     call.bind(&*contact.address).bind(&*contact.host);
     call.bind(MAX_NODES as i32);
@@ -32,15 +35,13 @@ pub(super) async fn join(
     call.bind(lineage::lowest_timeline(connection, timeline).await?);
     call.bind(timeline.map(|timeline| timeline.mark.node));
     call.bind(timeline.map(|timeline| timeline.mark.number));
+    call.follow_with(scope, "zctor_record_release_1", HAS_JOINED, |call| {
+        call.bind(node).bind(env!("CARGO_PKG_VERSION"));
+    });
     if let Some(key) = shared.own_key.get() {
-        call.follow_with(
-            scope,
-            node_keys::PUBLISH,
-            "c.free_slot IS NOT NULL",
-            |call| {
-                node_keys::bind(call, contact, key);
-            },
-        );
+        call.follow_with(scope, node_keys::PUBLISH, HAS_JOINED, |call| {
+            node_keys::bind(call, contact, key);
+        });
     }
     let row = connection.query_one(&call).await;
     if row.as_ref().is_err_and(Fault::is_too_many_rows) {

@@ -9,7 +9,10 @@ use super::statement::Statement;
 /// The names of tables, each with its privileges.
 type Rights = &'static [(&'static str, &'static [&'static str])];
 
-pub(super) const TO_START: Rights = &[("zctor_migrations", &["SELECT"])];
+pub(super) const TO_START: Rights = &[
+    ("zctor_migrations", &["SELECT"]),
+    ("zctor_node_releases", &["SELECT", "INSERT", "DELETE"]),
+];
 
 pub(super) const TO_HAVE_A_KEY: Rights =
     &[("zctor_node_keys", &["SELECT", "INSERT", "UPDATE", "DELETE"])];

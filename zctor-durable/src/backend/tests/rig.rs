@@ -311,9 +311,13 @@ impl<B: Backend + Registry> Shared for B {}
 /// Lets the process with this number join.
 pub(super) type JoinAs<'a> = &'a dyn Fn(i64) -> Node<'a, dyn Shared>;
 
+pub(super) fn tagged(process: i64) -> ProcessId {
+    ProcessId::obeying_claims(process << 24)
+}
+
 pub(super) fn contact(process: i64) -> Contact {
     Contact {
-        process: ProcessId(process),
+        process: tagged(process),
         name: format!("node-{process}"),
         address: format!("127.0.0.1:{process}"),
         host: "host".to_owned(),

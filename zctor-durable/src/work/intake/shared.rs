@@ -12,7 +12,7 @@ use super::rows::{admitted, node_sender};
 use crate::backend::intake::Admission;
 use crate::backend::records::Write;
 use crate::base::backoff::Backoff;
-use crate::base::error::{ErrorKind, StoreError};
+use crate::base::error::StoreError;
 use crate::engine::call::route::{Access, CallRouter};
 use crate::engine::shared::Engine;
 use crate::engine::transaction::{Chain, Lost, Transaction};

@@ -12,7 +12,6 @@ use crate::backend::jobs::change::{
     Action, Condition, IfClaimed, JobChange, SharedLimits, Verdict, Version,
 };
 use crate::backend::jobs::rate::{Quota, Rate};
-use crate::backend::postgres::errors::Fault;
 use crate::backend::postgres::statement::{Scope, Statement, escape};
 use crate::backend::records::{Dead, Failure, Message, RunningOn};
 use crate::base::time::{Millis, WallTime};

@@ -1,12 +1,12 @@
 //! The store's own tables, after an operator has changed them.
 
+use super::migrations::restore;
 use super::opening::log;
 use super::rig::{Frozen, SERVER, assert_says, eventually, join, new_store, refusal};
 use super::support::Server;
 use crate::backend::Commit;
 use crate::backend::chores::{Chores, Erasure, Part};
 use crate::backend::diagnosis::Diagnosis;
-use crate::backend::postgres::migrations::MIGRATIONS;
 use crate::backend::postgres::schema;
 use crate::backend::records::Write;
 use crate::backend::tests::rig::{at, receipt, state};
@@ -32,7 +32,7 @@ pub(super) fn remedy(message: &str) -> &str {
 #[ignore = "needs PostgreSQL"]
 fn purge_of_partitioned_receipts_deletes_only_expired_ones() {
     let (name, url) = new_store();
-    SERVER.sql(&schema::migrate(&name, &MIGRATIONS[..3]));
+    restore("db44560", &name);
     SERVER.sql(&partition(&name, "zctor_receipts", "key", "old"));
     let node = join(&url, 1);
     // A deletion takes the other of the two functions.
@@ -113,7 +113,7 @@ fn change_that_breaks_commits_is_refused_until_its_remedy() {
 #[ignore = "needs PostgreSQL"]
 fn migration_and_commits_work_beside_harmless_changes_and_a_repack() {
     let (name, url) = new_store();
-    SERVER.sql(&schema::migrate(&name, &MIGRATIONS[..3]));
+    restore("db44560", &name);
     SERVER.sql(&format!(
         "SET search_path = {name};
          ALTER TABLE zctor_states DROP CONSTRAINT zctor_states_pkey, ADD row serial PRIMARY KEY,

@@ -63,12 +63,14 @@ fn each_read_fails_on_a_server_that_lacks_the_last_commit() {
 fn row_security_on_any_table_fails_each_call() {
     let (schema, node) = node_of_a_service();
     let tables = format!("SELECT tablename FROM pg_tables WHERE schemaname = '{schema}'");
-    // Only their own reads check the nodes' keys and the intake, so that commits do not pay for it.
-    for table in SERVER
-        .sql(&tables)
-        .lines()
-        .filter(|it| !matches!(*it, "zctor_node_keys" | "zctor_intake"))
-    {
+    // Only their own reads check the nodes' keys and the intake, so that commits do not pay for it. A hidden release
+    // only makes an error less precise.
+    for table in SERVER.sql(&tables).lines().filter(|it| {
+        !matches!(
+            *it,
+            "zctor_node_keys" | "zctor_node_releases" | "zctor_intake"
+        )
+    }) {
         SERVER.sql(&format!(
             "ALTER TABLE {schema}.{table} ENABLE ROW LEVEL SECURITY"
         ));

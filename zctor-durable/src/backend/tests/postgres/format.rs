@@ -7,10 +7,9 @@ use super::rig::{SERVER, join};
 use super::support::program;
 use crate::backend::delivery::{Scan, ScanIndex};
 use crate::backend::records::{Message, Write};
-use crate::backend::roster::Change;
 use crate::backend::tests::rig::{at, claim, dead, put, receipt, scan, state, tell, timer};
 use crate::backend::{Backend, Found, Read};
-use crate::base::ids::{MessageId, ProcessId};
+use crate::base::ids::MessageId;
 use crate::format::json::shard_of;
 
 const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/postgres/format-1.sql");
@@ -79,20 +78,10 @@ fn dump_of_format_1_keeps_opening() {
         failed
     );
 
-    let mut members = node.roster().members.into_iter();
-    let old = members
-        .find(|member| member.contact.process == ProcessId(1))
-        .unwrap();
-    assert!(node.session.clock > old.clock);
-    let revoke = Change::Revoke {
-        node: old.node,
-        number: old.number,
-    };
-    node.write(&[
-        Write::Change(revoke),
-        Write::Change(claim(7, 1)),
-        Write::Revive(failed),
-    ]);
+    // The stored node has no tag, so the start has revoked it.
+    let old = SERVER.sql("SELECT clock FROM format_1.zctor_nodes WHERE process = 1 AND revoked");
+    assert!(node.session.clock.0 > old.parse().unwrap());
+    node.write(&[Write::Change(claim(7, 1)), Write::Revive(failed)]);
     assert_eq!(node.holder(7), (node.session.node, 2));
     assert_eq!(node.tells(), [3, 1]);
 }

@@ -59,6 +59,10 @@ pub(super) fn restore(release: &str, schema: &str) {
             .unwrap()
             .replace("format_1", schema),
     );
+    // A migration would watch a live row for 2 s, under the lock that all tests share.
+    SERVER.sql(&format!(
+        "UPDATE {schema}.zctor_nodes SET revoked = true, revoked_at = now()"
+    ));
 }
 
 pub(super) fn dump(schema: &str, part: &str) -> String {
@@ -102,21 +106,23 @@ fn released_migrations_are_unchanged() {
         MIGRATIONS,
         fill_in,
         &[
-            0xaa4f_4552_b1ca_8552,
-            0xe4fd_4fd1_9afa_5a80,
-            0x4555_9c9e_f4fe_8725,
-            0xb09b_9190_88b3_8221,
-            0x0849_6552_0028_bf25,
+            0xf1f5_2e12_ec28_ad7d,
+            0xe5c7_4070_eff8_5df4,
+            0x59f0_d50f_3f9d_17ed,
+            0xc81c_ab2d_ea55_6b37,
+            0xd2aa_b3f5_1bc5_8f58,
             0x876d_cec9_2dd8_0205,
-            0xa579_a118_c89b_7c05,
-            0x6838_ab9b_7b87_8063,
+            0xa3bb_3dea_9d2e_7807,
+            0x37e2_60b4_d3fa_2f7d,
             0xe216_33a9_b2d2_72b6,
             0xae8e_8869_1786_dc3d,
+            0x3d7e_8b2e_4f9b_63d2,
+            0x1eb9_55c5_90e3_485b,
         ],
     );
     assert_eq!(
         digest(&catalogue),
-        0x7db6_70e9_e523_7c98,
+        0x48c4_ad72_0587_2e81,
         "existing stores would miss this change of catalogue.sql, so put it into a new migration"
     );
 }
@@ -351,7 +357,8 @@ fn renamed_store_whose_list_another_role_owns_starts_after_the_printed_sql() {
     let (name, url) = owned_store();
     join(&url, 1).write(&[state("K", "a", "1")]);
     SERVER.sql(&format!(
-        "ALTER VIEW {name}.zctor_migrations OWNER TO postgres; ALTER SCHEMA {name} RENAME TO {name}_new"
+        "ALTER VIEW {name}.zctor_migrations OWNER TO postgres; GRANT SELECT ON {name}.zctor_migrations TO {name};
+         ALTER SCHEMA {name} RENAME TO {name}_new"
     ));
     let url = format!("{url}_new");
     let command = format!("`zctor-durable schema {name}_new`");

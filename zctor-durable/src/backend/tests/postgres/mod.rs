@@ -13,6 +13,7 @@ mod locks;
 mod migrations;
 mod opening;
 mod plans;
+mod releases;
 pub(super) mod rig;
 mod rights;
 mod row_locks;

@@ -168,7 +168,7 @@ fn join_fails_without_a_free_slot_and_keeps_the_latest_revoked_rows() {
     let oldest = join(&url, 1);
     SERVER.sql(&format!(
         "INSERT INTO {name}.zctor_nodes (id, clock, process, slot, name, address, host)
-         SELECT n, n, -n, n, '', '', '' FROM generate_series(1, 256) n"
+         SELECT n, n, -n::bigint << 24 | 6975330, n, '', '', '' FROM generate_series(1, 256) n"
     ));
     assert!(
         block_on(oldest.backend.join(applicant(2)))

@@ -98,6 +98,7 @@ fn new_table_is_closed_to_roles_with_a_part_of_the_store() {
         "zctor_migrations",
         "zctor_intake",
         "zctor_node_keys",
+        "zctor_node_releases",
         "zctor_node_versions",
     ] {
         assert_eq!(

@@ -56,13 +56,13 @@ fn upgrade_by_an_administrator_leaves_everything_with_the_owner() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn upgrade_waits_for_no_running_transaction_and_changes_only_the_corrected_function() {
+fn upgrade_waits_for_no_running_transaction_and_changes_only_the_corrected_functions() {
     let (name, url) = new_store();
     restore("format-1", &name);
     let sources = format!(
         "SELECT proname, pg_get_function_arguments(oid), pg_get_function_result(oid), proconfig,
-             CASE WHEN proname <> 'zctor_commit_1' THEN md5(prosrc) END FROM pg_proc
-         WHERE pronamespace = '{name}'::regnamespace ORDER BY 1"
+             CASE WHEN proname NOT IN ('zctor_commit_1', 'zctor_join_1') THEN md5(prosrc) END FROM pg_proc
+         WHERE pronamespace = '{name}'::regnamespace AND proname <> 'zctor_survey_1' ORDER BY 1"
     );
     let before = SERVER.sql(&sources);
     let tables = [

@@ -21,43 +21,6 @@ EXCEPTION WHEN insufficient_privilege THEN
 END
 $$;
 
--- Returns a null slot if all are taken.
-CREATE OR REPLACE FUNCTION {schema}.zctor_join_1(
-    new_node bigint, new_process bigint, new_name text, new_address text, new_host text,
-    lowest_clock bigint, slots integer,
-    OUT free_slot integer, OUT first_clock bigint, OUT store_id text
-) LANGUAGE plpgsql SET jit = off SET lock_timeout = '3s' AS $$
-BEGIN
-    PERFORM {schema}.zctor_begin_write_1();
-    PERFORM {schema}.zctor_end_stalled_1(s.xmax) FROM {schema}.zctor_store s;
-    PERFORM {schema}.zctor_end_stalled_1(n.xmax) FROM {schema}.zctor_nodes n
-    WHERE n.process = new_process AND NOT n.revoked;
-
-    SELECT s.id INTO STRICT store_id FROM {schema}.zctor_store s FOR UPDATE;
-    UPDATE {schema}.zctor_nodes n SET revoked = true, revoked_at = clock_timestamp()
-    WHERE n.process = new_process AND NOT n.revoked;
-
-    -- One snapshot, so that the clock is above the last one of the slot's earlier node.
-    SELECT
-        (SELECT min(s) FROM generate_series(0, slots - 1) s
-         WHERE s NOT IN (SELECT n.slot FROM {schema}.zctor_nodes n WHERE NOT n.revoked)),
-        (SELECT greatest(max(n.clock) + 1, lowest_clock) FROM {schema}.zctor_nodes n)
-    INTO free_slot, first_clock;
-    IF free_slot IS NULL THEN
-        RETURN;
-    END IF;
-    INSERT INTO {schema}.zctor_nodes (id, clock, process, slot, name, address, host)
-    VALUES (new_node, first_clock, new_process, free_slot, new_name, new_address, new_host);
-
-    -- The new row has the highest clock, so no older one is needed for that.
-    DELETE FROM {schema}.zctor_nodes WHERE id = ANY (ARRAY(
-        SELECT n.id FROM {schema}.zctor_nodes n WHERE n.id = ANY (ARRAY(
-            SELECT r.id FROM {schema}.zctor_nodes r WHERE r.revoked ORDER BY r.revoked_at DESC OFFSET 100
-        )) FOR UPDATE SKIP LOCKED
-    ));
-END
-$$;
-
 -- Returns a row for the store, one for each live node, and one for the shards of each kind.
 CREATE OR REPLACE FUNCTION {schema}.zctor_roster_1(with_shards boolean) RETURNS TABLE (
     part text, node bigint, number bigint, moved_at bigint, clock bigint, process bigint,
