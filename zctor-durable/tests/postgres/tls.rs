@@ -357,7 +357,12 @@ fn provider_without_ciphers_fails_require_and_leaves_prefer_encrypted() {
             &db.url("db.test", "sslmode=require"),
             &["CryptoProvider", "cipher suite"],
         );
-        connects(&db.url("db.test", "sslmode=prefer"));
+        // The server takes only TLS, so its tables show an encrypted login. But the node can have no key.
+        is_refused(
+            &db.url("db.test", "sslmode=prefer"),
+            &["cannot make the key", "CryptoProvider"],
+        );
+        assert_eq!(db.server.sql("SELECT count(*) FROM zctor.zctor_store"), "1");
     });
 }
 
