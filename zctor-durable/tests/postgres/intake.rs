@@ -6,8 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
+use zctor_durable::Enqueue;
 use zctor_durable::prelude::*;
-use zctor_durable::{Enqueue, ErrorKind};
 use zctor_rig::{Bouncer, Folder, Server, sqlx_program, url_as, wait_until};
 
 use crate::notebook::{Notebook, NotebookState, World};

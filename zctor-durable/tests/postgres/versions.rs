@@ -3,7 +3,7 @@
 use zctor_durable::prelude::*;
 
 use crate::postgres::Server;
-use crate::rig::{Node, has, program, succeeds, system};
+use crate::rig::{Node, program, succeeds, system};
 use crate::shelf::Edit::Add;
 use crate::shelf::{Item, Shelf, ShelfState};
 use crate::support::{HANG, eventually};

@@ -90,4 +90,7 @@ $$;
 -- Such a node could not start again after this migration, so the migration fails while one is running.
 PERFORM {schema}.zctor_expel_untagged_1();
 
-DROP FUNCTION IF EXISTS {schema}.zctor_survey_1(bigint, bigint, bigint);
+-- No node calls this function. IF EXISTS would print a notice for each new store.
+IF to_regproc(format('%I.zctor_survey_1', {schema_text})) IS NOT NULL THEN
+    DROP FUNCTION {schema}.zctor_survey_1;
+END IF;

@@ -113,7 +113,7 @@ impl Race {
             "SET search_path = {schema}; CREATE TABLE gate ();
              CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM {schema}.gate; RETURN NULL; END';
              CREATE CONSTRAINT TRIGGER pass AFTER UPDATE ON zctor_nodes INITIALLY DEFERRED
-                FOR EACH ROW WHEN (NEW.process = 1) EXECUTE FUNCTION pass();
+                FOR EACH ROW WHEN (NEW.name = 'node-1') EXECUTE FUNCTION pass();
              ALTER FUNCTION zctor_lock_tells_1 SET lock_timeout = 0;
              ALTER FUNCTION zctor_commit_2 SET lock_timeout = 0"
         ));
