@@ -5,7 +5,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Instant;
 
-use zctor::{Sleep, System};
+use zctor::System;
+use zctor::timers_and_tasks::Sleep;
 
 use super::protocol::TICK;
 use crate::engine::queue::Queue;
