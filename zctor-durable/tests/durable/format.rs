@@ -1,12 +1,11 @@
-//! Files that earlier releases have written. Never change one; add a file for a new format.
+//! A file of the first release, whose tables are `WITHOUT ROWID`. Never change it. `tests/stored` has all formats.
 
 use std::fs;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use zctor_durable::prelude::*;
 
-use crate::notebook::Step::*;
-use crate::notebook::{lines, run, tell};
+use crate::notebook::lines;
 use crate::rig::{on_file, wallets};
 use crate::{HOUR, SECOND, YEAR};
 
@@ -47,35 +46,5 @@ fn file_of_format_1_keeps_opening() {
         let dormant = "SELECT group_concat(key) FROM zctor_states WHERE state ->> 'dormant'";
         let dormant: String = rig.sql().query_row(dormant, [], |row| row.get(0)).unwrap();
         assert_eq!(dormant, "alice", "the timer");
-    });
-}
-
-#[test]
-#[ignore = "writes the stored file, if there is none"]
-fn write_file_of_the_current_format() {
-    if fs::exists(FORMAT_1).unwrap() {
-        return;
-    }
-    on_file(async |rig| {
-        rig.node.set_time(written_at());
-        let alice = wallets(&rig.open().await).await.get("alice");
-        alice.deposit(100).await.unwrap();
-        alice
-            .transfer("bob".to_owned(), 30)
-            .id("request-1")
-            .await
-            .unwrap();
-        rig.sleep(SECOND).await;
-        rig.stop().await;
-        let (store, notebooks) = rig.start_with(|builder| builder.max_attempts(1)).await;
-        rig.world.set_broken(true);
-        let steps = [
-            Write(1),
-            Pay("bob".to_owned(), 5),
-            tell("é", &[Write(2), FailIfBroken]),
-        ];
-        run(&notebooks, "é", &steps).await;
-        rig.sleep(SECOND).await;
-        store.backup(FORMAT_1).await.unwrap();
     });
 }
