@@ -125,7 +125,7 @@ impl Target {
     pub(super) fn failed(&mut self, leader: Option<String>, now: Instant) {
         (self.failures, self.failed_at) = (self.failures.saturating_add(1), now);
         self.is_named = false;
-        // The next follower may be able to relay: one of an earlier release cannot.
+        // This follower has not relayed the call, but the next one may.
         if let Some((behind, _)) = self.relay.take().filter(|_| leader.is_none()) {
             self.unreached = Some(behind);
         }

@@ -165,8 +165,7 @@ impl Member {
             members_index: index_of(*members.log_id()),
         };
         if let Some(founders) = self.witnessed.get().filter(|_| identity.group.is_none()) {
-            // A voter of version 0.1.4 does not know witnesses. But it founds no group with a voter whose
-            // `first_voters` differ, so an empty list stops it too.
+            // The others recognize a witness by its members, together with an empty list of first voters.
             identity.first_voters.clear();
             identity.members.clone_from(founders);
         }

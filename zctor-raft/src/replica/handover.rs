@@ -99,13 +99,12 @@ impl Member {
         !self.store.is_full() && matches!(written().await, Ok(Ok(())))
     }
 
-    /// Asks a member, and waits for some election timeouts. A release without the question refuses
-    /// it, which counts as a yes.
+    /// Asks a member, and waits for some election timeouts.
     async fn confirms(&self, node: &str, question: Request, timeouts: u32) -> bool {
         let limit = self.config.election_timeout * timeouts;
         let answer = self.peers.request(node, &question);
         let answer = self.system().timeout(limit, answer).await;
-        matches!(answer, Ok(Ok(Response::Fit(true) | Response::Refused)))
+        matches!(answer, Ok(Ok(Response::Fit(true))))
     }
 
     /// Tries to make the other voter with the longest log the leader.
