@@ -1,8 +1,7 @@
-"""Builds an example as an earlier release had it, from the Git history and into this tree's target directory."""
+"""Builds an example as the last release had it, from the Git history and into this tree's target directory."""
 
 import json
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -10,26 +9,24 @@ from pathlib import Path
 
 from kv_harness import ROOT, build
 
+RELEASE = (ROOT / ".ci/last-release").read_text().strip()
 
-def require_commit(commit: str) -> None:
-    command = ["git", "cat-file", "-e", f"{commit}^{{commit}}"]
+
+def require_release() -> None:
+    command = ["git", "cat-file", "-e", f"{RELEASE}^{{commit}}"]
     if not shutil.which("git") or subprocess.run(command, cwd=ROOT, capture_output=True).returncode:
         sys.exit(
-            f"nothing was tested: the commit {commit} is not in the Git history of {ROOT}. "
+            f"nothing was tested: the commit {RELEASE} is not in the Git history of {ROOT}. "
             "Use a clone with the whole history: `git fetch --unshallow` completes a shallow one."
         )
 
 
-def unpack(commit: str, package: str, example: str, folder: Path) -> None:
+def unpack(package: str, example: str, folder: Path) -> None:
     unfinished = folder.with_suffix(".new")
     shutil.rmtree(unfinished, ignore_errors=True)
     unfinished.mkdir(parents=True)
-    archive = subprocess.check_output(["git", "archive", commit], cwd=ROOT)
+    archive = subprocess.check_output(["git", "archive", RELEASE], cwd=ROOT)
     subprocess.run(["tar", "-x", "-C", unfinished], input=archive, check=True)
-    # With equal versions, cargo would take the crates of another release for these.
-    manifest = unfinished / "Cargo.toml"
-    version = re.compile(r'^version = "[\d.]+', re.MULTILINE)
-    manifest.write_text(version.sub(rf"\g<0>+{commit}", manifest.read_text(), 1))
     # With equal names, one program would replace the other.
     for source in list((unfinished / package / "examples").glob(f"{example}*")):
         if source.stem == example:
@@ -38,14 +35,14 @@ def unpack(commit: str, package: str, example: str, folder: Path) -> None:
     unfinished.rename(folder)
 
 
-def build_released(commit: str, package: str, example: str) -> str:
+def build_released(package: str, example: str) -> str:
     """Returns the path of the program."""
-    require_commit(commit)
+    require_release()
     command = ["cargo", "metadata", "--no-deps", "--format-version=1"]
     target = json.loads(subprocess.check_output(command, cwd=ROOT))["target_directory"]
     os.environ["CARGO_TARGET_DIR"] = target
-    folder = Path(target) / f"release-{commit}-{example}"
+    folder = Path(target) / f"release-{RELEASE}-{example}"
     # A cache may keep the folder without its files.
     if not (folder / "Cargo.toml").exists():
-        unpack(commit, package, example, folder)
+        unpack(package, example, folder)
     return build(f"{example}-released", ["-p", package], folder)

@@ -1,4 +1,4 @@
-//! Builds an example for the running test: from this tree, or from a commit of the Git history.
+//! Builds an example for the running test: from this tree, or from the last release in the Git history.
 //!
 //! Both use the target directory, the profile and the packages of the cargo command that runs the
 //! test. The dependencies then have the same features, and are not compiled again.
@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::process::run;
+
+const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 
 /// An example in the folder `examples/NAME` of a package in the root of the repository.
 pub struct Example {
@@ -26,24 +28,24 @@ impl Example {
         })
     }
 
-    /// Returns the program that `variable` names, or else that of `commit`. It is built once, and
+    /// Returns the program that `variable` names, or else the last release's. It is built once, and
     /// kept in the target directory. One run of cargo builds it with the examples in `others`,
-    /// because each run compiles the libraries of the commit again.
-    pub fn released(&self, commit: &str, others: &[&str], variable: &str) -> PathBuf {
+    /// because each run compiles the libraries of the release again.
+    pub fn released(&self, others: &[&str], variable: &str) -> PathBuf {
         if let Some(program) = named_by(variable) {
             return program;
         }
-        let folder = target().join(format!("examples-{commit}"));
+        let folder = target().join(format!("examples-{LAST_RELEASE}"));
         fs::create_dir_all(&folder).unwrap();
         // Each test may be a process.
         let lock = File::create(folder.join("lock")).unwrap();
         lock.lock().unwrap();
         let (program, tree) = (folder.join(self.name), folder.join("tree"));
         if !program.exists() {
-            unpack(commit, &tree);
+            unpack_last_release(&tree);
             let names = [&[self.name], others].concat();
             // With equal names, one program would replace the other.
-            let copies = Vec::from_iter(names.iter().map(|name| format!("{name}-{commit}")));
+            let copies = Vec::from_iter(names.iter().map(|name| format!("{name}-{LAST_RELEASE}")));
             let examples = tree.join(self.package).join("examples");
             for (name, copy) in names.iter().zip(&copies) {
                 // A copy, because the manifest may name the example.
@@ -102,7 +104,7 @@ impl Example {
         let mut options = Vec::from_iter(flags.map(str::to_owned));
         if !words.contains(&"--workspace") {
             options.push(format!("--package={}", self.package));
-            // The other packages may not exist at an earlier commit.
+            // The other packages may not exist in the last release.
             options.extend(
                 words
                     .contains(&"all-features")
@@ -142,26 +144,20 @@ fn target() -> PathBuf {
     profile_folder().parent().unwrap().to_owned()
 }
 
-fn unpack(commit: &str, tree: &Path) {
+fn unpack_last_release(tree: &Path) {
     let _ = fs::remove_dir_all(tree);
     fs::create_dir(tree).unwrap();
     let archive = tree.join("tree.tar");
     let mut git = Command::new("git");
     git.current_dir(repository()).args(["archive", "-o"]);
-    let status = git.arg(&archive).arg(commit).status();
+    let status = git.arg(&archive).arg(LAST_RELEASE).status();
     assert!(
         status.is_ok_and(|status| status.success()),
-        "git cannot read the commit {commit}; use a clone with the whole history: \
+        "git cannot read the commit {LAST_RELEASE}; use a clone with the whole history: \
          `git fetch --unshallow` completes a shallow one"
     );
     run(Command::new("tar")
         .current_dir(tree)
         .arg("-xf")
         .arg(archive));
-    // With equal versions, cargo would take the crates of this tree for those of the commit.
-    let manifest = fs::read_to_string(tree.join("Cargo.toml")).unwrap();
-    let (before, rest) = manifest.split_once("\nversion = \"").unwrap();
-    let (version, after) = rest.split_once('"').unwrap();
-    let manifest = format!("{before}\nversion = \"{version}+{commit}\"{after}");
-    fs::write(tree.join("Cargo.toml"), manifest).unwrap();
 }

@@ -130,12 +130,7 @@ async fn start(store: &Store, options: &Options, address: SocketAddr) -> zctor::
     if let Some(calls) = options.rate_limit {
         payments = payments.rate_limit(calls.get(), Duration::from_secs(1));
     }
-    let uses_job_ids = std::env::var_os("TICKETS_JOB_IDS").is_some();
-    let state = PaymentsState {
-        provider,
-        uses_job_ids,
-    };
-    payments.build(store, state).await?;
+    payments.build(store, PaymentsState { provider }).await?;
     Mail::worker(store, MailState).await?;
     let events = Event::durable(store, |_| EventState::default()).await?;
     let orders = Order::durable_builder().resource(HoldTime(Duration::from_secs(options.hold)));

@@ -23,9 +23,6 @@ pub struct Declined;
 
 pub struct PaymentsState {
     pub provider: Provider,
-    /// Makes the job's ID the idempotency key. Set it beside a release that does so, and until that release's charges
-    /// have ended, because all attempts of a charge must have one key.
-    pub uses_job_ids: bool,
 }
 
 #[handlers]
@@ -36,12 +33,11 @@ impl PaymentsActor for PaymentsState {
         cents: u64,
         ctx: &mut Context<Payments>,
     ) -> zctor::Result<Result<(), Declined>> {
+        let job = ctx.message_id().ok_or("each job has an ID")?;
+        println!("order {order} is charged by the job {job}");
         // The provider charges once for each key. A restored backup can store this job again with another ID, but the
         // order stays the same.
-        let idempotency_key = match self.uses_job_ids {
-            false => format!("charge-order-{order}"),
-            true => ctx.message_id().ok_or("each job has an ID")?,
-        };
+        let idempotency_key = format!("charge-order-{order}");
         let response = self.provider.charge(order, cents, idempotency_key).await;
         let is_accepted = response.inspect_err(|error| obey_retry_after(error, ctx))?;
         Ok(if is_accepted { Ok(()) } else { Err(Declined) })

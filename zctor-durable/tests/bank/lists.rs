@@ -1,6 +1,5 @@
 //! The tables of both examples, through their routes and through sqlx.
 
-use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
@@ -8,7 +7,7 @@ use zctor_rig::bank::Node;
 use zctor_rig::http::Request;
 use zctor_rig::{Server, run, wait_until};
 
-use crate::setup::{balance, current, deposit, first_release, transfer};
+use crate::setup::{balance, current, deposit, transfer};
 use crate::tickets::stalled_shop;
 
 /// Returns one field of the rows of all pages.
@@ -29,21 +28,10 @@ fn column(node: &Node, path: &str, pointer: &str) -> Value {
 }
 
 #[test]
-#[ignore = "needs the Git history"]
-fn statement_on_released_sqlite_file_has_each_later_change_once() {
-    check_statement(first_release(), 101);
-}
-
-#[test]
 #[ignore = "slow"]
 fn statement_has_each_change_once() {
-    check_statement(current(), 100);
-}
-
-/// Lets `founder` deposit 100 cents, and expects a statement whose oldest balance is `oldest`.
-fn check_statement(founder: &Path, oldest: u64) {
     let mut node = Node::new("bank");
-    node.start(founder, "bank.db");
+    node.start(current(), "bank.db");
     node.answer(&deposit("ann", 100));
     node.terminate();
     node.start(current(), "bank.db");
@@ -58,7 +46,7 @@ fn check_statement(founder: &Path, oldest: u64) {
     wait_until("bob has the money", || {
         node.answer(&balance("bob")).number() == Some(30)
     });
-    let balances = Value::from_iter((oldest..=125).chain([95]).rev());
+    let balances = Value::from_iter((100..=125).chain([95]).rev());
     assert_eq!(
         column(&node, "/accounts/ann/statement", "/row/balance"),
         balances

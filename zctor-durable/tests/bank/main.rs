@@ -1,4 +1,4 @@
-//! Processes of the examples `bank` and `tickets` under faults, and beside nodes of earlier releases.
+//! Processes of the examples `bank` and `tickets` under faults, and beside nodes of the last release.
 //!
 //! The tests need Linux, the packages `postgresql`, `pgbouncer`, `pgpool2` and `procps`, and the Git
 //! history. The page of `tickets` needs `chromium` and `npm`, and `faults::full_disk` needs root.
@@ -6,10 +6,9 @@
 //!
 //!     cargo test -p zctor-durable --test bank -- --ignored
 //!
-//! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_TICKETS`, `ZCTOR_RELEASED_BANK` (version 0.1.2),
-//! `ZCTOR_0_1_3_BANK`, `ZCTOR_0_1_3_TICKETS`, `ZCTOR_0_1_4_BANK`, `ZCTOR_0_1_4_TICKETS`, `ZCTOR_0_1_5_BANK`,
-//! `ZCTOR_LAST_BANK` and `ZCTOR_LAST_TICKETS` name them.
-//! A test that builds a release ends the reason in its `#[ignore]` with "the Git history", by which
+//! They build the programs, unless `ZCTOR_BANK`, `ZCTOR_TICKETS`, `ZCTOR_LAST_BANK` and `ZCTOR_LAST_TICKETS` name
+//! them.
+//! A test that builds the last release ends the reason in its `#[ignore]` with "the Git history", by which
 //! `.ci/run` puts it into the group `releases`.
 //! `faults/mod.rs`, and `tests/rig` in the root of the repository, list more variables.
 
@@ -18,7 +17,6 @@
 mod copies;
 mod faults;
 mod lists;
-mod open_asks;
 mod pods;
 mod pooler;
 mod readiness;

@@ -10,7 +10,7 @@ use zctor_rig::bank::{Balancer, Load, Node, Tables};
 use zctor_rig::network::{Family, Network, Pod};
 use zctor_rig::{Authority, Replication, succeeds, wait_until};
 
-use crate::setup::{balance, current, keys, last_release, release_0_1_3, start_all};
+use crate::setup::{balance, current, keys, last_release, start_all};
 
 const PORT: u16 = 7400;
 
@@ -18,10 +18,9 @@ fn on_network(family: Family, test: fn(Network)) {
     Network::run(family, &[("ZCTOR_BANK", current())], test);
 }
 
-fn beside_releases(test: fn(Network)) {
+fn beside_last_release(test: fn(Network)) {
     let programs = [
         ("ZCTOR_BANK", current()),
-        ("ZCTOR_0_1_3_BANK", release_0_1_3()),
         ("ZCTOR_LAST_BANK", last_release()),
     ];
     Network::run(Family::V4, &programs, test);
@@ -244,30 +243,9 @@ fn pods_survive_failover_and_pod_on_former_primary_is_refused() {
 }
 
 #[test]
-#[ignore = "needs root, PostgreSQL and the Git history"]
-fn release_0_1_3_on_loopback_is_updated_and_rolled_back_only_on_its_host() {
-    beside_releases(|network| {
-        let server = network.server();
-        let (url, host) = (network.url(&[server.port()]), network.pod(2));
-        let node = || Node::in_pod(&host);
-        let mut bank = Deployment::start([node(), node()], release_0_1_3(), &url);
-        bank.roll(node, current(), &url);
-        bank.roll(node, release_0_1_3(), &url);
-
-        let mut elsewhere = Node::in_pod(&network.pod(3));
-        assert_refused(&mut elsewhere, &url, &["loopback", &host.name()]);
-        while !bank.nodes.is_empty() {
-            bank.withdraw_oldest().terminate();
-        }
-        bank.add(elsewhere, &url);
-        bank.load.audit(&server);
-    });
-}
-
-#[test]
 #[ignore = "needs root, PostgreSQL, openssl and the Git history"]
-fn move_from_join_of_0_1_3_and_back_fails_no_call() {
-    beside_releases(|network| {
+fn move_from_join_of_last_release_and_back_fails_no_call() {
+    beside_last_release(|network| {
         let (server, authority) = (network.server(), Authority::create());
         let url = network.url(&[server.port()]);
         let mut pods = (2..u8::MAX).map(|number| network.pod(number));
@@ -281,11 +259,11 @@ fn move_from_join_of_0_1_3_and_back_fails_no_call() {
             }
             node
         };
-        let mut bank = Deployment::start([node(true), node(true)], release_0_1_3(), &url);
+        let mut bank = Deployment::start([node(true), node(true)], last_release(), &url);
         bank.roll(|| node(true), current(), &url);
         bank.roll(|| node(false), current(), &url);
         bank.roll(|| node(true), current(), &url);
-        bank.roll(|| node(true), release_0_1_3(), &url);
+        bank.roll(|| node(true), last_release(), &url);
         bank.load.audit(&server);
     });
 }
@@ -293,7 +271,7 @@ fn move_from_join_of_0_1_3_and_back_fails_no_call() {
 #[test]
 #[ignore = "needs root, PostgreSQL and the Git history"]
 fn pods_of_last_release_are_updated_and_rolled_back_without_a_failed_call() {
-    beside_releases(|network| {
+    beside_last_release(|network| {
         let server = network.server();
         let url = network.url(&[server.port()]);
         let mut pods = (2..u8::MAX).map(|number| network.pod(number));

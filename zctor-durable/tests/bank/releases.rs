@@ -1,4 +1,4 @@
-//! Nodes of earlier releases beside today's, and each on the store that the other has created.
+//! Nodes of the last release beside today's, and each on the store that the other has created.
 
 use std::path::Path;
 use std::process::Command;
@@ -7,45 +7,18 @@ use zctor_rig::bank::{Balancer, Load, Node, Tables, wait_for_even_shards};
 use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server};
 
-use crate::setup::{
-    File, current, first_release, last_release, release_0_1_3, release_0_1_4, release_0_1_5,
-    service_role, start_all,
-};
+use crate::setup::{File, current, last_release, service_role, start_all};
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn update_and_rollback_on_released_schema_keep_balances() {
-    roll_there_and_back(first_release(), current(), Node::linked);
-}
-
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn rollback_and_update_on_current_schema_keep_balances() {
-    roll_there_and_back(current(), first_release(), Node::new);
-}
-
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn update_from_last_release_and_rollback_keep_balances() {
     roll_there_and_back(last_release(), current(), Node::linked);
 }
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
-fn update_from_0_1_5_and_rollback_keep_balances() {
-    roll_there_and_back(release_0_1_5(), current(), Node::linked);
-}
-
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn update_from_0_1_4_and_rollback_keep_balances() {
-    roll_there_and_back(release_0_1_4(), current(), Node::linked);
-}
-
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn update_from_0_1_3_and_rollback_keep_balances() {
-    roll_there_and_back(release_0_1_3(), current(), Node::linked);
+fn rollback_and_update_on_current_schema_keep_balances() {
+    roll_there_and_back(current(), last_release(), Node::new);
 }
 
 fn roll_there_and_back(founder: &Path, other: &Path, node: fn(&str) -> Node) {
@@ -74,43 +47,19 @@ fn roll_there_and_back(founder: &Path, other: &Path, node: fn(&str) -> Node) {
     }
     load.progress();
     load.audit(&server);
-    server.audit_entries_with_gaps();
+    server.audit_entries();
 }
 
 #[test]
 #[ignore = "needs the Git history"]
 fn released_file_survives_update_and_rollback() {
-    take_turns_on_one_file(first_release(), current());
-}
-
-#[test]
-#[ignore = "needs the Git history"]
-fn current_file_survives_rollback_and_update() {
-    take_turns_on_one_file(current(), first_release());
-}
-
-#[test]
-#[ignore = "needs the Git history"]
-fn file_of_last_release_survives_update_and_rollback() {
     take_turns_on_one_file(last_release(), current());
 }
 
 #[test]
 #[ignore = "needs the Git history"]
-fn file_of_0_1_5_survives_update_and_rollback() {
-    take_turns_on_one_file(release_0_1_5(), current());
-}
-
-#[test]
-#[ignore = "needs the Git history"]
-fn file_of_0_1_4_survives_update_and_rollback() {
-    take_turns_on_one_file(release_0_1_4(), current());
-}
-
-#[test]
-#[ignore = "needs the Git history"]
-fn file_of_0_1_3_survives_update_and_rollback() {
-    take_turns_on_one_file(release_0_1_3(), current());
+fn current_file_survives_rollback_and_update() {
+    take_turns_on_one_file(current(), last_release());
 }
 
 fn take_turns_on_one_file(founder: &Path, other: &Path) {
@@ -132,7 +81,7 @@ fn take_turns_on_one_file(founder: &Path, other: &Path) {
     }
     load.progress();
     load.audit(&file);
-    file.audit_entries_with_gaps();
+    file.audit_entries();
     node.terminate();
     assert_eq!(file.rows("PRAGMA integrity_check"), ["ok"]);
 }
@@ -140,31 +89,21 @@ fn take_turns_on_one_file(founder: &Path, other: &Path) {
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn role_without_right_to_upgrade_starts_after_administrator_has() {
-    let (released, current) = (first_release(), current());
+    let released = last_release();
+    let current = current();
     let server = Server::start();
-    // One old node is enough here. Of two that start together on a slow machine, that release can revoke one.
-    let mut nodes = ["old", "new"].map(Node::linked);
-    let [old @ .., new] = &mut nodes;
-    old[0].start(released, &server.url());
-    old[0].terminate();
+    let mut nodes = ["old", "new"].map(Node::new);
+    let [old, new] = &mut nodes;
+    old.start(released, &server.url());
+    old.terminate();
     let url = service_role(&server);
-    start_all(old, released, &url);
-    let balancer = Balancer::of(&*old);
+    old.start(released, &url);
+    let balancer = Balancer::of([&*old]);
     let mut load = Load::start(&balancer);
-    load.progress();
-
-    let refusal = new.try_start(current, &url);
-    let refusal = refusal.expect_err("the node has started on the released schema");
-    assert!(refusal.contains("zctor-durable schema"), "{refusal}");
     load.progress();
 
     let mut schema = Command::new(env!("CARGO_BIN_EXE_zctor-durable"));
     server.sql(&zctor_rig::succeeds(schema.arg("schema")));
-    load.progress();
-    let refusal = new.try_start(current, &url);
-    let refusal = refusal.expect_err("the node has started without its table");
-    assert!(refusal.contains("tables_sql"), "{refusal}");
-
     server.sql(&zctor_rig::succeeds(
         Command::new(current).arg("--print-sql"),
     ));
@@ -175,7 +114,7 @@ fn role_without_right_to_upgrade_starts_after_administrator_has() {
     load.visit_all_shards();
     load.progress();
     load.audit(&server);
-    server.audit_entries_with_gaps();
+    server.audit_entries();
 }
 
 #[test]
@@ -200,19 +139,9 @@ fn role_without_right_to_create_tables_starts_after_administrator_has() {
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn reused_id_is_recognized_between_last_release_and_current() {
-    reuse_ids_beside(last_release());
-}
-
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn reused_id_is_recognized_between_0_1_3_and_current() {
-    reuse_ids_beside(release_0_1_3());
-}
-
-fn reuse_ids_beside(release: &Path) {
     let server = Server::start();
     let mut nodes = ["old", "new"].map(Node::linked);
-    nodes[0].start(release, &server.url());
+    nodes[0].start(last_release(), &server.url());
     nodes[1].start(current(), &server.url());
     wait_for_even_shards(&nodes);
     // Each node forwards the calls to about half of these keys.

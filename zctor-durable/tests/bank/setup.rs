@@ -1,4 +1,4 @@
-//! The programs of this tree and of the releases, and steps that several tests share.
+//! The programs of this tree and of the last release, and steps that several tests share.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -8,16 +8,6 @@ use zctor_rig::Server;
 use zctor_rig::bank::{Node, Tables};
 use zctor_rig::examples::Example;
 use zctor_rig::http::Request;
-
-/// The first release with durable actors. It has no asks, jobs, watches or rows.
-const FIRST_RELEASE: &str = "66d0c4b";
-/// Nodes of this release have no keys, and ignore the claims of jobs.
-pub const RELEASE_0_1_3: &str = "db44560";
-/// Nodes of this release have no intake, and do not keep unknown fields.
-pub const RELEASE_0_1_4: &str = "3790557";
-/// Nodes of this release take from the intake without its index of receivers.
-pub const RELEASE_0_1_5: &str = "ac4dc81";
-pub const LAST_RELEASE: &str = include_str!("../../../.ci/last-release").trim_ascii();
 
 const BANK: Example = Example {
     package: "zctor-durable",
@@ -29,33 +19,9 @@ pub fn current() -> &'static Path {
     &PROGRAM
 }
 
-pub fn first_release() -> &'static Path {
-    static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(FIRST_RELEASE, &[], "ZCTOR_RELEASED_BANK"));
-    &PROGRAM
-}
-
-pub fn release_0_1_3() -> &'static Path {
-    static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(RELEASE_0_1_3, &["tickets"], "ZCTOR_0_1_3_BANK"));
-    &PROGRAM
-}
-
-pub fn release_0_1_4() -> &'static Path {
-    static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(RELEASE_0_1_4, &["tickets"], "ZCTOR_0_1_4_BANK"));
-    &PROGRAM
-}
-
-pub fn release_0_1_5() -> &'static Path {
-    static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(RELEASE_0_1_5, &["tickets"], "ZCTOR_0_1_5_BANK"));
-    &PROGRAM
-}
-
 pub fn last_release() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
-        LazyLock::new(|| BANK.released(LAST_RELEASE, &["tickets"], "ZCTOR_LAST_BANK"));
+        LazyLock::new(|| BANK.released(&["tickets"], "ZCTOR_LAST_BANK"));
     &PROGRAM
 }
 

@@ -1,4 +1,4 @@
-//! The example `tickets` on three nodes: no seat is sold twice or stays held, each charge has one ID, and
+//! The example `tickets` on three nodes: no seat is sold twice or stays held, each order has one charge job, and
 //! each order ends.
 
 mod inspector_page;
@@ -9,6 +9,7 @@ mod releases;
 mod rollout;
 mod soak;
 
+use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,7 +20,7 @@ use zctor_rig::examples::Example;
 use zctor_rig::http::{Request, Response};
 use zctor_rig::{Server, run, wait_for, wait_until};
 
-use crate::setup::{deposit, first_release, start_all};
+use crate::setup::start_all;
 
 const SEATS: u32 = 150;
 /// The shard of the key `1`, which the format of the store fixes.
@@ -27,6 +28,9 @@ const EVENT_SHARD: u8 = 70;
 
 /// An order is cancelled if its ask or its job has given up.
 const CANCELLED: &str = "SELECT count(*) FROM zctor.orders WHERE status = 'Cancelled'";
+
+/// The example logs this between the order and the job's ID, at each attempt.
+const CHARGE_LINE: &str = " is charged by the job ";
 
 const TICKETS: Example = Example {
     package: "zctor-durable",
@@ -38,12 +42,21 @@ pub fn program() -> &'static Path {
     &PROGRAM
 }
 
-/// Returns a node that gives the provider the ID of each job, as the released examples do. An audit then finds a
-/// job that was stored twice or whose ID has changed, which the order's number would hide.
-fn node_with_job_ids(name: &str) -> Node {
-    let mut node = Node::new(name);
-    node.variable("TICKETS_JOB_IDS", "1");
-    node
+fn last_release() -> &'static Path {
+    static PROGRAM: LazyLock<PathBuf> =
+        LazyLock::new(|| TICKETS.released(&["bank"], "ZCTOR_LAST_TICKETS"));
+    &PROGRAM
+}
+
+/// Finds a job that was stored twice or whose ID has changed, which the provider's idempotency key hides.
+#[track_caller]
+fn assert_one_job_charges_each_order(log: &str) {
+    let mut jobs = HashMap::new();
+    for line in log.lines() {
+        if let Some((order, job)) = line.split_once(CHARGE_LINE) {
+            assert_eq!(*jobs.entry(order).or_insert(job), job, "{order}");
+        }
+    }
 }
 
 struct Shop {
@@ -63,7 +76,7 @@ impl Shop {
     }
 
     fn start_at(url: &str, program: &Path, seats: u32, server: Server, arguments: &[&str]) -> Shop {
-        let mut nodes = ["a", "b", "c"].map(node_with_job_ids);
+        let mut nodes = ["a", "b", "c"].map(Node::new);
         for node in &mut nodes {
             arguments.iter().for_each(|it| node.argument(*it));
         }
@@ -174,8 +187,7 @@ impl Shop {
             let query = format!(
                 "WITH orders AS (
                     SELECT o.state::json->>'status' AS status, (o.state::json->'cart'->>'seats')::int AS seats,
-                        coalesce((p.state::json->>'cents')::int, 0) AS cents,
-                        (SELECT count(*) FROM json_object_keys(p.state::json->'charges')) AS ids
+                        coalesce((p.state::json->>'cents')::int, 0) AS cents
                     FROM zctor.zctor_states o
                     LEFT JOIN zctor.zctor_states p ON p.kind = 'Payment' AND p.key = o.key
                     WHERE o.kind = 'Order'
@@ -186,7 +198,7 @@ impl Shop {
         let ended =
             "count(*) FROM orders WHERE status IN ('Paid', 'SoldOut', 'Declined', 'Cancelled')";
         assert_eq!(number(ended), self.orders);
-        assert_eq!(number("count(*) FROM orders WHERE ids > 1"), 0);
+        assert_one_job_charges_each_order(&self.logs());
         let wrong = "count(*) FROM orders WHERE cents <> CASE status WHEN 'Paid' THEN 4500 * seats ELSE 0 END";
         assert_eq!(number(wrong), 0);
         assert_eq!(number("count(*) FROM zctor.zctor_dead_letters"), 0);
@@ -195,8 +207,10 @@ impl Shop {
     }
 }
 
-fn order_during_kills_and_freezes(server: Server) -> Shop {
-    let mut shop = Shop::open(server, &["--wait=0", "--provider-delay=1"]);
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn kills_and_freezes_leave_no_order_open() {
+    let mut shop = Shop::open(Server::start(), &["--wait=0", "--provider-delay=1"]);
     for victim in [0, 2] {
         let others = if victim == 0 { 1..3 } else { 0..2 };
         shop.order(20, 0..3);
@@ -210,28 +224,7 @@ fn order_during_kills_and_freezes(server: Server) -> Shop {
         shop.wait_until_all_nodes_have_jobs();
     }
     assert!(shop.audit() > 20);
-    shop
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn kills_and_freezes_leave_no_order_open() {
-    order_during_kills_and_freezes(Server::start());
-}
-
-#[test]
-#[ignore = "needs PostgreSQL and the Git history"]
-fn kills_and_freezes_beside_the_first_release_leave_no_order_open() {
-    // It creates the store, and stays while the others come and go.
-    let (server, mut bank) = (Server::start(), Node::new("bank"));
-    bank.start(first_release(), &server.url());
-    let shop = order_during_kills_and_freezes(server);
-    assert_eq!(bank.answer(&deposit("bob", 5)).number(), Some(5));
-    // It also starts beside the tables, and leaves them as they are.
-    bank.terminate();
-    bank.start(first_release(), &shop.server.url());
-    shop.audit();
-    assert_eq!(bank.answer(&deposit("ann", 5)).number(), Some(5));
+    assert!(shop.logs().contains(CHARGE_LINE));
 }
 
 #[test]

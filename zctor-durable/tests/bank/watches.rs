@@ -1,4 +1,4 @@
-//! Watches of keys whose owner is a node of the first release, which has no watches and must be polled.
+//! Watches of keys that move between a node of the last release and one of today.
 
 use zctor::prelude::*;
 use zctor_durable::Watch;
@@ -6,7 +6,7 @@ use zctor_durable::prelude::*;
 use zctor_rig::bank::{Node, wait_for_even_shards};
 use zctor_rig::{Server, patience};
 
-use crate::setup::{current, deposit, first_release, keys};
+use crate::setup::{current, deposit, keys, last_release};
 
 /// The part of the wallet of `bank` that a watcher needs.
 #[actor(durable, key = String)]
@@ -38,10 +38,10 @@ async fn expect(watch: &mut Watch<u64>, cents: u64) {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL and the Git history"]
-async fn watches_follow_keys_from_first_release_to_current_node_and_back() {
+async fn watches_follow_keys_from_last_release_to_current_node_and_back() {
     let server = Server::start();
     let mut nodes = ["old", "new"].map(Node::new);
-    nodes[0].start(first_release(), &server.url());
+    nodes[0].start(last_release(), &server.url());
     // The system has dedicated threads, because the rig blocks this one.
     let system = System::new().unwrap();
     let store = Store::open(&system, server.url()).await.unwrap();
@@ -72,7 +72,7 @@ async fn watches_follow_keys_from_first_release_to_current_node_and_back() {
     nodes[0].kill();
     changes_arrive(&nodes[1]).await;
 
-    nodes[0].start(first_release(), &server.url());
+    nodes[0].start(last_release(), &server.url());
     nodes[1].terminate();
     changes_arrive(&nodes[0]).await;
     system.shutdown().await.unwrap();

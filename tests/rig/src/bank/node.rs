@@ -28,7 +28,6 @@ pub struct Node {
     link: Option<u16>,
     pod: Option<Pod>,
     arguments: Vec<String>,
-    variables: Vec<(&'static str, &'static str)>,
     /// The length of the log when the latest process was started.
     log_start: usize,
     folder: Folder,
@@ -68,7 +67,6 @@ impl Node {
             link: None,
             pod: None,
             arguments: Vec::new(),
-            variables: Vec::new(),
             log_start: 0,
             folder: Folder::new(),
         }
@@ -101,11 +99,6 @@ impl Node {
     /// Adds an argument for each later start, such as `--caller-only`.
     pub fn argument(&mut self, argument: impl Into<String>) {
         self.arguments.push(argument.into());
-    }
-
-    /// Sets a variable for each later start. A release that does not know it ignores it, unlike an argument.
-    pub fn variable(&mut self, name: &'static str, value: &'static str) {
-        self.variables.push((name, value));
     }
 
     pub fn name(&self) -> &str {
@@ -145,7 +138,6 @@ impl Node {
         let mut command = self.command(program);
         // Variables such as `PGHOST` would lead it to another server.
         command.current_dir(self.folder.path()).env_clear();
-        command.envs(self.variables.iter().copied());
         command.args(["--store", store]).args(&self.arguments);
         command.arg(format!("--listen={}", self.endpoint.address));
         command.arg(format!("--inspect=127.0.0.1:{}", self.inspector));

@@ -31,19 +31,6 @@ pub trait Tables {
         assert!(wrong.is_empty(), "statements are wrong: {wrong:?}");
     }
 
-    /// Checks what remains true beside 0.1.2, which appends nothing: a meter has each balance once.
-    fn audit_entries_with_gaps(&self) {
-        assert!(!self.rows("SELECT key FROM entries LIMIT 1").is_empty());
-        let wrong = self.rows(
-            "SELECT a.key FROM entries a JOIN entries b ON a.key = b.key AND a.seq < b.seq
-             WHERE a.key LIKE 'meter%' AND a.balance >= b.balance",
-        );
-        assert!(
-            wrong.is_empty(),
-            "entries are doubled or out of order: {wrong:?}"
-        );
-    }
-
     fn balances(&self) -> Balances {
         let rows = self.rows("SELECT key || ' ' || state FROM zctor_states");
         let parse = |row: &str| {

@@ -1,4 +1,4 @@
-//! Today's `store.job` feeds the workers of version 0.1.4, which has no intake, as in a rollout or a rollback.
+//! Today's `store.job` feeds the workers of the last release, as in a rollout or a rollback.
 
 use std::time::Duration;
 
@@ -6,8 +6,7 @@ use zctor::prelude::*;
 use zctor_durable::prelude::*;
 use zctor_rig::{Server, patience, wait_until};
 
-use super::{SEATS, Shop, TICKETS};
-use crate::setup::RELEASE_0_1_4;
+use super::{SEATS, Shop, last_release};
 
 #[actor(durable, worker)]
 pub enum Mail {
@@ -16,8 +15,8 @@ pub enum Mail {
 
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
-fn version_0_1_4_runs_jobs_from_outside_of_handlers() {
-    let released = TICKETS.released(RELEASE_0_1_4, &["bank"], "ZCTOR_0_1_4_TICKETS");
+fn last_release_runs_jobs_from_outside_of_handlers() {
+    let released = last_release();
     let server = Server::start();
     let system = System::builder()
         .shutdown_limit(patience())
@@ -29,7 +28,7 @@ fn version_0_1_4_runs_jobs_from_outside_of_handlers() {
         .open(&system)
         .wait()
         .unwrap();
-    let mut shop = Shop::start(&released, SEATS, server, &[]);
+    let shop = Shop::start(released, SEATS, server, &[]);
     let mail = |to: &str| {
         store
             .job::<Mail>()
@@ -48,17 +47,10 @@ fn version_0_1_4_runs_jobs_from_outside_of_handlers() {
     let (sql, bytes) = mail("inserted").to_sql().unwrap();
     let hex = String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")));
     shop.server.sql(&sql.replace("$1", &format!("'\\x{hex}'")));
-    for to in ["plain", "first", "inserted"] {
+    for to in ["plain", "first", "delayed", "inserted"] {
         wait_until(&format!("`{to}` has its mail"), || has_mail(&shop, to));
     }
     system.shutdown().wait().unwrap();
-
-    // As the upgrade page says, version 0.1.4 looks for delayed jobs only if some wait at its start.
-    for node in &mut shop.nodes {
-        node.terminate();
-        node.start(&released, &shop.server.url());
-    }
-    wait_until("the delayed job runs", || has_mail(&shop, "delayed"));
     shop.audit();
     assert!(!has_mail(&shop, "repeated"));
 }

@@ -1,9 +1,8 @@
-//! Jobs pass between today's shop and the shop of a release: the last one, 0.1.4, and 0.1.3, which ignores claims.
+//! Jobs pass between today's shop and the shop of the last release.
 //!
 //! A node whose provider is `slow` or `busy` ends no charge, so each test decides which release has to end them.
 
-use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use std::path::Path;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
@@ -12,8 +11,8 @@ use zctor_rig::bank::{Node, Tables};
 use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server, fastrand, wait_for};
 
-use super::{CANCELLED, Shop, TICKETS, order, program};
-use crate::setup::{File, LAST_RELEASE, RELEASE_0_1_3, RELEASE_0_1_4, start_all};
+use super::{CANCELLED, Shop, assert_one_job_charges_each_order, last_release, order, program};
+use crate::setup::{File, start_all};
 
 const ARGUMENTS: [&str; 3] = ["--wait=0", "--provider-delay=0", "--hold=3600"];
 const PAUSE: Duration = Duration::from_millis(200);
@@ -39,47 +38,10 @@ const RECORD_OUTCOMES: &str = "
     CREATE TRIGGER record_step AFTER DELETE ON zctor.zctor_messages FOR EACH ROW
     WHEN (old.kind = 'Order' AND old.timer) EXECUTE FUNCTION public.record_step()";
 
-/// Declares a module that runs each scenario beside one release.
-macro_rules! beside {
-    ($module:ident, $commit:expr, $variable:literal) => {
-        mod $module {
-            use super::*;
-
-            static PROGRAM: LazyLock<PathBuf> =
-                LazyLock::new(|| TICKETS.released($commit, &["bank"], $variable));
-
-            #[test]
-            #[ignore = "needs PostgreSQL and the Git history"]
-            fn update_and_orderly_rollback_strand_no_job() {
-                super::update_and_orderly_rollback_strand_no_job(&PROGRAM);
-            }
-
-            #[test]
-            #[ignore = "needs PostgreSQL and the Git history"]
-            fn kills_among_both_releases_give_each_job_one_outcome() {
-                super::kills_among_both_releases_give_each_job_one_outcome(&PROGRAM);
-            }
-
-            #[test]
-            #[ignore = "needs PostgreSQL and the Git history"]
-            fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job() {
-                super::rollback_after_kill_of_all_nodes_with_claims_strands_no_job(&PROGRAM);
-            }
-
-            #[test]
-            #[ignore = "needs the Git history"]
-            fn update_kill_and_rollback_on_sqlite_strand_no_job() {
-                super::update_kill_and_rollback_on_sqlite_strand_no_job(&PROGRAM);
-            }
-        }
-    };
-}
-
-beside!(last, LAST_RELEASE, "ZCTOR_LAST_TICKETS");
-beside!(version_0_1_4, RELEASE_0_1_4, "ZCTOR_0_1_4_TICKETS");
-beside!(version_0_1_3, RELEASE_0_1_3, "ZCTOR_0_1_3_TICKETS");
-
-fn update_and_orderly_rollback_strand_no_job(released: &Path) {
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn update_and_orderly_rollback_strand_no_job() {
+    let released = last_release();
     let mut shop = open(released);
     shop.set_provider("slow");
     shop.order(12, 0..3);
@@ -100,7 +62,10 @@ fn update_and_orderly_rollback_strand_no_job(released: &Path) {
     audit(&shop);
 }
 
-fn kills_among_both_releases_give_each_job_one_outcome(released: &Path) {
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn kills_among_both_releases_give_each_job_one_outcome() {
+    let released = last_release();
     let mut shop = open(program());
     hold_claims(&mut shop);
     under_load(&mut shop, |shop| {
@@ -116,7 +81,10 @@ fn kills_among_both_releases_give_each_job_one_outcome(released: &Path) {
     audit(&shop);
 }
 
-fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job(released: &Path) {
+#[test]
+#[ignore = "needs PostgreSQL and the Git history"]
+fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job() {
+    let released = last_release();
     let mut shop = open(program());
     hold_claims(&mut shop);
     under_load(&mut shop, |shop| {
@@ -128,10 +96,13 @@ fn rollback_after_kill_of_all_nodes_with_claims_strands_no_job(released: &Path) 
     audit(&shop);
 }
 
-fn update_kill_and_rollback_on_sqlite_strand_no_job(released: &Path) {
+#[test]
+#[ignore = "needs the Git history"]
+fn update_kill_and_rollback_on_sqlite_strand_no_job() {
+    let released = last_release();
     let folder = Folder::new();
     let file = File(folder.path().join("tickets.db").display().to_string());
-    let mut node = super::node_with_job_ids("tickets");
+    let mut node = Node::new("tickets");
     for argument in ARGUMENTS {
         node.argument(argument);
     }
@@ -168,6 +139,7 @@ fn update_kill_and_rollback_on_sqlite_strand_no_job(released: &Path) {
         seats.body(),
         format!("{} free, 0 held, {paid} sold", 12 - paid)
     );
+    assert_one_job_charges_each_order(&node.log());
     assert_mails(&node.log(), 12);
 }
 
