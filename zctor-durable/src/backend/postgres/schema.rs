@@ -44,9 +44,16 @@ pub(super) const IS_TABLE_OF_ROWS: &str = r#"EXISTS (
         AND strpos(p.prosrc, format('."%s" IN ROW EXCLUSIVE MODE', t.relname)) > 0
 )"#;
 
-/// The query for the latest migration. One that was applied under another name of the schema must be
-/// repeated, because its functions use the tables of that name.
-pub(super) const RECORDED: &str = "SELECT coalesce(max(number), 0) FROM {schema}.zctor_migrations WHERE applied_in = {schema_text}";
+/// The query for the latest migration, or for 0 if all must be repeated. That is so if they were applied under another
+/// name of the schema, because their functions use the tables of that name. It is also so if the SQL of a release without
+/// the list has replaced the functions, which `zctor_join_1` shows by the lack of its refusal.
+pub(super) const RECORDED: &str = "SELECT coalesce((
+        SELECT max(number) FROM {schema}.zctor_migrations WHERE applied_in = {schema_text}
+        HAVING max(number) < 13 OR EXISTS (
+            SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+            WHERE n.nspname = {schema_text} AND p.proname = 'zctor_join_1' AND strpos(p.prosrc, 'ZC008') > 0
+        )
+    ), 0)";
 
 const OBJECTS: &str = "ARRAY(
     SELECT o.oid FROM (SELECT oid, relnamespace FROM pg_class UNION ALL SELECT oid, pronamespace FROM pg_proc) o

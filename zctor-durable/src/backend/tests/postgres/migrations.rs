@@ -153,6 +153,24 @@ fn nodes_that_migrate_together_leave_the_catalogue_of_a_new_store() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn start_corrects_the_functions_that_the_sql_of_an_early_release_has_replaced() {
+    let (name, url) = new_store();
+    join(&url, 1);
+    let expected = catalogue(&name);
+    let early = new_schema();
+    restore("db44560", &early);
+    let functions = SERVER.sql(&format!(
+        "SELECT pg_get_functiondef(oid) || ';' FROM pg_proc
+         WHERE pronamespace = '{early}'::regnamespace AND proname IN ('zctor_join_1', 'zctor_check_tells_1')"
+    ));
+    SERVER.sql(&functions.replace(&early, &name));
+    assert_ne!(catalogue(&name), expected);
+    join(&url, 2);
+    assert_eq!(catalogue(&name), expected);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn role_that_may_not_migrate_changes_nothing_and_names_the_command() {
     let name = new_schema();
     let url = url_of_new_role(&name);
