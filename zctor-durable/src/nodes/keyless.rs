@@ -50,9 +50,8 @@ pub(super) async fn check(
     Err(match table.release_of(member.node).await? {
         Some(_) => StoreError::configuration(format_args!("{problem}; {BRIDGE_THERE}")),
         None => StoreError::configuration(format_args!(
-            "{problem}; if it uses `open`, it has started without the migration `0007_node_keys` or without its \
-             rights on `zctor_node_keys`, so run the SQL of `zctor-durable schema` with the GRANTs in its first \
-             comment, restart that node, and then start this one; otherwise {BRIDGE_THERE}"
+            "{problem}; if it uses `open`, restart it so that it stores a key, and then start this node (if it still \
+             has none, the warning at its start names the cause); otherwise {BRIDGE_THERE}"
         )),
     })
 }

@@ -160,6 +160,11 @@ impl Fault {
         self.rollback_code() == Some(NO_RIGHT)
     }
 
+    /// Returns the message of the server, or an empty string if the fault is not from the server.
+    pub(super) fn server_message(&self) -> String {
+        plain(self.of_server().map_or("", DbError::message))
+    }
+
     /// Returns true if another host of the URL may be the right one.
     pub(super) fn is_from_wrong_server(&self) -> bool {
         matches!(

@@ -1,5 +1,7 @@
 //! Checks a database before a node uses it, and migrates its store.
 
+use std::time::Duration;
+
 use tokio::time::sleep;
 use zctor::extend::LogEntry;
 use zctor::extend::guard::plain;
@@ -17,6 +19,9 @@ use crate::backend::migration::Migration;
 /// The first version with `gen_random_uuid`, as in `server_version_num`.
 const OLDEST_SERVER: i32 = 130_000;
 
+/// The wait for the lock of all stores, when a node could start without the work that needs it.
+const BRIEF_TURN: Duration = Duration::from_secs(5);
+
 /// A setting of the server, and the event in which it loses commits.
 type Risk = (&'static str, &'static str);
 
@@ -29,15 +34,17 @@ pub(super) async fn prepare(
     let risks = check_settings(connection).await?;
     let schema = target.schema();
     let has_store = fill_in("{has_store}", schema);
-    if is_true(connection, &has_store).await? {
+    let wait = if is_true(connection, &has_store).await? {
         upgrade(connection, target, migrations).await?;
+        BRIEF_TURN
     } else {
         let create = in_turn(&schema::migrate(schema, migrations), TURN);
         connection.run_script(&create, CREATION).await?;
-    }
+        TURN
+    };
     let rows = store_row::read(connection, &identifier(schema)).await?;
     store_row::check(&rows, &identifier(schema))?;
-    callers::restrict(connection, target).await?;
+    callers::restrict(connection, target, wait).await?;
     flaws::check(connection, target).await?;
     let wanted = migrations.iter().filter(|it| !is_for_workers(it));
     indexes::complete(connection, target, wanted.filter_map(Index::of).collect()).await?;
@@ -65,7 +72,8 @@ async fn upgrade(
     if let Some(missing) = missing
         && !is_true(connection, &fill_in("{may_migrate}", schema)).await?
     {
-        return Err(may_not_apply(missing, schema));
+        let cause = "it does not own the tables, or may not create objects in the schema";
+        return Err(may_not_apply(missing, cause, schema));
     }
     // Before the migrations, because they would get in the way of a restore.
     if rows.is_empty() {
@@ -76,7 +84,9 @@ async fn upgrade(
     };
     let sql = in_turn(&schema::migrate(schema, migrations), TURN);
     match run_migration(connection, &sql).await {
-        Err(fault) if fault.is_missing_right() => Err(may_not_apply(missing, schema)),
+        Err(fault) if fault.is_missing_right() => {
+            Err(may_not_apply(missing, &fault.server_message(), schema))
+        }
         Err(fault) if fault.is_lock_timeout() => Err(Fault::Busy(format!(
             "another session has kept a lock that its migrations need, during {ATTEMPTS} attempts, as an open \
              transaction with `to_sql` does; find that session in `pg_stat_activity`, and start again when \
@@ -101,11 +111,12 @@ async fn is_true(connection: &Connection, condition: &str) -> Result<bool, Fault
     Ok(connection.query_one(&select).await?.try_get(0)?)
 }
 
-fn may_not_apply(missing: &Migration, schema: &str) -> Fault {
+fn may_not_apply(missing: &Migration, cause: &str, schema: &str) -> Fault {
     Fault::Unfit(format!(
         "its schema is from an earlier release, or was renamed or copied, and this role may not apply the \
-         migrations from `{}` on; have the owner of its tables run the SQL that `zctor-durable schema {}` \
-         prints, which includes the grants and disturbs no running node, and start again",
+         migrations from `{}` on ({cause}); have the owner of its tables and functions, or a superuser, run \
+         the SQL that `zctor-durable schema {}` prints, \
+         which includes the grants and disturbs no running node, and start again",
         missing.name,
         plain(schema)
     ))

@@ -24,7 +24,7 @@ CREATE OR REPLACE FUNCTION {schema}.zctor_join_1(
 BEGIN
     IF new_process & x'ffffff'::bigint <> x'6a6f62'::bigint THEN
         RAISE 'this node runs zctor 0.1.3 or earlier, which could run jobs twice on this store, because a later '
-            'release has upgraded it; deploy your program with that release of zctor, or restore a backup from '
+            'release has upgraded it; deploy your program with zctor 0.1.7 or later, or restore a backup from '
             'before the upgrade' USING ERRCODE = 'ZC008';
     END IF;
     PERFORM {schema}.zctor_begin_write_1();

@@ -380,7 +380,7 @@ fn renamed_store_whose_list_another_role_owns_starts_after_the_printed_sql() {
     ));
     let url = format!("{url}_new");
     let command = format!("`zctor-durable schema {name}_new`");
-    assert_says(&refusal(&url), &[&command]);
+    assert_says(&refusal(&url), &[&command, "must be owner of view"]);
     SERVER.sql(&schema::sql(&format!("{name}_new")));
     assert_eq!(join(&url, 2).keys(None, 9), "a");
 }
