@@ -56,11 +56,6 @@ impl Nodes {
         let Applicant {
             node, contact, now, ..
         } = applicant;
-        if !contact.process.obeys_claims() {
-            return Err(StoreError::configuration(
-                "this node ignores the claims of jobs, so it could run jobs twice",
-            ));
-        }
         let store_id = self
             .store_id
             .get_or_insert_with(|| format!("memory{:x}", node.0));

@@ -11,7 +11,6 @@ use crate::backend::records::Write;
 use crate::backend::roster::{Applicant, Change, Member, SHARDS, ShardRow, Shards, Timeline};
 use crate::backend::seen::Watermark;
 use crate::backend::{Commit, Fence, FenceMove, first_clock};
-use crate::base::error::ErrorKind;
 use crate::base::ids::{CommitNumber, Epoch, IdClock, NodeId, ProcessId};
 use crate::base::time::WallTime;
 use crate::format::json::shard_of;
@@ -20,7 +19,6 @@ suite!(on_memory, shared_on_postgres:
     join_takes_the_lowest_free_slot_and_revokes_only_its_own_process,
     join_begins_above_the_clock_of_each_node,
     join_revokes_nodes_without_shards_that_an_earlier_join_saw_at_the_same_number,
-    join_refuses_a_process_without_the_tag,
     join_refuses_another_store_than_before,
     join_refuses_an_earlier_timeline_that_lacks_a_commit,
     links_are_those_that_live_nodes_have_stored,
@@ -50,17 +48,6 @@ fn join_takes_the_lowest_free_slot_and_revokes_only_its_own_process(join: JoinAs
         nodes.map(|node| node.fence().is_revoked),
         [true, false, true]
     );
-}
-
-fn join_refuses_a_process_without_the_tag(join: JoinAs) {
-    let node = join(1);
-    let mut untagged = applicant(2);
-    untagged.contact.process = ProcessId(2);
-    let refused = node.backend.join(untagged);
-    let error = node.wait(Box::pin(async { refused.await.err().ok_or(()) }));
-    assert!(error.to_string().contains("run jobs twice"), "{error}");
-    assert_eq!(error.kind(), ErrorKind::Configuration);
-    assert_eq!(node.roster().members.len(), 1);
 }
 
 fn join_begins_above_the_clock_of_each_node(join: JoinAs) {

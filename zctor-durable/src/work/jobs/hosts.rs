@@ -13,10 +13,6 @@ impl ProcessId {
     pub(crate) fn obeying_claims(random: i64) -> ProcessId {
         ProcessId(random & !TAG_BITS | TAG)
     }
-
-    pub(crate) fn obeys_claims(self) -> bool {
-        self.0 & TAG_BITS == TAG
-    }
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -9,6 +9,7 @@ use crate::backend::postgres::schema;
 use crate::backend::roster::Registry;
 use crate::backend::tests::rig::{applicant, block_on};
 use crate::base::error::ErrorKind;
+use crate::base::ids::ProcessId;
 
 /// Runs `work` while the fence of a node without the tag moves.
 fn beside_untagged_node(name: &str, work: impl FnOnce()) {
@@ -71,6 +72,19 @@ fn running_node_without_the_tag_prevents_a_join_of_a_migrated_store() {
         assert_says(&error, &["`old`", "stop all such nodes"]);
     });
     assert_eq!(node.roster().members.len(), 2);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn join_refuses_a_process_without_the_tag() {
+    let (_, url) = new_store();
+    let node = join(&url, 1);
+    let mut untagged = applicant(2);
+    untagged.contact.process = ProcessId(2);
+    let error = block_on(node.backend.join(untagged)).unwrap_err();
+    assert_says(&error, &["run jobs twice", "0.1.7 or later"]);
+    assert_eq!(error.kind(), ErrorKind::Configuration);
+    assert_eq!(node.roster().members.len(), 1);
 }
 
 #[test]
