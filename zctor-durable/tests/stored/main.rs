@@ -91,6 +91,10 @@ mod postgres {
 
     use super::*;
 
+    /// Lists the digests of a store's functions, without those that write a program's rows.
+    const FUNCTIONS: &str = "SELECT proname, md5(pg_get_functiondef(oid)) FROM pg_proc
+        WHERE pronamespace = 'zctor'::regnamespace AND NOT starts_with(proname, 'zctor_write_') ORDER BY 1, 2";
+
     fn open_dump(server: &Server, dump: &str, name: &str, format: Format) {
         let connect = format!("\\connect postgres_{name}\n");
         server.sql(&format!(
@@ -106,9 +110,14 @@ mod postgres {
     #[ignore = "needs PostgreSQL"]
     fn dump_of_each_format_opens_whole() {
         let server = Server::start();
+        server.sql(&zctor_durable::postgres::schema_sql("zctor").unwrap());
+        let expected = server.sql(FUNCTIONS);
+        assert!(expected.contains("zctor_commit_2"), "{expected}");
         for_each_sample(|commit, format| {
             let dump = fs::read_to_string(sample(&format!("{commit}.sql"))).unwrap();
             open_dump(&server, &dump, commit, format);
+            let migrated = server.sql(&format!("\\connect postgres_{commit}\n{FUNCTIONS}"));
+            assert_eq!(migrated, expected, "{commit}");
         });
     }
 

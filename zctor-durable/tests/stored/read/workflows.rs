@@ -1,4 +1,3 @@
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
@@ -89,15 +88,17 @@ enum Printer {
 
 /// The state of both workers: the numbers of the jobs that have run.
 #[derive(Clone, Default)]
-pub struct Done(Arc<Mutex<BTreeSet<u32>>>);
+pub struct Done(Arc<Mutex<Vec<u32>>>);
 
 impl Done {
     pub fn numbers(&self) -> Vec<u32> {
-        Vec::from_iter(self.0.lock().unwrap().clone())
+        let mut numbers = self.0.lock().unwrap().clone();
+        numbers.sort_unstable();
+        numbers
     }
 
     fn add(&self, number: u32) -> u32 {
-        self.0.lock().unwrap().insert(number);
+        self.0.lock().unwrap().push(number);
         number
     }
 }
