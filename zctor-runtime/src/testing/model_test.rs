@@ -336,6 +336,15 @@ impl Answer {
             _ => Ok(self.reply()),
         }
     }
+
+    /// Returns true if the ask was answered, with a reply or with the error of its variant.
+    #[must_use]
+    pub fn is_answered(&self) -> bool {
+        matches!(
+            self.answered.received,
+            Some(Received::Reply(..) | Received::Failed(..))
+        )
+    }
 }
 
 impl Debug for Answer {
