@@ -11,6 +11,7 @@ use crate::manifest;
 use crate::model::names::{snake_case, unraw};
 use crate::parse::list::report_duplicate;
 use crate::validate::references;
+use crate::validate::skipped_fields::skips;
 use crate::wording::near::nearest;
 use crate::wording::{durable, row as say};
 
@@ -145,6 +146,9 @@ fn add_field(row: &mut Row, field: &syn::Field, report: &mut Report) {
         .filter(|attr| attr.path().is_ident("row"))
     {
         report.on(attr, say::on_field(&column));
+    }
+    for (skip, conditions) in skips(&field.attrs) {
+        report.at_if(conditions, skip.span(), say::skipped(&column, &skip));
     }
     if row.is_sound
         && let Some(reference) = references(&ty).first()

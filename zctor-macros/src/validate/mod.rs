@@ -15,7 +15,7 @@ mod mail;
 mod methods;
 mod remote;
 mod replicated;
-mod skipped_fields;
+pub(crate) mod skipped_fields;
 mod tables;
 mod variants;
 mod worker;

@@ -2,7 +2,7 @@
 
 use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, quote};
-use syn::Variant;
+use syn::{Attribute, Variant};
 
 use super::attributes;
 use crate::diag::Report;
@@ -10,19 +10,28 @@ use crate::model::declared::Options;
 use crate::parse::list::{Entry, Form, entries};
 use crate::wording::remote as say;
 
-/// Checks the fields of a variant that is sent or stored.
+/// Checks the fields of a variant that is sent or stored. An attribute of the variant would skip them all.
 pub(super) fn check(variant: &Variant, options: &Options, report: &mut Report) {
     let is_stored = options.durable.is_some() || options.replicated.is_some();
     let variant_cfg = attributes::cfg(&variant.attrs);
-    for field in &variant.fields {
-        let field_cfg = attributes::cfg(&field.attrs);
-        let metas = field.attrs.iter().map(|attr| attr.meta.to_token_stream());
-        for (skip, skip_cfg) in metas.flat_map(entries).filter_map(skip_in) {
-            let conditions = quote!(#variant_cfg #field_cfg #skip_cfg);
-            let message = say::skipped_field(&skip.to_string(), is_stored);
+    if !variant.fields.is_empty() {
+        for (skip, conditions) in skips(&variant.attrs) {
+            let message = say::skipped("the fields of this variant", &skip, is_stored);
             report.at_if(conditions, skip.span(), message);
         }
     }
+    for (skip, conditions) in variant.fields.iter().flat_map(|field| skips(&field.attrs)) {
+        let message = say::skipped("this field", &skip, is_stored);
+        report.at_if(quote!(#variant_cfg #conditions), skip.span(), message);
+    }
+}
+
+/// Returns each word by which these attributes skip their item, with the `#[cfg]`s under which it does.
+pub(crate) fn skips(attrs: &[Attribute]) -> impl Iterator<Item = (Ident, TokenStream)> {
+    let item_cfg = attributes::cfg(attrs);
+    let metas = attrs.iter().map(|attr| attr.meta.to_token_stream());
+    let found = metas.flat_map(entries).filter_map(skip_in);
+    found.map(move |(skip, conditions)| (skip, quote!(#item_cfg #conditions)))
 }
 
 /// Returns the word by which an attribute skips its field, and the conditions of the `cfg_attr`s around it.

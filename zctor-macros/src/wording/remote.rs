@@ -1,5 +1,7 @@
 //! Error messages about `remote`, `evolvable`, `#[tag]` and `#[default]`.
 
+use proc_macro2::Ident;
+
 use crate::diag::Message;
 
 /// The options of `#[actor]` for remote actors.
@@ -71,14 +73,14 @@ pub(crate) fn serde_attribute() -> Message {
         )
 }
 
-pub(crate) fn skipped_field(skip: &str, is_stored: bool) -> Message {
+pub(crate) fn skipped(what: &str, skip: &Ident, is_stored: bool) -> Message {
     let fate = if is_stored {
         "stored"
     } else {
         "sent to other nodes"
     };
-    Message::new(format!("this field would be {fate} despite `#[serde({skip})]`"))
-        .help("to leave it out, move it into a struct that skips it")
+    Message::new(format!("{what} would be {fate} despite `#[serde({skip})]`"))
+        .help("to leave a field out, move it into a struct that skips it")
         .help("if only your own derive should skip it, derive on a separate type, and remove the attribute here")
         .note("zctor encodes the fields of a message itself, and serde's attributes apply only to your derive")
 }

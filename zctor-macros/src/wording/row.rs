@@ -1,5 +1,7 @@
 //! Error messages about `#[derive(Row)]`.
 
+use proc_macro2::Ident;
+
 use super::near::{list, nearest};
 use crate::diag::Message;
 
@@ -102,4 +104,11 @@ pub(crate) fn missing_field(name: &str, fields: &[&str]) -> Message {
     message
         .maybe_help(nearest(name, fields).map(|near| format!("did you mean `{near}`?")))
         .maybe_help((!fields.is_empty()).then(|| format!("an index can have {}", list(fields))))
+}
+
+pub(crate) fn skipped(column: &str, skip: &Ident) -> Message {
+    Message::new(format!("`{column}` would be stored despite `#[serde({skip})]`"))
+        .help("to leave it out of the table, remove the field from this struct")
+        .help("if only your own derive should skip it, derive on a separate type, and remove the attribute here")
+        .note("each field is a column, and serde's attributes apply only to your derive")
 }

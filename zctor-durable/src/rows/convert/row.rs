@@ -39,7 +39,8 @@ const MAX_INDEXED_BYTES: usize = 2_000;
 /// # Columns
 ///
 /// The type of a column follows from the `Deserialize` of its field. An `Option` is nullable, and a newtype is
-/// stored as its content. `#[serde(…)]` on the struct or on its fields has no effect on the table.
+/// stored as its content. `#[serde(…)]` on the struct or on its fields does not change the table, so `#[serde(skip)]`
+/// on a field is a compile error.
 ///
 /// | field | column |
 /// |---|---|
