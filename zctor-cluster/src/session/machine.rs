@@ -31,6 +31,8 @@ pub(crate) struct Session {
     peer_has_release: bool,
     /// A list that has overtaken the payload with the peer's level.
     early_peers: Option<Vec<Contact>>,
+    /// The notice of the peer's shutdown has overtaken that payload.
+    shuts_down_early: bool,
     state: State,
     /// The time limit of the state. Each frame of an established session moves it.
     expires: Duration,
@@ -90,6 +92,7 @@ impl Session {
             peer_limit: 0,
             peer_has_release: false,
             early_peers: None,
+            shuts_down_early: false,
             state: State::AwaitHello,
             expires: now + local.timing.handshake(),
             last_heard: now,
@@ -266,8 +269,10 @@ impl Session {
             (Frame::Peers(peers), State::AwaitLevel(_)) => self.early_peers = Some(peers),
             (Frame::Ping(probe), State::Up | State::AwaitLevel(_)) => {
                 self.outgoing.push_control(Frame::Pong(probe));
-                if probe == SHUTDOWN_PING {
-                    self.events.push_back(Event::ShutsDown);
+                match probe {
+                    SHUTDOWN_PING if up => self.events.push_back(Event::ShutsDown),
+                    SHUTDOWN_PING => self.shuts_down_early = true,
+                    _ => {}
                 }
             }
             (Frame::Pong(probe), State::Up) => self.events.push_back(Event::Alive(probe)),
@@ -386,6 +391,9 @@ impl Session {
         });
         self.events
             .extend(self.early_peers.take().map(Event::Peers));
+        if self.shuts_down_early {
+            self.events.push_back(Event::ShutsDown);
+        }
     }
 
     fn begin_leave(&mut self, now: Duration, end: End) -> &mut Leave {

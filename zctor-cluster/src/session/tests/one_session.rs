@@ -196,6 +196,20 @@ fn peer_without_a_release_joins_with_its_level() {
 }
 
 #[test]
+fn notice_of_a_shutdown_that_overtakes_the_level_follows_the_join() {
+    let mut session = awaiting_level();
+    session.receive(START, &encoded(4, &Frame::Ping(0)));
+    assert_eq!(session.next_event(), None);
+    session.receive(
+        START,
+        &encoded(5, &Frame::Payload(b"12345678\x05\x00\x01\x03")),
+    );
+    assert!(matches!(session.next_event(), Some(Event::Up { .. })));
+    assert_eq!(session.next_event(), Some(Event::Peers(Vec::new())));
+    assert_eq!(session.next_event(), Some(Event::ShutsDown));
+}
+
+#[test]
 fn peer_without_a_release_or_a_level_ends_the_handshake() {
     let node = "b".to_owned();
     let short = encoded(4, &Frame::Payload(b"1234"));
