@@ -33,8 +33,6 @@ impl PaymentsActor for PaymentsState {
         cents: u64,
         ctx: &mut Context<Payments>,
     ) -> zctor::Result<Result<(), Declined>> {
-        let job = ctx.message_id().ok_or("each job has an ID")?;
-        println!("order {order} is charged by the job {job}");
         // The provider charges once for each key. A restored backup can store this job again with another ID, but the
         // order stays the same.
         let idempotency_key = format!("charge-order-{order}");

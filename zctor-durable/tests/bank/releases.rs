@@ -102,6 +102,11 @@ fn role_without_right_to_upgrade_starts_after_administrator_has() {
     let mut load = Load::start(&balancer);
     load.progress();
 
+    let refusal = new.try_start(current, &url);
+    let refusal = refusal.expect_err("the node has started without its migration");
+    assert!(refusal.contains("zctor-durable schema"), "{refusal}");
+    load.progress();
+
     let mut schema = Command::new(env!("CARGO_BIN_EXE_zctor-durable"));
     server.sql(&zctor_rig::succeeds(schema.arg("schema")));
     server.sql(&zctor_rig::succeeds(

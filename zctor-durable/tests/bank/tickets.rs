@@ -9,7 +9,6 @@ mod releases;
 mod rollout;
 mod soak;
 
-use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -29,8 +28,14 @@ const EVENT_SHARD: u8 = 70;
 /// An order is cancelled if its ask or its job has given up.
 const CANCELLED: &str = "SELECT count(*) FROM zctor.orders WHERE status = 'Cancelled'";
 
-/// The example logs this between the order and the job's ID, at each attempt.
-const CHARGE_LINE: &str = " is charged by the job ";
+/// Records each charge job that any release stores. An audit then finds a job that was stored twice or whose ID has
+/// changed, which the provider's idempotency key hides.
+const RECORD_CHARGES: &str = "CREATE TABLE public.charge_jobs (sender text, id bigint);
+    CREATE FUNCTION public.record_charge() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
+        BEGIN INSERT INTO public.charge_jobs VALUES (NEW.lane, NEW.id); RETURN NULL; END $$;
+    CREATE TRIGGER record_charge AFTER INSERT ON zctor.zctor_messages FOR EACH ROW
+        WHEN (NEW.kind = 'Payments' AND position('Charge'::bytea IN NEW.body) > 0)
+        EXECUTE FUNCTION public.record_charge()";
 
 const TICKETS: Example = Example {
     package: "zctor-durable",
@@ -46,17 +51,6 @@ fn last_release() -> &'static Path {
     static PROGRAM: LazyLock<PathBuf> =
         LazyLock::new(|| TICKETS.released(&["bank"], "ZCTOR_LAST_TICKETS"));
     &PROGRAM
-}
-
-/// Finds a job that was stored twice or whose ID has changed, which the provider's idempotency key hides.
-#[track_caller]
-fn assert_one_job_charges_each_order(log: &str) {
-    let mut jobs = HashMap::new();
-    for line in log.lines() {
-        if let Some((order, job)) = line.split_once(CHARGE_LINE) {
-            assert_eq!(*jobs.entry(order).or_insert(job), job, "{order}");
-        }
-    }
 }
 
 struct Shop {
@@ -81,6 +75,7 @@ impl Shop {
             arguments.iter().for_each(|it| node.argument(*it));
         }
         start_all(&mut nodes, program, url);
+        server.sql(RECORD_CHARGES);
         nodes[0].answer(&Request::post(format!("/events/1/open/{seats}")));
         let orders = 0;
         let shop = Shop {
@@ -198,7 +193,8 @@ impl Shop {
         let ended =
             "count(*) FROM orders WHERE status IN ('Paid', 'SoldOut', 'Declined', 'Cancelled')";
         assert_eq!(number(ended), self.orders);
-        assert_one_job_charges_each_order(&self.logs());
+        let repeated = "count(DISTINCT id) - count(DISTINCT sender) FROM public.charge_jobs";
+        assert_eq!(number(repeated), 0);
         let wrong = "count(*) FROM orders WHERE cents <> CASE status WHEN 'Paid' THEN 4500 * seats ELSE 0 END";
         assert_eq!(number(wrong), 0);
         assert_eq!(number("count(*) FROM zctor.zctor_dead_letters"), 0);
@@ -224,7 +220,8 @@ fn kills_and_freezes_leave_no_order_open() {
         shop.wait_until_all_nodes_have_jobs();
     }
     assert!(shop.audit() > 20);
-    assert!(shop.logs().contains(CHARGE_LINE));
+    let recorded = "SELECT count(DISTINCT sender) > 20 FROM public.charge_jobs";
+    assert_eq!(shop.server.sql(recorded), "t");
 }
 
 #[test]

@@ -11,7 +11,7 @@ use zctor_rig::bank::{Node, Tables};
 use zctor_rig::http::Request;
 use zctor_rig::{Folder, Server, fastrand, wait_for};
 
-use super::{CANCELLED, Shop, assert_one_job_charges_each_order, last_release, order, program};
+use super::{CANCELLED, Shop, last_release, order, program};
 use crate::setup::{File, start_all};
 
 const ARGUMENTS: [&str; 3] = ["--wait=0", "--provider-delay=0", "--hold=3600"];
@@ -139,7 +139,6 @@ fn update_kill_and_rollback_on_sqlite_strand_no_job() {
         seats.body(),
         format!("{} free, 0 held, {paid} sold", 12 - paid)
     );
-    assert_one_job_charges_each_order(&node.log());
     assert_mails(&node.log(), 12);
 }
 
