@@ -275,7 +275,8 @@ enum ExitOriginForm {
     },
 }
 
-/// The form of a [`Progress`]. The reserved numbers are sent as 0, and ignored.
+/// The form of a [`Progress`]. The reserved numbers keep the positions that the last release reads. They are sent as 0,
+/// and ignored.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Report {
     #[serde(with = "IntakeForm")]

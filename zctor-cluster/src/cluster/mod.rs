@@ -357,8 +357,8 @@ impl Cluster {
         self.driver.may_be_restarting(node)
     }
 
-    /// Returns the reason with the remedy, if this node has refused `node` `within` this time, because its zctor is
-    /// too old.
+    /// Returns the reason with the remedy, if this node has refused `node` for its old zctor, at most `within`
+    /// ago.
     #[doc(hidden)]
     #[must_use]
     pub fn refusal_of(&self, node: &str, within: Duration) -> Option<String> {

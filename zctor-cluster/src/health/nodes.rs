@@ -46,7 +46,7 @@ pub(super) fn write(report: &mut Report, node: &str, overview: &Overview, is_run
         let outdated = overview.outdated.iter().map(|(name, reason)| {
             Problem::warning(format!("node `{name}` is refused: {reason}"))
                 .plural("nodes are refused, because their zctor is too old")
-                .detail("This ends when it is upgraded, or a minute after it has stopped.")
+                .detail("The warning ends when that node is upgraded, or a minute after it has stopped.")
         });
         outdated.chain(problems(node, overview)).collect()
     } else {

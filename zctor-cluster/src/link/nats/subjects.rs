@@ -2,7 +2,7 @@
 //!
 //! A node is asked for lanes at `PREFIX.NODE.open`. Each end of a lane receives at
 //! `PREFIX.NODE.ID`, with a random ID, and gives that as the reply subject of its messages.
-//! The ID ends in [`WITH_BUDGET`].
+//! The ID ends in [`WITH_BUDGET`], because the last release keeps to a budget only then.
 //! Nodes that start under one name find each other at `PREFIX.NODE.claim`.
 
 use async_nats::Subject;

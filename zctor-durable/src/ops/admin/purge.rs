@@ -161,7 +161,7 @@ impl Admin {
         Ok(left)
     }
 
-    /// No withdrawal finds a job that has just become a dead letter, if this node does not know its worker.
+    /// Deletes the dead letters of a sender's jobs. A withdrawal misses a new one if this node does not know its worker.
     async fn delete_dead_jobs(
         &self,
         sender: &Address,
