@@ -6,8 +6,8 @@ use std::task::{self, Poll};
 use std::thread;
 
 use checker::{advance, coin, pause, pick, saw, settle};
-use zctor::sending::WeakHandle;
 use zctor::prelude::*;
+use zctor::sending::WeakHandle;
 
 use crate::actors::{Agent, AgentState, Deferred, Narrow, Plain, State, agent, end};
 use crate::ledger::{Act, Entry, Item, Ledger, Outcome, check, ledger};

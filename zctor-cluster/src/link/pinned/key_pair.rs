@@ -94,7 +94,7 @@ mod tests {
             .clone_from(&victim.key.cert);
         let (keyring, mut peers) = (Keyring::default(), Vec::new());
         let [a, b] = [("a", honest), ("b", forged)].map(|(name, keys)| {
-            let key = Some(keys.public_key().to_vec());
+            let key = keys.public_key().to_vec();
             let link = Pinned::bind(keys, keyring.clone(), &[], 0).unwrap();
             let endpoint = block_on(link.listen(name)).unwrap();
             peers.push(Peer {
