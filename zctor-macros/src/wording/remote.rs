@@ -80,8 +80,8 @@ pub(crate) fn skipped(what: &str, skip: &Ident, is_stored: bool) -> Message {
         "sent to other nodes"
     };
     Message::new(format!("{what} would be {fate} despite `#[serde({skip})]`"))
-        .help("to leave a field out, move it into a struct that skips it")
-        .help("if only your own derive should skip it, derive on a separate type, and remove the attribute here")
+        .help("remove the attribute; to hide a field in your own output, derive on a separate type")
+    .help("to keep a secret out, move it into a struct that skips it, in a separate deployment: that changes the message")
         .note("zctor encodes the fields of a message itself, and serde's attributes apply only to your derive")
 }
 

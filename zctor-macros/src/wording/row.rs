@@ -107,8 +107,10 @@ pub(crate) fn missing_field(name: &str, fields: &[&str]) -> Message {
 }
 
 pub(crate) fn skipped(column: &str, skip: &Ident) -> Message {
-    Message::new(format!("`{column}` would be stored despite `#[serde({skip})]`"))
-        .help("to leave it out of the table, remove the field from this struct")
-        .help("if only your own derive should skip it, derive on a separate type, and remove the attribute here")
-        .note("each field is a column, and serde's attributes apply only to your derive")
+    Message::new(format!(
+        "`{column}` would be stored despite `#[serde({skip})]`"
+    ))
+    .help("remove the attribute; to hide a field in your own output, derive on a separate type")
+    .help("to keep a secret out of the table, remove the field from this struct")
+    .note("each field is a column, and serde's attributes apply only to your derive")
 }
