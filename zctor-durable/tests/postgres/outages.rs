@@ -115,9 +115,16 @@ fn enum_whose_role_could_store_nothing_does_not_start_until_the_remedy() {
     within(10, || {
         let (server, system) = (Server::start(), system());
         let store = Store::open(&system, service_url(&server)).wait().unwrap();
-        for table in ["zctor_states", "zctor_shards"] {
+        for table in [
+            "states",
+            "shards",
+            "receipts",
+            "messages",
+            "failures",
+            "dead_letters",
+        ] {
             server.sql(&format!(
-                "REVOKE INSERT, UPDATE ON zctor.{table} FROM service"
+                "REVOKE INSERT, UPDATE ON zctor.zctor_{table} FROM service"
             ));
             let error = Wallet::durable(&store, |_| WalletState::default())
                 .wait()

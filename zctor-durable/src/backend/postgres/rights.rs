@@ -9,18 +9,23 @@ use super::statement::Statement;
 /// The names of tables, each with its privileges.
 type Rights = &'static [(&'static str, &'static [&'static str])];
 
+const ALL: &[&str] = &["SELECT", "INSERT", "UPDATE", "DELETE"];
+
 pub(super) const TO_START: Rights = &[
     ("zctor_migrations", &["SELECT"]),
     ("zctor_node_releases", &["SELECT", "INSERT", "DELETE"]),
 ];
 
-pub(super) const TO_HAVE_A_KEY: Rights =
-    &[("zctor_node_keys", &["SELECT", "INSERT", "UPDATE", "DELETE"])];
+pub(super) const TO_HAVE_A_KEY: Rights = &[("zctor_node_keys", ALL)];
 
 /// A node that only calls others does not need these.
 pub(super) const TO_RUN_KEYS: Rights = &[
     ("zctor_states", &["SELECT", "INSERT", "UPDATE"]),
     ("zctor_shards", &["SELECT", "INSERT", "UPDATE"]),
+    ("zctor_receipts", ALL),
+    ("zctor_messages", ALL),
+    ("zctor_failures", ALL),
+    ("zctor_dead_letters", ALL),
 ];
 
 /// Fails if the role lacks one of the rights.
