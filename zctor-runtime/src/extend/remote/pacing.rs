@@ -37,6 +37,10 @@ pub(super) struct Pacing<P: Protocol> {
     recalls_when_late: bool,
 }
 
+#[expect(
+    clippy::large_enum_variant,
+    reason = "the large variant is the usual one"
+)]
 enum Source<P: Protocol> {
     Numbers(Numbers<P>),
     /// For a target that reports no progress, such as one with its own supervisor.
