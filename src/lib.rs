@@ -71,7 +71,7 @@
 //! | use tokio | `System::on_tokio` | [tokio](guide::tokio) |
 //! | reuse memory | [`object_pooling`] | [memory](guide::memory) |
 //! | handle errors | [`AskError`], [`TellError`], [`Failure`] | [errors](guide::errors) |
-//! | write code that is generic over actors | [`Protocol`](protocol_info::Protocol) in [`protocol_info`] | |
+//! | write code that is generic over actors | [`Protocol`] in [`protocol_info`] | |
 //! | understand a compile error | | [common mistakes](guide::common_mistakes) |
 //! | test | [`doubles`]; `sim` and `test` with the feature `test` | [testing and simulation](guide::testing) |
 //!
@@ -275,7 +275,7 @@ pub use zctor_runtime::{
     System, SystemBuilder, TellError,
 };
 
-// The names that examples import from the root. Their pages are in the modules.
+// The names that examples import from the root, or that the compiler often prints. Their pages are in the modules.
 #[doc(no_inline)]
 pub use crate::{
     events_and_stats::{Event, EventKind, EventKinds, Events, Metrics},
@@ -285,7 +285,7 @@ pub use crate::{
     },
     object_pooling::{Pool, PoolError, Pooled},
     pools_and_topics::{ActorPool, PoolOf, ResizeError, Slow, Subscription, Topic},
-    protocol_info::{HandleOf, HandledBy, Overflow, Thread, Variant},
+    protocol_info::{HandleOf, HandledBy, Output, Overflow, Protocol, Thread, Variant},
     sending::{Ask, NotSent, Tell, wait},
     spawning::{ActorId, NotSpawned},
     stopping::{ExitReason, ShutdownError, Stopped},
