@@ -226,10 +226,10 @@ fn open_is_refused_beside_a_running_node_without_a_key_but_not_beside_its_row() 
     plain.deposit("alice", 1);
     let error = refusal(Store::builder(url));
     has(&error, &["`plain`", "has no key", "`Store::join`"]);
-    assert!(!error.contains("GRANT"), "{error}");
+    assert!(!error.contains("restart it"), "{error}");
     // A node that has recorded no release may also lack its rights.
     server.sql("DELETE FROM zctor.zctor_node_releases");
-    is_refused(url, &["`plain`", "GRANT", "restart that node"]);
+    is_refused(url, &["`plain`", "restart it", "the warning at its start"]);
     assert_eq!(plain.deposit("alice", 1), 2);
 
     plain.stop();
