@@ -97,6 +97,7 @@ impl ActorLabel {
         ActorLabel { protocol, id, name }
     }
 
+    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     pub(crate) fn keyed(
         protocol: &'static str,
         id: ActorId,
