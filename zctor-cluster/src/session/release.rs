@@ -1,6 +1,6 @@
 //! The releases of zctor with which this one has sessions, and the nodes that were refused for theirs.
 //!
-//! A hello ends with the release of its sender. The hello of [`OLDEST`] has none, and looks like that of the releases
+//! A hello ends with the release of its sender. The hello of [`OLDEST`] has none, and looks like the hello of any release
 //! before it. Only the *level* in its first payload tells them apart, so such a session waits for that payload.
 
 use std::collections::BTreeMap;

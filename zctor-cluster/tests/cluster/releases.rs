@@ -150,7 +150,7 @@ fn health(node: &Cluster) -> Vec<String> {
     problems.map(|(_, problem)| problem.text).collect()
 }
 
-/// The names of the old node sort before and after that of the new one, so each of the two decides first.
+/// The names of the old node sort before and after the name of the new one, so each of the two decides first.
 const OLD_NAMES: [&str; 2] = ["a", "z"];
 
 #[test]

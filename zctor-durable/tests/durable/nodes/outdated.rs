@@ -15,7 +15,7 @@ use crate::rig::fails_with;
 
 const REMEDY: &str = "upgrade node `old` to 0.1.7 first";
 
-/// Starts the host `old`, whose links look like those of 0.1.6.
+/// Starts the host `old`, which looks like 0.1.6 on its links.
 async fn old_host(fleet: &Fleet) -> Durable<Notebook> {
     let node = fleet.sim.node("old");
     let config = Config::new("old", disguise::disguised(&node, 2));
