@@ -80,6 +80,14 @@ pub fn assert_all_keys_have(node: &Node, cents: u64) {
 /// The path of a store in SQLite.
 pub struct File(pub String);
 
+impl File {
+    pub fn execute(&self, statements: &str) {
+        let file = Connection::open(&self.0).unwrap();
+        file.busy_timeout(zctor_rig::patience()).unwrap();
+        file.execute_batch(statements).unwrap();
+    }
+}
+
 impl Tables for File {
     fn rows(&self, query: &str) -> Vec<String> {
         let file = Connection::open_with_flags(&self.0, OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();

@@ -137,10 +137,8 @@ impl Fault {
     pub(super) fn about_a_table(&self) -> Option<String> {
         let code = self.rollback_code()?;
         let classes = ["0A", "23502", "40P01", "42", "55", HIDDEN_ROWS];
-        let error = self
-            .of_server()
-            .filter(|_| classes.iter().any(|class| code.starts_with(class)))?;
-        Some(plain(error.message()))
+        let is_about_it = classes.iter().any(|class| code.starts_with(class));
+        (is_about_it && self.of_server().is_some()).then(|| self.server_message())
     }
 
     /// Returns true if a prepared statement is missing, or its name is taken, as behind a pooler.

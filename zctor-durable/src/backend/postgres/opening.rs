@@ -10,7 +10,7 @@ use super::connection::Connection;
 use super::errors::{Fault, ISOLATION_REMEDY};
 use super::migrations::{MIGRATIONS, is_for_workers};
 use super::schema::{
-    self, ATTEMPTS, CREATION, Index, PAUSE, RECORDED, TURN, fill_in, has, identifier, in_turn,
+    self, ATTEMPTS, CREATION, Index, PAUSE, TURN, fill_in, has, identifier, in_turn,
 };
 use super::statement::Statement;
 use super::{Target, callers, flaws, indexes, rights, store_row};
@@ -102,7 +102,7 @@ async fn applied(connection: &Connection, schema: &str) -> Result<usize, Fault> 
         return Ok(0);
     }
     rights::require(connection, schema, rights::TO_START).await?;
-    let select = Statement::new(fill_in(RECORDED, schema));
+    let select = Statement::new(fill_in(&schema::recorded(), schema));
     Ok(connection.query_one(&select).await?.try_get::<_, i32>(0)? as usize)
 }
 

@@ -44,17 +44,6 @@ pub(super) const IS_TABLE_OF_ROWS: &str = r#"EXISTS (
         AND strpos(p.prosrc, format('."%s" IN ROW EXCLUSIVE MODE', t.relname)) > 0
 )"#;
 
-/// The query for the latest migration, or for 0 if all must be repeated. That is so if they were applied under another
-/// name of the schema, because their functions use the tables of that name. It is also so if the SQL of a release without
-/// the list has replaced the functions, which `zctor_join_1` shows by the lack of its refusal.
-pub(super) const RECORDED: &str = "SELECT coalesce((
-        SELECT max(number) FROM {schema}.zctor_migrations WHERE applied_in = {schema_text}
-        HAVING max(number) < 13 OR EXISTS (
-            SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
-            WHERE n.nspname = {schema_text} AND p.proname = 'zctor_join_1' AND strpos(p.prosrc, 'ZC008') > 0
-        )
-    ), 0)";
-
 const OBJECTS: &str = "ARRAY(
     SELECT o.oid FROM (SELECT oid, relnamespace FROM pg_class UNION ALL SELECT oid, pronamespace FROM pg_proc) o
     JOIN pg_namespace n ON n.oid = o.relnamespace WHERE n.nspname = {schema_text}
@@ -129,7 +118,7 @@ pub(in crate::backend) fn migrate(schema: &str, migrations: &[Migration]) -> Str
         .replace("{migrations}", &steps)
         .replace("{latest}", &migrations.len().to_string())
         .replace("{values}", &values(migrations))
-        .replace("{recorded}", RECORDED)
+        .replace("{recorded}", &recorded())
         .replace("{store_text}", &literal(&qualified(schema, "zctor_store")))
         .replace("{rights}", include_str!("sql/rights.sql"))
         .replace("{callers}", &restricting_block("is_new"))
@@ -230,11 +219,29 @@ fn holds(schema: &str, name: &str, test: &str) -> String {
 
 /// Returns the condition that the schema has this function, and that it uses the schema's own tables.
 pub(super) fn has(schema: &str, function: &str) -> String {
-    let (name, prefix) = (literal(schema), literal(&identifier(schema)));
+    let tables = format!("{} || '.zctor_'", literal(&identifier(schema)));
+    function_contains(&literal(schema), function, &tables)
+}
+
+/// Returns the query for the latest migration, or for 0 if all must be repeated. That is so if they were applied under
+/// another name of the schema, because their functions use the tables of that name. It is also so if the SQL of a release
+/// without the list has replaced the functions, which `zctor_join_1` shows by the lack of its refusal.
+pub(super) fn recorded() -> String {
+    let refuses = function_contains("{schema_text}", "zctor_join_1", "'ZC008'");
+    format!(
+        "SELECT coalesce((
+        SELECT max(number) FROM {{schema}}.zctor_migrations WHERE applied_in = {{schema_text}}
+        HAVING max(number) < 13 OR {refuses}
+    ), 0)"
+    )
+}
+
+/// Returns the condition that the body of a function contains `text`. Both `schema` and `text` are SQL.
+fn function_contains(schema: &str, function: &str, text: &str) -> String {
     format!(
         "EXISTS (
     SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
-    WHERE n.nspname = {name} AND p.proname = '{function}' AND strpos(p.prosrc, {prefix} || '.zctor_') > 0
+    WHERE n.nspname = {schema} AND p.proname = '{function}' AND strpos(p.prosrc, {text}) > 0
 )"
     )
 }

@@ -38,6 +38,13 @@ const RECORD_OUTCOMES: &str = "
     CREATE TRIGGER record_step AFTER DELETE ON zctor.zctor_messages FOR EACH ROW
     WHEN (old.kind = 'Order' AND old.timer) EXECUTE FUNCTION public.record_step()";
 
+/// Records each charge job, because the provider's idempotency key hides one that is stored twice.
+const RECORD_CHARGES_ON_SQLITE: &str = "
+    CREATE TABLE charge_jobs (sender TEXT, id INTEGER);
+    CREATE TRIGGER record_charge AFTER INSERT ON zctor_messages
+    WHEN new.kind = 'Payments' AND instr(CAST(new.body AS TEXT), 'Charge') > 0
+    BEGIN INSERT INTO charge_jobs VALUES (new.lane, new.id); END";
+
 #[test]
 #[ignore = "needs PostgreSQL and the Git history"]
 fn update_and_orderly_rollback_strand_no_job() {
@@ -114,6 +121,7 @@ fn update_kill_and_rollback_on_sqlite_strand_no_job() {
     };
     node.start(released, &file.0);
     node.answer(&Request::post("/events/1/open/12"));
+    file.execute(RECORD_CHARGES_ON_SQLITE);
     place_four(&node, 0, "slow");
     wait_for_rows(&file, CHARGES, 4);
     node.terminate();
@@ -134,6 +142,10 @@ fn update_kill_and_rollback_on_sqlite_strand_no_job() {
     assert_eq!(count(&file, "orders WHERE status = 'Declined'"), 12 - paid);
     let charges = "zctor_states, json_each(state, '$.charges') WHERE kind = 'Payment'";
     assert_eq!(count(&file, charges), 12);
+    assert_eq!(
+        count(&file, "(SELECT DISTINCT sender, id FROM charge_jobs)"),
+        12
+    );
     let seats = node.answer(&Request::get("/events/1"));
     assert_eq!(
         seats.body(),
