@@ -49,7 +49,8 @@
 //! - **Supervisors** restart crashed actors with a new state. Handles and queued messages survive:
 //!   see [supervision](guide::supervision).
 //! - **Shutdown.** An actor stops when its last handle is dropped. A system stops when you call
-//!   [`shutdown`](System::shutdown) or drop its last clone.
+//!   [`shutdown`](System::shutdown) or drop its last clone. A shutdown lets the actors finish their
+//!   work, or returns an error that says what it has lost: see [the guide](guide::lifecycle#shutdown).
 //!
 //! # Where to look
 //!

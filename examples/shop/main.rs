@@ -110,6 +110,8 @@ fn main() -> zctor::Result<()> {
     over.store(true, Relaxed);
     let faults = trouble.map(|trouble| trouble.join().unwrap_or_default());
 
+    // The last planned panic must be over, because a crash in a shutdown makes it fail.
+    zctor::wait(system.idle())??;
     println!("{}", shop.running_tree());
     system.shutdown().wait()?;
     let (mut crashes, mut restarts) = (0, 0);

@@ -79,10 +79,11 @@ impl DeskActor for DeskState {
     }
     fn poll(&mut self, value: Duration, reply: Reply<()>, ctx: &mut Context<Desk>) {
         let later = ctx.system().sleep(value);
-        ctx.spawn(async move {
+        let key = ctx.spawn(async move {
             later.await;
             reply.send(());
         });
+        ctx.abort_at_stop(key);
     }
     async fn work(&mut self, value: Duration, ctx: &mut Context<Desk>) {
         ctx.system().sleep(value).await;
@@ -224,7 +225,11 @@ fn no_reply_of_a_long_poll_is_no_crash_in_a_shutdown() {
         let [a, b] = [(); 2].map(|()| Desk::spawn(&system, state.clone()));
         a.poll_on(b).unwrap();
         system.sleep(SECOND).await;
-        system.shutdown().await.unwrap();
+        let error = system.shutdown().await.unwrap_err().to_string();
+        assert!(
+            error.contains("was refused in the handler of `PollOn`"),
+            "{error}"
+        );
         assert_eq!(state.notes(), ["Shutdown", "Shutdown"]);
     });
 }

@@ -116,10 +116,11 @@ impl ClerkActor for ClerkState {
     }
     fn poll(&mut self, reply: Reply<()>, ctx: &mut Context<Clerk>) {
         let later = ctx.system().sleep(60 * SECOND);
-        ctx.spawn(async move {
+        let key = ctx.spawn(async move {
             later.await;
             reply.send(());
         });
+        ctx.abort_at_stop(key);
     }
     fn route(&self, other: ClerkHandle, reply: Reply<()>) {
         other.rationed().forward(reply);

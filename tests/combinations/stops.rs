@@ -1,4 +1,4 @@
-//! A graceful stop beside streams, marked work, crashed siblings and retries, with exact times, counts and reports.
+//! A graceful stop beside streams, futures, crashed siblings and retries, with exact times, counts and reports.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -27,8 +27,6 @@ enum Reader {
     #[batch(max = 100, within = "1h")]
     Row(u32),
     Notify(ReaderHandle),
-    /// Like `Notify`, and an error becomes a string.
-    Quote(ReaderHandle),
     #[reply((), error = String)]
     #[idempotent]
     #[breaker(failures = 1)]
@@ -80,9 +78,6 @@ impl ReaderActor for Log {
     }
     fn notify(&mut self, other: ReaderHandle) -> zctor::Result<()> {
         Ok(other.held(0)?)
-    }
-    fn quote(&mut self, other: ReaderHandle) -> zctor::Result<()> {
-        Ok(other.held(0).map_err(|error| format!("no luck: {error}"))?)
     }
     fn charge(&mut self) -> Result<(), String> {
         Err("the provider is down".into())
@@ -159,12 +154,12 @@ async fn attach(
 }
 
 /// Starts a future that takes this time, and whose message has this number.
-fn pipe(reader: &ReaderHandle, number: u32, takes: Duration, is_marked: bool) {
+fn pipe(reader: &ReaderHandle, number: u32, takes: Duration, is_work: bool) {
     act(reader, move |ctx| {
         let pause = ctx.system().sleep(takes);
         let key = ctx.pipe(pause, move |()| Reader::Item(number, Duration::ZERO));
-        if is_marked {
-            ctx.finish_before_stop(key);
+        if !is_work {
+            ctx.abort_at_stop(key);
         }
     });
 }
@@ -195,15 +190,17 @@ fn stop_from_outside_handles_the_items_that_were_read_and_reads_no_more() {
         let readers = [alone(), keys.get(0), library.second(), alone()];
         for (way, reader) in readers.into_iter().enumerate() {
             let read = attach(system, &reader, 100, |it| Reader::Item(it, 10 * MS)).await;
-            let before = read.take();
+            let mut before = read.take();
             match way {
                 0 | 1 => reader.stop(),
                 2 => library.stop(),
                 _ => system.shutdown().await.unwrap(),
             }
-            if way < 3 {
-                system.sleep(SECOND).await;
+            if way == 3 {
+                // A shutdown lets the stream run for as long as it keeps its actor busy.
+                before.extend(read.take().into_iter().chain([ENDED]));
             }
+            system.sleep(SECOND).await;
             assert!(before.len() >= 16 && read.take().is_empty());
             assert_eq!((log.take(), reader.dropped()), (then_stopped(before), 0));
             assert_reports(&[]);
@@ -226,8 +223,9 @@ fn stop_sends_the_end_of_a_stream_that_had_ended() {
 #[test]
 fn items_that_would_outlast_the_wait_are_reported_and_cause_no_kill() {
     simulate(async |system, log| {
-        // After the first item, four fifths of the rest of the child's 5 s remain for the others.
-        for (takes, handled) in [(900, 4), (1_800, 2), (3_000, 1)] {
+        // They were read before the handler proved slow. After the first one, four fifths of the rest of the child's
+        // 5 s remain for beginning the others.
+        for (takes, handled) in [(900, 5), (1_800, 2), (3_000, 1)] {
             let library = Library::start(system, log.clone()).await.unwrap();
             let reader = library.second();
             attach(system, &reader, 10, move |it| Reader::Item(it, takes * MS)).await;
@@ -259,7 +257,26 @@ fn items_of_spawned_children_leave_time_for_those_that_stop_last() {
 }
 
 #[test]
-fn result_of_marked_work_does_not_wait_behind_items() {
+fn spawned_children_with_slow_streams_stop_in_turn_and_lose_nothing() {
+    simulate(async |system, log| {
+        let library = Library::start(system, Log::default()).await.unwrap();
+        for child in [(); 3].map(|()| Reader::child(log.clone())) {
+            act(&library.second(), |ctx| {
+                act(&ctx.spawn_child(child).unwrap(), |ctx| {
+                    ctx.attach(stream::iter(0..100), |it| Reader::Item(it, 190 * MS));
+                });
+            });
+        }
+        system.sleep(5 * SECOND).await;
+        library.stop();
+        library.stopped().await;
+        assert_eq!(log.take().iter().filter(|it| **it == STOPPED).count(), 3);
+        assert_reports(&[]);
+    });
+}
+
+#[test]
+fn result_of_work_does_not_wait_behind_items() {
     simulate(async |system, log| {
         let reader = Reader::spawn(system, log.clone());
         pipe(&reader, 77, 1_500 * MS, true);
@@ -330,13 +347,13 @@ fn items_in_a_batch_are_handled_at_a_stop_and_reported_at_a_restart() {
 }
 
 #[test]
-fn restart_reports_items_and_marked_work() {
+fn restart_reports_items_and_work() {
     simulate(async |system, log| {
         let library = Library::start(system, log.clone()).await.unwrap();
         pipe(&library.second(), 7, 60 * SECOND, true);
         library.second().crash().unwrap();
         system.sleep(MS).await;
-        assert_reports(&["`finish_before_stop` are dropped: 1", "no disk"]);
+        assert_reports(&["have started are dropped: 1", "no disk"]);
 
         let library = Library::start(system, log.clone()).await.unwrap();
         let reader = library.second();
@@ -346,14 +363,14 @@ fn restart_reports_items_and_marked_work() {
         system.sleep(2 * SECOND).await;
         assert_eq!((log.take(), reader.dropped()), (then_stopped([0]), 3));
         assert_reports(&[
-            "the futures of `finish_before_stop` are dropped: 1",
+            "the futures that its handlers have started are dropped: 1",
             "have read ahead are dropped: 3",
         ]);
     });
 }
 
 #[test]
-fn stop_waits_for_marked_work_and_for_no_other() {
+fn stop_waits_for_work_and_for_no_other() {
     simulate(async |system, log| {
         for is_own_stop in [false, true] {
             let (reader, began) = (Reader::spawn(system, log.clone()), system.now());
@@ -364,7 +381,6 @@ fn stop_waits_for_marked_work_and_for_no_other() {
                 let key = ctx.attach(stream::pending(), Reader::Held);
                 ctx.finish_before_stop(key);
                 let key = ctx.spawn(future::pending());
-                ctx.finish_before_stop(key);
                 ctx.abort(key);
             });
             match is_own_stop {
@@ -380,7 +396,7 @@ fn stop_waits_for_marked_work_and_for_no_other() {
 }
 
 #[test]
-fn marked_work_that_hangs_is_reported_and_causes_no_kill() {
+fn work_that_hangs_is_reported_and_causes_no_kill() {
     simulate(async |system, log| {
         let (parent, began) = (Reader::spawn(system, Log::default()), system.now());
         let child = Reader::child(log.clone());
@@ -394,12 +410,12 @@ fn marked_work_that_hangs_is_reported_and_causes_no_kill() {
         parent.stopped().await;
         assert_eq!(log.take(), [0, STOPPED]);
         assert_eq!(system.now() - began, 4_200 * MS);
-        assert_reports(&["the futures of `finish_before_stop` are dropped: 1"]);
+        assert_reports(&["the futures that its handlers have started are dropped: 1"]);
     });
 }
 
 #[test]
-fn kill_drops_marked_work_and_items_immediately() {
+fn kill_drops_work_and_items_immediately() {
     simulate(async |system, log| {
         let reader = Reader::spawn(system, log.clone());
         pipe(&reader, 7, SECOND, true);
@@ -419,14 +435,13 @@ fn refusal_by_a_crashed_sibling_crashes_no_stopping_actor() {
         crashed.crash().unwrap();
         healthy.item(0, SECOND).unwrap();
         healthy.notify(crashed.clone()).unwrap();
-        healthy.quote(crashed.clone()).unwrap();
         healthy.item(1, MS).unwrap();
         system.sleep(MS).await;
         library.stop();
         library.stopped().await;
         assert_eq!(
             (log.take(), healthy.stats().failed()),
-            (then_stopped(0..2), 2)
+            (then_stopped(0..2), 1)
         );
 
         // An actor that does not stop still crashes, and the error still has its cause.

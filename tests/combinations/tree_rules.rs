@@ -9,7 +9,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use futures_util::future::{self, Either, FutureExt, LocalBoxFuture};
 use zctor::sim::Sim;
-use zctor::{AskError, System};
+use zctor::{AskError, ShutdownError, System};
 
 use crate::programs::MS;
 use crate::reports;
@@ -150,6 +150,17 @@ async fn bad_job(run: &mut Run) -> Verdict {
     Ok(())
 }
 
+/// These programs send to actors that stop earlier, so their shutdowns may fail by refusals.
+fn kills_none(result: &zctor::Result<()>) -> bool {
+    let error = result.as_ref().err();
+    error.is_none_or(|it| {
+        it.downcast_ref::<ShutdownError>()
+            .unwrap()
+            .killed()
+            .is_empty()
+    })
+}
+
 /// The tree or the system stops while jobs are on their way. No job fails by itself.
 async fn stop_under_load(run: &mut Run) -> Verdict {
     use Task::*;
@@ -165,12 +176,14 @@ async fn stop_under_load(run: &mut Run) -> Verdict {
     let (mut answers, mut counts) = (Vec::new(), [0; 6]);
     for _ in 0..run.rng.usize(1..8) {
         let task = run.pick(&[Succeed, SpawnChild, StartDynamic, SendByProtocol, TellOuter]);
-        // A stopping actor fires no timer, so a reply in one would make it wait like a long poll. A panic is a crash.
-        let ways = Vec::from_iter(
-            Way::ALL
-                .into_iter()
-                .filter(|way| !matches!(way, Way::Timer | Way::Spawn)),
-        );
+        // A stopping actor fires no timer, so a reply in one would make it wait like a long poll. A panic is a crash,
+        // and so is a refusal that has become a string.
+        let ways = Vec::from_iter(Way::ALL.into_iter().filter(|way| {
+            !matches!(
+                way,
+                Way::Timer | Way::Spawn | Way::Stringify | Way::PipeString
+            )
+        }));
         let mut job = run.job(places, &ways, task);
         let (first, way) = run.world.next(&mut job).unwrap();
         answers.push(first.ask(way, job, None));
@@ -181,7 +194,14 @@ async fn stop_under_load(run: &mut Run) -> Verdict {
     run.world.system.sleep(pause).await;
     if is_shutdown {
         let result = run.world.system.shutdown().await;
-        rule!(result.is_ok(), "a shutdown ends in time: {result:?}");
+        rule!(kills_none(&result), "a shutdown ends in time: {result:?}");
+        let error = result.map_or_else(|it| it.to_string(), |()| String::new());
+        // The first starts of that child fail by themselves.
+        let is_crash = |loss: &str| loss.contains("has crashed") && !loss.contains("\"late\"");
+        rule!(
+            !error.split(';').any(is_crash),
+            "a refusal is no crash: {error}"
+        );
     } else {
         (run.root.stop)();
         (&mut run.root.stopped).await;
@@ -215,7 +235,7 @@ async fn stop_under_load(run: &mut Run) -> Verdict {
     Ok(())
 }
 
-/// The tree or the system stops while its actors have streams and marked futures, and one of them may crash.
+/// The tree or the system stops while its actors have streams and futures, and one of them may crash.
 async fn stop_with_background_work(run: &mut Run) -> Verdict {
     use Source::*;
     let (is_shutdown, is_virtual) = (run.rng.bool(), run.world.hooks_take > Duration::ZERO);
@@ -229,7 +249,7 @@ async fn stop_with_background_work(run: &mut Run) -> Verdict {
     let mut feeds = Vec::new();
     for &at in places {
         let feed = Feed {
-            source: run.pick(&[Stream, BatchedStream, LatestStream, MarkedFuture]),
+            source: run.pick(&[Stream, BatchedStream, LatestStream, PipedFuture]),
             pause: run.up_to(5) + MS,
             takes: if is_slow { 400 * MS } else { run.up_to(2) },
             tells: run.pick(&SUPERVISED),
@@ -241,9 +261,11 @@ async fn stop_with_background_work(run: &mut Run) -> Verdict {
     let pause = run.up_to(8);
     run.world.system.sleep(pause).await;
     crashed.iter().for_each(|at| run.world.peer(*at).crash());
+    let mut claims_no_loss = false;
     if is_shutdown {
         let result = run.world.system.shutdown().await;
-        rule!(result.is_ok(), "no item causes a kill: {result:?}");
+        rule!(kills_none(&result), "no item causes a kill: {result:?}");
+        claims_no_loss = result.is_ok();
     } else {
         (run.root.stop)();
         (&mut run.root.stopped).await;
@@ -262,10 +284,14 @@ async fn stop_with_background_work(run: &mut Run) -> Verdict {
         let count = |it: &String| it.rsplit_once("are dropped: ")?.1.parse::<usize>().ok();
         let reported: usize = reports.iter().filter(names_actor).filter_map(count).sum();
         let lost = seen.fed - seen.eaten;
+        rule!(
+            lost == 0 || has_crashed || !claims_no_loss,
+            "a shutdown that loses an item fails: {at:?} {seen:?}"
+        );
         let is_right = match source {
             _ if !is_slow && !has_crashed => lost == 0 && reported == 0,
             // The report of its crash names that loss.
-            _ if has_crashed && (source == MarkedFuture || !is_virtual) => true,
+            _ if has_crashed && (source == PipedFuture || !is_virtual) => true,
             LatestStream => lost == 0 || reported > 0,
             // A crashed child also reports its queue.
             _ => reported == lost || has_crashed && reported > lost,

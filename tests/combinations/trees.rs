@@ -111,7 +111,7 @@ pub enum Source {
     Stream,
     BatchedStream,
     LatestStream,
-    MarkedFuture,
+    PipedFuture,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -451,10 +451,10 @@ macro_rules! program {
             }
             fn feed(&mut self, feed: Feed, ctx: &mut Context<Node>) {
                 let (world, at, system) = (Arc::clone(&self.world), self.at, ctx.system().clone());
-                if feed.source == Source::MarkedFuture {
+                if feed.source == Source::PipedFuture {
                     self.note(|seen| seen.fed += 1);
-                    let key = ctx.pipe(system.sleep(feed.pause), move |()| Node::Item(feed));
-                    return ctx.finish_before_stop(key);
+                    ctx.pipe(system.sleep(feed.pause), move |()| Node::Item(feed));
+                    return;
                 }
                 let bursts = stream::repeat(()).then(move |()| system.sleep(feed.pause));
                 ctx.attach(bursts.flat_map(|()| stream::iter(0..7)), move |_| {

@@ -102,19 +102,40 @@ fn blocking_work_continues_after_its_future_is_dropped() {
 }
 
 #[test]
-fn shutdown_does_not_wait_for_endless_blocking_work() {
+fn shutdown_fails_at_its_timeout_beside_endless_blocking_work() {
     within(30, || {
-        let system = system();
+        let builder = System::builder().shutdown_limit(Duration::from_millis(50));
+        let system = builder.build().unwrap();
         let gate = Gate::default();
         let wait = gate.clone();
         let stuck = system.spawn_blocking(move || wait.pass());
         gate.await_arrival();
-        system.shutdown().wait().unwrap();
+        let error = system.shutdown().wait().unwrap_err().to_string();
+        assert!(
+            error.ends_with("`spawn_blocking` has not finished in time"),
+            "{error}"
+        );
         // After the shutdown no blocking work starts.
         let late = system.spawn_blocking(|| 1);
         assert_eq!(late.wait(), Err(BlockingError::NotDone));
         gate.open();
         assert_eq!(stuck.wait(), Ok(()), "what was begun is finished");
+    });
+}
+
+#[test]
+fn blocking_work_that_shuts_down_does_not_wait_for_itself() {
+    within(30, || {
+        let system = System::builder()
+            .shutdown_limit(Duration::MAX)
+            .build()
+            .unwrap();
+        let (_reader, same) = (Reader::spawn(&system, Files), system.clone());
+        let work = system.spawn_blocking(move || {
+            zctor::wait(same.idle())??;
+            same.shutdown().wait()
+        });
+        work.wait().unwrap().unwrap();
     });
 }
 

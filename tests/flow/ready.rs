@@ -1,7 +1,7 @@
 //! The hook `ready`: a message that is not ready stays queued, and is offered again in order after
 //! each handled message.
 
-use crate::doors::{doors, doors_protocol, expect, take};
+use crate::doors::{assert_drops_held, doors, doors_protocol, expect, take};
 use crate::executors;
 use crate::support::{eventually, within};
 use std::collections::VecDeque;
@@ -231,7 +231,7 @@ fn ready_messages_keep_their_order() {
         let first = take(&log_of_both, 1100);
         assert!(first.iter().all(|(kind, _)| *kind == "a"));
         assert!(first.iter().map(|(_, number)| *number).eq(0..1100));
-        system.shutdown().wait().unwrap();
+        assert_drops_held(&system, "`B` (and 99 like it)");
     });
 }
 

@@ -1,7 +1,7 @@
 //! Messages held by `ready` are still queued: they count for the capacity, and each kind of end
 //! drops them.
 
-use crate::doors::{doors, doors_protocol, expect, take};
+use crate::doors::{assert_drops_held, doors, doors_protocol, expect, take};
 use crate::executors;
 use crate::support::{eventually, within};
 use std::sync::Arc;
@@ -157,7 +157,7 @@ fn message_that_evicts_a_held_one_wakes_the_actor() {
             assert_eq!(take(&log, 1), [("b", round)]);
         }
         assert!(actor.dropped() >= 20_000);
-        system.shutdown().wait().unwrap();
+        assert_drops_held(&system, "`A`");
     });
 }
 
@@ -181,7 +181,7 @@ fn new_message_wakes_an_actor_with_held_messages() {
             (free.queued(), small.queued()) == (1, 1)
         });
         drop((log, small_log));
-        system.shutdown().wait().unwrap();
+        assert_drops_held(&system, "`A`");
     });
 }
 

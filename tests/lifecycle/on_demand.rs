@@ -252,7 +252,8 @@ fn shutdown_handles_parked_messages_and_refuses_later_ones() {
     notes.add(2).unwrap();
     notes.held().unwrap();
     let all = notes.all().timeout(Duration::from_secs(60)).send();
-    sim.system().shutdown().wait().unwrap();
+    let error = sim.system().shutdown().wait().unwrap_err().to_string();
+    assert!(error.ends_with("has dropped the tell `Held`"), "{error}");
     assert_eq!(sim.block_on(all).unwrap().unwrap(), [2]);
     assert!(notes.dropped() == 1 && !notes.is_alive());
     let error = notes.add(3).unwrap_err();

@@ -67,7 +67,8 @@ impl NodeActor for Knot {
         let own = ctx.handle();
         let recipient = value.recipient(Node::Met);
         ctx.pipe(async { recipient }, Node::Piped);
-        ctx.pipe(std::future::pending(), |never: NodeHandle| Node::Met(never));
+        let endless = ctx.pipe(std::future::pending(), |never: NodeHandle| Node::Met(never));
+        ctx.abort_at_stop(endless);
         for silent in [true, false] {
             let with = own.clone();
             ctx.attach(Endless { silent, with }, Node::Met);

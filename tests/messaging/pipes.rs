@@ -140,7 +140,9 @@ impl ApiActor for Desk {
             let _value = value;
             answer.await.unwrap()
         };
-        self.last = Some(ctx.pipe(work, Api::Done));
+        let key = ctx.pipe(work, Api::Done);
+        ctx.abort_at_stop(key);
+        self.last = Some(key);
     }
     fn pipe_and_abort(&mut self, ctx: &mut Context<Api>) {
         let pipe = ctx.pipe(async { 1 }, Api::Done);

@@ -27,7 +27,8 @@ struct FetcherState;
 #[handlers]
 impl FetcherActor for FetcherState {
     fn fetch(&mut self, reply: Reply<(), u8>, ctx: &mut Context<Fetcher>) {
-        ctx.spawn(std::future::pending::<()>());
+        let key = ctx.spawn(std::future::pending::<()>());
+        ctx.abort_at_stop(key);
         std::thread::spawn(move || reply.fail(7));
     }
 }

@@ -4,6 +4,7 @@ use std::io::{Read, Write};
 use std::process::Stdio;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use zctor::EventKinds;
 use zctor::prelude::*;
 
@@ -191,10 +192,16 @@ fn forwarded_change_that_a_shutdown_refuses_is_reported_and_a_read_is_not() {
     within(60, || {
         let stderr = stderr_of(|| {
             let system = System::builder().shutdown_limit(HANG).build().unwrap();
-            let desk = Desk::spawn(&system, DeskState(Job::spawn(&system, JobState)));
+            let job = Job::spawn(&system, JobState);
+            let desk = Desk::spawn(&system, DeskState(job.clone()));
             let _calls = [desk.change().send(), desk.read().send()];
-            system.shutdown().wait().unwrap();
+            let mut shutdown = system.shutdown();
+            assert!((&mut shutdown).now_or_never().is_none());
+            job.stop();
+            shutdown.wait().unwrap();
+            eprintln!("its caller has the error");
         });
+        assert!(stderr.contains("its caller has the error"), "{stderr}");
         let report = "has stopped without answering a forwarded `Ping`";
         assert_eq!(stderr.matches(report).count(), 1, "{stderr}");
         assert!(!stderr.contains("`Hang`"), "{stderr}");

@@ -90,3 +90,13 @@ pub fn take(log: &Log, count: usize) -> Vec<(&'static str, u32)> {
         .map(|_| log.recv_timeout(HANG).unwrap())
         .collect()
 }
+
+/// Shuts down, which must fail because `ready` still holds this tell.
+#[track_caller]
+pub fn assert_drops_held(system: &zctor::System, tell: &str) {
+    let error = system.shutdown().wait().unwrap_err().to_string();
+    assert!(
+        error.contains(&format!("has dropped the tell {tell}")),
+        "{error}"
+    );
+}

@@ -70,7 +70,9 @@ impl RoomActor for RoomState {
         ctx: &mut Context<Room>,
     ) -> (Vec<String>, broadcast::Receiver<String>) {
         // An actor with a running pipe is not idle, so the room stays while its members are silent.
-        ctx.pipe(presence, |_| Room::Left);
+        let stay = ctx.pipe(presence, |_| Room::Left);
+        // A stop must not wait for the members, who leave only when the room has closed.
+        ctx.abort_at_stop(stay);
         let lines = self.members.subscribe();
         self.announce(format!("* a member has joined {}", ctx.key()));
         (self.history.iter().cloned().collect(), lines)

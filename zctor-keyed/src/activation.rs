@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Poll, Waker};
 
 use zctor::extend::guard::{catch, dispose};
-use zctor::extend::{Activation, Activator, Idle, OnDemand, Unused};
+use zctor::extend::{Activation, Activator, Idle, KeySet, OnDemand, Unused};
 use zctor::stopping::Place;
 use zctor::{ExitReason, Failure, System};
 
@@ -43,6 +43,7 @@ pub(crate) struct Kind<P: KeyedActor> {
     pub(crate) directory: Directory<Actor<P>>,
     pub(crate) spelling: Option<Spelling<P::Key>>,
     factory: Factory<P>,
+    keys: Arc<KeySet>,
 }
 
 impl<P: KeyedActor> Kind<P> {
@@ -58,6 +59,7 @@ impl<P: KeyedActor> Kind<P> {
             directory: Directory::new(),
             spelling,
             factory,
+            keys: KeySet::new::<P>(system, P::ZCTOR_DURABLE),
         }
     }
 }
@@ -200,6 +202,10 @@ impl<P: KeyedActor> Activator for Slot<P> {
 
     fn key(&self) -> Option<String> {
         Some(key::text(&self.key))
+    }
+
+    fn key_set(&self) -> Option<&KeySet> {
+        Some(&self.kind.keys)
     }
 
     fn admit(&self) -> Result<(), String> {

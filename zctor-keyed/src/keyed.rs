@@ -76,7 +76,7 @@ use crate::key::{AsKey, KeyedActor};
 /// | `kill()` | The current handler is cancelled at its `.await`, and `on_stop` does not run. The queued messages go to a new state. | Does nothing. |
 /// | `stopped().await` | Waits until the state that was running when you called `stopped()` has exited. The next one may have begun by then. | Is ready immediately. |
 /// | `started().await` | Waits until `on_start` has returned, or returns the reason why the start has failed. If the key is stopping, it waits for a new state. | Starts the actor without a message. |
-/// | `is_alive()` | True. | True until the system shuts down. Use [`is_active`](Keyed::is_active) instead. |
+/// | `is_alive()` | True. | True until a shutdown has stopped the keys. Use [`is_active`](Keyed::is_active) instead. |
 ///
 /// To get a message when an activation ends, use `ctx.monitor_incarnation`, because `ctx.monitor`
 /// waits for a permanent exit.

@@ -146,7 +146,7 @@ pub use crate::system::builder::SystemBuilder;
 pub use crate::system::clock::{Sleep, TimedOut, Timeout};
 pub use crate::system::events::{Events, NextEvent};
 pub use crate::system::shutdown::Shutdown;
-pub use crate::system::shutdown_result::ShutdownError;
+pub use crate::system::shutdown::error::ShutdownError;
 pub use crate::testing::doubles;
 #[cfg(feature = "test")]
 pub use crate::testing::{sim, test_kit};

@@ -20,10 +20,10 @@ use work::Work;
 /// Each limit is at most about 3 % above the measured count. Lower it when you have saved instructions.
 const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("tell to a busy actor", Work::Burst, Own, 212),
-    ("tell to an idle actor", Work::PingPong, Own, 625),
+    ("tell to an idle actor", Work::PingPong, Own, 636),
     ("ask from an actor", Work::ActorAsks, Own, 1_640),
     ("tell to a busy actor on tokio", Work::Burst, Tokio, 222),
-    ("tell to an idle actor on tokio", Work::PingPong, Tokio, 655),
+    ("tell to an idle actor on tokio", Work::PingPong, Tokio, 668),
     ("ask from an actor on tokio", Work::ActorAsks, Tokio, 1_700),
     ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_770),
     ("ask with a timeout", Work::Timeout, Tokio, 2_200),
@@ -32,7 +32,7 @@ const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("ask with all options", Work::AllOptions, Tokio, 3_680),
 ];
 
-const IDLE_BYTES: u64 = 720;
+const IDLE_BYTES: u64 = 745;
 
 const MESSAGES: u64 = 20_000;
 

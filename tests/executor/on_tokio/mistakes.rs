@@ -95,6 +95,13 @@ fn drop_of_the_system_in_a_task_handles_queued_messages_and_stops_actors() {
     });
 }
 
+#[track_caller]
+fn assert_lost_only_its_runtime(system: &System) {
+    let error = system.shutdown().wait().unwrap_err().to_string();
+    let ending = "gracefully; its tokio runtime was dropped while it had actors";
+    assert!(error.ends_with(ending), "{error}");
+}
+
 #[test]
 fn drop_of_the_runtime_handles_queued_messages_and_refuses_later_ones() {
     on_each_runtime(|runtime| {
@@ -108,7 +115,7 @@ fn drop_of_the_runtime_handles_queued_messages_and_refuses_later_ones() {
             .for_each(|it| it.add().unwrap());
         drop(runtime);
         assert_eq!(state.total.load(SeqCst), 10_000);
-        system.shutdown().wait().unwrap();
+        assert_lost_only_its_runtime(&system);
         let told = clerks[0].add().unwrap_err().to_string();
         let asked = clerks[0].total().wait().unwrap_err().to_string();
         let new = clerk(&system).total().wait().unwrap_err().to_string();
@@ -185,7 +192,7 @@ fn each_accepted_message_is_handled_while_the_runtime_is_dropped_under_load() {
             });
             eventually("messages flow", || state.total.load(SeqCst) > 0);
             drop(runtime);
-            system.shutdown().wait().unwrap();
+            assert_lost_only_its_runtime(&system);
             assert_eq!(sender.join().unwrap(), state.total.load(SeqCst));
         }
     });

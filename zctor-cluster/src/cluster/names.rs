@@ -40,7 +40,8 @@ impl Cluster {
     }
 
     /// Finds the actor that is registered under `name` on any node. If several nodes have
-    /// registered the name, returns the actor on the node whose own name sorts first.
+    /// registered the name, returns the actor on the node whose own name sorts first. An actor
+    /// that has had its turn in a shutdown is not found.
     ///
     /// This starts no actor, and does not give an actor for each key. If two nodes both get
     /// `NotFound` and then [`register`](Cluster::register) an actor, the name can have two actors.

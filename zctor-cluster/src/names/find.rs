@@ -88,8 +88,11 @@ impl Directory {
         nodes
     }
 
+    /// Skips the actors that a shutdown has closed, so that callers wait for their successors.
     pub(super) fn listed(&self, title: &Title) -> Vec<Lent> {
-        lock(&self.lists).alive(title).cloned().collect()
+        let lists = lock(&self.lists);
+        let is_open = |lent: &&Lent| !lent.export.actor.is_closed_by_shutdown();
+        lists.alive(title).filter(is_open).cloned().collect()
     }
 
     /// Asks `node` now, and returns the future of its answer.

@@ -36,13 +36,17 @@ where
     Arc::new(move |host, body, offers| {
         let (argument, spawn) = (decode(offers, || decode_value(body)), Arc::clone(&spawn));
         Box::pin(async move {
+            // A worker that started now would be recalled immediately.
+            if host.services.is_shutting_down() {
+                return Err(SHUT_DOWN.to_owned());
+            }
             let argument =
                 argument.map_err(|it| format!("its argument cannot be decoded: {it}"))?;
             let spawn =
                 || spawn(&host.system, argument).map_err(|error| plain(&format_args!("{error:?}")));
             let actor = catch(spawn).map_err(|panic| format!("its function {panic}"))?;
             let actor = actor.map_err(|error| match host.system.is_shutting_down() {
-                // Spawning fails during a shutdown, so the error is not blamed on the kind's function.
+                // Spawning fails late in a shutdown, so the error is not blamed on the kind's function.
                 true => SHUT_DOWN.to_owned(),
                 false => format!(
                     "its function has failed: {}",

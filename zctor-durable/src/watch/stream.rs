@@ -76,8 +76,8 @@ impl<T: 'static, E: 'static> PortSink for Decoder<T, E> {
 ///
 /// Each value is from a committed state, and is not older than the one before, unless the database was
 /// restored. Values may be skipped, but the latest always arrives. The stream follows its key from node to
-/// node. It ends when the system begins to shut down, or when another process has taken its SQLite file over.
-/// Drop it to stop watching.
+/// node. It ends in a shutdown, once the supervision trees have stopped, or when another process has taken its
+/// SQLite file over. Drop it to stop watching.
 ///
 /// # Examples
 ///

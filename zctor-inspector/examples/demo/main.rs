@@ -100,7 +100,8 @@ fn main() -> zctor::Result<()> {
     eprintln!("inspector: {}\n{COMMANDS}", inspector.url());
 
     let gate = market.gate();
-    let orders = thread::spawn(move || send_orders(&gate));
+    let for_orders = system.unowned();
+    let orders = thread::spawn(move || send_orders(&for_orders, &gate));
     let mut visitors = Vec::new();
     for line in io::stdin().lines() {
         let line = line?;
@@ -155,11 +156,11 @@ fn run(
     Ok(())
 }
 
-/// Sends about a hundred orders a second, in waves, until the gate has ended.
-fn send_orders(gate: &GateHandle) {
+/// Sends about a hundred orders a second, in waves, until the shutdown or the exit of the gate.
+fn send_orders(system: &System, gate: &GateHandle) {
     let begun = Instant::now();
     let mut order = 0;
-    while gate.order(order).is_ok() {
+    while !system.is_shutting_down() && gate.order(order).is_ok() {
         let seconds = begun.elapsed().as_secs_f64();
         let rate = 110.0 + 35.0 * (seconds / 7.0).sin() + 15.0 * (seconds / 1.7).sin();
         thread::sleep(Duration::from_secs_f64(1.0 / rate));

@@ -34,6 +34,9 @@ async fn run(system: System, state: State) {
     let mut burst_until = 0;
     for tick in 0_u64.. {
         system.sleep(TICK).await;
+        if system.is_shutting_down() {
+            return;
+        }
         let trouble = state.switch.get();
         // After a trouble, a program that has noticed it repairs the shop.
         if trouble.is_none() {
@@ -77,6 +80,9 @@ async fn client(system: System, state: State, shop: ShopHandle, conn: ConnHandle
             return;
         }
         system.sleep(TICK * (system.random() % 20) as u32).await;
+        if system.is_shutting_down() {
+            return;
+        }
     }
     match system.random() % 10 {
         _ if state.switch.is(Trouble::LongPolls) => drop(conn.watch().timeout(Duration::MAX).await),

@@ -17,6 +17,7 @@ mod races;
 mod room;
 #[cfg(unix)]
 mod rooms_example;
+mod shutdown;
 #[path = "../../../tests/support/mod.rs"]
 mod support;
 mod traffic;

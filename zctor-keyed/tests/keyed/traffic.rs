@@ -327,7 +327,16 @@ pub async fn race<P: Till>(system: &System, plan: Plan) {
             (system.random() % plan.messages.min(40)) as u32 * MS,
         )
         .await;
-        system.shutdown().await.unwrap();
+        let result = system.shutdown().await;
+        assert!(
+            result.is_ok() || plan.trouble >= Trouble::Exits,
+            "{result:?}"
+        );
+        let error = result
+            .as_ref()
+            .err()
+            .and_then(|it| it.downcast_ref::<zctor::ShutdownError>());
+        assert!(error.is_none_or(|it| it.killed().is_empty()), "{result:?}");
     }
     for finished in senders {
         // The end of the system drops its tasks.

@@ -1,7 +1,6 @@
 //! [`Singleton`]: an actor that runs while its node holds a lease.
 
 use std::fmt;
-use std::future::pending;
 use std::marker::PhantomData;
 use std::pin::pin;
 use std::sync::Arc;
@@ -10,7 +9,7 @@ use std::time::Duration;
 use futures_util::future::{Either, select};
 use tokio::sync::Semaphore;
 use zctor::extend::guard::{catch, dispose};
-use zctor::extend::{LogEntry, ShutdownPhase};
+use zctor::extend::{LogEntry, ShutdownHook, ShutdownPhase, Spawner};
 use zctor::{ExitReason, Handle, System};
 use zctor_cluster::Remote;
 
@@ -25,7 +24,8 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// This node's candidacy to run the one instance of an actor, from [`Coordinator::singleton`].
 ///
 /// The candidacy lasts until you call [`stop`](Singleton::stop) or the node leaves, even if you
-/// drop this value. A shutdown of the system stops the singleton, and releases the lease.
+/// drop this value. A shutdown of the system stops the instance in its turn, as if the call of `singleton` had spawned
+/// it, and then releases the lease.
 pub struct Singleton<P> {
     candidate: Arc<Candidate>,
     protocol: PhantomData<fn() -> P>,
@@ -81,19 +81,17 @@ impl Coordinator {
             stopping: Semaphore::new(0),
             stopped: Semaphore::new(0),
         });
+        let spawner = Spawner::new::<P>(self.cluster.system());
+        let mut spawn =
+            move |system: &System, token| spawner.spawn(system, || spawn(system, token));
         let running = Running(Arc::clone(&candidate));
         let work = format!("the singleton {name:?} to release its lease");
-        let mut actors_stop = self
+        let actors_stop = self
             .system()
             .shutdown_hook(ShutdownPhase::Actors, work.clone());
         let releasing = self.system().shutdown_hook(ShutdownPhase::Leases, work);
         self.system().spawn(async move {
-            let stop_at_shutdown = async {
-                actors_stop.due().await;
-                running.0.stopping.close();
-                pending::<()>().await;
-            };
-            unless(stop_at_shutdown, running.0.run::<P>(&mut spawn)).await;
+            running.0.run::<P>(&mut spawn, actors_stop).await;
             dispose(spawn);
             drop((running, releasing));
         });
@@ -133,11 +131,20 @@ impl<P: Remote> Singleton<P> {
 }
 
 impl Candidate {
-    async fn run<P: Remote>(&self, spawn: &mut (impl FnMut(&System, u64) -> P::Handle + Send)) {
+    /// A shutdown ends the candidacy, but leaves the instance to its turn, because younger actors may still need it.
+    async fn run<P: Remote>(
+        &self,
+        spawn: &mut (impl FnMut(&System, u64) -> P::Handle + Send),
+        mut shutdown: ShutdownHook,
+    ) {
         let system = self.coordinator.system();
-        loop {
+        let is_shutting_down = || self.coordinator.cluster.system().is_shutting_down();
+        while !is_shutting_down() {
             let acquire = self.coordinator.acquire(&self.name, self.duration);
-            match unless(self.stopping.acquire(), acquire).await {
+            match self.unless_ended(&mut shutdown, acquire).await {
+                Some(Ok(lease)) if is_shutting_down() => {
+                    return drop(lease.release().timeout(self.duration).await);
+                }
                 None | Some(Err(LeaseError::Closed)) => return,
                 Some(Err(error @ LeaseError::WrongGroup(_))) => return self.report(&error),
                 Some(Err(error)) => self.report(&error),
@@ -154,8 +161,18 @@ impl Candidate {
                     }
                 }
             }
-            unless(self.stopping.acquire(), system.sleep(RESTART_DELAY)).await;
+            let pause = system.sleep(RESTART_DELAY);
+            self.unless_ended(&mut shutdown, pause).await;
         }
+    }
+
+    /// Returns None if the candidacy is stopped or the system shuts down first.
+    async fn unless_ended<F: Future>(
+        &self,
+        shutdown: &mut ShutdownHook,
+        work: F,
+    ) -> Option<F::Output> {
+        unless(shutdown.due(), unless(self.stopping.acquire(), work)).await?
     }
 
     /// Publishes an instance, and ends it before its lease.

@@ -15,6 +15,7 @@ use crate::actor::failed_handler::unless_survived;
 use crate::actor::handler::Counters;
 use crate::actor::turn::Turn;
 use crate::cell::ending::Ended;
+use crate::cell::work::Doing;
 use crate::cell::{Cell, Core, in_own_frame, is_large};
 use crate::exit::{Exit, ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
@@ -110,7 +111,7 @@ where
                     .await; // Inside the block, `message` would enlarge the future of every actor.
                     turn.end();
                     if let Err(failure) = handled
-                        && let Some(failure) = unless_survived(&cell, failure)
+                        && let Some(failure) = unless_survived(&cell, failure, ctx.is_prompted())
                     {
                         break 'life LoopEnd::failed(cell.place(), failure);
                     }
@@ -121,6 +122,7 @@ where
                 }
                 if Extras::may_wait(&mut *state, &mut turn.mails, &mut ctx) {
                     woken().await;
+                    cell.set_doing(Doing::Work);
                     Extras::after_wait(&mut *state, &mut ctx);
                 }
             }
@@ -169,7 +171,7 @@ fn after_stop(
 ) -> LoopEnd {
     match stopped
         .err()
-        .and_then(|it| unless_survived(core, it))
+        .and_then(|it| unless_survived(core, it, false))
         .or(failure)
     {
         Some(failure) => LoopEnd::failed(Place::Stop, failure),

@@ -1,9 +1,12 @@
 //! The order in which an actor that exits stops its children.
 
+use std::any::TypeId;
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::vec;
 
 use crate::children::queue::QueueState;
-use crate::children::stop::Next;
+use crate::children::stop::{Entry, Next};
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 
@@ -35,10 +38,20 @@ pub(super) fn stop_order(
 /// Returns the children of `spawn_child`, the last one first. Consecutive children with
 /// `stops_concurrently` stop together.
 fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = Next> {
-    let (since, mut follows_concurrent) = (parent.system.events.since_start(), false);
-    std::iter::from_fn(move || {
+    let since = parent.system.events.since_start();
+    let take_last = move |parent: &dyn AnyActor| {
         let entry = lock(&parent.links().children).take_last()?;
         parent.share_stop_limit(entry.child.core(), since);
+        Some(entry)
+    };
+    let mut follows_concurrent = false;
+    let mut in_shutdown = None;
+    std::iter::from_fn(move || {
+        if parent.system.is_shutting_down() {
+            let rest = || by_enum(std::iter::from_fn(|| take_last(&*parent)));
+            return in_shutdown.get_or_insert_with(rest).next();
+        }
+        let entry = take_last(&*parent)?;
         // The list keeps exited children for a while, and they must not split a concurrent stop.
         if follows_concurrent && (entry.concurrent || entry.child.has_ended()) {
             return Some(Next::Together(entry));
@@ -46,4 +59,23 @@ fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = Next> {
         follows_concurrent = entry.concurrent;
         Some(Next::Afterwards(entry))
     })
+}
+
+/// Orders children as a shutdown orders all actors: by enum, the youngest first. One after another, many children would
+/// use up its timeout.
+fn by_enum(children: impl Iterator<Item = Entry>) -> vec::IntoIter<Next> {
+    let mut enums = BTreeMap::<TypeId, Vec<Entry>>::new();
+    for entry in children.filter(|it| !it.child.has_ended()) {
+        entry.child.exit_with_system();
+        let of_enum = entry.child.profile.id();
+        enums.entry(of_enum).or_default().push(entry);
+    }
+    let mut enums = Vec::from_iter(enums.into_values());
+    enums.sort_by_key(|entries| entries.last().map(|oldest| oldest.child.id));
+    let mut order = Vec::new();
+    for mut entries in enums.into_iter().rev().map(Vec::into_iter) {
+        order.extend(entries.next().map(Next::Afterwards));
+        order.extend(entries.map(Next::Together));
+    }
+    order.into_iter()
 }

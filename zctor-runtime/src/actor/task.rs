@@ -33,6 +33,7 @@ use std::task::{Context, Poll, ready};
 use async_task::{ScheduleInfo, WithInfo};
 
 use crate::actor::events::work::AbortedWork;
+use crate::actor::failed_handler::{end_without_start, is_start_cut_short};
 use crate::actor::stop_order::stop_order;
 use crate::cell::Core;
 use crate::cell::flags::WAITED;
@@ -116,6 +117,7 @@ pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
     core.set_waker(runnable.waker());
     // Not by `Runnable::schedule`, which clones and drops a waker.
     core.measure(ActorMeter::scheduled);
+    core.before_wake();
     executor.schedule(runnable, false);
 }
 
@@ -133,14 +135,28 @@ impl Future for ActorTask {
             if let State::Ended = task.state {
                 return Poll::Ready(());
             }
-            ready!(task.poll_stateless(cx));
+            ready!(task.poll_between_states(cx));
         }
     }
 }
 
 impl ActorTask {
-    /// Waits for the children or for the supervisor. Ready when the task has another [`State`].
+    /// Like [`poll_stateless`](ActorTask::poll_stateless), and shows whether that wait is work.
     #[cold]
+    fn poll_between_states(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        self.actor.begin_poll_without_state();
+        let polled = self.poll_stateless(cx);
+        if polled.is_pending() {
+            if !matches!(&self.state, State::StoppingChildren(it) if !it.children.waits_for_turns())
+            {
+                self.actor.end_poll_in_pause();
+            }
+            self.actor.after_poll();
+        }
+        polled
+    }
+
+    /// Waits for the children or for the supervisor. Ready when the task has another [`State`].
     fn poll_stateless(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let core = self.actor.core();
         match &mut self.state {
@@ -264,6 +280,7 @@ fn poll_flagged(
         return Poll::Ready(core.kill_reason());
     }
     core.resume_request();
+    tracker::set_other_poll(core.system_address());
     if core.is_dedicated() {
         let owner = Arc::clone(actor) as Arc<dyn Waiter>;
         tracker::set_owner(Some(owner));
@@ -291,7 +308,7 @@ fn poll_message_loop(
     cx: &mut Context<'_>,
 ) -> Poll<ExitReason> {
     core.system.ticker.begin_poll();
-    tracker::begin_poll(core.rests_waiting().then(|| core.waits()), cx);
+    tracker::begin_poll(core.id, core.rests_waiting().then(|| core.waits()), cx);
     let handled = core.handled.load(Relaxed);
     let polled = catch_unwind(AssertUnwindSafe(|| incarnation.as_mut().poll(cx)));
     load::count_handled(core.handled.load(Relaxed).wrapping_sub(handled));
@@ -300,6 +317,9 @@ fn poll_message_loop(
             let waits = tracker::end_poll(|| core.mark_waiting(), || Arc::clone(actor) as _);
             if waits != core.rests_waiting() {
                 core.set_rests_waiting(waits);
+            }
+            if core.needs_after_poll() {
+                actor.after_poll();
             }
             Poll::Pending
         }
@@ -315,9 +335,15 @@ fn reason_of(core: &Core, end: std::thread::Result<LoopEnd>) -> ExitReason {
     let (place, cause) = match end {
         Ok(LoopEnd::Orderly) => return core.orderly_reason(),
         Ok(LoopEnd::Shutdown(why)) => return ExitReason::ShutdownFor(why),
-        Ok(LoopEnd::Remote(reason)) => return *reason,
+        Ok(LoopEnd::Remote(reason)) => {
+            core.note_time_of_failure();
+            return *reason;
+        }
         Ok(LoopEnd::Failed(failed)) => {
             let (place, failure) = *failed;
+            if is_start_cut_short(core, place, &failure) {
+                return end_without_start(core, place, errors.cause_of(failure));
+            }
             (place, errors.cause_of(failure))
         }
         Err(payload) => (core.place(), Cause::panic(payload)),
@@ -326,6 +352,8 @@ fn reason_of(core: &Core, end: std::thread::Result<LoopEnd>) -> ExitReason {
     if let Place::Message(_) = place {
         core.count_crash(&crash);
     }
+    core.note_time_of_failure();
+    core.note_crash(&crash);
     if let Some(link) = core
         .parent_link()
         .filter(|_| core.may_go_on(ExitKind::Error))

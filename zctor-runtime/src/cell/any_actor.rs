@@ -189,10 +189,8 @@ impl dyn AnyActor + '_ {
     /// Kills the actor. The children of a supervisor are killed with it; those that another actor
     /// has spawned are stopped, each within its limit.
     pub(crate) fn kill(&self) {
-        match self.core().child_table() {
-            Some(_) => self.kill_all(),
-            None => self.kill_with(KILLED),
-        }
+        self.note_kill();
+        self.kill_by_kind();
     }
 
     /// Kills an actor that has not stopped within the timeout of the shutdown.
@@ -201,7 +199,14 @@ impl dyn AnyActor + '_ {
             // Otherwise its next activation would begin.
             self.set_flags(FINAL);
         }
-        self.kill();
+        self.kill_by_kind();
+    }
+
+    fn kill_by_kind(&self) {
+        match self.core().child_table() {
+            Some(_) => self.kill_all(),
+            None => self.kill_with(KILLED),
+        }
     }
 
     /// Kills the actor and all below it. Each actor kills its own children at once, so a kill goes
@@ -210,7 +215,7 @@ impl dyn AnyActor + '_ {
         self.kill_with(KILLED | KILLED_BELOW);
     }
 
-    fn kill_with(&self, flags: u16) {
+    fn kill_with(&self, flags: u32) {
         let core = self.core();
         core.set_flags(flags);
         if core.parent_link().is_some_and(ParentLink::is_supervised) || core.is_on_demand() {

@@ -3,7 +3,7 @@
 use std::any::{Any, TypeId};
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
-use std::sync::atomic::{AtomicBool, AtomicU16, AtomicU64, AtomicUsize};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Waker};
 use std::time::Duration;
@@ -36,6 +36,9 @@ pub(crate) struct Profile {
     pub(super) type_id: fn() -> TypeId,
     pub(crate) name: &'static str,
     pub(crate) variants: &'static [Variant],
+    pub(super) is_durable: bool,
+    /// The actor has neither messages nor children, like a `Task`.
+    pub(super) is_task: bool,
 }
 
 impl Profile {
@@ -56,12 +59,15 @@ pub(crate) struct Core {
     /// since the cell, its waker and its task refer to each other: only the end of the task, which
     /// the system enforces, frees them.
     holders: AtomicUsize,
-    pub(crate) id: ActorId,
+    /// The actor in whose handler, hook or future this one was spawned.
+    pub(super) spawner: Option<ActorId>,
     /// The time of the spawn, in nanoseconds since the start of the system.
     pub(crate) spawned: u64,
     pub(crate) stage: Stage,
     /// See `flags.rs`.
-    pub(crate) flags: AtomicU16,
+    pub(crate) flags: AtomicU32,
+    /// See `work.rs`.
+    pub(super) doing: AtomicU8,
     /// The actor rests in a handler that waits for other actors. Used by its task alone.
     waits: AtomicBool,
     pub(crate) overflow: Overflow,
@@ -72,6 +78,7 @@ pub(crate) struct Core {
     pub(crate) taken: Taken,
     /// Written by the actor alone, so counting needs no atomic read-modify-write.
     pub(crate) handled: AtomicU64,
+    pub(crate) id: ActorId,
     pub(crate) profile: &'static Profile,
     waker: OnceLock<Waker>,
     pub(crate) rare: OnceLock<Box<Rare>>,
@@ -85,7 +92,7 @@ pub(crate) struct Core {
     /// Tells if an on-demand or hosted actor is idle. It is written for each message, so it is beside the
     /// counter of the mailbox, whose cache line the actor has anyway.
     #[cfg(feature = "extend")]
-    pub(crate) rest: std::sync::atomic::AtomicU8,
+    pub(crate) rest: AtomicU8,
 }
 
 /// State that most actors do not need, allocated at its first use.
@@ -96,7 +103,6 @@ pub(crate) struct Rare {
     /// The actor belongs to a service: see `system/phases.rs`.
     is_service: AtomicBool,
     /// Set only for supervisors: see `supervised/root.rs`.
-    pub(super) is_spawned_child: AtomicBool,
     pub(super) gave_up: AtomicBool,
     /// The low bits of `handled` when a message last failed in its own handler: see `options/batches.rs`.
     pub(super) failed_at: AtomicU32,
@@ -156,13 +162,15 @@ impl Core {
         });
         Core {
             id,
+            spawner: tracker::spawner_in(system.address()),
             meter,
             holders: AtomicUsize::new(1 + usize::from(name.is_some())),
             spawned: u64::try_from(spawned).unwrap_or(u64::MAX),
             system,
             profile,
             overflow,
-            flags: AtomicU16::new(0),
+            flags: AtomicU32::new(0),
+            doing: AtomicU8::new(0),
             waits: AtomicBool::new(false),
             place: AtomicU16::new(0),
             taken: Taken::default(),
@@ -189,7 +197,7 @@ impl Core {
     /// Returns the address of the actor's system.
     #[inline]
     pub(crate) fn system_address(&self) -> usize {
-        Arc::as_ptr(&self.system).addr()
+        self.system.address()
     }
 
     pub(crate) fn id(&self) -> ActorId {
@@ -289,9 +297,9 @@ impl Core {
     #[inline]
     pub(crate) fn wake(&self) {
         if let Some(waker) = self.waker.get() {
-            // Prefetches the cache line of `flags`, which the task reads first. So this cache miss overlaps with
-            // the cache miss in the waker.
-            std::hint::black_box(self.flags.load(Relaxed));
+            // This also prefetches the cache line of `flags`, which the task reads first. So this cache miss overlaps
+            // with the cache miss in the waker.
+            self.before_wake();
             waker.wake_by_ref();
         }
     }

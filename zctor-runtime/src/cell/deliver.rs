@@ -267,7 +267,11 @@ impl<P: Protocol> Cell<P> {
         if const { P::ZCTOR_NUMBERED } && !self.is_ending() {
             self.mark_numbered(&mut envelope, Mark::Dropped);
         }
-        self.count_end(Some(P::kind(&envelope).name()), MessageEnd::of(fault));
+        let name = P::kind(&envelope).name();
+        self.count_end(Some(name), MessageEnd::of(fault));
+        if matches!(fault, Fault::Stopped) && P::terms(&envelope).is_none() {
+            self.note_dropped_tell(name);
+        }
         catch_panic::catch(|| P::refuse(envelope, fault));
     }
 }

@@ -20,6 +20,7 @@ pub(crate) struct Ended {
 impl Core {
     /// Records the failure that is to crash the actor, unless it has one already.
     pub(crate) fn note_failure(&self, failure: &Failure) {
+        self.note_time_of_failure();
         let crash = self.crash_by(Cause::Error(summary(failure, &WithCauses(failure))));
         lock(&self.traffic().crash).get_or_insert(crash);
     }

@@ -23,9 +23,11 @@ pub(crate) mod options;
 pub(crate) mod remote;
 mod reservation;
 pub(crate) mod restarter;
+mod shutdown;
 pub(crate) mod start;
 pub(crate) mod supervised;
 pub(crate) mod terminate;
+pub(crate) mod work;
 
 use std::any::TypeId;
 use std::ops::Deref;
@@ -73,6 +75,8 @@ impl<P: Protocol> Cell<P> {
         type_id: TypeId::of::<P>,
         name: P::NAME,
         variants: P::VARIANTS,
+        is_durable: P::ZCTOR_DURABLE,
+        is_task: P::VARIANTS.is_empty() && P::SUPERVISES.is_none(),
     };
 
     /// Returns a cell with one holder. The capacity of a pool is that of each of its workers.

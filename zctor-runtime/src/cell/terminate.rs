@@ -8,7 +8,7 @@ use crate::cell::flags::RESERVED;
 use crate::cell::monitored::watchers::Scope;
 #[cfg(feature = "test")]
 use crate::executor::message_hooks;
-use crate::exit::{Exit, ExitReason, HasExited, Place, ShutdownReason};
+use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::lock::lock;
@@ -37,7 +37,7 @@ impl Core {
     /// for the errors of senders.
     pub(crate) fn end_reason(&self) -> Option<ExitReason> {
         let mut reason = self.stage.reason();
-        if reason.is_none() && self.is_on_demand() && self.system.is_shutting_down() {
+        if reason.is_none() && self.is_on_demand() && self.refuses_starts() {
             // An inactive actor refuses messages without having ended.
             reason = Some(ExitReason::Shutdown);
         }
@@ -56,31 +56,6 @@ impl Core {
             return Some(ExitReason::ShutdownFor(Box::new(why)));
         }
         reason.map(ExitReason::truncated)
-    }
-
-    /// Like [`end_reason`](Core::end_reason), for an error that refuses a tell, or the ask with this name, now.
-    pub(crate) fn reason_of_refusal(&self, ask: Option<&str>) -> Option<ExitReason> {
-        let reason = self.end_reason();
-        self.note_refusal(ask, reason.as_ref());
-        reason
-    }
-
-    /// Records the words of that refusal, whatever has ended the actor.
-    pub(crate) fn note_refusal(&self, ask: Option<&str>, reason: Option<&ExitReason>) {
-        let label = self.label();
-        let exit = HasExited(&label, reason);
-        // The caller of a handler that has crashed gets the same words about the crash, so more of them must match.
-        match (reason, ask) {
-            (Some(ExitReason::Crashed(crash)), Some(ask)) if matches!(crash.place(), Place::Message(it) if it == ask) =>
-                {}
-            (Some(ExitReason::Crashed(_)), Some(ask)) => self
-                .system
-                .note_refusal(&format_args!("`{ask}` was not answered: {exit}")),
-            (Some(ExitReason::Crashed(_)), None) => self
-                .system
-                .note_refusal(&format_args!("was not delivered: {exit}")),
-            _ => self.system.note_refusal(&exit),
-        }
     }
 
     /// Returns the reason of a kill: by a link, or by a call.
@@ -115,12 +90,13 @@ impl Core {
     /// that wait for it.
     pub(crate) fn finish(&self, reason: ExitReason) {
         self.measure(ActorMeter::ended);
+        self.note_exit(&reason);
         // While the name is still taken, so that the start of a successor comes after this. A root
         // that is not in the registry was refused, or has been here before.
         if self.is_root() && self.system.registry.find(self.id).is_some() {
             self.root_exited(&reason);
         }
-        // A shutdown that finds the registry empty still waits until this actor's handles see its end.
+        // A shutdown that finds the registry empty still waits until this actor's handles and watchers see its end.
         self.system.ending.fetch_add(1, AcqRel);
         let ending = scopeguard::guard(&self.system.ending, |count| _ = count.fetch_sub(1, AcqRel));
         self.system.registry.remove(self.id, self.name());
@@ -136,7 +112,6 @@ impl Core {
             demand.end(self, &reason);
         }
         self.stage.set_ended(reason);
-        drop(ending);
         #[cfg(feature = "test")]
         if message_hooks::is_on() {
             self.hooks().on_actor_end(self.id);
@@ -150,6 +125,8 @@ impl Core {
         if let Some(link) = self.parent_link() {
             link.wake_supervisor();
         }
+        drop(ending);
+        self.end_work();
     }
 
     /// Returns the end of the actor, if it has ended.

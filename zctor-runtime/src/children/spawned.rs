@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use crate::children::options::Patience;
 use crate::children::stop::Entry;
 use crate::id::ActorId;
 use crate::system::registry::AnyActor;
@@ -65,6 +66,10 @@ impl SpawnedChildren {
     #[must_use]
     pub(crate) fn remove(&mut self, id: ActorId) -> Option<Entry> {
         self.0.as_mut()?.all.remove(&id.get())
+    }
+
+    pub(crate) fn limit_of(&self, id: ActorId) -> Option<Patience> {
+        Some(self.0.as_ref()?.all.get(&id.get())?.limit)
     }
 
     pub(crate) fn was_used(&self) -> bool {

@@ -9,7 +9,7 @@ use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
 use crate::resilience::backoff::Backoff;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
-use crate::system::shutdown_result::DEFAULT_STOP_LIMIT;
+use crate::system::shutdown::error::DEFAULT_STOP_LIMIT;
 
 /// A supervisor, as `#[supervisor(…)]` declares it.
 #[doc(hidden)]

@@ -38,9 +38,6 @@ pub(crate) struct Entry {
 
 impl Drop for Entry {
     fn drop(&mut self) {
-        if self.child.parent_link().is_none() {
-            self.child.system.spawners.remove(self.child.id);
-        }
         if self.is_holder {
             self.child.release();
         }
@@ -65,6 +62,8 @@ pub(crate) struct StopChildren {
     deadline: Deadline,
     /// The parent was killed, and its children are killed with it.
     brutal: bool,
+    /// The next child waits for its turn in a shutdown.
+    is_held: bool,
     /// The time that a killed child may take to end before it is given up.
     grace: Duration,
     executor: Arc<dyn Executor>,
@@ -89,6 +88,7 @@ impl StopChildren {
             stopping: Vec::new(),
             deadline: Deadline::new(Arc::clone(&system.executor), None),
             brutal: false,
+            is_held: false,
             // A child that blocks its thread counts as ended after the grace. Another one that
             // only waited for that thread gets it then, and has a grace of its own.
             grace: system.grace.saturating_mul(2),
@@ -117,10 +117,25 @@ impl StopChildren {
         waiters
     }
 
+    /// Called while the stop is pending. Returns true if only a shutdown's next turn may continue it.
+    pub(crate) fn waits_for_turns(&self) -> bool {
+        match self.stopping.last() {
+            Some(last) => last.entry.child.may_wait_for_turns(),
+            None => self.is_held,
+        }
+    }
+
     /// Ready when all children have stopped.
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             let is_free = self.brutal || self.stopping.is_empty();
+            let waits = |next: &Next| matches!(next, Next::Afterwards(it) if !it.keep && it.child.waits_for_turn());
+            self.is_held =
+                self.stopping.is_empty() && !self.brutal && self.order.peek().is_some_and(waits);
+            if self.is_held {
+                // The shutdown wakes the supervisor.
+                return Poll::Pending;
+            }
             let is_due = |next: &Next| is_free || matches!(next, Next::Together(_));
             if let Some(Next::Afterwards(entry) | Next::Together(entry)) =
                 self.order.next_if(is_due)
@@ -208,9 +223,9 @@ impl StopChildren {
                     )
                 });
                 if let Some(setting) = stopping.entry.setting
-                    && (child.system.is_shutting_down() || child.system.shutdown.has_begun())
+                    && child.system.is_shutting_down()
                 {
-                    child.system.shutdown.add_overdue(child.label(), setting);
+                    child.system.shutdown.add_overdue(&**child, setting);
                 }
             }
             stopping.kill(now.checked_add(self.grace));

@@ -11,13 +11,18 @@ use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::detector::examine;
 use crate::deadlock::{HandedOver, Subtask, Subtasks, Verdict, Wait, Waiter, Waits};
 use crate::exit::poll_errors::{CrashReceiver, FailedAsk, PollErrors};
+use crate::id::ActorId;
 use crate::request::Request;
 
 thread_local! {
     /// The address of the waker that the current actor is polled with; 0 outside of actors.
     static ACTOR: Cell<usize> = const { Cell::new(0) };
+    /// The actor that is polled, or whose future is. It is left over from the last poll at other times.
+    static NUMBER: Cell<Option<ActorId>> = const { Cell::new(None) };
     /// The address of the current actor's system; 0 unless it is [a plain poll](set_plain_poll).
     static PLAIN_POLL: Cell<usize> = const { Cell::new(0) };
+    /// That address in other polls, and in those of background futures. It is left over like `NUMBER`.
+    static OTHER_POLL: Cell<usize> = const { Cell::new(0) };
     /// The parts of `RECORDS` that are not empty: to be read at the cost of a plain load.
     static RECORDED: Cell<u8> = const { Cell::new(0) };
     static RECORDS: RefCell<Records> = const {
@@ -34,6 +39,8 @@ thread_local! {
     static OWNER: RefCell<Option<Arc<dyn Waiter>>> = const { RefCell::new(None) };
     /// This thread polls a background future of an actor, whose panic crashes that actor.
     static IN_WORK: Cell<bool> = const { Cell::new(false) };
+    /// The system and the spawner, while this thread is in [`spawn_for`].
+    static SPAWNS_FOR: Cell<Option<(usize, ActorId)>> = const { Cell::new(None) };
     static NEXT_ID: Cell<u64> = const { Cell::new(0) };
     /// The current actor is being stopped, so that its group can be restarted.
     static LEAVING: Cell<bool> = const { Cell::new(false) };
@@ -228,7 +235,12 @@ pub(crate) fn crash_receiver() -> Option<CrashReceiver> {
 }
 
 /// Polls a background future of an actor, which works for `request`.
-pub(crate) fn poll_work<T>(request: Option<&Request>, poll: impl FnOnce() -> T) -> T {
+pub(crate) fn poll_work<T>(
+    actor: ActorId,
+    request: Option<&Request>,
+    poll: impl FnOnce() -> T,
+) -> T {
+    NUMBER.set(Some(actor));
     IN_WORK.set(true);
     if let Some(request) = request {
         set_request(Some(request.clone()));
@@ -288,6 +300,34 @@ pub(crate) fn current_actor() -> usize {
     ACTOR.try_with(Cell::get).unwrap_or(0)
 }
 
+/// Returns the actor that this thread polls, unless it is of another system.
+pub(crate) fn polled_in(system: usize) -> Option<ActorId> {
+    last_polled_in(system).filter(|_| current_actor() != 0)
+}
+
+fn last_polled_in(system: usize) -> Option<ActorId> {
+    let polled = match PLAIN_POLL.get() {
+        0 => OTHER_POLL.get(),
+        plain => plain,
+    };
+    NUMBER.get().filter(|_| polled == system)
+}
+
+/// Like [`polled_in`], but also returns the actor whose background future this thread polls, or that it spawns for.
+pub(crate) fn spawner_in(system: usize) -> Option<ActorId> {
+    match SPAWNS_FOR.get() {
+        Some((of, spawner)) if of == system => Some(spawner),
+        _ => last_polled_in(system).filter(|_| current_actor() != 0 || IN_WORK.get()),
+    }
+}
+
+/// Calls `make`, and counts what it spawns in `system` as spawned by `spawner`.
+pub(crate) fn spawn_for<T>(system: usize, spawner: ActorId, make: impl FnOnce() -> T) -> T {
+    let outer = SPAWNS_FOR.replace(Some((system, spawner)));
+    let _restore = scopeguard::guard(outer, |it| SPAWNS_FOR.set(it));
+    make()
+}
+
 fn address(cx: &Context<'_>) -> usize {
     cx.waker().data() as usize
 }
@@ -310,6 +350,11 @@ pub(crate) fn set_plain_poll(system: usize) {
     PLAIN_POLL.set(system);
 }
 
+/// Notes the system of any other poll that begins.
+pub(crate) fn set_other_poll(system: usize) {
+    OTHER_POLL.set(system);
+}
+
 /// Returns true in [a plain poll](set_plain_poll) of an actor of this system.
 #[inline]
 pub(crate) fn is_plain_poll_in(system: usize) -> bool {
@@ -318,7 +363,8 @@ pub(crate) fn is_plain_poll_in(system: usize) -> bool {
 
 /// Begins the poll of an actor, and withdraws the waits that it came to rest with, if any.
 #[inline]
-pub(crate) fn begin_poll(waits: Option<&Waits>, cx: &Context<'_>) {
+pub(crate) fn begin_poll(actor: ActorId, waits: Option<&Waits>, cx: &Context<'_>) {
+    NUMBER.set(Some(actor));
     ACTOR.set(address(cx));
     if let Some(waits) = waits {
         withdraw(waits);

@@ -26,6 +26,7 @@ use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::mailbox::refused::Refused;
 use crate::protocol::Protocol;
+use crate::system::key_set::KeySet;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
@@ -55,6 +56,10 @@ impl<A: Activator> OnDemand<A> {
 impl<A: Activator> AnyActivator for A {
     fn key(&self) -> Option<String> {
         Activator::key(self)
+    }
+
+    fn key_set(&self) -> Option<&KeySet> {
+        Activator::key_set(self)
     }
 
     fn admit(&self) -> Result<(), String> {

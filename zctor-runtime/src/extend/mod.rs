@@ -150,6 +150,8 @@ pub use crate::mailbox::route_error::RouteError;
 pub use crate::messaging::reply_channel::{Port, TypedPort};
 pub use crate::protocol::Attachment;
 pub use crate::protocol::exit_report::Unanswered;
+#[doc(hidden)]
+pub use crate::system::key_set::{KeySet, Spawner};
 pub use crate::system::log_entry::LogEntry;
 pub use crate::system::phases::{ShutdownHook, ShutdownPhase};
 pub use crate::system::services::ReservedName;

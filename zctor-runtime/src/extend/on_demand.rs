@@ -18,6 +18,7 @@ use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
+use crate::system::key_set::KeySet;
 
 /// The policy of one [`OnDemand`] actor: how it gets its state, and when it stops.
 ///
@@ -42,6 +43,12 @@ pub trait Activator: Sized + Send + Sync + 'static {
     /// brackets, as in `Room[7]`. It must be short and have no control characters, and making it
     /// must take no lock.
     fn key(&self) -> Option<String> {
+        None
+    }
+
+    /// Returns the actors with which this one stops in a shutdown.
+    #[doc(hidden)]
+    fn key_set(&self) -> Option<&KeySet> {
         None
     }
 
@@ -333,7 +340,7 @@ impl Unused<'_> {
         let executor = self.core.executor();
         let is_unused =
             || !self.core.has_holders() && demand.is_some_and(|demand| !demand.is_active());
-        if !self.has_ended && !self.core.system.is_shutting_down() && !executor.is_terminated() {
+        if !self.has_ended && !self.core.refuses_starts() && !executor.is_terminated() {
             let matters_for = self.core.guards_matter_for();
             if !matters_for.is_zero() {
                 self.kept_for = if is_unused() {

@@ -71,7 +71,6 @@ impl Stage {
     }
 
     /// Ready when `look` finds something. It runs under the lock of the stage.
-    #[cfg(feature = "extend")]
     pub(crate) fn poll_until<T>(
         &self,
         ticket: &mut Option<Ticket>,

@@ -117,6 +117,11 @@ impl MailboxState {
         MailboxState(AtomicU64::new(if bounded { BUSY } else { 0 }))
     }
 
+    /// Returns true if the next sender would have to wake the actor.
+    pub(crate) fn is_idle(&self, is_bounded: bool) -> bool {
+        self.0.load(SeqCst) & if is_bounded { BUSY } else { COUNT } == 0
+    }
+
     /// Counts a message in, which the caller must push or withdraw at once. Returns true if the actor
     /// was idle: the caller then schedules it.
     #[inline]

@@ -121,7 +121,7 @@ pub(super) fn is_alive(actor: &Core) -> bool {
     #[cfg(feature = "extend")]
     if let Some(demand) = actor.demand() {
         // A shutdown does not know of an inactive actor.
-        return demand.is_active() || !actor.system.is_shutting_down() && !actor.has_ended();
+        return demand.is_active() || !actor.refuses_starts() && !actor.has_ended();
     }
     !actor.has_ended()
 }

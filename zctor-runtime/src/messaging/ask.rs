@@ -28,6 +28,7 @@ use crate::protocol::{Kind, Overflow, Protocol};
 use crate::request::Request;
 use crate::system::forward_order::Parties;
 use crate::system::registry::AnyActor;
+use crate::system::shutdown::losses::Loss;
 use crate::util::cold_option::ColdOption;
 
 /// A future that sends a message and waits for its reply. The handle's method for a variant with
@@ -318,9 +319,13 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     #[cold]
     fn end_forward<F>(&self, error: AskError<F>, reply: Reply<T, F>, may_complete_change: bool) {
         let receiver = self.delivery.actor();
-        // The caller may have left, and the counts end with the process. So only a report shows this loss.
+        // A caller who waits may still leave before it reads the error, so the report is made in any case.
         let has_stopped = error.is_stopped() && !error.is_forwarded();
         if may_complete_change && has_stopped && receiver.system.is_shutting_down() {
+            if !reply.is_awaited() {
+                let what = "a forwarded ask whose caller has left";
+                receiver.note_loss(1, || Loss::Dropped(receiver.label(), what));
+            }
             receiver
                 .system
                 .report_stopped_forward(&receiver.label(), self.answer.message);

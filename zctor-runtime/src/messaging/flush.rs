@@ -16,7 +16,6 @@ use crate::protocol::{Kind, Protocol};
 /// If the actor has ended.
 pub fn flush<P: Protocol>(handle: &Handle<P>, kind: P::Kind) -> Result<(), FlushError> {
     if !handle.is_alive() {
-        handle.cell().note_refusal(None, None);
         return Err(FlushError {
             actor: handle.label(),
             message: kind.name(),

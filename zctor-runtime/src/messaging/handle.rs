@@ -149,8 +149,8 @@ impl<P: Protocol> Handle<P> {
     /// # Work that is left
     ///
     /// After its last message, a stopping actor handles the items that its [streams](crate::Context::attach) have read
-    /// ahead, and waits for its [marked](crate::Context::finish_before_stop) futures. It waits for the other futures of
-    /// `ctx.spawn` and `ctx.pipe` only while the caller of a deferred or held ask still waits. All that ends before any
+    /// ahead, and waits for the [futures](crate::Context::pipe) that its handlers have started. It waits for its other
+    /// futures only while the caller of a deferred or held ask still waits. All that ends before any
     /// kill, so that `on_stop` still runs:
     ///
     /// | the actor is stopped by | it waits at most |
@@ -160,12 +160,12 @@ impl<P: Protocol> Handle<P> {
     /// | the shutdown of the system | half of the remaining `shutdown_limit`, but not into its last third, or less if the row above applies |
     ///
     /// The caller of a deferred ask that still waits then gets `AskError::NoReply`, and the caller of
-    /// a held ask gets `Stopped`. That is reported, and so are the items and marked futures that are left,
-    /// but the stop is still orderly. An item is not begun if the previous one took longer than the time that is left.
+    /// a held ask gets `Stopped`. That is reported, and so are the items and futures that are left,
+    /// but the stop is still orderly.
     /// A child that is stopped for the restart of its group does not wait.
     ///
-    /// In a shutdown many actors stop together, and refuse one another's messages. If a handler or `on_stop` returns
-    /// such a refusal while its actor or any parent above it stops, that is reported, and the actor continues instead of
+    /// A stopped actor refuses messages. If a handler or `on_stop` returns such a refusal while its own actor, any
+    /// parent above it or the system stops, that is reported, and the actor continues instead of
     /// crashing: see [the guide](https://docs.rs/zctor/latest/zctor/guide/lifecycle/index.html#refusals-during-a-stop).
     /// [`Context::send`](crate::Context::send) says when a stopping actor can still send to itself.
     ///

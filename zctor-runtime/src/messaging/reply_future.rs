@@ -423,7 +423,6 @@ impl<T, E> Answer<T, E> {
             }
             #[cfg(feature = "extend")]
             Some(Err(NoReply::NotStarted(reason))) => {
-                actor.note_refusal(Some(self.message), Some(&reason));
                 AskError::stopped(actor.label(), self.message, Some(*reason)).handled(false)
             }
             Some(Err(NoReply::EndedWith(ended))) if ended.actor == actor.id => {

@@ -30,14 +30,21 @@ impl<P: Protocol> Delay<P> {
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
         let actor = self.actor.any();
         let has_exited = actor.stage.poll_ended(&mut self.at_actor, cx).is_ready()
-            // A key without a state gets no stop, and refuses messages from the start of a shutdown.
-            || actor.is_on_demand()
-                && (actor.system.lifetime.poll_ended(&mut self.at_system, cx)).is_ready()
-                && actor.refuses_senders();
+            || self.poll_refusal(cx).is_ready();
         match has_exited {
             true => Poll::Ready(true),
             false => self.deadline.poll_passed(cx).map(|()| false),
         }
+    }
+
+    /// Ready when a shutdown makes a key refuse messages. A key without a state gets no stop.
+    fn poll_refusal(&mut self, cx: &Context<'_>) -> Poll<()> {
+        let actor = self.actor.any();
+        if !actor.is_on_demand() {
+            return Poll::Pending;
+        }
+        let refuses = || actor.refuses_starts().then_some(());
+        (actor.system.lifetime).poll_until(&mut self.at_system, cx, &refuses)
     }
 }
 

@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use crate::cell::{Cell, Core};
+use crate::cell::Cell;
 use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::{WaitInHandler, wait};
@@ -128,6 +128,11 @@ impl<P: Protocol> Future for Started<P> {
         if let Some(error) = self.delayed.take() {
             return Poll::Ready(Err(error));
         }
+        // The caller may expect a `Task` to run from now on.
+        #[cfg(all(feature = "signals", not(target_family = "wasm")))]
+        if self.watch.cell.is_root_of_tree() {
+            self.watch.cell.system.first_tasks.release();
+        }
         let cycle = self.watch.note.verdict();
         let started = self.watch.poll_started(cx);
         let Watch { cell, note, .. } = &mut self.watch;
@@ -146,7 +151,10 @@ impl<P: Protocol> Future for Started<P> {
         let started = match started {
             Ok(()) => Ok(()),
             Err(ExitReason::Crashed(crash)) => Err(StartError::Crashed(crash)),
-            Err(reason) => Err(StartError::ended(cell, reason)),
+            Err(reason) => Err(StartError::Ended {
+                actor: cell.label(),
+                reason,
+            }),
         };
         self.delayed.pass(Poll::Ready(started), cx)
     }
@@ -202,20 +210,6 @@ pub enum StartError {
     },
     /// `.wait()` was called in a handler on a shared worker thread.
     WaitInHandler(WaitInHandler),
-}
-
-impl StartError {
-    fn ended(actor: &Core, reason: ExitReason) -> StartError {
-        let is_refusal = reason.is_stop();
-        let error = StartError::Ended {
-            actor: actor.label(),
-            reason,
-        };
-        if is_refusal {
-            actor.system.note_refusal(&error);
-        }
-        error
-    }
 }
 
 impl fmt::Display for StartError {

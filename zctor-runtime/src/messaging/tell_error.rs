@@ -220,7 +220,7 @@ impl Refusal {
         Refusal {
             actor: cell.core().label(),
             ended: match refused {
-                Refused::Closed => cell.core().reason_of_refusal(None),
+                Refused::Closed => cell.core().end_reason(),
                 _ => None,
             },
             refused,

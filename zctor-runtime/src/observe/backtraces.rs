@@ -106,8 +106,9 @@ fn install_hook() {
 /// Returns the site of a panic, if this thread belongs to a system with a guard.
 fn site_of(info: &PanicHookInfo<'_>) -> Option<PanicSite> {
     let live = upgrade(&lock(&CAPTURES));
+    // The others are dropped now. A capture is slow, and they must not outlive their guards meanwhile.
     let capture = live
-        .iter()
+        .into_iter()
         .find(|capture| capture.executor.runs_this_thread())?;
     let location = info.location()?.to_string();
     let backtrace = capture.admit(&location).then(Backtrace::force_capture);

@@ -198,9 +198,6 @@ impl<P: Protocol> SendError<P> {
             message: Mutex::new(P::open(envelope)),
         }));
         count(system, TypeId::of::<P>(), error.0.kind, &error);
-        if reason == NotSent::NoActor {
-            system.note_refusal(&error);
-        }
         error
     }
 }

@@ -17,6 +17,7 @@ use crate::children::options::Restart;
 use crate::children::queue::{Cost, Request};
 use crate::children::record::{Key, StateOrigin};
 use crate::children::stop::{Next, StopChildren};
+use crate::deadlock::tracker;
 use crate::executor::timer_queue::TimerId;
 use crate::exit::{Cause, Crash, ExitReason, Place, ShutdownReason};
 use crate::failure::Failure;
@@ -98,7 +99,12 @@ impl Engine {
             return Ok(());
         };
         // The factory is the user's code, and is called without a lock.
-        let make = || make_state(&mut origin, declaration, factories);
+        // What it spawns is for the child, and so must outlive the child in a shutdown.
+        let make = || {
+            tracker::spawn_for(actor.system_address(), actor.id, || {
+                make_state(&mut origin, declaration, factories)
+            })
+        };
         let made = match catch_unwind(AssertUnwindSafe(make)) {
             Ok(made) => made.ok_or(ExitReason::Shutdown),
             Err(payload) => {

@@ -37,7 +37,7 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::LoopEnd;
 use crate::supervision::node_losses::NodeLosses;
 use crate::supervision::plan::{Action, Event};
-use crate::supervision::planner::Planner;
+use crate::supervision::planner::{Planner, State};
 use crate::supervision::steps::{Input, Interrupted, Last, Step};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
@@ -393,6 +393,18 @@ impl Engine {
         self.may_be_interrupted = matches!(&input, Input::Command(it) if !it.is_start())
             && self.table.supervision().rules.strategy == Strategy::OneForOne;
         match input {
+            Input::Exited { child, .. } | Input::Due { child, .. }
+                if self.orderly.get(&child).is_none() && self.is_stopping() =>
+            {
+                if let Input::Exited { last, .. } = input {
+                    self.last = Some(last);
+                }
+                // The child exits now, because a queued message of the supervisor may ask it.
+                self.planner.set(child, State::Stopped);
+                self.step = Step::Next;
+                self.plan = vec![Action::Release(child)].into_iter();
+                self.report_kill(supervisor);
+            }
             Input::LoneStartFailed { child, start, last } => {
                 self.lone_start_failed(child, start, last)
             }
@@ -420,6 +432,15 @@ impl Engine {
             }
             Input::Command(command) => self.begin_command(command, supervisor),
         }
+    }
+
+    /// Returns true if the supervisor was told to stop, and no next state of it needs the children.
+    fn is_stopping(&self) -> bool {
+        self.table.supervisor.upgrade().is_some_and(|it| {
+            it.mailbox_state().is_closed()
+                && !it.starts_before_stop()
+                && !it.may_go_on(it.orderly_reason().kind())
+        })
     }
 
     pub(crate) fn plan(&mut self, event: Event) {

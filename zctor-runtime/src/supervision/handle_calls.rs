@@ -16,12 +16,10 @@ use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::wait;
 use crate::executor::budget::DelayedError;
-use crate::exit::is_refusal;
 use crate::id::ActorLabel;
 use crate::messaging::handle::Handle;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::Protocol;
-use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
@@ -40,7 +38,6 @@ pub(crate) struct CommandCall {
     child: Option<Weak<dyn AnyActor>>,
     note: Note,
     supervisor: ActorLabel,
-    system: Arc<SystemInner>,
     begin: Option<Begin>,
     answer: Option<oneshot::AsyncReceiver<Answer>>,
     delayed: DelayedError<ChildError>,
@@ -57,7 +54,6 @@ impl<P: Protocol> Handle<P> {
             child: None,
             note: Note::default(),
             supervisor: self.label(),
-            system: Arc::clone(&self.cell().system),
             begin: Some(Box::new(begin)),
             answer: None,
             delayed: DelayedError::NONE,
@@ -108,11 +104,6 @@ impl CommandCall {
     pub(crate) fn poll(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
         self.delayed.take().map_or(Ok(()), Err)?;
         let polled = self.poll_answer(cx);
-        if let Poll::Ready(Err(error)) = &polled
-            && is_refusal(error)
-        {
-            self.system.note_refusal(error);
-        }
         self.delayed.pass(polled, cx)
     }
 

@@ -1,4 +1,4 @@
-//! The shutdown of a service at a signal: first its supervision tree, and then its system.
+//! The shutdown of a service at a signal.
 
 use std::future::poll_fn;
 use std::io;
@@ -6,18 +6,17 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use crate::executor::deadline::Deadline;
 use crate::exit::Fate;
 use crate::failure::{Failure, Result};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::system::System;
 use crate::system::inner::SystemInner;
-use crate::system::shutdown::{Shutdown, shut_down};
+use crate::system::shutdown::{Shutdown, shut_down_even_if_dropped, turns};
 use crate::util::catch_panic;
 
 impl System {
-    /// Waits for SIGTERM or Ctrl-C, or for the exit of `root`. Then stops `root`, and after it the system. End the
+    /// Waits for SIGTERM or Ctrl-C, or for the exit of `root`. Then stops `root` and shuts down. End the
     /// `main` of a service with it. It needs the feature `signals`.
     ///
     /// ```no_run
@@ -35,18 +34,16 @@ impl System {
     /// }
     /// ```
     ///
-    /// `root` stops its children in reverse order. Meanwhile all other actors run as usual, so open requests still
-    /// find keys and other actors outside the tree. Both steps share the
-    /// [`shutdown_limit`](crate::SystemBuilder::shutdown_limit). If the tree uses it up, the other actors get one
-    /// [`grace`](crate::SystemBuilder::grace) period before they are killed.
+    /// The one difference from [`shutdown`](System::shutdown) is that `root` is told to stop immediately, so a server
+    /// in its last `Task` takes no new requests. Its open requests still find all other actors.
     ///
     /// The signal handlers are installed by this call, before the future is polled. They stay for the life of the
-    /// process, so a second signal has no effect. Before this call a signal ends the process immediately, or is lost if the
-    /// process has PID 1, so start the tree with `spawn` and not with `start`. On Windows only Ctrl-C is handled, and a
-    /// second one ends the process.
+    /// process, so a second signal has no effect. Before this call a signal ends the process immediately, or is lost if
+    /// the process has PID 1. So start the tree with `spawn` and not with `start`: its `Task`s then wait for this call,
+    /// for at most 100 ms. On Windows only Ctrl-C is handled, and a second one ends the process.
     ///
     /// # Errors
-    /// If `root` has given up, crashed or been killed; if the [shutdown](System::shutdown) had to kill actors; or if
+    /// If `root` has given up, crashed or been killed; if the [shutdown](System::shutdown) fails; or if
     /// the handlers cannot be installed. The system has shut down in each case.
     pub fn shutdown_on_signal<P: Protocol>(&self, root: &Handle<P>) -> Shutdown {
         let (system, root) = (Arc::clone(self.inner()), root.clone());
@@ -54,6 +51,7 @@ impl System {
         let install = || system.executor.context().enter(OsSignals::install);
         let signals = catch_panic::catch(install)
             .unwrap_or_else(|| Err(io::Error::other("the tokio runtime needs `enable_io()`")));
+        system.first_tasks.release();
         Shutdown::by(self.inner(), stop_at_signal(system, root, signals))
     }
 }
@@ -74,17 +72,11 @@ async fn stop_at_signal<P: Protocol>(
         Err(error) => Err(Failure::msg(format!("cannot wait for signals: {error}"))),
     };
 
-    let (began, limit) = (system.events.since_start(), system.shutdown_limit);
-    system.shutdown.begin(began, limit);
-    root.stop();
-    let mut deadline = Deadline::after(&system.executor, limit);
-    poll_fn(|cx| either(has_exited(cx), || deadline.poll_passed(cx))).await;
-
-    let left = limit.saturating_sub(system.events.since_start().saturating_sub(began));
-    let left = left.max(system.grace.min(limit));
-    system.shutdown.set_time_left(left);
-    let shut_down = shut_down(system).await;
-    // A root that is late has no reason yet. The shutdown kills it, and reports that.
+    let first = Arc::clone(root.cell());
+    turns::begin(&system, system.shutdown_limit, Some(first));
+    let shut_down = shut_down_even_if_dropped(system).await;
+    // A root that has given up may have been stopping its children when the signal came.
+    let reason = reason.or_else(|| root.cell().stage.ended().filter(|_| shut_down.is_ok()));
     match reason.filter(|reason| root.cell().has_failed_as_root(reason)) {
         Some(reason) => Err(format!("{} {}", root.label(), Fate(Some(&reason))).into()),
         None => installed.and(shut_down),

@@ -94,7 +94,11 @@ fn run(cell: &Arc<Cell<Task>>, make: Contained<Make>) -> MessageLoop {
     let (signal, actor) = (stop.clone(), Arc::clone(&cell));
     Box::pin(async move {
         let mut messages = pin!(message_loop::run(Stopper(stop), actor));
-        let mut work = pin!(Contained::new(async { make.into_inner()(signal).await }));
+        let mut work = pin!(Contained::new(async {
+            #[cfg(all(feature = "signals", not(target_family = "wasm")))]
+            await_signal_handlers(&cell, signal.clone()).await;
+            make.into_inner()(signal).await
+        }));
         let end = poll_fn(|cx| {
             if let Poll::Ready(end) = messages.as_mut().poll(cx) {
                 return Poll::Ready(end);
@@ -102,15 +106,28 @@ fn run(cell: &Arc<Cell<Task>>, make: Contained<Make>) -> MessageLoop {
             // Names the future in the report of its panic, or of a thread that it blocks.
             cell.at_task();
             let failure = task::ready!(work.as_mut().poll(cx)).err();
-            Poll::Ready(match failure.and_then(|it| unless_survived(&cell, it)) {
-                Some(failure) => LoopEnd::failed(Place::Task, failure),
-                None => LoopEnd::Orderly,
-            })
+            Poll::Ready(
+                match failure.and_then(|it| unless_survived(&cell, it, false)) {
+                    Some(failure) => LoopEnd::failed(Place::Task, failure),
+                    None => LoopEnd::Orderly,
+                },
+            )
         })
         .await;
         begin_end(&cell, &end);
         end
     })
+}
+
+/// Delays the first tasks of a system for a moment: see `system/first_tasks.rs`.
+#[cfg(all(feature = "signals", not(target_family = "wasm")))]
+async fn await_signal_handlers(cell: &Cell<Task>, mut stop: StopSignal) {
+    let mut installed = cell.system.first_tasks.wait(cell.executor());
+    poll_fn(|cx| match installed(cx) {
+        Poll::Pending => Pin::new(&mut stop).poll(cx),
+        ready => ready,
+    })
+    .await;
 }
 
 /// The state of a task's actor. It gives the signal when the actor is to stop, and at the latest when it is dropped.

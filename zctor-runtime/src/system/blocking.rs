@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 use crate::executor::Executor;
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::exit::Cause;
+use crate::system::watchers::BlockingJob;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::platform::IN_BROWSER;
 
@@ -37,6 +38,7 @@ impl<T> Unpin for Blocking<T> {}
 impl<T: Send + 'static> Blocking<T> {
     pub(crate) fn start(
         executor: &dyn Executor,
+        job: Option<BlockingJob>,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Self {
         let (sender, receiver) = oneshot::async_channel();
@@ -44,7 +46,7 @@ impl<T: Send + 'static> Blocking<T> {
         let work = Contained::new(work);
         #[cfg(feature = "extend")]
         let token = crate::executor::blocking_work::token();
-        executor.run_blocking(Box::new(move || {
+        let run = move || {
             let result =
                 catch_unwind(AssertUnwindSafe(work.into_inner())).map_err(Cause::take_text);
             // Before the result, so that a caller who has awaited the work finds it finished.
@@ -52,6 +54,10 @@ impl<T: Send + 'static> Blocking<T> {
             drop(token);
             // The future may be dropped.
             let _ = sender.send(result);
+        };
+        executor.run_blocking(Box::new(move || match job {
+            Some(job) => job.run(run),
+            None => run(),
         }));
         Blocking(Some(receiver))
     }

@@ -110,8 +110,8 @@ impl SystemBuilder {
         self
     }
 
-    /// Sets the shutdown timeout: how long a [`shutdown`](System::shutdown) waits for actors to
-    /// stop before it kills them. The default is 10 seconds.
+    /// Sets the shutdown timeout: how long a [`shutdown`](System::shutdown) may take before it
+    /// kills the remaining actors. The default is 10 seconds.
     pub fn shutdown_limit(mut self, limit: Duration) -> Self {
         self.limit = limit;
         self

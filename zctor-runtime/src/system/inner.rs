@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::Mutex;
-use std::sync::atomic::Ordering::{Acquire, Relaxed, SeqCst};
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::time::Duration;
 
@@ -12,7 +12,6 @@ use crossbeam_utils::CachePadded;
 
 use crate::executor::Executor;
 use crate::executor::ticker::Ticker;
-use crate::exit::ExitReason;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
 use crate::lifecycle::state::Stage;
@@ -23,18 +22,21 @@ use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::group::Groups;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::callers::Callers;
+#[cfg(all(feature = "signals", not(target_family = "wasm")))]
+use crate::system::first_tasks::FirstTasks;
 use crate::system::forward_order::ForwardQueues;
+#[cfg(feature = "extend")]
+use crate::system::key_set::KeySets;
 use crate::system::log::Log;
 #[cfg(feature = "extend")]
 use crate::system::phases::Phases;
-use crate::system::refusals::Refusals;
 use crate::system::registry::Registry;
 use crate::system::roots::Roots;
-use crate::system::shutdown_result::ShutdownState;
-use crate::system::spawners::Spawners;
+use crate::system::shutdown::state::{ShutdownState, Step};
 use crate::system::stacks::Stacks;
 use crate::system::tasks::Tasks;
 use crate::system::topic_names::Names;
+use crate::system::watchers::Watchers;
 
 pub(crate) const DEFAULT_GRACE: Duration = Duration::from_millis(500);
 
@@ -51,15 +53,15 @@ pub(crate) struct SystemInner {
     pub(crate) shutdown_limit: Duration,
     /// The time after which a killed actor that blocks its thread counts as ended.
     pub(crate) grace: Duration,
-    pub(super) is_shutting_down: AtomicBool,
     pub(crate) shutdown: ShutdownState,
     pub(crate) roots: Roots,
     /// A handler has got a `Reply`.
     pub(crate) has_deferred: AtomicBool,
-    pub(crate) refusals: Refusals,
-    pub(crate) spawners: Spawners,
+    pub(crate) watchers: Arc<Watchers>,
+    #[cfg(all(feature = "signals", not(target_family = "wasm")))]
+    pub(crate) first_tasks: FirstTasks,
     pub(crate) limits: Groups<RateLimiter>,
-    /// Ends when the shutdown begins.
+    /// Ends when the shutdown has told all actors to stop.
     pub(crate) lifetime: Stage,
     pub(crate) breakers: Groups<CircuitBreaker>,
     #[cfg(feature = "extend")]
@@ -84,6 +86,8 @@ pub(crate) struct SystemInner {
     pub(super) ignored_tells: Mutex<Vec<(&'static str, &'static str)>>,
     /// The number of the latest actor. The nodes of a simulation share it.
     pub(crate) spawned: Arc<AtomicU64>,
+    #[cfg(feature = "extend")]
+    pub(super) key_sets: KeySets,
 }
 
 impl SystemInner {
@@ -103,12 +107,12 @@ impl SystemInner {
                 .unwrap_or_else(|| Arc::clone(&executor)),
             ticker: executor.ticker(),
             executor,
-            is_shutting_down: AtomicBool::new(false),
             shutdown: ShutdownState::default(),
             roots: Roots::default(),
             has_deferred: AtomicBool::new(false),
-            refusals: Refusals::default(),
-            spawners: Spawners::default(),
+            watchers: Arc::default(),
+            #[cfg(all(feature = "signals", not(target_family = "wasm")))]
+            first_tasks: FirstTasks::default(),
             limits: Groups::new(),
             lifetime: Stage::default(),
             breakers: Groups::new(),
@@ -131,6 +135,8 @@ impl SystemInner {
             grace: DEFAULT_GRACE,
             stacks: Stacks::default(),
             spawned: Arc::default(),
+            #[cfg(feature = "extend")]
+            key_sets: KeySets::default(),
         }
     }
 
@@ -142,28 +148,36 @@ impl SystemInner {
         self
     }
 
-    pub(crate) fn set_shutting_down(&self) {
-        if !self.is_shutting_down.swap(true, SeqCst) {
-            // A key without a state refuses messages from now on, and no stop comes to it.
-            self.limits.interrupt();
-            self.lifetime.set_ended(ExitReason::Shutdown);
-        }
-    }
-
     pub(crate) fn is_shutting_down(&self) -> bool {
+        self.has_reached(Step::InOrder)
+    }
+
+    /// Returns true once all actors are told to stop.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.has_reached(Step::Closed)
+    }
+
+    fn has_reached(&self, step: Step) -> bool {
         // A node of a simulation can end without a shutdown.
-        self.is_shutting_down.load(Acquire) || self.events.is_closed()
+        self.shutdown.has_reached(step) || self.events.is_closed()
     }
 
-    /// Records the message of a refusal by a stop.
-    #[cold]
-    pub(crate) fn note_refusal(&self, refusal: &dyn std::fmt::Display) {
-        self.refusals.add(refusal, self.is_shutting_down());
+    /// Returns true once the trees have stopped, so that stores, singletons and nodes begin to leave.
+    pub(crate) fn services_are_leaving(&self) -> bool {
+        self.shutdown.time_of_services().is_some() || self.events.is_closed()
     }
 
-    /// Returns the time that the shutdown of the system has, from its start.
+    /// Returns the time that the shutdown has, from the moment when the services learn of it.
+    #[cfg(feature = "extend")]
     pub(crate) fn time_to_shut_down(&self) -> Duration {
-        self.shutdown.time_left().unwrap_or(self.shutdown_limit)
+        let left = self.shutdown.time_of_services();
+        left.unwrap_or(self.shutdown_limit)
+    }
+
+    /// Returns a number that no other system has while this one lives.
+    #[inline]
+    pub(crate) fn address(&self) -> usize {
+        std::ptr::from_ref(self).addr()
     }
 
     pub(crate) fn next_id(&self) -> ActorId {

@@ -13,28 +13,31 @@ pub(crate) mod blocking;
 pub(crate) mod callers;
 pub(crate) mod clock;
 pub(crate) mod events;
+#[cfg(all(feature = "signals", not(target_family = "wasm")))]
+mod first_tasks;
 pub(crate) mod forward_order;
 pub(crate) mod id_map;
-pub(crate) mod implicit_shutdown;
+mod idle;
 pub(crate) mod inner;
+#[cfg(feature = "extend")]
+pub(crate) mod key_set;
 pub(crate) mod log;
 #[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
 pub(crate) mod log_entry;
 #[cfg(feature = "extend")]
 pub(crate) mod phases;
-mod refusals;
+mod quiet;
 pub(crate) mod registry;
 mod reports;
 pub(crate) mod roots;
 #[cfg(feature = "extend")]
 pub(crate) mod services;
 pub(crate) mod shutdown;
-pub(crate) mod shutdown_result;
-mod spawners;
 pub(crate) mod stacks;
 mod stalls;
 pub(crate) mod tasks;
 pub(crate) mod topic_names;
+mod watchers;
 
 use std::fmt;
 use std::sync::Arc;
@@ -45,9 +48,9 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::actor_list::{ActorInfo, Actors};
 use crate::system::blocking::Blocking;
 use crate::system::events::Events;
-use crate::system::implicit_shutdown::shut_down_unowned;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::Shutdown;
+use crate::system::shutdown::implicit::shut_down_unowned;
 
 pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
@@ -250,8 +253,9 @@ impl System {
     /// Returns true once a shutdown has begun, and also after it has completed. A readiness probe can
     /// use this to turn traffic away.
     ///
-    /// A shutdown begins when the future of [`shutdown`](System::shutdown) is first polled, or when
-    /// the last owned clone of the system is dropped.
+    /// A shutdown begins when the future of [`shutdown`](System::shutdown) is first polled, at the signal of
+    /// `shutdown_on_signal`, or when the last owned clone of the system is dropped. Mailboxes stay open for a while
+    /// after that, so a task that keeps sending to actors should test this, and not wait for a refusal.
     ///
     /// ```
     /// let system = zctor::System::new()?;
@@ -262,7 +266,10 @@ impl System {
     /// ```
     #[must_use]
     pub fn is_shutting_down(&self) -> bool {
-        self.inner.is_shutting_down()
+        match self.role {
+            Role::Actors => self.inner.is_shutting_down(),
+            Role::Service | Role::ServiceOnTokio => self.inner.services_are_leaving(),
+        }
     }
 
     /// Returns true if the shutdown of the system is complete, and its last event recorded.
@@ -275,8 +282,8 @@ impl System {
     /// starts without waiting for the future to be polled.
     ///
     /// Threads are started on demand, up to 512 at a time, and exit after ten idle seconds. A
-    /// shutdown drops work that is still waiting for a thread, and waits for running work for the
-    /// [`grace`](crate::SystemBuilder::grace) period at most.
+    /// shutdown waits for the work, and fails if its timeout expires first. So use a thread for work
+    /// that never ends, such as reading stdin.
     ///
     /// # Errors
     /// The future returns a [`BlockingError`](crate::BlockingError) if the work panicked, or never
@@ -306,7 +313,8 @@ impl System {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Blocking<T> {
-        Blocking::start(&**self.executor(), work)
+        let job = (self.role == Role::Actors).then(|| self.inner.watchers.begin_blocking_job());
+        Blocking::start(&**self.executor(), job, work)
     }
 
     /// Subscribes to the events of this system, and returns a reader of all events from now on. All
@@ -396,35 +404,42 @@ impl System {
         Events::new(&self.inner.events, kinds)
     }
 
-    /// Shuts the system down gracefully. The shutdown begins when you await the returned future, or
-    /// call `.wait()` on it. From then on no actor can be spawned.
-    ///
-    /// The actors are told to stop at the same time, except that a supervisor stops its children in
-    /// order. Each actor handles its queued messages and runs `on_stop`. Actors that have not
-    /// exited within the shutdown timeout (`shutdown_limit`, 10 seconds by default) are killed.
-    /// Replicas and the cluster node stop after the actors, in the remaining time, because the
-    /// actors may still need them. Finally the threads exit.
+    /// Shuts the system down gracefully: lets the actors finish their work, stops them in order, and ends the threads.
+    /// The shutdown begins when you await the returned future, or call `.wait()` on it.
     ///
     /// If several tasks call this method, all get the same result. [`Shutdown`] has an example, and
     /// says what happens if a handler awaits it.
     ///
     /// # Phases
     ///
-    /// 1. Your actors stop. [`Handle::stop`](crate::Handle::stop) says how long each waits for its
-    ///    background work. Durable workers take no more jobs.
-    /// 2. Running jobs finish, or are cancelled when their share of the timeout, 2 s by default, has
+    /// 1. The shutdown waits until no actor has work, like [`idle`](System::idle). Meanwhile all actors run as usual.
+    /// 2. It stops the actors by enum, the youngest first, and waits again after each enum. So an `on_stop` usually
+    ///    finds the actors whose handles its state was given. What an actor has spawned stops right after that actor.
+    ///    A supervisor keeps the order of its children, which wait for younger actors outside their tree.
+    /// 3. Running jobs finish, or are cancelled when their share of the timeout, 2 s by default, has
     ///    expired. Singletons and unique names release their leases, and the handles of replicated
     ///    actors deliver their queued commands.
-    /// 3. Replicas stop. A leader first hands over to another replica. The store of durable actors
+    /// 4. Replicas stop. A leader first hands over to another replica. The store of durable actors
     ///    finishes its commits and closes.
-    /// 4. The cluster node sends its queued messages. It says goodbye to the other nodes if its
+    /// 5. The cluster node sends its queued messages. It says goodbye to the other nodes if its
     ///    `Config` has `leave_at_shutdown()`.
+    ///
+    /// Stores and nodes begin to hand their work over as soon as all supervision trees have stopped.
     ///
     /// # Timeout
     ///
-    /// All phases share the timeout. If the actors use it up, the later phases get at most twice the
+    /// All phases share the timeout, [`shutdown_limit`](crate::SystemBuilder::shutdown_limit), which is 10 s by default.
+    ///
+    /// | after | the shutdown |
+    /// |---|---|
+    /// | 2.5 s, or a quarter of the timeout if that is less | waits only for the actors that it has told to stop |
+    /// | a third of the timeout | lets supervisors stop their children without waiting, as soon as another actor hangs: it finishes no message in a twelfth of the timeout, and is not in `on_stop` |
+    /// | two thirds | tells all actors to stop, so that a hung actor costs no other its `on_stop` |
+    /// | the timeout | kills the remaining actors |
+    ///
+    /// If the actors use the timeout up, the later phases get at most twice the
     /// `grace`, so one more second by default. A later phase that cannot finish, for example because
-    /// its replicas have no majority, is reported, but does not make the shutdown fail.
+    /// its replicas have no majority or another node is unreachable, is reported, but does not make the shutdown fail.
     ///
     /// A killed actor that blocks its thread is abandoned after the
     /// [`grace`](crate::SystemBuilder::grace) period, and the actors that were waiting for that
@@ -432,10 +447,14 @@ impl System {
     /// most by three, plus the time needed to drop states and messages.
     ///
     /// # Errors
-    /// [`ShutdownError`](crate::ShutdownError), in a [`Failure`](crate::Failure), names the
-    /// actors that had to be killed. That includes the children that a supervisor or pool has killed after
-    /// their default timeout of 5 s. If you have set the child's timeout, or `brutal`, the kill is only
-    /// reported.
+    /// [`ShutdownError`](crate::ShutdownError), in a [`Failure`](crate::Failure), if during the shutdown:
+    ///
+    /// - an actor was killed. If you have set a child's timeout, or `brutal`, the kill by its parent is only reported;
+    /// - an actor has crashed, and was not restarted;
+    /// - an accepted tell, an item that a stream has read, or other work was dropped. A dropped ask is no loss,
+    ///   because its caller has an error;
+    /// - a handler or hook has returned the refusal of a stopped actor, unless it handled a timer or a monitor;
+    /// - the tokio runtime of the system was dropped.
     pub fn shutdown(&self) -> Shutdown {
         Shutdown::new(Arc::clone(&self.inner))
     }

@@ -21,7 +21,7 @@ use crate::util::wait_queue::{Ticket, WaitQueue};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum ShutdownPhase {
-    /// The users' actors handle their queued messages, and run `on_stop`. No hook is waited for.
+    /// The supervision trees have stopped, and the other actors stop in their turns. No hook is waited for.
     Actors,
     /// The resources that those actors held, such as leases, are released.
     Leases,

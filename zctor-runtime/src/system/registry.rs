@@ -61,6 +61,7 @@ pub(crate) struct Registry(Mutex<Members>);
 #[derive(Default)]
 struct Members {
     closed: bool,
+    arrivals: Arrivals,
     /// All actors but the on-demand ones.
     actors: IdMap<Arc<dyn AnyActor>>,
     /// The active on-demand actors. They may be millions, so a snapshot can skip them.
@@ -167,6 +168,14 @@ type Piece = Vec<(u64, Arc<dyn AnyActor>)>;
 /// The least number of actors by which the census grows.
 const MIN_CAPACITY: usize = 1024;
 
+/// The numbers of times that an actor of the user was added.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Arrivals {
+    pub(crate) all: u64,
+    /// Without durable keys, whose work no wait for quiet includes.
+    pub(crate) with_work: u64,
+}
+
 impl Registry {
     pub(crate) fn add(&self, actor: Arc<dyn AnyActor>) -> Result<(), NotRegistered> {
         let core = actor.core();
@@ -185,6 +194,10 @@ impl Registry {
             index.actors.insert(id.get(), ());
         }
         members.services += usize::from(core.is_service());
+        if !core.is_service() {
+            members.arrivals.all += 1;
+            members.arrivals.with_work += u64::from(!core.is_durable_key());
+        }
         members.remember(&actor);
         let map = match is_on_demand {
             true => &mut members.on_demand,
@@ -282,6 +295,14 @@ impl Registry {
         lock(&self.0).len()
     }
 
+    pub(crate) fn arrivals(&self) -> Arrivals {
+        lock(&self.0).arrivals
+    }
+
+    pub(crate) fn has_only_services(&self) -> bool {
+        lock(&self.0).has_only_services()
+    }
+
     /// Returns the number of actors that are not on-demand.
     pub(crate) fn spawned_len(&self) -> usize {
         lock(&self.0).actors.len()
@@ -292,6 +313,13 @@ impl Registry {
         let mut all: Vec<_> = lock(&self.0).values().cloned().collect();
         all.sort_unstable_by_key(|actor| actor.id());
         all
+    }
+
+    /// Like [`all`](Registry::all), without the actors of services.
+    pub(crate) fn of_users(&self) -> Vec<Arc<dyn AnyActor>> {
+        let mut actors = self.all();
+        actors.retain(|actor| !actor.is_service());
+        actors
     }
 
     /// Calls `look` without the lock for each actor, in the order of their numbers. Unlike

@@ -134,8 +134,8 @@ impl SystemInner {
         self.report_cut_short(
             receiver,
             format_args!(
-                "has stopped without answering a forwarded `{message}`; a receiver outlives a sender in a \
-                 shutdown only if one supervisor has both, and declares the receiver first"
+                "has stopped without answering a forwarded `{message}`; a shutdown stops the youngest enum \
+                 first, so spawn the receiver before the sender"
             ),
         );
     }

@@ -12,7 +12,8 @@ use crate::util::lock::lock;
 impl System {
     /// Returns this system for a [service](crate::extend#services). The tasks and the blocking work
     /// that the result spawns never wait behind actors, and its clock runs even if a test has
-    /// paused tokio's.
+    /// paused tokio's. Its [`is_shutting_down`](System::is_shutting_down) is true only once the
+    /// supervision trees have stopped, because their open requests may need the service.
     ///
     /// The result does not keep the system running. Never give it to users' code, which could then
     /// delay all services.
@@ -48,8 +49,8 @@ impl System {
         self.inner.phases.hook(phase, work)
     }
 
-    /// Returns the system's [`shutdown_limit`](crate::SystemBuilder::shutdown_limit). In the shutdown of
-    /// `shutdown_on_signal` it returns the part that the tree has left, so read it after the shutdown has begun.
+    /// Returns the system's [`shutdown_limit`](crate::SystemBuilder::shutdown_limit). Once the services know of
+    /// a shutdown, it returns the part that was left at that moment.
     pub fn shutdown_limit(&self) -> std::time::Duration {
         self.inner.time_to_shut_down()
     }

@@ -76,16 +76,7 @@ impl StallHandler for SystemInner {
 
     #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     fn runtime_dropped(self: Arc<Self>) {
-        if self.registry.len() > 0 {
-            self.report(
-                LogEntry::error("shutdown"),
-                format_args!(
-                    "its tokio runtime was dropped, so it shuts down; end with \
-                     `system.shutdown().await` while the runtime runs"
-                ),
-            );
-        }
-        crate::system::implicit_shutdown::shut_down_within_grace(&self);
+        crate::system::shutdown::implicit::shut_down_without_runtime(&self);
     }
 }
 

@@ -12,9 +12,9 @@ use crate::id::ActorLabel;
 use crate::lifecycle::event::{DropReason, Event, EventKind};
 use crate::system::System;
 use crate::system::builder::SystemBuilder;
-use crate::system::implicit_shutdown::shut_down_here;
 use crate::system::registry::AnyActor;
-use crate::system::shutdown_result::ShutdownError;
+use crate::system::shutdown::error::ShutdownError;
+use crate::system::shutdown::implicit::shut_down_here;
 
 /// How long a check waits in real time for something that is left, as another thread may be about
 /// to drop it.

@@ -85,7 +85,7 @@ impl<P: Protocol> Drop for Owner<P> {
 }
 
 impl<P: Protocol> Probe<P> {
-    /// Spawns a probe. Like any actor, the probe never starts if the system is shutting down.
+    /// Spawns a probe. Like any actor, the probe never starts if a shutdown has told all actors to stop.
     ///
     /// The probe of a supervisor receives its messages, but starts no children: the accessors of
     /// its handle return actors that never start, and `start_…` fails because there is no such

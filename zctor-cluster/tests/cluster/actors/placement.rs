@@ -115,13 +115,14 @@ fn pool_waits_for_its_kind_but_not_forever() {
 }
 
 #[test]
-fn pool_that_waits_for_its_kind_delays_no_shutdown() {
+fn pool_that_waits_for_its_kind_delays_a_shutdown_only_by_the_wait_for_quiet() {
     simulate(|net, a, _| {
         let _pool = pool(a, 8);
         net.pass(SECOND * 2);
         let began = a.system().now();
         a.system().shutdown().wait()?;
-        assert!(a.system().now() - began < SECOND);
+        let took = a.system().now() - began;
+        assert!(took < SECOND * 7 / 2, "{took:?}");
         Ok(())
     });
 }

@@ -340,7 +340,9 @@ struct Saver(WorkerHandle);
 
 #[handlers]
 impl FrontActor for Saver {
-    fn request(&mut self) {}
+    fn request(&mut self) -> zctor::Result<()> {
+        Ok(self.0.job()?)
+    }
 
     async fn on_stop(&mut self, ctx: &mut Context<Front>) -> Result<(), AskError> {
         ctx.system().sleep(SECOND * 4).await;
@@ -380,6 +382,24 @@ fn child_on_its_supervisors_node_stops_in_its_turn() {
         assert_eq!(done.get(), 31);
         Ok(())
     });
+}
+
+fn stage_reaches_worker(net: &Net, node: &Cluster, host: &Cluster) -> zctor::Result<()> {
+    let done = Done::default();
+    offer(host, &done);
+    net.pass(SECOND);
+    let pool = pool(node, 1);
+    let front = Front::spawn(node.system(), Saver(pool.workers().next().unwrap()));
+    (0..10).try_for_each(|_| front.request())?;
+    node.system().shutdown().wait()?;
+    assert_eq!(done.get(), 11);
+    Ok(())
+}
+
+#[test]
+fn backlog_and_on_stop_of_a_stage_reach_a_hosted_worker() {
+    simulate(stage_reaches_worker);
+    simulate(|net, a, _| stage_reaches_worker(net, a, a));
 }
 
 #[test]

@@ -19,6 +19,7 @@ mod outages;
 mod outdated;
 mod progress;
 mod readiness;
+mod stages;
 pub mod troubles;
 mod upgrades;
 mod versions;

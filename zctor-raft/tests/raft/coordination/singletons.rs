@@ -1,5 +1,7 @@
 //! Singletons. The world checks after each step that at most one instance exists.
 
+use zctor_raft::coordination::LeaseError;
+
 use super::*;
 
 #[test]
@@ -46,6 +48,72 @@ fn shutdown_releases_the_lease_of_a_singleton_after_its_stop() -> zctor::Result<
     assert_eq!(world.history.lock().unwrap().stopped, [token]);
     let second = second.instance().timeout(SECOND).wait()?;
     assert_eq!(world.instance_after(token), (second.token().wait()?, "y"));
+    Ok(())
+}
+
+#[test]
+fn instance_that_a_shutdown_has_closed_is_not_found() -> zctor::Result<()> {
+    let world = World::new(1);
+    world.candidate("x").instance().wait()?.hang()?;
+    let system = world.node("x").system();
+    let shutdown = async move { drop(system.shutdown().await) };
+    world.node("y").system().spawn(shutdown);
+    world.sim.advance(SECOND * 3);
+    assert!(world.at["y"].holder("worker").wait()?.is_some());
+    let found = world.at["y"].lookup::<Worker>("worker").wait();
+    assert!(matches!(found, Err(LeaseError::NotFound(_))), "{found:?}");
+    Ok(())
+}
+
+#[actor]
+enum Stage {
+    Ask,
+}
+
+/// Asks the instance for its token at each message and in `on_stop`, and keeps the answers.
+#[derive(Clone)]
+struct StageState(Coordinator, Arc<Mutex<Vec<u64>>>);
+
+#[handlers]
+impl StageActor for StageState {
+    async fn ask(&mut self) -> zctor::Result<()> {
+        let instance = self.0.wait_for::<Worker>("worker").timeout(SECOND).await?;
+        let token = instance.token().await?;
+        self.1.lock().unwrap().push(token);
+        Ok(())
+    }
+
+    async fn on_stop(&mut self, ctx: &mut Context<Stage>) -> zctor::Result<()> {
+        self.ask(ctx).await
+    }
+}
+
+#[supervisor]
+enum App {
+    #[child]
+    Stage(Stage),
+}
+
+impl AppChildren for StageState {
+    fn stage(&mut self, _: &AppHandle) -> Child<Stage> {
+        Stage::child(self.clone())
+    }
+}
+
+#[test]
+fn backlog_and_on_stop_of_a_stage_reach_an_instance_that_is_elected_later() -> zctor::Result<()> {
+    for is_supervised in [false, true] {
+        let world = World::new(1);
+        let (system, answers) = (world.node("x").system(), Arc::default());
+        world.candidate("x");
+        let state = StageState(world.at["x"].clone(), Arc::clone(&answers));
+        let app = is_supervised.then(|| App::spawn(&system, state.clone()));
+        let stage = (app.as_ref()).map_or_else(|| Stage::spawn(&system, state), |it| it.stage());
+        let (token, _) = world.instance_after(0);
+        (0..10).try_for_each(|_| stage.ask())?;
+        system.shutdown().wait()?;
+        assert_eq!(*answers.lock().unwrap(), [token; 11]);
+    }
     Ok(())
 }
 

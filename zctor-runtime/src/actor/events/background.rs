@@ -6,10 +6,12 @@
 use futures_core::Stream;
 
 use crate::actor::context::Context;
+use crate::actor::events::local_events::Source;
 use crate::actor::events::pipes::{NewPipe, Pipes};
 use crate::actor::kinds::durable::not_durable;
 use crate::actor::kinds::replicated::not_replicated;
 use crate::executor::task::TaskTag;
+use crate::exit::Place;
 use crate::id::ActorId;
 use crate::lifecycle::signals::Tag;
 use crate::protocol::Protocol;
@@ -50,10 +52,14 @@ impl<P: Protocol> Context<P> {
     /// Runs `future` in the background, while this actor handles other messages. `done` converts
     /// the output into a message to this actor.
     ///
-    /// The future runs on the system's workers, so it must not block its thread. It is aborted when
-    /// this actor exits, and does not keep the actor alive. Its message does not count against the
-    /// mailbox's capacity, and can overtake the messages that wait there. To let a graceful stop wait for
-    /// it, call [`finish_before_stop`](Context::finish_before_stop).
+    /// The future runs on the system's workers, so it must not block its thread. It does not keep the actor
+    /// alive. Its message does not count against the mailbox's capacity, and can overtake the messages that wait there.
+    ///
+    /// A future that a handler starts is part of that handler's work, so a graceful stop waits for it, and handles its
+    /// message before `on_stop`. [`Handle::stop`](crate::Handle::stop) has the limit of that wait. A stop drops a future
+    /// from `on_start`, and one that the handler of such a future's output starts, because that is how an actor reads a
+    /// socket. [`abort_at_stop`](Context::abort_at_stop) and [`finish_before_stop`](Context::finish_before_stop)
+    /// override the rule. A crash or a kill drops all futures.
     ///
     /// If the future panics, so does this actor, instead of handling the message. Otherwise the
     /// actor would wait forever for the output.
@@ -111,14 +117,13 @@ impl<P: Protocol> Context<P> {
     /// Runs `future` in the background, while this actor handles other messages. The future has no
     /// output; [`pipe`](Context::pipe) delivers one as a message.
     ///
-    /// The future runs on the system's workers, so it must not block its thread. It is aborted when
-    /// this actor exits, even if a supervisor restarts the actor, and does not keep the actor
+    /// The future runs on the system's workers, so it must not block its thread. It is dropped when
+    /// this actor has exited, even if a supervisor restarts the actor, and does not keep the actor
     /// alive. [`abort`](Context::abort) cancels the future earlier. If a future must outlive this
     /// actor, spawn it from an actor that lives longer. The exit or the restart waits until the future is dropped, at
     /// most for the system's [`grace`](crate::SystemBuilder::grace).
     ///
-    /// A graceful stop waits for the future only if it is [marked](Context::finish_before_stop), or while the caller of a
-    /// deferred or held ask waits. [`Handle::stop`](crate::Handle::stop) has the limit of that wait.
+    /// A graceful stop waits for the future by the same rule as for [`pipe`](Context::pipe).
     ///
     /// If the future panics, so does this actor: otherwise the panic would go unnoticed.
     ///
@@ -229,12 +234,15 @@ impl<P: Protocol> Context<P> {
     /// be pending, and the stream pauses if it has yielded that many in a row without waiting.
     ///
     /// Otherwise the stream gets backpressure: while 16 items are pending, it is not polled until the actor
-    /// has handled some of them. The messages do not count against the mailbox's capacity. The
+    /// has handled some of them. Once the handler has proved slow, the stream reads ahead only what that handler
+    /// finishes in about a second, and at least one item. [`one_at_a_time`](Context::one_at_a_time) turns reading ahead
+    /// off. The messages do not count against the mailbox's capacity. The
     /// stream is dropped when it ends, when it is aborted, and when this actor exits. It does not
     /// keep the actor alive. If the stream panics, so does this actor, as with
     /// [`pipe`](Context::pipe).
     ///
-    /// Once the actor begins to stop, the stream is not polled again. If the stop comes from outside, or from `ctx.handle().stop()`, the actor handles
+    /// Once the actor begins to stop, the stream is not polled again, unless it
+    /// [brings answers](Context::finish_before_stop). If the stop comes from outside, or from `ctx.handle().stop()`, the actor handles
     /// the pending items after its queued messages, within the [time for background work](crate::Handle::stop). Items that
     /// are left then, held by `ready`, or pending at a restart are dropped, counted and reported. After the actor's own
     /// [`stop`](Context::stop) or [`shut_down`](Context::shut_down), the pending items are dropped and counted, because a
@@ -315,7 +323,21 @@ impl<P: Protocol> Context<P> {
     ) -> PipeKey {
         let (cell, own) = self.parts();
         let (tag, task) = (own.new_tag(cell), task(cell.id));
-        add(&mut own.pipes, NewPipe { cell, tag, task });
+        let is_work = match cell.place() {
+            Place::Message(_) => own.handles != Source::Future,
+            // Nothing waits for it any more, so its loss must be reported.
+            Place::Stop => true,
+            _ => false,
+        };
+        add(
+            &mut own.pipes,
+            NewPipe {
+                cell,
+                tag,
+                task,
+                is_work,
+            },
+        );
         PipeKey(tag)
     }
 
@@ -334,58 +356,135 @@ impl<P: Protocol> Context<P> {
             .is_some_and(|(cell, own)| own.pipes.abort(cell, pipe.0))
     }
 
-    /// Marks a future of [`pipe`](Context::pipe) or [`spawn`](Context::spawn) as work that must finish. A graceful stop,
-    /// [`ctx.stop()`](Context::stop) included, then waits for the future, and handles its message before `on_stop`.
+    /// Makes a graceful stop wait for a future or a stream that it would otherwise drop.
     ///
-    /// Without the mark, a stop drops a future for which no caller waits, and that cancels the ask inside it. An accept
-    /// loop needs that, but a write would be lost.
+    /// For a future from `on_start`, the stop waits as for one that a handler has started: see [`pipe`](Context::pipe).
+    ///
+    /// A stream stays polled for as long as a caller waits for a deferred reply. Use that in a client whose answers
+    /// come through a stream, because a stopping client still sends its queued requests.
     ///
     /// ```
+    /// use std::collections::VecDeque;
+    /// use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
     /// use zctor::prelude::*;
     ///
-    /// #[actor] enum Store { #[reply(())] Write(u32), #[reply(usize)] Rows }
-    /// struct StoreState(Vec<u32>);
-    /// #[handlers]
-    /// impl StoreActor for StoreState {
-    ///     fn write(&mut self, row: u32) { self.0.push(row) }
-    ///     fn rows(&self) -> usize { self.0.len() }
-    /// }
-    ///
     /// #[actor]
-    /// enum Session { Publish(u32), #[internal] Written(Result<(), AskError>) }
-    /// struct SessionState { store: StoreHandle }
+    /// enum Client { #[reply(u32, deferred)] Call(u32), #[internal] Answer(u32) }
+    /// struct ClientState {
+    ///     requests: UnboundedSender<u32>,
+    ///     answers: Option<UnboundedReceiver<u32>>,
+    ///     callers: VecDeque<Reply<u32>>,
+    /// }
     /// #[handlers]
-    /// impl SessionActor for SessionState {
-    ///     fn publish(&mut self, row: u32, ctx: &mut Context<Session>) {
-    ///         let key = ctx.pipe(self.store.write(row).send(), Session::Written);
+    /// impl ClientActor for ClientState {
+    ///     fn on_start(&mut self, ctx: &mut Context<Client>) {
+    ///         let mut answers = self.answers.take().unwrap();
+    ///         let answers = futures_util::stream::poll_fn(move |cx| answers.poll_recv(cx));
+    ///         let key = ctx.attach(answers, Client::Answer);
     ///         ctx.finish_before_stop(key);
     ///     }
-    ///     fn written(&mut self, result: Result<(), AskError>) -> zctor::Result<()> { Ok(result?) }
+    ///     fn call(&mut self, request: u32, reply: Reply<u32>) -> zctor::Result<()> {
+    ///         self.callers.push_back(reply);
+    ///         Ok(self.requests.send(request)?)
+    ///     }
+    ///     fn answer(&mut self, answer: u32) { self.callers.pop_front().unwrap().send(answer) }
     /// }
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> zctor::Result<()> {
     /// # let system = System::new()?;
-    /// let store = Store::spawn(&system, StoreState(Vec::new()));
-    /// let session = Session::spawn(&system, SessionState { store: store.clone() });
-    /// for row in 0..100 {
-    ///     session.publish(row)?;
-    /// }
-    /// session.stop();
-    /// session.stopped().await;
-    /// assert_eq!(store.rows().await?, 100);
+    /// let (requests, echoes) = unbounded_channel();
+    /// let state = ClientState { requests, answers: Some(echoes), callers: VecDeque::new() };
+    /// let client = Client::spawn(&system, state);
+    /// let call = client.call(7).send();
+    /// client.stop();
+    /// assert_eq!(call.await?, 7);
     /// # system.shutdown().await }
     /// ```
     ///
-    /// The wait has the limit that [`Handle::stop`](crate::Handle::stop) describes, 5 s at most by default. A crash or
-    /// a kill drops a marked future like any other. One that this limit or any restart cuts short is reported.
-    /// The call does nothing for a stream, or for a future that has finished.
+    /// The wait has the limit that [`Handle::stop`](crate::Handle::stop) describes, 5 s at most by default.
+    /// The call does nothing if the future or stream has finished.
     #[doc(alias = "TaskTracker")]
     #[doc(alias = "graceful")]
     pub fn finish_before_stop(&mut self, pipe: PipeKey) {
         not_replicated!("finish_before_stop", effect);
         not_durable!("finish_before_stop", task);
         if let Some((_, own)) = self.parts_if_any() {
-            own.pipes.mark(pipe.0);
+            own.set_awaited(pipe.0, true);
+        }
+    }
+
+    /// Makes a stop drop a future that a handler has started, instead of waiting for it. Use it for a future that does
+    /// not end by itself, such as an accept loop or a long poll.
+    ///
+    /// The futures that the handler of its output starts are dropped too. Like all futures, it still runs in a stop
+    /// while a caller waits for a deferred reply.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor]
+    /// enum Feed { Follow }
+    /// struct FeedState;
+    /// #[handlers]
+    /// impl FeedActor for FeedState {
+    ///     fn follow(&mut self, ctx: &mut Context<Feed>) {
+    ///         let key = ctx.spawn(std::future::pending());
+    ///         ctx.abort_at_stop(key);
+    ///     }
+    /// }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let feed = Feed::spawn(&system, FeedState);
+    /// feed.follow()?;
+    /// system.shutdown().await // neither waits for the future, nor fails
+    /// # }
+    /// ```
+    pub fn abort_at_stop(&mut self, pipe: PipeKey) {
+        not_replicated!("abort_at_stop", effect);
+        not_durable!("abort_at_stop", task);
+        if let Some((_, own)) = self.parts_if_any() {
+            own.set_awaited(pipe.0, false);
+        }
+    }
+
+    /// Makes a stream of [`attach`](Context::attach) read its next item only when the handler of the last one has
+    /// returned. Call it directly after `attach`.
+    ///
+    /// Use it for a consumer of a queue that others share: a crash then loses only the item in its handler, and not the
+    /// 16 that the stream may have read ahead. Do not use it if a handler waits for something that only polling the
+    /// stream brings about, such as the response on a connection that the stream drives.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor]
+    /// enum Consumer { #[internal] Job(u32) }
+    /// struct ConsumerState;
+    /// #[handlers]
+    /// impl ConsumerActor for ConsumerState {
+    ///     fn on_start(&mut self, ctx: &mut Context<Consumer>) {
+    ///         let key = ctx.attach(futures_util::stream::iter(1..), Consumer::Job);
+    ///         ctx.one_at_a_time(key);
+    ///     }
+    ///     fn job(&mut self, job: u32, ctx: &mut Context<Consumer>) {
+    ///         if job == 3 { ctx.stop() }
+    ///     }
+    /// }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let consumer = Consumer::spawn(&system, ConsumerState);
+    /// consumer.stopped().await;
+    /// assert_eq!(consumer.dropped(), 0); // job 4 was never read
+    /// # system.shutdown().await }
+    /// ```
+    #[doc(alias = "prefetch")]
+    pub fn one_at_a_time(&mut self, stream: PipeKey) {
+        not_replicated!("one_at_a_time", effect);
+        not_durable!("one_at_a_time", stream);
+        if let Some((_, own)) = self.parts_if_any() {
+            own.pipes.set_one_at_a_time(stream.0);
         }
     }
 }

@@ -4,16 +4,19 @@
 //! They take no slot in the mailbox, so they count against no capacity, and no overflow policy
 //! drops them. The message loop takes them in turns with the mail.
 
-mod in_stop;
+mod choice;
 
 use std::collections::VecDeque;
 use std::panic::resume_unwind;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
-use crate::actor::events::own_messages::{OwnMessages, Ready};
-use crate::actor::events::pipe_results::{Loss, PIPED};
-use crate::actor::events::pipes::Pipes;
-use crate::actor::events::stop_wait::{ItemTime, StopWait, has_forwards, report_dropped};
+use self::choice::Lane;
+use crate::actor::events::own_messages::{OwnMessages, Ready, Sender};
+use crate::actor::events::pipe_results::Discard;
+use crate::actor::events::pipes::{Pipes, Role};
+use crate::actor::events::signal_queue::SignalQueue;
+use crate::actor::events::stop_wait::{StopWait, has_forwards, report_dropped};
 use crate::actor::events::timers::Timers;
 use crate::cell::ends::MessageEnd;
 use crate::cell::flags::ARRIVED;
@@ -37,11 +40,26 @@ use crate::util::shrink;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SignalFilter {
     All,
-    /// The actor stops, so timers and monitors are ignored. Unmarked futures matter only if it
+    /// The last handle is gone. Timers, streams and futures that are no work must not keep the actor from stopping.
+    WithoutHandles,
+    /// The actor stops, so timers and monitors are ignored. Futures that are no work matter only if it
     /// `is_awaited` by a caller, and the items of streams have their turn after the last mail.
     Stopping {
         is_awaited: bool,
     },
+}
+
+/// The source of the message in a handler. A batch has the first one that any of its messages has.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Source {
+    /// The mailbox, an item of a stream, or the output of a future that is work.
+    Work,
+    /// The actor has sent it to itself.
+    Own,
+    /// A timer, a monitor or a link.
+    Prompt,
+    /// The output of a future that is no work, such as the last read of a socket.
+    Future,
 }
 
 /// The local events of one incarnation.
@@ -59,12 +77,15 @@ pub(crate) struct LocalEvents<P: Protocol> {
     pub(crate) stop_wait: StopWait,
     /// [`Context::stop`](crate::Context::stop) was called, so no further item of a stream is handled.
     pub(crate) stops_itself: bool,
-    /// The current message is one that the actor has sent to itself.
-    pub(crate) handles_own: bool,
-    item_time: ItemTime,
+    pub(crate) handles: Source,
+    /// The time since the start of the system when the handler of an item has begun, and the stream whose window
+    /// depends on it.
+    timed_item: Option<(Option<Tag>, Duration)>,
+    /// The time that the handler of the last such item has taken.
+    item_took: Duration,
     tags: u64,
     /// Signals that are not handled yet, except for `notices`.
-    signals: VecDeque<Signal>,
+    signals: SignalQueue<Lane<P>, Signal>,
     /// The exits of monitored and linked actors, each with the value of `mails` at which it is due. So an exit is
     /// handled after the messages that were queued when it was noticed, including all that the exited actor has
     /// sent.
@@ -120,7 +141,8 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         no_mail: bool,
         mut ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {
-        self.item_time.end(cell);
+        self.end_item(cell);
+        self.pipes.note_returned(cell);
         if std::mem::take(&mut self.active) {
             self.timers.restart_receive_timeout(cell);
         }
@@ -133,8 +155,11 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                 (SignalFilter::Stopping { is_awaited }, ready) => {
                     self.next_in_stop(cell, is_awaited, ready)
                 }
-                (SignalFilter::All, Some(ready)) => self.next_ready_signal(cell, no_mail, ready),
                 (SignalFilter::All, None) => self.next_signal(cell, no_mail),
+                (SignalFilter::All, ready) => self.next_due(cell, no_mail, &|_| true, ready),
+                (SignalFilter::WithoutHandles, ready) => {
+                    self.next_due(cell, no_mail, &|role| role == Some(Role::Work), ready)
+                }
             };
             self.signal_last = message.is_some();
             next = message.map(P::seal);
@@ -146,19 +171,22 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         }
         let next = next.or_else(|| self.next_sent(cell, &mut ready))?;
         cell.set_own_waiting(self.sent.len());
-        (self.active, self.handles_own) = (true, !self.signal_last);
+        self.active = true;
         Some(next)
     }
 
     fn may_wait_for_work(&mut self, cell: &Cell<P>, is_awaited: bool) -> bool {
-        let may_answer = is_awaited && (self.pipes.has_futures() || !self.sent.is_empty());
-        (may_answer || self.pipes.marked() > 0 || self.has_items(cell))
+        if !is_awaited {
+            self.pipes.stop_answering();
+        }
+        let may_answer = is_awaited && (self.pipes.may_answer() || !self.sent.is_empty());
+        (may_answer || self.pipes.has_running_work() || self.may_have_items(cell))
             && self.stop_wait.lasts(cell, is_awaited || has_forwards(cell))
     }
 
     fn expects_work(&self, cell: &Cell<P>, is_awaited: bool) -> bool {
-        is_awaited && self.pipes.has_futures()
-            || self.pipes.marked() > 0
+        is_awaited && self.pipes.may_answer()
+            || self.pipes.has_running_work()
             // The last item may have arrived since the actor has looked, and has then woken it.
             || self.takes_items(cell) && (self.pipes.is_reading() || cell.has_flag(ARRIVED))
     }
@@ -170,13 +198,14 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         for (_, monitoring) in self.monitors.take_all() {
             monitoring.remove();
         }
-        self.signals.extend(links.arrivals.close());
+        (links.arrivals.close().into_iter()).for_each(|it| self.signals.push(it));
         report_dropped(
             cell,
-            "the futures of `finish_before_stop`",
-            self.pipes.marked(),
+            "the futures that its handlers have started",
+            self.pipes.work(),
         );
-        for signal in std::mem::take(&mut self.signals) {
+        self.report_cut_off_callers(cell);
+        while let Some(signal) = self.signals.take_oldest() {
             let output = match signal {
                 Signal::PipeDone(tag) => self.pipes.take_piped(tag),
                 other => {
@@ -188,12 +217,15 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
                 cell.discard_own(output.seal(), MessageEnd::Abandoned);
             }
         }
-        let loss = match self.stops_itself && cell.place() == Place::Stop {
-            true => Loss::Unwanted,
-            false => Loss::Abandoned,
+        let why = match self.stops_itself && cell.place() == Place::Stop {
+            true => Discard::Unwanted,
+            false => Discard::Abandoned,
         };
-        self.pipes.close(cell, loss);
-        while let Some((envelope, _)) = self.sent.next(&mut None) {
+        self.pipes.close(cell, why);
+        while let Some((envelope, sender)) = self.sent.next(&mut None) {
+            if let Sender::Handler(_) = sender {
+                cell.note_dropped_tell(P::kind(&envelope).name());
+            }
             cell.discard_own(envelope, MessageEnd::Abandoned);
         }
         cell.set_own_waiting(0);
@@ -215,10 +247,11 @@ impl<P: Protocol> LocalEvents<P> {
             shutdown_reason: None,
             stop_wait: StopWait::NotBegun,
             stops_itself: false,
-            handles_own: false,
-            item_time: ItemTime::default(),
+            handles: Source::Work,
+            timed_item: None,
+            item_took: Duration::ZERO,
             tags: 0,
-            signals: VecDeque::new(),
+            signals: SignalQueue::new(),
             notices: VecDeque::new(),
             mails: 0,
             active: false,
@@ -242,13 +275,47 @@ impl<P: Protocol> LocalEvents<P> {
 
     /// Called before a handler gets so many mails. They are none for a batch of the actor's own messages.
     pub(crate) fn count_mail(&mut self, actor: &Core, messages: u64) {
-        self.item_time.end(actor);
-        if messages == 0 && self.pipes.has_streams() {
-            self.item_time.begin(actor);
-        }
+        self.end_item(actor);
         self.mails += messages;
-        self.handles_own &= messages == 0;
+        if messages > 0 {
+            self.handles = Source::Work;
+        } else if self.pipes.has_streams() {
+            self.timed_item = Some((None, actor.system.events.since_start()));
+        }
         self.active = true;
+    }
+
+    /// Tells a stream how long the handler of its item has taken.
+    #[inline]
+    fn end_item(&mut self, actor: &Core) {
+        if let Some((stream, began)) = self.timed_item.take() {
+            self.item_took = actor.system.events.since_start().saturating_sub(began);
+            if let Some(stream) = stream {
+                self.pipes.note_time(stream, self.item_took);
+            }
+        }
+    }
+
+    /// Sets whether a stop waits for a pipe.
+    pub(crate) fn set_awaited(&mut self, pipe: Tag, is_awaited: bool) {
+        if self.pipes.set_awaited(pipe, is_awaited) {
+            self.signals.unsort();
+        }
+    }
+
+    /// Reports the callers whose answers a stream might have brought, if the stop had kept polling it.
+    fn report_cut_off_callers(&self, actor: &Core) {
+        let callers = actor.open_replies();
+        let is_reported = matches!(self.stop_wait, StopWait::Expired);
+        if callers > 0 && self.pipes.has_streams() && actor.place() == Place::Stop && !is_reported {
+            actor.system.report_cut_short(
+                &actor.label(),
+                format_args!(
+                    "stops although callers still wait: {callers}; if their answers come through a stream, \
+                     give its key to `ctx.finish_before_stop`"
+                ),
+            );
+        }
     }
 
     fn next_sent(
@@ -256,7 +323,12 @@ impl<P: Protocol> LocalEvents<P> {
         cell: &Cell<P>,
         ready: &mut Option<Ready<'_, P>>,
     ) -> Option<P::Envelope> {
-        let (envelope, request) = self.sent.next(ready)?;
+        let (envelope, sender) = self.sent.next(ready)?;
+        let request;
+        (self.handles, request) = match sender {
+            Sender::Handler(request) => (Source::Own, request),
+            Sender::Notice => (Source::Prompt, None),
+        };
         cell.begin_request(request);
         Some(envelope)
     }
@@ -265,7 +337,7 @@ impl<P: Protocol> LocalEvents<P> {
         if let Some(message) = self.next_notice(cell, &mut no_mail) {
             return Some(message);
         }
-        while let Some(signal) = shrink::pop(&mut self.signals) {
+        while let Some(signal) = self.signals.take_oldest() {
             if let Some(message) = self.message_of(cell, signal) {
                 return Some(message);
             }
@@ -273,11 +345,13 @@ impl<P: Protocol> LocalEvents<P> {
         None
     }
 
-    fn next_ready_signal(
+    /// Like [`next_signal`](LocalEvents::next_signal), for an actor that passes over some signals.
+    fn next_due(
         &mut self,
         cell: &Arc<Cell<P>>,
         mut no_mail: bool,
-        ready: Ready<'_, P>,
+        is_due: &dyn Fn(Option<Role>) -> bool,
+        ready: &mut Option<Ready<'_, P>>,
     ) -> Option<P> {
         // The message of a notice is made once, and then stashed like one to itself.
         while let Some(message) = self.next_notice(cell, &mut no_mail) {
@@ -287,44 +361,7 @@ impl<P: Protocol> LocalEvents<P> {
             cell.stamp_own(&mut envelope, Trace::NONE);
             self.sent.stash(envelope);
         }
-        let mut at = 0;
-        while let Some(signal) = self.signals.remove(at) {
-            if self.must_wait(cell, at, &signal, ready) {
-                self.signals.insert(at, signal);
-                at += 1;
-                continue;
-            }
-            shrink::trim(&mut self.signals);
-            if let Some(message) = self.message_of(cell, signal) {
-                return Some(message);
-            }
-        }
-        None
-    }
-
-    /// Returns true if the message of a signal, which was at this position, is not ready.
-    fn must_wait(
-        &mut self,
-        cell: &Arc<Cell<P>>,
-        at: usize,
-        signal: &Signal,
-        ready: Ready<'_, P>,
-    ) -> bool {
-        let kind = match signal {
-            Signal::TimerFired(timer) => self.timers.kind_of(cell, *timer),
-            Signal::PipeDone(tag) => self.pipes.kind_of(*tag, PIPED),
-            Signal::StreamItem(tag, number) => self.pipes.kind_of(*tag, *number),
-            Signal::StreamEnded(tag) => {
-                let is_item =
-                    |other: &Signal| matches!(other, Signal::StreamItem(of, _) if of == tag);
-                if self.signals.iter().take(at).any(is_item) {
-                    return true;
-                }
-                self.pipes.kind_of_end(*tag)
-            }
-            Signal::Panicked(..) | Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
-        };
-        kind.is_some_and(|kind| !ready(kind))
+        self.next_of(cell, false, is_due, ready)
     }
 
     /// Takes the signals that have arrived. Returns true if there was a notice.
@@ -340,7 +377,7 @@ impl<P: Protocol> LocalEvents<P> {
                 Signal::ActorEnded(..) | Signal::LinkEnded(..) => {
                     self.notices.push_back((after, signal));
                 }
-                _ => self.signals.push_back(signal),
+                _ => self.signals.push(signal),
             }
         }
         self.notices.len() > before
@@ -382,9 +419,17 @@ impl<P: Protocol> LocalEvents<P> {
             | Signal::Panicked(tag, _) => self.pipes.request_of(*tag),
             Signal::ActorEnded(..) | Signal::LinkEnded(..) => None,
         });
+        let source = match &signal {
+            Signal::TimerFired(_) | Signal::ActorEnded(..) | Signal::LinkEnded(_) => Source::Prompt,
+            Signal::PipeDone(tag) if self.pipes.role_of(*tag) == Some(Role::Future) => {
+                Source::Future
+            }
+            _ => Source::Work,
+        };
         let message = self.make_message(cell, signal);
-        if message.is_none() {
-            cell.end_request();
+        match message {
+            Some(_) => self.handles = source,
+            None => drop(cell.end_request()),
         }
         message
     }
@@ -394,9 +439,15 @@ impl<P: Protocol> LocalEvents<P> {
             Signal::TimerFired(timer) => self.timers.fire(cell, timer),
             Signal::PipeDone(tag) => self.pipes.take_piped(tag),
             Signal::StreamItem(tag, number) => {
-                let (item, kind) = with_kind(self.pipes.take_item(tag, number)?);
-                if P::VARIANTS[kind.index()].batch().is_none() {
-                    self.item_time.begin(cell);
+                let (item, ends) = self.pipes.take_item(cell, tag, number)?;
+                if ends {
+                    self.signals.push(Signal::StreamEnded(tag));
+                }
+                let (item, kind) = with_kind(item);
+                let variant = &P::VARIANTS[kind.index()];
+                if variant.batch().is_none() {
+                    let stream = (!variant.is_latest()).then_some(tag);
+                    self.timed_item = Some((stream, cell.system.events.since_start()));
                 }
                 Some(item)
             }

@@ -17,8 +17,15 @@ use crate::util::shrink;
 /// Asks the hook `ready` for a kind of message.
 pub(crate) type Ready<'a, P> = &'a mut dyn FnMut(<P as Protocol>::Kind) -> bool;
 
-/// A message, and the request of the handler that has sent it.
-pub(crate) type Own<P> = (<P as Protocol>::Envelope, Option<Request>);
+/// A message, and what has made it.
+pub(crate) type Own<P> = (<P as Protocol>::Envelope, Sender);
+
+pub(crate) enum Sender {
+    /// With the request for which that handler has worked.
+    Handler(Option<Request>),
+    /// A monitor or a link.
+    Notice,
+}
 
 /// A queue of messages, with a stash for those that were not ready.
 pub(crate) struct OwnMessages<P: Protocol> {
@@ -46,7 +53,8 @@ impl<P: Protocol> OwnMessages<P> {
                 self.latest.get_or_insert_with(|| Box::new(Latest::new())),
             );
             let queue = |envelope| -> Result<(), Infallible> {
-                self.sent.push_back((envelope, tracker::request()));
+                self.sent
+                    .push_back((envelope, Sender::Handler(tracker::request())));
                 Ok(())
             };
             if let Put::Replaced(older) = latest.put(key, envelope, queue) {
@@ -54,7 +62,8 @@ impl<P: Protocol> OwnMessages<P> {
             }
             return;
         }
-        self.sent.push_back((envelope, tracker::request()));
+        self.sent
+            .push_back((envelope, Sender::Handler(tracker::request())));
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -65,9 +74,10 @@ impl<P: Protocol> OwnMessages<P> {
         self.len() == 0
     }
 
-    /// Adds a message to the stash.
+    /// Adds the message of a notice to the stash.
     pub(crate) fn stash(&mut self, envelope: P::Envelope) {
-        self.stash.put(P::kind(&envelope).index(), (envelope, None));
+        self.stash
+            .put(P::kind(&envelope).index(), (envelope, Sender::Notice));
     }
 
     /// Takes the first message; with `ready`, the first that is ready.

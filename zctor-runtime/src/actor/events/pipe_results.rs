@@ -1,13 +1,10 @@
 //! [`Results`]: the output of a future or the items of a stream, which wait for their actor.
-//!
-//! A stream is paused while a window of its items waits. An item with `#[latest]` replaces the waiting item
-//! with its key, and so may never fill the window. A stream that is always ready would then spin, so it is
-//! also paused after many items in a row, until the actor has handled one.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll, Wake, Waker};
 
+use crate::actor::events::read_ahead::ReadAhead;
 use crate::actor::events::stop_wait::report_dropped;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
@@ -21,15 +18,10 @@ use crate::util::lock::lock;
 
 /// The number of the only result of a pipe.
 pub(crate) const PIPED: u64 = 0;
-/// The number of items of a stream that may wait.
-const WINDOW: usize = 16;
-/// The number of items with `#[latest]` that may wait, which is larger because an item can only replace one
-/// that waits. It also limits the items in a row.
-const LATEST_WINDOW: usize = 1024;
 
 /// The reason why the results of a pipe are dropped.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Loss {
+pub(crate) enum Discard {
     Aborted,
     /// The actor has stopped itself, and so wants no further item.
     Unwanted,
@@ -37,18 +29,18 @@ pub(crate) enum Loss {
     Abandoned,
 }
 
-impl Loss {
+impl Discard {
     pub(super) fn report(self, actor: &dyn AnyActor, items: usize) {
-        if self == Loss::Abandoned {
+        if self == Discard::Abandoned {
             report_dropped(actor, "the items that its streams have read ahead", items);
         }
     }
 
     fn drop_item<P: Protocol>(self, actor: &Cell<P>, item: P) {
         match self {
-            Loss::Aborted => catch_panic::dispose(item),
-            Loss::Unwanted => actor.discard_own(item.seal(), MessageEnd::Unwanted),
-            Loss::Abandoned => actor.discard_own(item.seal(), MessageEnd::Abandoned),
+            Discard::Aborted => catch_panic::dispose(item),
+            Discard::Unwanted => actor.discard_own(item.seal(), MessageEnd::Unwanted),
+            Discard::Abandoned => actor.discard_own(item.seal(), MessageEnd::Abandoned),
         }
     }
 }
@@ -58,15 +50,25 @@ pub(super) struct Results<P: Protocol> {
     latest: Latest<P::Latest, P::Envelope>,
 }
 
+pub(super) struct Taken<P> {
+    pub(super) message: P,
+    /// No other result waits.
+    pub(super) is_last: bool,
+    /// The stream reads on only when it is told that the handler has returned.
+    pub(super) awaits_handler: bool,
+}
+
 struct Queue<P: Protocol> {
     messages: VecDeque<(u64, P)>,
     next: u64,
     /// Counts the output of a future as waiting for its actor.
     counted: Option<Waiting>,
-    /// Set while the stream is paused: it continues when at most so many items are left.
-    resumes_at: Option<usize>,
+    read_ahead: ReadAhead,
+    /// The stream is polled although its actor stops.
+    is_answering: bool,
+    /// Set while the stream is paused.
     waker: Option<Waker>,
-    closed: Option<Loss>,
+    closed: Option<Discard>,
 }
 
 impl<P: Protocol> Results<P> {
@@ -75,7 +77,8 @@ impl<P: Protocol> Results<P> {
             messages: VecDeque::new(),
             next: PIPED,
             counted: None,
-            resumes_at: None,
+            read_ahead: ReadAhead::default(),
+            is_answering: false,
             waker: None,
             closed: None,
         });
@@ -86,10 +89,10 @@ impl<P: Protocol> Results<P> {
     }
 
     /// Returns the number of the message, or the message if the pipe is closed.
-    fn push(&self, message: P, counted: Option<Waiting>) -> Result<u64, (P, Loss)> {
+    fn push(&self, message: P, counted: Option<Waiting>) -> Result<u64, (P, Discard)> {
         let mut queue = lock(&self.queue);
-        if let Some(loss) = queue.closed {
-            return Err((message, loss));
+        if let Some(why) = queue.closed {
+            return Err((message, why));
         }
         let number = queue.next;
         queue.next += 1;
@@ -114,9 +117,9 @@ impl<P: Protocol> Results<P> {
         queued: &dyn Fn(u64),
     ) -> bool {
         // The stream was in this poll when its pipe was closed.
-        let drop_late = |(item, loss): (P, Loss)| {
-            loss.drop_item(actor, item);
-            loss.report(actor, 1);
+        let drop_late = |(item, why): (P, Discard)| {
+            why.drop_item(actor, item);
+            why.report(actor, 1);
         };
         if const { used_options(P::VARIANTS).latest } {
             let envelope = message.seal();
@@ -130,35 +133,34 @@ impl<P: Protocol> Results<P> {
                     Put::Replaced(older) => actor.replaced_own(kind, older),
                     Put::Refused(late) => drop_late(late),
                 }
-                let is_spinning = *in_a_row >= LATEST_WINDOW;
-                if is_spinning {
-                    *in_a_row = 0;
-                }
-                return self.may_continue(LATEST_WINDOW, is_spinning);
+                let mut queue = lock(&self.queue);
+                let waiting = queue.messages.len();
+                queue.read_ahead.note_latest_item(waiting, in_a_row);
+                return queue.may_read();
             }
             message = P::open(envelope);
         }
         self.push(message, None).map_or_else(drop_late, queued);
-        self.may_continue(WINDOW, false)
-    }
-
-    /// Pauses the stream if its window is full, or if it spins.
-    fn may_continue(&self, window: usize, is_spinning: bool) -> bool {
         let mut queue = lock(&self.queue);
-        queue.resumes_at = match queue.messages.len() {
-            _ if queue.closed.is_some() => Some(0),
-            waiting if waiting >= window => Some(window / 2),
-            waiting if is_spinning => waiting.checked_sub(1),
-            _ => None,
-        };
-        queue.resumes_at.is_none()
+        let waiting = queue.messages.len();
+        queue.read_ahead.note_item(waiting);
+        queue.may_read()
     }
 
     /// Ready when a paused stream may continue.
     pub(super) fn poll_resumed(&self, cx: &Context<'_>) -> Poll<()> {
+        self.poll_until(cx, Queue::may_read)
+    }
+
+    /// Ready if the stream is polled although its actor stops.
+    pub(super) fn poll_answering(&self, cx: &Context<'_>) -> Poll<()> {
+        self.poll_until(cx, |queue| queue.is_answering)
+    }
+
+    fn poll_until(&self, cx: &Context<'_>, holds: fn(&mut Queue<P>) -> bool) -> Poll<()> {
         let waker = cx.waker().clone();
         let mut queue = lock(&self.queue);
-        if queue.resumes_at.is_none() {
+        if holds(&mut queue) {
             return Poll::Ready(());
         }
         let replaced = queue.waker.replace(waker);
@@ -167,21 +169,45 @@ impl<P: Protocol> Results<P> {
         Poll::Pending
     }
 
-    pub(super) fn take(&self, number: u64) -> Option<P> {
+    pub(super) fn set_answering(&self, is_answering: bool) {
+        self.change(|queue| queue.is_answering = is_answering);
+    }
+
+    pub(super) fn read_ahead(&self, change: impl FnOnce(&mut ReadAhead)) {
+        self.change(|queue| change(&mut queue.read_ahead));
+    }
+
+    /// Wakes a paused stream if it may read after the change.
+    fn change<T>(&self, change: impl FnOnce(&mut Queue<P>) -> T) -> T {
         let mut queue = lock(&self.queue);
-        let position = queue.position(number)?;
-        let (_, message) = queue.messages.remove(position)?;
-        let left = queue.messages.len();
-        let resumed = queue.resumes_at.take_if(|most| left <= *most);
-        let (waker, counted) = (
-            resumed.and_then(|_| queue.waker.take()),
-            queue.counted.take(),
-        );
-        drop(queue);
+        let result = change(&mut queue);
+        if queue.waker.is_some()
+            && queue.may_read()
+            && let Some(waker) = queue.waker.take()
+        {
+            drop(queue);
+            catch_panic::wake(waker);
+        }
+        result
+    }
+
+    pub(super) fn take(&self, number: u64) -> Option<Taken<P>> {
+        let (mut taken, counted) = self.change(|queue| {
+            let (_, message) = queue.messages.remove(queue.position(number)?)?;
+            let taken = Taken {
+                message,
+                is_last: queue.messages.is_empty(),
+                awaits_handler: queue.read_ahead.note_taken(),
+            };
+            Some((taken, queue.counted.take()))
+        })?;
         drop(counted);
-        let message = self.newest(message);
-        waker.into_iter().for_each(catch_panic::wake);
-        Some(message)
+        taken.message = self.newest(taken.message);
+        Some(taken)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        lock(&self.queue).messages.is_empty()
     }
 
     /// Returns the item that has replaced `message`, or else `message`.
@@ -202,9 +228,9 @@ impl<P: Protocol> Results<P> {
     }
 
     /// Drops the results that wait, and all later ones. Returns the number of items of a stream among them.
-    pub(super) fn close(&self, actor: &Cell<P>, loss: Loss) -> usize {
+    pub(super) fn close(&self, actor: &Cell<P>, why: Discard) -> usize {
         let mut queue = lock(&self.queue);
-        queue.closed = Some(loss);
+        queue.closed = Some(why);
         let (mut messages, counted) = (std::mem::take(&mut queue.messages), queue.counted.take());
         drop(queue);
         if counted.is_some()
@@ -214,13 +240,24 @@ impl<P: Protocol> Results<P> {
         }
         let items = messages.len();
         for (_, item) in messages {
-            loss.drop_item(actor, self.newest(item));
+            why.drop_item(actor, self.newest(item));
         }
         items
     }
 }
 
+/// The actor wakes a new stream when the poll that has attached it is over.
+impl<P: Protocol> Wake for Results<P> {
+    fn wake(self: Arc<Self>) {
+        self.read_ahead(ReadAhead::settle);
+    }
+}
+
 impl<P: Protocol> Queue<P> {
+    fn may_read(&mut self) -> bool {
+        self.closed.is_none() && self.read_ahead.may_read(self.messages.len())
+    }
+
     fn position(&self, number: u64) -> Option<usize> {
         self.messages.iter().position(|(other, _)| *other == number)
     }

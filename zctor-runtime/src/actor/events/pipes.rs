@@ -8,20 +8,23 @@ use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::sync::Arc;
-use std::task::Poll;
+use std::task::{Poll, Waker, ready};
+use std::time::Duration;
 
 use futures_core::Stream;
 
-use crate::actor::events::pipe_results::{Loss, PIPED, Results};
+use crate::actor::events::pipe_results::{Discard, PIPED, Results};
+use crate::actor::events::read_ahead::ReadAhead;
 use crate::actor::events::readers::Readers;
 use crate::actor::events::work::{self, BoxedWork, Tasks};
-use crate::cell::Cell;
+use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;
 use crate::executor::background::BackgroundTask;
 use crate::executor::task::TaskTag;
 use crate::exit::crash::attach_site;
 use crate::lifecycle::signals::{Signal, Tag};
-use crate::protocol::{Protocol, with_kind};
+use crate::protocol::variant::used_options;
+use crate::protocol::{Kind, Protocol, with_kind};
 use crate::request::Request;
 #[cfg(feature = "tracing")]
 use crate::trace::{Trace, scope::current_trace, spans::Source};
@@ -33,8 +36,14 @@ pub(crate) struct Pipes<P: Protocol> {
     running: OrderedMap<Tag, Running<P>>,
     /// The number of streams among them.
     streams: usize,
-    /// The number of futures among them that must finish before a stop.
-    marked: usize,
+    /// The number of those with [`Role::Work`].
+    work: usize,
+    /// The number of those that have finished, and whose output the actor has passed over.
+    finished_work: usize,
+    /// The streams that are polled although the actor stops.
+    answering: OrderedMap<Tag, ()>,
+    /// The streams that wait until the handler of their item has returned, with whether that item is in a batch.
+    unreturned: Vec<(Tag, bool)>,
     readers: Readers,
     tasks: Tasks,
 }
@@ -44,6 +53,10 @@ struct Running<P: Protocol> {
     task: BackgroundTask,
     results: Arc<Results<P>>,
     role: Role,
+    /// A signal of it was sorted by its role.
+    is_sorted: bool,
+    /// The stream has ended, and the signal of that is to follow its last item.
+    ends_after_items: bool,
     /// The message at the end of a stream.
     then: Option<P>,
     request: Option<Request>,
@@ -55,10 +68,19 @@ struct Running<P: Protocol> {
 /// The kinds of pipes that a stop treats differently.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
+    /// A future that a stop drops, unless a caller waits.
     Future,
-    /// A future that was given to `finish_before_stop`.
-    Marked,
+    /// A future that a stop waits for.
+    Work,
     Stream,
+    /// A stream that a stop keeps polling while a caller waits.
+    Answers,
+}
+
+impl Role {
+    pub(crate) fn is_stream(self) -> bool {
+        matches!(self, Role::Stream | Role::Answers)
+    }
 }
 
 /// A pipe that is about to start.
@@ -67,6 +89,8 @@ pub(crate) struct NewPipe<'a, P: Protocol> {
     pub(super) tag: Tag,
     /// Says on which thread it runs.
     pub(super) task: TaskTag,
+    /// A future gets [`Role::Work`].
+    pub(super) is_work: bool,
 }
 
 impl<P: Protocol> Pipes<P> {
@@ -74,7 +98,10 @@ impl<P: Protocol> Pipes<P> {
         Pipes {
             running: OrderedMap::new(),
             streams: 0,
-            marked: 0,
+            work: 0,
+            finished_work: 0,
+            answering: OrderedMap::new(),
+            unreturned: Vec::new(),
             readers: Readers::default(),
             tasks: Tasks::default(),
         }
@@ -144,7 +171,7 @@ impl<P: Protocol> Pipes<P> {
             let mut in_a_row = 0;
             while let Some(message) = poll_fn(|cx| {
                 if actor.mailbox.is_closed() {
-                    return Poll::Pending;
+                    ready!(out.poll_answering(cx));
                 }
                 let next = stream.as_mut().as_pin_mut().poll_next(cx);
                 in_a_row = if next.is_ready() { in_a_row + 1 } else { 0 };
@@ -162,7 +189,7 @@ impl<P: Protocol> Pipes<P> {
         let items = cell
             .scope_with(current_trace().without_span().unfollowed())
             .around(items);
-        self.streams += 1;
+        cell.wake_after_poll(Waker::from(Arc::clone(&results)));
         let work = signalling(cell, finished(tag, items));
         let work = self.readers.count(Arc::clone(cell) as _, work);
         self.run(new, results, Some(then), work);
@@ -192,23 +219,45 @@ impl<P: Protocol> Pipes<P> {
         stream: Option<Option<P>>,
         work: BoxedWork,
     ) {
-        let NewPipe { cell, tag, task } = new;
+        let NewPipe {
+            cell,
+            tag,
+            task,
+            is_work,
+        } = new;
         let running = Running {
             task: self.tasks.spawn(cell, task, work),
             results,
-            role: stream.as_ref().map_or(Role::Future, |_| Role::Stream),
+            role: match stream {
+                Some(_) => Role::Stream,
+                None if is_work => Role::Work,
+                None => Role::Future,
+            },
+            is_sorted: false,
+            ends_after_items: false,
             then: stream.flatten(),
             request: tracker::request(),
             #[cfg(feature = "tracing")]
             cause: Trace::NONE,
         };
+        self.insert(tag, running);
+    }
+
+    fn insert(&mut self, tag: Tag, running: Running<P>) {
+        self.streams += usize::from(running.role.is_stream());
+        self.work += usize::from(running.role == Role::Work);
+        self.finished_work += usize::from(running.role == Role::Work && running.is_sorted);
         self.running.insert(tag, running);
     }
 
     fn remove(&mut self, tag: Tag) -> Option<Running<P>> {
         let running = self.running.remove(&tag)?;
-        self.streams -= usize::from(running.role == Role::Stream);
-        self.marked -= usize::from(running.role == Role::Marked);
+        self.streams -= usize::from(running.role.is_stream());
+        self.work -= usize::from(running.role == Role::Work);
+        self.finished_work -= usize::from(running.role == Role::Work && running.is_sorted);
+        if running.role == Role::Answers {
+            self.answering.remove(&tag);
+        }
         Some(running)
     }
 
@@ -217,18 +266,53 @@ impl<P: Protocol> Pipes<P> {
         Some(self.running.get(&tag)?.role)
     }
 
-    /// Marks a future as one that must finish before a stop.
-    pub(crate) fn mark(&mut self, tag: Tag) {
-        if let Some(running) = self.running.get_mut(&tag)
-            && running.role == Role::Future
-        {
-            running.role = Role::Marked;
-            self.marked += 1;
+    /// Sets whether a stop waits for a pipe. Returns true if the signals have to be sorted again.
+    pub(crate) fn set_awaited(&mut self, tag: Tag, is_awaited: bool) -> bool {
+        let Some(mut running) = self.remove(tag) else {
+            return false;
+        };
+        let role = match (running.role.is_stream(), is_awaited) {
+            (false, false) => Role::Future,
+            (false, true) => Role::Work,
+            (true, false) => Role::Stream,
+            (true, true) => Role::Answers,
+        };
+        running.results.set_answering(role == Role::Answers);
+        if role == Role::Answers {
+            self.answering.insert(tag, ());
+        }
+        let is_missorted = std::mem::replace(&mut running.role, role) != role && running.is_sorted;
+        self.insert(tag, running);
+        is_missorted
+    }
+
+    pub(crate) fn set_one_at_a_time(&self, tag: Tag) {
+        if let Some(running) = self.running.get(&tag) {
+            running.results.read_ahead(ReadAhead::set_one_at_a_time);
         }
     }
 
-    pub(crate) fn marked(&self) -> usize {
-        self.marked
+    /// Returns the number of futures that are work, and whose output was not handled.
+    pub(crate) fn work(&self) -> usize {
+        self.work
+    }
+
+    /// Returns true if one of those has not finished. An output that `ready` holds is no work.
+    pub(crate) fn has_running_work(&self) -> bool {
+        self.work > self.finished_work
+    }
+
+    /// Returns true if a future, or a stream of answers, may still answer a caller.
+    pub(crate) fn may_answer(&self) -> bool {
+        self.running.len() > self.streams || !self.answering.is_empty()
+    }
+
+    /// Called when no caller waits for the stopping actor.
+    pub(crate) fn stop_answering(&mut self) {
+        let streams = self.answering.take_all().into_iter();
+        for running in streams.filter_map(|(tag, ())| self.running.get(&tag)) {
+            running.results.set_answering(false);
+        }
     }
 
     /// Returns true if a stream may still yield an item, although the mailbox is closed.
@@ -240,19 +324,15 @@ impl<P: Protocol> Pipes<P> {
         self.streams > 0
     }
 
-    pub(crate) fn has_futures(&self) -> bool {
-        self.running.len() > self.streams
-    }
-
     /// Returns false if there is no such pipe.
     pub(crate) fn abort(&mut self, cell: &Cell<P>, tag: Tag) -> bool {
-        self.end(cell, tag, Loss::Aborted).is_some()
+        self.end(cell, tag, Discard::Aborted).is_some()
     }
 
     /// Drops a pipe and the results that wait. Returns the number of items of a stream among them.
-    fn end(&mut self, cell: &Cell<P>, tag: Tag, loss: Loss) -> Option<usize> {
+    fn end(&mut self, cell: &Cell<P>, tag: Tag, why: Discard) -> Option<usize> {
         let ended = self.remove(tag)?;
-        let items = ended.results.close(cell, loss);
+        let items = ended.results.close(cell, why);
         catch_panic::dispose(ended);
         Some(items)
     }
@@ -268,39 +348,84 @@ impl<P: Protocol> Pipes<P> {
     }
 
     /// Drops all pipes, because the incarnation ends.
-    pub(crate) fn close(&mut self, cell: &Cell<P>, loss: Loss) {
+    pub(crate) fn close(&mut self, cell: &Cell<P>, why: Discard) {
         self.tasks.end(cell);
         let mut items = 0;
         for tag in self.running.keys() {
-            items += self.end(cell, tag, loss).unwrap_or(0);
+            items += self.end(cell, tag, why).unwrap_or(0);
         }
-        loss.report(cell, items);
+        why.report(cell, items);
     }
 
-    /// Returns the kind of a result that waits.
-    pub(crate) fn kind_of(&self, tag: Tag, number: u64) -> Option<P::Kind> {
-        self.running.get(&tag)?.results.kind_of(number)
-    }
-
-    /// Returns the kind of the message at the end of a stream.
-    pub(crate) fn kind_of_end(&mut self, tag: Tag) -> Option<P::Kind> {
-        let then = &mut self.running.get_mut(&tag)?.then;
-        let (message, kind) = with_kind(then.take()?);
-        *then = Some(message);
-        Some(kind)
+    /// Returns the role of a pipe, and if it `needs_kind`, the kind of its result with this number, or without a number
+    /// of the message at its end. None if the signal is stale, or is to come again after the items of its stream.
+    pub(crate) fn lane_of(
+        &mut self,
+        tag: Tag,
+        number: Option<u64>,
+        needs_kind: bool,
+    ) -> Option<(Option<Role>, Option<P::Kind>)> {
+        let running = self.running.get_mut(&tag)?;
+        let was_sorted = std::mem::replace(&mut running.is_sorted, true);
+        self.finished_work += usize::from(running.role == Role::Work && !was_sorted);
+        let kind = match number {
+            None if !running.results.is_empty() => {
+                running.ends_after_items = true;
+                return None;
+            }
+            _ if !needs_kind => None,
+            Some(number) => running.results.kind_of(number),
+            None => running.then.take().map(|then| {
+                let (then, kind) = with_kind(then);
+                running.then = Some(then);
+                kind
+            }),
+        };
+        Some((Some(running.role), kind))
     }
 
     /// Takes the result of a future. None if it was aborted.
     pub(crate) fn take_piped(&mut self, tag: Tag) -> Option<P> {
         let running = self.remove(tag)?;
-        let message = running.results.take(PIPED);
+        let message = running.results.take(PIPED).map(|it| it.message);
         catch_panic::dispose(running);
         message
     }
 
-    /// Takes an item of a stream. None if it was aborted.
-    pub(crate) fn take_item(&self, tag: Tag, number: u64) -> Option<P> {
-        self.running.get(&tag)?.results.take(number)
+    /// Takes an item of a stream, and returns whether the signal of the stream's end is due. None if it was aborted.
+    pub(crate) fn take_item(&mut self, cell: &Cell<P>, tag: Tag, number: u64) -> Option<(P, bool)> {
+        let running = self.running.get(&tag)?;
+        let taken = running.results.take(number)?;
+        let (item, kind) = with_kind(taken.message);
+        if taken.awaits_handler {
+            let is_batched = P::VARIANTS[kind.index()].batch().is_some();
+            if const { used_options(P::VARIANTS).batch } && is_batched {
+                // The stream adds no further item to this batch.
+                cell.batches().ask_flush(kind.index());
+            }
+            self.unreturned.push((tag, is_batched));
+        }
+        Some((item, taken.is_last && running.ends_after_items))
+    }
+
+    /// Notes the time that the handler of an item has taken.
+    pub(crate) fn note_time(&self, tag: Tag, took: Duration) {
+        if let Some(running) = self.running.get(&tag) {
+            running.results.read_ahead(|it| it.note_time(took));
+        }
+    }
+
+    /// Called between two handlers. An item in an open batch is not handled yet.
+    #[inline]
+    pub(crate) fn note_returned(&mut self, actor: &Core) {
+        if self.unreturned.is_empty() {
+            return;
+        }
+        let is_handled = |(_, is_batched): &mut (Tag, bool)| !*is_batched || actor.collected() == 0;
+        let streams = self.unreturned.extract_if(.., is_handled);
+        for running in streams.filter_map(|(tag, _)| self.running.get(&tag)) {
+            running.results.read_ahead(ReadAhead::note_returned);
+        }
     }
 
     /// Removes a stream that has ended, and returns the message at its end.

@@ -6,6 +6,8 @@ use crate::cell::Core;
 use crate::executor::deadline::Deadline;
 use crate::exit::ExitKind;
 use crate::system::registry::AnyActor;
+use crate::system::shutdown::losses::Loss;
+use crate::system::shutdown::schedule::Moment;
 
 /// The wait of a stopping actor for its background work.
 pub(crate) enum StopWait {
@@ -19,17 +21,11 @@ pub(crate) struct Wait {
     since: Duration,
     until: Duration,
     timer: Deadline,
+    /// The last third of a shutdown. It comes earlier at the drop of a system, and even if a test has stopped the clock.
+    too_late: Moment,
 }
 
 impl StopWait {
-    /// Returns true if the wait has begun, and an item that takes this time would end in it.
-    pub(super) fn has_time(&self, actor: &Core, time: Duration) -> bool {
-        let StopWait::Waiting(wait) = self else {
-            return false;
-        };
-        actor.system.events.since_start() + time <= wait.until.min(actor.items_until())
-    }
-
     /// Begins or continues the wait. Returns false once it has expired, which is reported if the actor `is_awaited`.
     pub(super) fn lasts(&mut self, actor: &Core, is_awaited: bool) -> bool {
         let now = actor.system.events.since_start();
@@ -48,14 +44,12 @@ impl StopWait {
                     since,
                     until,
                     timer,
+                    too_late: actor.system.shutdown.end_of_order(),
                 })
             }
         };
-        if wait
-            .timer
-            .poll_passed(&mut actor.task_context())
-            .is_pending()
-        {
+        let cx = &mut actor.task_context();
+        if wait.timer.poll_passed(cx).is_pending() && !wait.too_late.has_passed(cx) {
             *self = StopWait::Waiting(wait);
             return true;
         }
@@ -76,35 +70,14 @@ impl StopWait {
     }
 }
 
-/// The time of the last handler for the items of a stream. A stopping actor begins no item that would outlast its wait,
-/// because the kill comes soon after that.
-#[derive(Default)]
-pub(super) struct ItemTime {
-    began: Option<Duration>,
-    pub(super) took: Duration,
-}
-
-impl ItemTime {
-    pub(super) fn begin(&mut self, actor: &Core) {
-        self.began = Some(actor.system.events.since_start());
-    }
-
-    /// Called when the actor looks for its next message.
-    #[inline]
-    pub(super) fn end(&mut self, actor: &Core) {
-        if let Some(began) = self.began.take() {
-            self.took = actor.system.events.since_start().saturating_sub(began);
-        }
-    }
-}
-
 /// Returns true if the actor has to outlast an ask that it has forwarded.
 pub(super) fn has_forwards(actor: &Core) -> bool {
     actor.is_told_to_end() && actor.has_waiting_forward()
 }
 
 /// Reports the work of its own that a stop or a restart drops. Any other crash or kill explains the loss itself.
-pub(crate) fn report_dropped(actor: &dyn AnyActor, what: &str, count: usize) {
+pub(crate) fn report_dropped(actor: &dyn AnyActor, what: &'static str, count: usize) {
+    actor.note_dropped(count, || Loss::Dropped(actor.core().label(), what));
     let is_stopping = actor.mailbox_state().is_closed() && !actor.is_killed();
     if count > 0 && (is_stopping || actor.is_told_to_end() || actor.may_go_on(ExitKind::Killed)) {
         actor.system.report_cut_short(

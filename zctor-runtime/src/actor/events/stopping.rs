@@ -1,7 +1,9 @@
 //! The wait of a stopping actor for its background work. After its last message it handles the items that its streams
-//! have read ahead, and waits for its marked futures. It waits for the other futures only while a caller waits for a reply.
+//! have read ahead, and waits for the futures that are work. It waits for its other futures, and for streams of
+//! answers, only while a caller waits for a reply.
 
 use crate::actor::context::Context;
+use crate::actor::events::local_events::Source;
 use crate::actor::events::stop_wait::{StopWait, has_forwards};
 use crate::cell::Core;
 use crate::exit::{ExitReason, Place};
@@ -65,6 +67,30 @@ impl<P: Protocol> Context<P> {
         })
     }
 
+    /// Returns true while a future runs that is work.
+    pub(crate) fn has_work_in_background(&mut self) -> bool {
+        self.parts_if_any()
+            .is_some_and(|(_, own)| own.pipes.has_running_work())
+    }
+
+    /// Returns true in the handler of a timer, a monitor or a link.
+    #[cold]
+    pub(crate) fn is_prompted(&mut self) -> bool {
+        self.source() == Source::Prompt
+    }
+
+    pub(crate) fn source(&mut self) -> Source {
+        self.parts_if_any()
+            .map_or(Source::Work, |(_, own)| own.handles)
+    }
+
+    /// Called before the handler of a batch, or of a message that may have waited behind one.
+    pub(crate) fn set_source(&mut self, source: Source) {
+        if let Some((_, own)) = self.parts_if_any() {
+            own.handles = source;
+        }
+    }
+
     /// Called after the last mail. Begins or continues the wait if there is work left, and returns true while it lasts.
     pub(crate) fn may_wait_for_work(&mut self, is_awaited: bool) -> bool {
         match self.events_if_any() {
@@ -94,6 +120,8 @@ impl<P: Protocol> Context<P> {
     pub(crate) fn takes_own_message(&mut self) -> bool {
         let (cell, own) = self.parts();
         let is_awaited = cell.open_replies() > 0 && !matches!(own.stop_wait, StopWait::Expired);
-        cell.place() != Place::Stop && !cell.stops_itself_now() && (!own.handles_own || is_awaited)
+        cell.place() != Place::Stop
+            && !cell.stops_itself_now()
+            && (own.handles != Source::Own || is_awaited)
     }
 }

@@ -15,6 +15,7 @@ use crate::executor::deadline::Deadline;
 use crate::executor::in_real_time;
 use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, Place};
+use crate::id::ActorId;
 use crate::lifecycle::signals::Signal;
 use crate::messaging::reply_channel::ended_with;
 use crate::request::Request;
@@ -27,6 +28,9 @@ pub(super) struct Tasks(Option<(Arc<Owner>, oneshot::AsyncReceiver<()>)>);
 
 /// The incarnation, as its tasks share it.
 struct Owner {
+    actor: ActorId,
+    /// The address of its system.
+    system: usize,
     ended: OnceLock<Ended>,
     /// Its drop tells the actor that no task is left.
     _is_shared: oneshot::Sender<()>,
@@ -43,6 +47,8 @@ impl Tasks {
         let (owner, _) = self.0.get_or_insert_with(|| {
             let (sender, receiver) = oneshot::async_channel();
             let owner = Owner {
+                actor: actor.id,
+                system: actor.system_address(),
                 ended: OnceLock::new(),
                 _is_shared: sender,
             };
@@ -97,14 +103,17 @@ impl Future for Work {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let Work {
-            future, request, ..
+            future,
+            request,
+            owner,
         } = self.get_mut();
         let poll = || {
             future
                 .as_mut()
                 .map_or(Poll::Ready(()), |it| it.as_mut().poll(cx))
         };
-        tracker::poll_work(request.as_ref(), poll)
+        tracker::set_other_poll(owner.system);
+        tracker::poll_work(owner.actor, request.as_ref(), poll)
     }
 }
 

@@ -25,6 +25,7 @@ use std::mem;
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, ready};
 
+use crate::actor::events::local_events::Source;
 use crate::actor::events::stop_wait::report_dropped;
 use crate::cell::Cell;
 #[cfg(feature = "tracing")]
@@ -53,7 +54,7 @@ pub(crate) enum Origin {
 }
 
 /// A message that waits behind a batch, with its source, and its request if the actor has sent it to itself.
-type Behind<P> = (<P as Protocol>::Envelope, Origin, Option<Request>);
+type Behind<P> = (<P as Protocol>::Envelope, Origin, Source, Option<Request>);
 
 /// A message or a batch, to be handled next.
 pub(crate) enum Work<P: Protocol> {
@@ -102,6 +103,9 @@ pub(crate) struct Collecting<P: Protocol> {
     until_clock_read: u32,
     /// The source of the message that was returned last.
     from: Origin,
+    /// The source of that message or batch, and of the open batch.
+    source: Source,
+    open_source: Source,
     /// The counts of the last batch, until the message loop takes them.
     counts: Option<Counts<P::Kind>>,
 }
@@ -126,7 +130,7 @@ impl<P: Protocol> Collecting<P> {
             .unwrap_or_default();
         let waiting: VecDeque<_> = waiting
             .into_iter()
-            .map(|one| (one, Origin::Mail, None))
+            .map(|one| (one, Origin::Mail, Source::Work, None))
             .collect();
         Collecting {
             cell: Arc::clone(cell),
@@ -142,6 +146,8 @@ impl<P: Protocol> Collecting<P> {
             flushes: Vec::new(),
             until_clock_read: 0,
             from: Origin::Mail,
+            source: Source::Work,
+            open_source: Source::Work,
             counts: None,
         }
     }
@@ -196,10 +202,10 @@ impl<P: Protocol> Collecting<P> {
                 self.closing = true;
                 continue;
             }
-            let (envelope, from, request) = self.waiting.remove(at)?;
+            let (envelope, from, source, request) = self.waiting.remove(at)?;
             self.cell.begin_request(request);
             shrink::trim(&mut self.waiting);
-            self.from = from;
+            (self.from, self.source) = (from, source);
             let work = self.put(envelope, from);
             self.count();
             if work.is_some() {
@@ -213,15 +219,24 @@ impl<P: Protocol> Collecting<P> {
         self.from
     }
 
+    pub(crate) fn source(&self) -> Source {
+        self.source
+    }
+
     /// Collects a message, or returns it if it has to be handled now.
-    pub(crate) fn take_in(&mut self, mut envelope: P::Envelope, from: Origin) -> Option<Work<P>> {
+    pub(crate) fn take_in(
+        &mut self,
+        mut envelope: P::Envelope,
+        from: Origin,
+        source: Source,
+    ) -> Option<Work<P>> {
         if const { P::ZCTOR_NUMBERED } {
             self.cell.mark_numbered(&mut envelope, Mark::Collected);
         }
         if from == Origin::Mail {
             self.taken += 1;
         }
-        self.from = from;
+        (self.from, self.source) = (from, source);
         self.put(envelope, from)
     }
 
@@ -239,17 +254,19 @@ impl<P: Protocol> Collecting<P> {
             Some(_) => {
                 self.closing = true;
                 self.waiting
-                    .push_back((envelope, from, self.cell.end_request()));
+                    .push_back((envelope, from, self.source, self.cell.end_request()));
                 self.count();
                 return None;
             }
             None if is_batched::<P>(kind) => {
                 let since = self.cell.system.executor.now();
                 self.open = Some(Open { kind, since });
+                self.open_source = self.source;
                 self.until_clock_read = MESSAGES_PER_CLOCK_READ;
             }
             None => return Some(Work::One(envelope)),
         }
+        self.open_source = self.open_source.min(self.source);
         if from == Origin::Local {
             self.own.push(self.items.len());
             self.requests.extend(self.cell.end_request());
@@ -296,6 +313,9 @@ impl<P: Protocol> Collecting<P> {
         match self.due() {
             _ if asked => {}
             Some(Due::Now) | None => {}
+            // A shutdown waits for the batch, and `idle` would wait forever for one without a time limit.
+            _ if self.cell.system.is_shutting_down() => {}
+            Some(Due::WhenFull) if self.cell.is_awaited_for_quiet() => {}
             Some(Due::WhenFull) => return Poll::Pending,
             Some(Due::At(at)) => {
                 let executor = &self.cell.system.executor;
@@ -332,6 +352,7 @@ impl<P: Protocol> Collecting<P> {
         self.closing = false;
         self.deadline = None;
         let open = self.open.take()?;
+        self.source = self.open_source;
         let own = mem::take(&mut self.own);
         let mail = self.items.len() - own.len();
         if const { needs_start::<P>() } {
@@ -399,7 +420,7 @@ impl<P: Protocol> Drop for Collecting<P> {
         let items = items.map(|(at, envelope)| (envelope, self.own.contains(&at)));
         let items: VecDeque<_> = items.filter_map(keep).collect();
         let waiting = mem::take(&mut self.waiting).into_iter();
-        let waiting = waiting.map(|(envelope, from, _)| (envelope, from == Origin::Local));
+        let waiting = waiting.map(|(envelope, from, ..)| (envelope, from == Origin::Local));
         let waiting: VecDeque<_> = waiting.filter_map(keep).collect();
         let (batches, kept) = (self.cell.batches(), items.len() + waiting.len());
         report_dropped(

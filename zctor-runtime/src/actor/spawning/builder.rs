@@ -88,7 +88,7 @@ where
     /// Spawns the actor.
     ///
     /// # Errors
-    /// If the name is taken, the system is shutting down, or the operating system cannot start the
+    /// If the name is taken, a shutdown has told all actors to stop, or the operating system cannot start the
     /// actor's dedicated thread. The error contains the state.
     ///
     /// ```
@@ -117,12 +117,7 @@ where
         // The refused actor is ended and not only dropped, because another actor may have found it by its name, and
         // would wait for it forever.
         actor.end_unstarted(ExitReason::Shutdown);
-        Err(SpawnError::new::<P>(
-            &actor.system,
-            self.name,
-            refusal,
-            self.state,
-        ))
+        Err(SpawnError::new::<P>(self.name, refusal, self.state))
     }
 }
 

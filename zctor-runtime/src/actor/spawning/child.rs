@@ -146,7 +146,8 @@ impl<P: Protocol> Child<P> {
     ///
     /// Consecutive children with this option are told to stop together, and the parent waits for
     /// all of them. A child without the option keeps its position in the order: it stops after all
-    /// later children have exited, and before any earlier one is told to stop.
+    /// later children have exited, and before any earlier one is told to stop. In a shutdown of the system, the
+    /// children of `spawn_child` stop by enum instead.
     ///
     /// Each child has its own [`shutdown`](Child::shutdown) timeout. The timeouts run concurrently
     /// too, so allow more time if the children compete for the CPU or for another resource.

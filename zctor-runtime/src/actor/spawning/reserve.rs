@@ -24,7 +24,7 @@ pub trait Reserve: Spawn {
     /// Creates the handle of an actor that is spawned later. Use it for actors that need each
     /// other's handles. Messages to the actor wait in its mailbox until it is spawned.
     ///
-    /// On a system that is shutting down, the handle is dead from the start.
+    /// Once a shutdown has told all actors to stop, the handle is dead from the start.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -59,7 +59,7 @@ pub trait Reserve: Spawn {
     /// Like [`reserve`](Reserve::reserve), but with a name, which is taken from now on.
     ///
     /// # Errors
-    /// If the name is taken, or the system is shutting down.
+    /// If the name is taken, or a shutdown has told all actors to stop.
     fn reserve_named(
         system: &System,
         name: impl Into<Arc<str>>,
@@ -71,12 +71,7 @@ pub trait Reserve: Spawn {
             Err(refusal) => {
                 // It was not registered, so there is nothing to end.
                 seat.handle.cell().claim();
-                Err(SpawnError::new::<Self>(
-                    system.inner(),
-                    Some(name),
-                    refusal,
-                    (),
-                ))
+                Err(SpawnError::new::<Self>(Some(name), refusal, ()))
             }
         }
     }
@@ -166,12 +161,7 @@ impl<P: Protocol> Seat<P> {
         let cell = self.handle.cell();
         if !cell.claim() {
             let refusal = NotRegistered::Ended;
-            return Err(SpawnError::new::<P>(
-                &cell.system,
-                cell.name().cloned(),
-                refusal,
-                state,
-            ));
+            return Err(SpawnError::new::<P>(cell.name().cloned(), refusal, state));
         }
         task::start(self.actor(), first(cell, state));
         Ok(self.handle())

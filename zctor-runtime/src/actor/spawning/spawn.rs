@@ -23,7 +23,7 @@ use crate::system::System;
 pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// Spawns an actor, and returns a handle to it.
     ///
-    /// This function returns no error. If the system is shutting down, or a dedicated thread for
+    /// This function returns no error. If a shutdown has told all actors to stop, or a dedicated thread for
     /// the actor cannot be started, the handle is dead from the start. To learn whether the actor
     /// has started, await [`Handle::started`], which returns the result of `on_start`.
     ///

@@ -10,6 +10,7 @@ use crate::actor::spawning::child::Child;
 use crate::actor::spawning::spawn_error::SpawnError;
 use crate::actor::task;
 use crate::cell::Cell;
+use crate::cell::flags::SPAWNED_CHILD;
 use crate::children::spec::LIMIT;
 use crate::children::stop::Entry;
 use crate::children::stop::ON_THE_CHILD;
@@ -59,8 +60,8 @@ impl<P: Protocol> Context<P> {
     /// future completes. The children still run during this actor's `on_stop`, and are stopped
     /// after its state is dropped, one by one, the last one first. Each child handles its queued
     /// messages and runs `on_stop`, and is killed if that takes more than 5 seconds (or
-    /// [`Child::shutdown`]). (A system shutdown does not keep this order: it tells these children
-    /// to stop at the same time as their parent.) The children are killed immediately only if a
+    /// [`Child::shutdown`]). In a shutdown of the system, the children of one enum stop
+    /// together, the youngest enum first. The children are killed immediately only if a
     /// supervisor above them is killed, or if this actor is killed because it exceeded its own
     /// shutdown timeout.
     ///
@@ -72,7 +73,7 @@ impl<P: Protocol> Context<P> {
     /// [monitors](Context::monitor) the child.
     ///
     /// # Errors
-    /// If the name is taken, or the system is shutting down.
+    /// If the name is taken, or a shutdown has told all actors to stop.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -121,16 +122,10 @@ impl<P: Protocol> Context<P> {
         let state = child.next_state().map(Contained::into_inner);
         let first = state.and_then(|state| state(&actor));
         let first = first.expect("a child that was not started has a state of its protocol");
-        actor.set_spawned_child();
+        actor.set_flags(SPAWNED_CHILD);
         if let Err(refusal) = actor.register() {
-            return Err(SpawnError::new::<Q>(
-                &actor.system,
-                settings.name,
-                refusal,
-                (),
-            ));
+            return Err(SpawnError::new::<Q>(settings.name, refusal, ()));
         }
-        actor.system.spawners.add(actor.id, self.cell().id);
         task::start(Arc::clone(&actor), first);
         if !ends_with_last_handle {
             actor.add_holder();

@@ -7,7 +7,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crate::failure::RefusedByStop;
 use crate::id::ActorId;
 use crate::protocol::Protocol;
-use crate::system::inner::SystemInner;
 use crate::system::registry::NotRegistered;
 
 /// The error of a failed spawn. It contains the actor's state.
@@ -32,7 +31,7 @@ struct RefusedSpawn<S> {
 pub enum NotSpawned {
     /// The name belongs to the live actor with this ID.
     NameTaken(ActorId),
-    /// The system is shutting down.
+    /// A shutdown has told all actors to stop.
     ShuttingDown,
     /// The operating system could not start the actor's dedicated thread.
     NoThread(io::ErrorKind),
@@ -44,21 +43,16 @@ pub enum NotSpawned {
 
 impl<S> SpawnError<S> {
     pub(crate) fn new<P: Protocol>(
-        system: &SystemInner,
         name: Option<Arc<str>>,
         refusal: NotRegistered,
         state: S,
     ) -> SpawnError<S> {
-        let error = SpawnError(Box::new(RefusedSpawn {
+        SpawnError(Box::new(RefusedSpawn {
             protocol: P::NAME,
             name,
             refusal,
             state: Mutex::new(state),
-        }));
-        if let NotRegistered::Closed = error.0.refusal {
-            system.note_refusal(&error);
-        }
-        error
+        }))
     }
 
     /// Returns the state.

@@ -8,6 +8,7 @@ use std::task::{Poll, ready};
 use super::{TURN, Turn, is_ready_for, must_end};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
+use crate::actor::events::local_events::Source;
 use crate::actor::extras::Extras;
 use crate::actor::options::batching::{Collecting, Origin, Work};
 #[cfg(feature = "test")]
@@ -71,8 +72,12 @@ impl<P: Protocol> Turn<'_, P> {
                         // little, because a batch may be of any size.
                         collected += 1;
                         self.left += u8::from(!collected.is_multiple_of(TURN.into()));
+                        let source = match self.from {
+                            Origin::Local => ctx.source(),
+                            Origin::Mail | Origin::High => Source::Work,
+                        };
                         let envelope = state.collects(envelope, ctx);
-                        work = batches.take_in(envelope, self.from);
+                        work = batches.take_in(envelope, self.from, source);
                     }
                     // What is not ready now never will be.
                     Poll::Ready(None) if ctx.cell().is_over() || !batches.is_open() => {
@@ -103,6 +108,7 @@ impl<P: Protocol> Turn<'_, P> {
             if work.is_some() {
                 self.left = self.left.saturating_sub(1);
                 self.handling::<S>();
+                ctx.set_source(batches.source());
             }
             if let Some(Work::One(_)) = &work
                 && batches.from() != Origin::Local

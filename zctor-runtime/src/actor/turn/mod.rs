@@ -22,6 +22,7 @@ use crate::actor::context::Context;
 use crate::actor::extras::Extras;
 use crate::actor::options::batching::{Batched, Collecting, Collects, Origin, Work};
 use crate::cell::start::{Start, needs_start};
+use crate::cell::work::Doing;
 use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;
 use crate::executor::budget;
@@ -198,7 +199,9 @@ impl<'a, P: Protocol> Turn<'a, P> {
             && has_only_mail(ctx)
             && self.inbox.rest_after_single()
             && ctx.cell().has_holders();
-        if !rests {
+        if rests {
+            ctx.cell().set_doing(Doing::Nothing);
+        } else {
             self.rested = false;
         }
         rests
@@ -323,6 +326,7 @@ fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool
     let is_halted = cell.serve_inspection(&|text| state.inspect(text));
     // A halt ends with a stop or with the last handle, or the actor could never exit.
     if is_halted && cell.has_holders() && !cell.mailbox.is_closed() {
+        cell.set_doing(Doing::Nothing);
         Poll::Pending
     } else {
         Poll::Ready(false)

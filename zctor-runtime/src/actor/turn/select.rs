@@ -11,6 +11,7 @@ use crate::actor::events::local_events::SignalFilter;
 use crate::actor::extras::Extras;
 use crate::actor::options::batching::Origin;
 use crate::cell::Cell;
+use crate::cell::work::Doing;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::fill;
 use crate::mailbox::receiver::Next;
@@ -96,8 +97,15 @@ impl<P: Protocol> Turn<'_, P> {
                 if const { Extras::<P, S>::IN_TURN } {
                     Extras::<P, S>::after_last_handle(ctx.cell());
                 }
+                ctx.cell().exit_with_system();
                 ctx.cell().mailbox.close();
             } else if self.rest::<S>() {
+                let has_work = self.collecting
+                    || ctx.has_own() && ctx.has_work_in_background()
+                    || const { !Extras::<P, S>::HANDLES } && ctx.cell().load() > 0;
+                if !has_work {
+                    ctx.cell().set_doing(Doing::Nothing);
+                }
                 self.left = TURN;
                 self.rested = true;
                 return Poll::Pending;
@@ -169,7 +177,8 @@ impl<P: Protocol> Turn<'_, P> {
         S: Behavior<P>,
     {
         let outside = match ctx.cell().mailbox.is_closed() {
-            false => SignalFilter::All,
+            false if ctx.cell().has_holders() => SignalFilter::All,
+            false => SignalFilter::WithoutHandles,
             true => SignalFilter::Stopping {
                 is_awaited: Self::is_awaited::<S>(ctx.cell()),
             },

@@ -143,7 +143,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns true if the mailbox is closed, and no message would open it.
     pub(crate) fn refuses_mail(&self) -> bool {
-        self.mailbox.is_closed() && (!self.is_on_demand() || self.system.is_shutting_down())
+        self.mailbox.is_closed() && (!self.is_on_demand() || self.refuses_starts())
     }
 
     /// Parks a message, or gives it back if there is no free slot.
@@ -332,6 +332,7 @@ impl<P: Protocol> Cell<P> {
         catch_panic::catch(|| drop(P::open_with(envelope, &mut fail)));
         // The caller of an ask counts its error itself.
         if !fail.is_ask {
+            self.note_dropped_tell(kind.name());
             let (message, actor) = (kind.name(), self.label());
             self.count_failures(
                 Some(message),

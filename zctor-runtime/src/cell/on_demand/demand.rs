@@ -39,7 +39,7 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::{Context, Poll};
 
 use crate::cell::Core;
-use crate::cell::flags::{FAILED, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
+use crate::cell::flags::{FAILED, FAILED_EARLY, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::monitored::watchers::Scope;
 use crate::cell::restarter::Restarter;
 use crate::executor::ask_depth;
@@ -50,6 +50,7 @@ use crate::lifecycle::state::MessageLoop;
 use crate::mailbox::refused::Refused;
 use crate::mailbox::route_error::RouteError;
 use crate::metrics::actor::ActorMeter;
+use crate::system::key_set::KeySet;
 use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -58,6 +59,7 @@ use crate::util::wait_queue::Ticket;
 /// An [`Activator`](crate::extend::Activator), with the steps that depend on its protocol.
 pub(crate) trait AnyActivator: Any + Send + Sync {
     fn key(&self) -> Option<String>;
+    fn key_set(&self) -> Option<&KeySet>;
     fn admit(&self) -> Result<(), String>;
     fn spawn_task(&self, actor: Arc<dyn AnyActor>);
     fn activation(&self, actor: Arc<dyn AnyActor>) -> MessageLoop;
@@ -171,6 +173,10 @@ impl Core {
     pub(crate) fn demand(&self) -> Option<&Demand> {
         self.demand.as_deref()
     }
+
+    pub(crate) fn key_set(&self) -> Option<&KeySet> {
+        self.demand()?.activator.key_set()
+    }
 }
 
 impl Restarter for Demand {
@@ -266,7 +272,7 @@ impl Demand {
             Phase::Active if !actor.mailbox_state().is_closed() => Ok(Entry::Open(None)),
             Phase::Active if !actor.has_flag(SHUTDOWN) => Ok(Entry::Park(state)),
             Phase::Active | Phase::Ended => Err(Refused::Closed),
-            Phase::Inactive if actor.system.is_shutting_down() => Err(Refused::Closed),
+            Phase::Inactive if actor.refuses_starts() => Err(Refused::Closed),
             Phase::Inactive => {
                 let admitted = catch_panic::catch(|| self.activator.admit());
                 let admitted = admitted.unwrap_or_else(|| Err("`admit` panicked".to_owned()));
@@ -288,7 +294,7 @@ impl Demand {
 
     fn begin(&self, state: &mut State, actor: &dyn AnyActor) {
         // A kill or a failure from before this activation must not end it, so their flags are cleared.
-        let over = KILLED | KILLED_BELOW | FAILED;
+        let over = KILLED | KILLED_BELOW | FAILED | FAILED_EARLY;
         if actor.has_flag(over) && !actor.is_final() {
             actor.flags.fetch_and(!over, AcqRel);
             *lock(&actor.links().kill_reason) = None;
@@ -373,6 +379,9 @@ impl Demand {
     /// Sets the flag of the shutdown under the lock, so that the task cannot open the mailbox after
     /// the shutdown has closed it.
     pub(crate) fn shut_down(&self, core: &Core) {
+        if let Some(keys) = core.key_set() {
+            keys.close(&core.system);
+        }
         let _state = self.state();
         core.set_flags(SHUTDOWN);
     }

@@ -236,8 +236,7 @@ impl dyn AnyActor + '_ {
     /// Returns true if the actor would refuse a message as stopped, so that a wait for a permit is useless.
     pub(crate) fn refuses_senders(&self) -> bool {
         // The mailbox of a proxy is always closed, and so is the mailbox of a key without a state.
-        let is_stopping =
-            !self.is_proxy() && (!self.is_on_demand() || self.system.is_shutting_down());
+        let is_stopping = !self.is_proxy() && (!self.is_on_demand() || self.refuses_starts());
         self.stage.has_ended() || is_stopping && self.mailbox_state().is_closed()
     }
 

@@ -4,6 +4,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::task::Waker;
 use std::time::Duration;
 
 use crate::cell::core::Core;
@@ -32,6 +33,8 @@ pub(crate) struct Traffic {
     remainder: Mutex<Option<Box<dyn Send>>>,
     /// Closed when the aborted futures and streams of the last incarnation are dropped: see `actor/events/work.rs`.
     aborted_work: Mutex<Option<oneshot::AsyncReceiver<()>>>,
+    /// See `work.rs`.
+    pub(crate) after_poll: Mutex<Vec<Waker>>,
 }
 
 /// The messages that wait for a permit, or are the results of pipes.

@@ -59,6 +59,10 @@ impl Hosted {
         }
     }
 
+    pub(crate) fn is_in_same_system(&self) -> bool {
+        self.relay == Relay::SameSystem
+    }
+
     pub(crate) fn has_news(&self) -> bool {
         self.has_news.load(Acquire)
     }
@@ -103,7 +107,7 @@ impl Hosted {
     /// messages may be on their way. A relay that does not answer gets a quarter of the shutdown's timeout.
     pub(crate) fn shut_down(&self, core: &Core) {
         core.set_flags(SHUTDOWN);
-        if self.relay == Relay::SameSystem || self.is_leaving.swap(true, AcqRel) {
+        if self.is_in_same_system() || self.is_leaving.swap(true, AcqRel) {
             return;
         }
         self.announce_news();

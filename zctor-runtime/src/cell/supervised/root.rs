@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
+use crate::cell::flags::SPAWNED_CHILD;
 use crate::children::error::ChildError;
 use crate::exit::crash::truncate;
 use crate::exit::{Crash, ExitReason, Fate, Place, ShutdownReason};
@@ -14,15 +15,7 @@ impl Core {
     pub(crate) fn is_root(&self) -> bool {
         self.child_table().is_some()
             && self.parent_link().is_none()
-            && !self.rare().is_spawned_child.load(Relaxed)
-    }
-
-    /// Marks a child of `spawn_child`. Called before it is
-    /// registered.
-    pub(crate) fn set_spawned_child(&self) {
-        if self.child_table().is_some() {
-            self.rare().is_spawned_child.store(true, Relaxed);
-        }
+            && !self.has_flag(SPAWNED_CHILD)
     }
 
     /// Notes that the supervisor gives up, which its exit reason does not say if `on_stop` fails.

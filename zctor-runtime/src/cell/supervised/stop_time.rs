@@ -32,11 +32,15 @@ impl Core {
     }
 
     /// Returns that limit for the items of streams, as a time since the start of the system.
-    pub(crate) fn items_until(&self) -> Duration {
+    fn items_until(&self) -> Duration {
         match self.rare.get().map_or(0, |it| it.items_until.load(Relaxed)) {
             0 => Duration::MAX,
             nanos => Duration::from_nanos(nanos),
         }
+    }
+
+    pub(crate) fn has_stop_limit(&self) -> bool {
+        self.killed_at().is_some()
     }
 
     /// Returns the time until the actor or one of its supervisors is killed.
@@ -79,6 +83,13 @@ impl Core {
         let by_parent = self.killed_at().map(|at| time_for_work(since, at));
         let wait = in_shutdown.into_iter().chain(by_parent).min();
         since.saturating_add(wait.unwrap_or(WITHOUT_KILL))
+    }
+
+    /// Returns true if the handler of an item that begins now and takes so long would cause no kill.
+    pub(crate) fn has_time_for(&self, handler: Duration) -> bool {
+        let end = self.system.events.since_start().saturating_add(handler);
+        let mut kills = (self.killed_at().into_iter()).chain(self.system.shutdown.deadline());
+        end <= self.items_until() && kills.all(|at| end < at)
     }
 
     /// Returns the first time at which the actor or one of its supervisors is killed.

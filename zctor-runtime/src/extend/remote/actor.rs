@@ -61,6 +61,11 @@ impl Actor {
         self.0.is_ending()
     }
 
+    /// Returns true if the actor has had its turn in a shutdown, and refuses messages.
+    pub fn is_closed_by_shutdown(&self) -> bool {
+        self.0.is_closed_by_shutdown()
+    }
+
     /// Returns true if the actor is considered dead, although its handler still blocks a thread.
     pub fn is_given_up(&self) -> bool {
         self.0.is_given_up()

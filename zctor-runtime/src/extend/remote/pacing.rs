@@ -154,7 +154,7 @@ impl<P: Protocol> Pacing<P> {
 
     /// Returns false for a relay that is stopping itself. It has no next incarnation, and uses the time that is left.
     fn has_future(&self) -> bool {
-        !self.relay.is_final() && !self.relay.system.is_shutting_down()
+        !self.relay.is_final() && !self.relay.system.is_closed()
     }
 
     fn follow(&mut self, progress: Progress) {

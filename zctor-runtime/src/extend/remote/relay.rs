@@ -180,7 +180,11 @@ where
         loop {
             let (target, site) = match start(this.clone()).await {
                 Ok(started) => started,
-                Err(_) if this.needs_no_target() && cell.is_told_to_end() => {
+                Err(_)
+                    if this.needs_no_target()
+                        && (cell.is_told_to_end() || cell.system.is_shutting_down()) =>
+                {
+                    cell.exit_with_system();
                     return LoopEnd::Orderly;
                 }
                 Err(NoTarget::Failed(failure)) => return LoopEnd::failed(Place::State, failure),

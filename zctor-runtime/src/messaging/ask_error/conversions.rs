@@ -46,7 +46,7 @@ impl<E> AskError<E> {
     #[cold]
     pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
         let reason = match refused {
-            Refused::Closed => actor.reason_of_refusal(Some(message)),
+            Refused::Closed => actor.end_reason(),
             _ => None,
         };
         let actor = actor.label();
@@ -136,8 +136,6 @@ impl<E> AskError<E> {
 
     /// Returns the error of an ask whose reply a stopping actor has waited for in vain.
     pub(crate) fn given_up(actor: &dyn AnyActor, message: &'static str) -> Self {
-        // The message of this error begins with the same words.
-        actor.note_refusal(Some(message), None);
         AskError::no_reply(actor.label(), message).with(|facts| facts.was_given_up = true)
     }
 }

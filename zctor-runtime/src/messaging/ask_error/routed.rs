@@ -92,7 +92,6 @@ impl<E> AskError<E> {
                 let reason = report
                     .map(|report| report.reason_of(asked))
                     .or_else(|| asked.end_reason());
-                asked.note_refusal(Some(message), reason.as_ref());
                 AskError::stopped(actor, message, reason)
             }
             Unanswered::Crashed(report) => {

@@ -32,8 +32,8 @@ pub trait SpawnPool: Spawn {
     ///
     /// Like [`Spawn::spawn`], this function returns no error. You can send messages immediately,
     /// and they wait until the workers have started. The workers start one by one, and if one fails
-    /// to start, the pool exits. [`ActorPool::started`] returns the result. If the system is
-    /// shutting down, the pool is dead from the start.
+    /// to start, the pool exits. [`ActorPool::started`] returns the result. If a shutdown has
+    /// told all actors to stop, the pool is dead from the start.
     ///
     /// All workers share one restart budget: the fourth crash within 60 seconds ends the
     /// pool, whatever its size. For a large pool, use [`pool_builder`](SpawnPool::pool_builder)
@@ -300,7 +300,7 @@ where
     /// Starts the pool: see [`SpawnPool::pool`].
     ///
     /// # Errors
-    /// If the size is zero, the name is taken, or the system is shutting down. The error contains
+    /// If the size is zero, the name is taken, or a shutdown has told all actors to stop. The error contains
     /// the factory.
     ///
     /// ```
@@ -317,8 +317,7 @@ where
     /// ```
     pub fn spawn(self, system: &System) -> Result<ActorPool<P>, SpawnError<F>> {
         let name = self.name.clone();
-        let error =
-            |refusal, factory| SpawnError::new::<PoolOf<P>>(system.inner(), name, refusal, factory);
+        let error = |refusal, factory| SpawnError::new::<PoolOf<P>>(name, refusal, factory);
         if self.pool.size == 0 {
             return Err(error(NotRegistered::NoWorkers, self.pool.factory));
         }

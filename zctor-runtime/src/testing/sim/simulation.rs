@@ -14,6 +14,7 @@ use crate::executor::test_waits::{ActiveSimulation, Simulation};
 use crate::metrics::Metrics;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::shut_down;
+use crate::system::shutdown::turns::skip_order;
 use crate::system::{DEFAULT_LIMIT, System};
 use crate::testing::sim::executor::{SimExecutor, Step};
 use crate::testing::sim::faults::Faults;
@@ -313,6 +314,7 @@ impl Drop for Sim {
         self.executor.lift_limits();
         self.executor.kill_nodes();
         let system = Arc::clone(self.system.inner());
+        skip_order(&system);
         if !system.executor.is_terminated()
             && let Ok(Err(failure)) = wait(shut_down(Arc::clone(&system)))
         {

@@ -9,6 +9,7 @@ use crate::executor::block_on::as_worker;
 use crate::metrics::Metrics;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::shut_down;
+use crate::system::shutdown::turns::skip_order;
 use crate::system::{DEFAULT_LIMIT, System};
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::models::disk::DiskState;
@@ -158,7 +159,10 @@ impl SimExecutor {
         if let Some(system) = self.end_process(id) {
             // All time limits of a terminated executor have passed, so one poll is enough.
             let mut cx = Context::from_waker(Waker::noop());
-            let _ = as_worker(|| pin!(shut_down(system)).poll(&mut cx));
+            let _ = as_worker(|| {
+                skip_order(&system);
+                pin!(shut_down(system)).poll(&mut cx)
+            });
         }
     }
 

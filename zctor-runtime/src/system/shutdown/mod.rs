@@ -1,9 +1,16 @@
 //! The shutdown of a system.
 //!
-//! All of the users' actors are stopped at once rather than in some order: one that blocks cannot
-//! keep the others from their stop hooks. Supervisors stop their own children in order, so the system
-//! leaves those to them. The services that the actors may still need follow, phase by phase
-//! (`phases.rs`).
+//! A task stops the users' actors (`turns.rs`), in the order that `order.rs` decides and by the times of
+//! `schedule.rs`. This file waits for that task, kills the actors that are late, lets the services finish phase by
+//! phase (`system/phases.rs`), and ends the threads. Meanwhile actors add what they lose to `state.rs`.
+
+pub(crate) mod error;
+pub(crate) mod implicit;
+pub(crate) mod losses;
+pub(crate) mod order;
+pub(crate) mod schedule;
+pub(crate) mod state;
+pub(crate) mod turns;
 
 use std::fmt;
 use std::future::poll_fn;
@@ -11,7 +18,8 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Acquire;
 use std::task::{Context, Poll};
-use std::time::Duration;
+
+use scopeguard::ScopeGuard;
 
 use crate::deadlock::Waits;
 use crate::deadlock::cycle::Awaited;
@@ -28,9 +36,8 @@ use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 #[cfg(feature = "extend")]
 use crate::system::phases::ShutdownPhase;
-use crate::system::registry::AnyActor;
-use crate::system::shutdown_result::ShutdownError;
-#[cfg(feature = "extend")]
+use crate::system::shutdown::losses::Loss;
+use crate::system::shutdown::schedule::Moment;
 use crate::util::platform::Instant;
 
 /// A future that shuts a system down and waits for the result: see
@@ -41,13 +48,12 @@ use crate::util::platform::Instant;
 /// thread with `.wait()` instead is killed when the shutdown timeout expires.
 ///
 /// # Errors
-/// [`ShutdownError`] in a [`Failure`], if actors had to be killed; and the error of a handler
+/// [`ShutdownError`](crate::ShutdownError) in a [`Failure`], if actors had to be killed or work was lost; and the error of a handler
 /// that waits for itself.
 ///
 /// # Cancel safety
 /// If the future is dropped before it was polled, nothing happens. If it is dropped later, the
-/// actors have been told to stop, but nothing enforces the shutdown timeout until the system is
-/// shut down again or dropped.
+/// shutdown continues in the background, and its error is reported.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -68,7 +74,7 @@ impl Shutdown {
     pub(crate) fn new(system: Arc<SystemInner>) -> Shutdown {
         Shutdown::by(&Arc::clone(&system), async move {
             if !on_actor_thread() {
-                return shut_down(system).await;
+                return shut_down_even_if_dropped(system).await;
             }
             match in_background(Arc::clone(&system)).await {
                 Ok(result) => result,
@@ -92,8 +98,8 @@ impl Shutdown {
     /// Blocks this thread until the system has shut down.
     ///
     /// # Errors
-    /// [`ShutdownError`] in a [`Failure`], if actors had to be killed. In a handler on a shared
-    /// worker thread it fails immediately, and does not start the shutdown.
+    /// [`ShutdownError`](crate::ShutdownError) in a [`Failure`], if actors had to be killed or work was lost. In a handler on a
+    /// shared worker thread it fails immediately, and does not start the shutdown.
     pub fn wait(self) -> Result<(), Failure> {
         wait(self)?
     }
@@ -126,17 +132,24 @@ impl fmt::Debug for Shutdown {
     }
 }
 
+/// Like [`shut_down`], but another task takes over if this future is dropped.
+pub(crate) async fn shut_down_even_if_dropped(system: Arc<SystemInner>) -> Result<(), Failure> {
+    let unfinished = scopeguard::guard(Arc::clone(&system), |it| drop(in_background(it)));
+    let result = shut_down(system).await;
+    ScopeGuard::into_inner(unfinished);
+    result
+}
+
 /// Stops the users' actors, then the services, and ends the threads. All callers get the same result.
 pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     if let Some(result) = system.shutdown.result() {
         return Ok(result?);
     }
-    system.set_shutting_down();
-    let limit = system.time_to_shut_down();
+    turns::begin(&system, system.shutdown_limit, None);
     let real = in_real_time(&system.executor);
-    #[cfg_attr(not(feature = "extend"), allow(unused_assignments))]
-    let mut end = real.now().checked_add(limit);
-    let mut in_time = stop_actors(&system, limit).await;
+    let start = system.shutdown.schedule().start();
+    let mut end = start.checked_add(system.shutdown_limit);
+    let mut in_time = stop_actors(&system).await;
     let was_orderly = in_time;
     // The killed actors are dropped on other threads. Meanwhile a paused clock would jump to their timers.
     let _pinned = (!was_orderly).then(|| system.executor.pin_clock());
@@ -144,15 +157,17 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         // An actor that blocks a thread is given up after the grace. Only then do the actors
         // that waited for that thread get another, and their own grace.
         end = real.now().checked_add(system.grace.saturating_mul(2));
-        let late = users_actors(&system);
+        let late = system.registry.of_users();
         system.shutdown.add_killed(&late);
         late.iter().for_each(|actor| actor.kill_late());
         // Tokio does not replace a blocked worker.
         system.executor.leave_runtime();
-        in_time = actors_end_before(&system, vec![Deadline::new(Arc::clone(&real), end)]).await;
+        in_time = actors_end_before(&system, Deadline::new(Arc::clone(&real), end).into()).await;
     }
     #[cfg(feature = "extend")]
     finish_services(&system, &real, end, was_orderly).await;
+    // After the services, because a durable job that hangs in such work must not keep its claim.
+    finish_blocking_jobs(&system, &real, end).await;
     // These are left if their service has run out of time.
     let actors = system.registry.all().into_iter();
     actors.filter(|it| it.is_service()).for_each(|it| it.kill());
@@ -172,38 +187,38 @@ pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         system.tasks.close();
     });
     system.executor.context().end();
-    Ok(report(&system)?)
+    report(&system)
 }
 
 /// Stops the users' actors. Returns false if some have not ended within the limit.
-async fn stop_actors(system: &Arc<SystemInner>, limit: Duration) -> bool {
-    system.registry.close();
-    let now = system.events.since_start();
-    system.shutdown.begin(now, limit);
-    let mut has_own_threads = false;
-    #[cfg(feature = "extend")]
-    {
-        system.phases.begin(ShutdownPhase::Actors);
-        has_own_threads |= system.phases.has_hooks_after(ShutdownPhase::Actors);
-    }
-    for actor in users_actors(system) {
-        has_own_threads |= actor.is_dedicated();
-        actor.shut_down();
-    }
-    // Where a test stops the clock, the limit passes by that clock or in real time, whichever is
-    // first, so that a shutdown always ends. Tokio's paused clock would not wait for our threads.
-    let mut clocks = Vec::from_iter(system.executor.real_time());
-    if !(has_own_threads && system.executor.clock_jumps()) {
-        clocks.push(Arc::clone(&system.executor));
-    }
-    let deadline = |clock| Deadline::after(clock, limit);
-    actors_end_before(system, clocks.iter().map(deadline).collect()).await
+async fn stop_actors(system: &SystemInner) -> bool {
+    let schedule = system.shutdown.schedule();
+    let mut ticket = None;
+    let closed = |cx: &Context<'_>| system.lifetime.poll_ended(&mut ticket, cx).map(drop);
+    // The task of the turns may have no thread, if actors block them all.
+    ready_before(closed, schedule.end_of_order()).await;
+    turns::close(system);
+    actors_end_before(system, schedule.after(system.shutdown_limit)).await
 }
 
-fn users_actors(system: &SystemInner) -> Vec<Arc<dyn AnyActor>> {
-    let mut actors = system.registry.all();
-    actors.retain(|actor| !actor.is_service());
-    actors
+/// Waits until `end` for the users' jobs of `spawn_blocking`.
+async fn finish_blocking_jobs(
+    system: &SystemInner,
+    real: &Arc<dyn Executor>,
+    end: Option<Instant>,
+) {
+    let watcher = system.watchers.add();
+    let finished = |cx: &Context<'_>| {
+        watcher.take_reports(cx);
+        match system.watchers.blocking_jobs() {
+            0 => Poll::Ready(()),
+            _ => Poll::Pending,
+        }
+    };
+    if !ready_before(finished, Deadline::new(Arc::clone(real), end).into()).await {
+        let left = system.watchers.blocking_jobs();
+        system.shutdown.note_loss(left, || Loss::Blocking);
+    }
 }
 
 /// Lets the services finish, phase by phase. `end` is the deadline that the actors had.
@@ -247,7 +262,7 @@ async fn finish_phase(
     }
     let mut ticket = None;
     let done = |cx: &Context<'_>| system.phases.poll_done(phase, &mut ticket, cx);
-    if !ready_before(done, vec![Deadline::new(Arc::clone(clock), end)]).await {
+    if !ready_before(done, Deadline::new(Arc::clone(clock), end).into()).await {
         for work in system.phases.give_up(phase) {
             system.report(
                 LogEntry::warn("shutdown"),
@@ -258,10 +273,12 @@ async fn finish_phase(
 }
 
 /// Returns the result of a shutdown that is over. The first caller records it as the last event.
-fn report(system: &SystemInner) -> Result<(), ShutdownError> {
+fn report(system: &SystemInner) -> Result<(), Failure> {
     let (result, first) = system.shutdown.finish(&system.name, system.shutdown_limit);
     if first {
-        if let Err(error) = &result {
+        if let Err(error) = &result
+            && !error.killed.is_empty()
+        {
             let failed = EventKind::ShutdownFailed {
                 limit: error.limit,
                 killed: error.killed().into(),
@@ -272,7 +289,7 @@ fn report(system: &SystemInner) -> Result<(), ShutdownError> {
         system.events.close();
     }
     system.log.flush();
-    result
+    Ok(result?)
 }
 
 /// Shuts down in a task of its own, for callers that may not wait or may not live to see the
@@ -281,7 +298,7 @@ pub(crate) fn in_background(
     system: Arc<SystemInner>,
 ) -> oneshot::AsyncReceiver<Result<(), Failure>> {
     // Now, since the task may have to wait for a thread.
-    system.set_shutting_down();
+    turns::begin(&system, system.shutdown_limit, None);
     let (sender, receiver) = oneshot::async_channel();
     spawn_detached(Arc::clone(&system.services), async move {
         let result = shut_down(Arc::clone(&system)).await;
@@ -294,27 +311,19 @@ pub(crate) fn in_background(
     receiver
 }
 
-/// Returns whether the users' actors end before the first of these deadlines.
-async fn actors_end_before(system: &SystemInner, deadlines: Vec<Deadline>) -> bool {
+/// Returns whether the users' actors end before this moment.
+async fn actors_end_before(system: &SystemInner, moment: Moment) -> bool {
     let mut ticket = None;
     let ended = |cx: &Context<'_>| system.registry.poll_only_services(&mut ticket, cx);
-    ready_before(ended, deadlines).await
+    ready_before(ended, moment).await
 }
 
-/// Returns whether `poll` is ready before the first of these deadlines.
-async fn ready_before(
-    mut poll: impl FnMut(&Context<'_>) -> Poll<()>,
-    mut deadlines: Vec<Deadline>,
-) -> bool {
-    poll_fn(|cx| {
-        if poll(cx).is_ready() {
-            return Poll::Ready(true);
-        }
-        let passed = |deadline: &mut Deadline| deadline.poll_passed(cx).is_ready();
-        match deadlines.iter_mut().any(passed) {
-            true => Poll::Ready(false),
-            false => Poll::Pending,
-        }
+/// Returns whether `poll` is ready before this moment.
+async fn ready_before(mut poll: impl FnMut(&Context<'_>) -> Poll<()>, mut moment: Moment) -> bool {
+    poll_fn(|cx| match poll(cx) {
+        Poll::Ready(()) => Poll::Ready(true),
+        Poll::Pending if moment.has_passed(cx) => Poll::Ready(false),
+        Poll::Pending => Poll::Pending,
     })
     .await
 }

@@ -11,7 +11,7 @@ use crate::executor::in_real_time;
 use crate::failure::Failure;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
-use crate::system::shutdown::{in_background, shut_down};
+use crate::system::shutdown::{in_background, shut_down, turns};
 use crate::util::platform::IN_BROWSER;
 
 /// Shuts down and waits for the end, even on a thread that the handlers need.
@@ -54,9 +54,34 @@ fn free_this_thread(system: &SystemInner) -> bool {
     is_needed
 }
 
+/// Shuts down because the tokio runtime on which the actors ran is being dropped.
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+pub(crate) fn shut_down_without_runtime(system: &Arc<SystemInner>) {
+    let has_actors = system.registry.len() > 0;
+    if has_actors {
+        system.report(
+            LogEntry::error("shutdown"),
+            format_args!(
+                "its tokio runtime was dropped, so it shuts down; end with \
+                 `system.shutdown().await` while the runtime runs"
+            ),
+        );
+    }
+    begin_within_grace(system);
+    let loss = || crate::system::shutdown::losses::Loss::Runtime;
+    system.shutdown.note_loss(has_actors.into(), loss);
+    shut_down_within_grace(system);
+}
+
+/// Begins a shutdown whose steps divide the grace, because the process often exits after that time.
+fn begin_within_grace(system: &Arc<SystemInner>) {
+    turns::begin(system, system.grace.min(system.shutdown_limit), None);
+}
+
 /// Shuts down on our own threads, and waits for the grace at most: a handler that waits for the old
 /// runtime already can only continue when this thread does.
-pub(crate) fn shut_down_within_grace(system: &Arc<SystemInner>) {
+fn shut_down_within_grace(system: &Arc<SystemInner>) {
+    begin_within_grace(system);
     let mut patience = Deadline::after(&in_real_time(&system.executor), system.grace);
     let mut result = in_background(Arc::clone(system));
     let known = wait_unless_worker(poll_fn(|cx| match Pin::new(&mut result).poll(cx) {

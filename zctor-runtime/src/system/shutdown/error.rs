@@ -1,0 +1,116 @@
+//! [`ShutdownError`]: what a shutdown has killed or lost.
+
+use std::error::Error;
+use std::fmt;
+use std::time::Duration;
+
+use crate::exit::Crash;
+use crate::id::ActorLabel;
+use crate::lifecycle::event::write_overdue;
+use crate::system::shutdown::losses::Losses;
+
+/// The time that a parent gives a child to stop, unless the program sets another.
+pub(crate) const DEFAULT_STOP_LIMIT: Duration = Duration::from_secs(5);
+
+/// The error of a shutdown that has killed actors or lost work. The system has shut down nevertheless.
+///
+/// Its message names the killed actors and the first losses. Its `source()` is the error of the first crash or
+/// refusal among them.
+///
+/// ```
+/// use std::time::Duration;
+/// use zctor::prelude::*;
+/// use zctor::ShutdownError;
+///
+/// #[actor]
+/// enum Sloth { Sleep }
+/// struct SlothState;
+/// #[handlers]
+/// impl SlothActor for SlothState {
+///     async fn sleep(&mut self) { std::future::pending().await }
+/// }
+/// # fn main() -> zctor::Result<()> {
+/// let system = System::builder().shutdown_limit(Duration::from_millis(10)).build()?;
+/// let sloth = Sloth::spawn(&system, SlothState);
+/// sloth.sleep()?;
+/// let failure = system.shutdown().wait().unwrap_err();
+/// let error = failure.downcast_ref::<ShutdownError>().unwrap();
+/// assert_eq!(error.killed().len(), 1);
+/// assert!(error.stuck().is_empty());
+/// # Ok(()) }
+/// ```
+#[derive(Debug, Clone)]
+pub struct ShutdownError {
+    pub(crate) system: Box<str>,
+    pub(crate) limit: Duration,
+    pub(crate) killed: Vec<ActorLabel>,
+    /// The setting that would have saved each of the last actors in `killed`, which their parents have killed.
+    pub(super) settings: Vec<&'static str>,
+    pub(crate) stuck: Vec<ActorLabel>,
+    /// The messages that were queued for the killed actors.
+    pub(super) backlog: usize,
+    pub(super) losses: Losses,
+}
+
+impl ShutdownError {
+    /// Returns the actors that were killed: by the shutdown when its timeout expired, or by a parent because they
+    /// had not stopped within the default of 5 s. A kill by `brutal` or by a timeout that you have set for the
+    /// child is only reported.
+    #[must_use]
+    pub fn killed(&self) -> &[ActorLabel] {
+        &self.killed
+    }
+
+    /// Returns the killed actors that block a thread, so that even a kill could not interrupt them.
+    /// They are considered dead, and their threads are left running.
+    #[must_use]
+    pub fn stuck(&self) -> &[ActorLabel] {
+        &self.stuck
+    }
+}
+
+impl fmt::Display for ShutdownError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the system `{}`", self.system)?;
+        let (late, overdue) = self
+            .killed
+            .split_at(self.killed.len() - self.settings.len());
+        match late {
+            [] => f.write_str(" did not shut down gracefully")?,
+            late => write_overdue(f, self.limit, late, &self.stuck)?,
+        }
+        let mut settings = self.settings.clone();
+        settings.sort_unstable();
+        settings.dedup();
+        for setting in settings {
+            let mut separator = format!(
+                "; killed after the default timeout of {DEFAULT_STOP_LIMIT:?}, which {setting} raises:"
+            );
+            for (child, _) in overdue
+                .iter()
+                .zip(&self.settings)
+                .filter(|it| *it.1 == setting)
+            {
+                write!(
+                    f,
+                    "{} {child}",
+                    std::mem::replace(&mut separator, ",".into())
+                )?;
+            }
+        }
+        if self.backlog > 0 {
+            write!(
+                f,
+                "; messages that were still queued: {}; to let a backlog finish, await `system.idle()` first",
+                self.backlog
+            )?;
+        }
+        self.losses.fmt(f)
+    }
+}
+
+impl Error for ShutdownError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.losses.cause().map(Crash::as_source)
+    }
+}

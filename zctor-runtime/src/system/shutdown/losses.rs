@@ -1,0 +1,117 @@
+//! [`Losses`]: the work that was lost during a shutdown, for its error.
+
+use std::fmt;
+
+use crate::exit::Crash;
+use crate::id::ActorLabel;
+use crate::util::catch_panic;
+
+/// The number of different losses that an error names.
+const NAMED: usize = 5;
+
+#[derive(Debug, Clone)]
+pub(crate) enum Loss {
+    /// A permanent crash.
+    Crashed(Crash),
+    /// A handler or hook has returned a refusal.
+    Refused(Crash),
+    Killed(ActorLabel),
+    /// A tell with this name was accepted, and never handled.
+    Tell(ActorLabel, &'static str),
+    /// Other work of an actor was dropped, which the words name.
+    Dropped(ActorLabel, &'static str),
+    Blocking,
+    #[cfg_attr(
+        not(all(feature = "tokio", not(target_family = "wasm"))),
+        expect(dead_code)
+    )]
+    Runtime,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Losses {
+    /// The first ones, each with the number of times that it has happened.
+    named: Vec<(Loss, usize)>,
+    others: usize,
+}
+
+impl Loss {
+    /// Returns true if both are the same loss in actors of one enum, so that many keys do not hide another cause.
+    fn is_like(&self, other: &Loss) -> bool {
+        match (self, other) {
+            (Loss::Crashed(one), Loss::Crashed(other))
+            | (Loss::Refused(one), Loss::Refused(other)) => {
+                one.actor().protocol() == other.actor().protocol() && one.place() == other.place()
+            }
+            (Loss::Killed(one), Loss::Killed(other)) => one.protocol() == other.protocol(),
+            (Loss::Tell(one, first), Loss::Tell(other, second))
+            | (Loss::Dropped(one, first), Loss::Dropped(other, second)) => {
+                one.protocol() == other.protocol() && first == second
+            }
+            (Loss::Blocking, Loss::Blocking) | (Loss::Runtime, Loss::Runtime) => true,
+            _ => false,
+        }
+    }
+}
+
+impl Losses {
+    pub(super) fn add(&mut self, loss: &Loss, count: usize) {
+        if let Some((_, before)) = self.named.iter_mut().find(|(it, _)| it.is_like(loss)) {
+            *before += count;
+        } else if self.named.len() < NAMED {
+            self.named.push((loss.clone(), count));
+        } else {
+            self.others += count;
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.named.is_empty()
+    }
+
+    /// Returns the first crash or refusal.
+    pub(super) fn cause(&self) -> Option<&Crash> {
+        self.named.iter().find_map(|(loss, _)| match loss {
+            Loss::Crashed(crash) | Loss::Refused(crash) => Some(crash),
+            _ => None,
+        })
+    }
+}
+
+impl fmt::Display for Loss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The `Display` of an error is the user's code.
+        let text = |crash: &Crash| {
+            let text = catch_panic::catch(|| crash.clone().truncated().to_string());
+            text.unwrap_or_else(|| crash.place().to_string())
+        };
+        match self {
+            Loss::Crashed(it) => write!(f, "actor {} has crashed {}", it.actor(), text(it)),
+            Loss::Refused(it) => write!(f, "actor {} was refused {}", it.actor(), text(it)),
+            Loss::Killed(actor) => write!(f, "actor {actor} was killed"),
+            Loss::Tell(actor, name) => write!(f, "actor {actor} has dropped the tell `{name}`"),
+            Loss::Dropped(actor, what) => write!(f, "actor {actor} has dropped {what}"),
+            Loss::Blocking => f.write_str("a job of `spawn_blocking` has not finished in time"),
+            Loss::Runtime => f.write_str("its tokio runtime was dropped while it had actors"),
+        }
+    }
+}
+
+/// Writes each loss after a semicolon.
+impl fmt::Display for Losses {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A crash is noted after the messages that it drops, and is their cause.
+        let mut named = Vec::from_iter(&self.named);
+        named.sort_by_key(|(loss, _)| !matches!(loss, Loss::Crashed(_)));
+        for (loss, count) in named {
+            write!(f, "; {loss}")?;
+            if *count > 1 {
+                write!(f, " (and {} like it)", count - 1)?;
+            }
+        }
+        if self.others > 0 {
+            write!(f, "; other losses: {}", self.others)?;
+        }
+        Ok(())
+    }
+}

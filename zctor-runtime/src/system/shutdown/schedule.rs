@@ -1,0 +1,71 @@
+//! [`Schedule`]: the times at which a shutdown stops waiting.
+
+use std::sync::Arc;
+use std::task::Context;
+use std::time::Duration;
+
+use crate::executor::Executor;
+use crate::executor::deadline::Deadline;
+use crate::util::platform::Instant;
+
+/// The longest time for which a shutdown waits for quiet, whatever its limit.
+const QUIET: Duration = Duration::from_millis(2500);
+
+pub(super) struct Schedule {
+    /// The clocks, each with its time at the start. A test may stop its clock, and a shutdown must still end.
+    clocks: Vec<(Arc<dyn Executor>, Instant)>,
+    /// The time that the steps divide.
+    time: Duration,
+}
+
+/// One moment of a [`Schedule`]. It has passed when it has on any clock.
+#[derive(Default)]
+pub(crate) struct Moment(Vec<Deadline>);
+
+impl Schedule {
+    pub(super) fn new(clocks: Vec<Arc<dyn Executor>>, time: Duration) -> Schedule {
+        let started = |clock: Arc<dyn Executor>| (Arc::clone(&clock), clock.now());
+        let clocks = clocks.into_iter().map(started).collect();
+        Schedule { clocks, time }
+    }
+
+    /// From then on, only the actors that were told to stop are waited for.
+    pub(super) fn end_of_quiet(&self) -> Moment {
+        self.after(QUIET.min(self.time / 4))
+    }
+
+    /// Returns one of the moments at which the shutdown looks for a hung actor. The second, which is the first that can
+    /// find one, comes after a third of the time.
+    pub(super) fn look_for_hang(&self, earlier: u32) -> Moment {
+        self.after((self.time / 4).saturating_add(self.time / 12 * earlier))
+    }
+
+    /// Then all actors are told to stop, so that a hung one costs no other its `on_stop`.
+    pub(super) fn end_of_order(&self) -> Moment {
+        self.after(self.time / 3 * 2)
+    }
+
+    pub(super) fn after(&self, time: Duration) -> Moment {
+        let clocks = self.clocks.iter();
+        let on_each =
+            clocks.map(|(it, start)| Deadline::new(Arc::clone(it), start.checked_add(time)));
+        Moment(on_each.collect())
+    }
+
+    /// Returns the start by the first clock, which is real time if a test has another.
+    pub(super) fn start(&self) -> Instant {
+        self.clocks[0].1
+    }
+}
+
+impl Moment {
+    pub(crate) fn has_passed(&mut self, cx: &mut Context<'_>) -> bool {
+        self.0.iter_mut().any(|it| it.poll_passed(cx).is_ready())
+    }
+}
+
+impl From<Deadline> for Moment {
+    fn from(deadline: Deadline) -> Moment {
+        Moment(vec![deadline])
+    }
+}

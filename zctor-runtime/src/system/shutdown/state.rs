@@ -1,0 +1,176 @@
+//! [`ShutdownState`]: how far a shutdown has come, and what it has killed or lost.
+
+use std::sync::atomic::AtomicU8;
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use crate::id::ActorLabel;
+use crate::system::registry::AnyActor;
+use crate::system::shutdown::error::{DEFAULT_STOP_LIMIT, ShutdownError};
+use crate::system::shutdown::losses::{Loss, Losses};
+use crate::system::shutdown::schedule::{Moment, Schedule};
+use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
+
+/// The steps of a shutdown, in their order.
+#[derive(Clone, Copy)]
+pub(crate) enum Step {
+    /// Actors stop in their turns, and supervisors wait for the turns of their children.
+    InOrder = 1,
+    /// Supervisors wait for nothing outside their trees.
+    TreesAreFree,
+    /// All actors are told to stop, and none can be spawned or started.
+    Closed,
+}
+
+/// The progress and the result of a shutdown, which is the same for all callers.
+///
+/// Callers do not wait for one another, since any of them may be a future that is not polled
+/// again. An actor is added here before it is killed, so a caller that finds no actor left knows why.
+#[derive(Default)]
+pub(crate) struct ShutdownState {
+    /// A [`Step`], or 0 before the shutdown.
+    step: AtomicU8,
+    begun: OnceLock<Begun>,
+    /// The part of the limit that was left when the services learned of the shutdown.
+    time_of_services: OnceLock<Duration>,
+    outcome: Mutex<Outcome>,
+}
+
+pub(super) struct Begun {
+    pub(super) schedule: Schedule,
+    /// The time since the start of the system at which the shutdown kills the remaining actors. None without a limit.
+    pub(super) deadline: Option<Duration>,
+    /// False at the end of a simulation, which cuts all work off.
+    pub(super) counts_losses: bool,
+}
+
+#[derive(Default)]
+struct Outcome {
+    /// The actors that did not stop within the limit, by number.
+    killed: OrderedMap<u64, Arc<dyn AnyActor>>,
+    /// The children that their parents have killed after the default timeout, with the setting that raises it.
+    overdue: Vec<(ActorLabel, &'static str)>,
+    /// The messages that were queued for both when they were killed.
+    backlog: usize,
+    losses: Losses,
+    result: Option<Result<(), ShutdownError>>,
+}
+
+impl ShutdownState {
+    /// Returns true for the first call, whose values count.
+    pub(super) fn begin(&self, begun: impl FnOnce() -> Begun) -> bool {
+        self.begun.get_or_init(begun);
+        self.advance(Step::InOrder)
+    }
+
+    /// Returns true if the shutdown had not come so far.
+    pub(super) fn advance(&self, step: Step) -> bool {
+        self.step.fetch_max(step as u8, SeqCst) < step as u8
+    }
+
+    pub(crate) fn has_reached(&self, step: Step) -> bool {
+        self.step.load(SeqCst) >= step as u8
+    }
+
+    pub(super) fn schedule(&self) -> &Schedule {
+        let begun = self.begun.get();
+        &begun.expect("only a shutdown calls this").schedule
+    }
+
+    /// Returns the moment at which all actors are told to stop. Before the shutdown, that never comes.
+    pub(crate) fn end_of_order(&self) -> Moment {
+        let begun = self.begun.get();
+        begun.map_or_else(Moment::default, |it| it.schedule.end_of_order())
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.begun.get()?.deadline
+    }
+
+    /// Returns true for the first call.
+    pub(super) fn tell_services(&self, time_left: Duration) -> bool {
+        self.time_of_services.set(time_left).is_ok()
+    }
+
+    /// Returns None until the services know of the shutdown.
+    pub(crate) fn time_of_services(&self) -> Option<Duration> {
+        self.time_of_services.get().copied()
+    }
+
+    pub(crate) fn result(&self) -> Option<Result<(), ShutdownError>> {
+        lock(&self.outcome).result.clone()
+    }
+
+    /// Makes the shutdown fail, if it has begun.
+    pub(crate) fn note_loss(&self, count: usize, loss: impl FnOnce() -> Loss) {
+        if count > 0 && self.begun.get().is_some_and(|it| it.counts_losses) {
+            // It has values of the user's, so it is made and dropped without the lock.
+            let loss = loss();
+            let mut outcome = lock(&self.outcome);
+            if outcome.result.is_none() {
+                outcome.losses.add(&loss, count);
+            }
+        }
+    }
+
+    pub(crate) fn add_overdue(&self, child: &dyn AnyActor, setting: &'static str) {
+        let label = child.core().label();
+        let mut outcome = lock(&self.outcome);
+        outcome.overdue.push((label, setting));
+        outcome.backlog += child.queued();
+    }
+
+    pub(super) fn add_killed(&self, actors: &[Arc<dyn AnyActor>]) {
+        let mut outcome = lock(&self.outcome);
+        for actor in actors {
+            if (outcome.killed.insert(actor.id.get(), Arc::clone(actor))).is_none() {
+                outcome.backlog += actor.queued();
+            }
+        }
+    }
+
+    /// Sets the result, unless another caller has done so. Returns the result, and whether it was
+    /// set by this call.
+    pub(super) fn finish(
+        &self,
+        system: &str,
+        limit: Duration,
+    ) -> (Result<(), ShutdownError>, bool) {
+        let mut outcome = lock(&self.outcome);
+        if let Some(result) = &outcome.result {
+            return (result.clone(), false);
+        }
+        let late = outcome.killed.take_all();
+        let mut error = ShutdownError {
+            system: system.into(),
+            limit: if late.is_empty() {
+                DEFAULT_STOP_LIMIT
+            } else {
+                limit
+            },
+            killed: Vec::new(),
+            settings: Vec::new(),
+            stuck: Vec::new(),
+            backlog: outcome.backlog,
+            losses: std::mem::take(&mut outcome.losses),
+        };
+        for (_, actor) in &late {
+            error.killed.push(actor.core().label());
+            if actor.is_given_up() {
+                error.stuck.push(actor.core().label());
+            }
+        }
+        for (child, setting) in std::mem::take(&mut outcome.overdue) {
+            error.killed.push(child);
+            error.settings.push(setting);
+        }
+        let is_clean = error.killed.is_empty() && error.losses.is_empty();
+        let result = if is_clean { Ok(()) } else { Err(error) };
+        outcome.result = Some(result.clone());
+        drop(outcome);
+        drop(late);
+        (result, true)
+    }
+}
