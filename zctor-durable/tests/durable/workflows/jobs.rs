@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use zctor::prelude::*;
+use zctor::supervising::Task;
 use zctor_durable::prelude::*;
 
 use super::planner::{Plan, ask, job, planners};
@@ -222,6 +223,45 @@ fn job_that_fails_during_the_shutdown_uses_no_attempt() {
         rig.sleep(100 * MS).await;
         rig.stop().await;
         assert!(office.site.attempts()[0].has_finished);
+        let office = rig.office().await;
+        rig.sleep(2 * SECOND).await;
+        assert_eq!(office.outcomes().await, ["1: 1"]);
+    });
+}
+
+#[supervisor]
+enum App {
+    #[child]
+    Server(Task),
+}
+
+/// Its server needs three seconds to stop.
+struct AppState(System);
+
+impl AppChildren for AppState {
+    fn server(&mut self, _: &AppHandle) -> Child<Task> {
+        let system = self.0.clone();
+        Task::child(|stop| async move {
+            stop.await;
+            system.sleep(3 * SECOND).await;
+            Ok(())
+        })
+    }
+}
+
+#[test]
+fn job_that_fails_while_a_tree_stops_pauses_between_its_free_attempts() {
+    in_memory(async |rig| {
+        let site = Arc::default();
+        let office = rig.office_with(&site, |it| it.max_attempts(1)).await;
+        let system = rig.node.system();
+        let _app = App::start(&system, AppState(system.unowned()))
+            .await
+            .unwrap();
+        office.plan(&[job(1, 10 * MS, End::FailInShutdown)]).await;
+        rig.stop().await;
+        let attempts = site.attempts().len();
+        assert!((2..=4).contains(&attempts), "{attempts} attempts");
         let office = rig.office().await;
         rig.sleep(2 * SECOND).await;
         assert_eq!(office.outcomes().await, ["1: 1"]);

@@ -28,6 +28,8 @@ const MAX_DELAY: Millis = 31 * FREE_DELAYS;
 
 /// Longer pauses have the jitter of all stored messages.
 const EARLY_JITTER: Millis = 1_000;
+/// The least pause after a failure that uses no attempt. Without attempts, the backoff does not grow.
+const FREE_RETRY: Millis = 1_000;
 
 /// A job that this version cannot read is offered again after a quarter of its age, within these limits.
 const UNREADABLE: (Millis, Millis) = (250, 30_000);
@@ -148,6 +150,16 @@ impl<'a> JobAttempt<'a> {
     /// Gives the job back without using an attempt.
     pub(super) fn release(&self) -> Action {
         Action::Record(Some(self.claim.released(self.now())))
+    }
+
+    /// Like [`release`](Self::release), for a failure in a shutdown. Until the supervision trees have stopped, this node
+    /// claims jobs, so it would repeat this one immediately.
+    pub(super) fn release_after_failure(&self) -> Action {
+        if self.policy.kind.engine.is_stopping() {
+            return self.release();
+        }
+        let due = self.now() + self.backoff().max(FREE_RETRY);
+        Action::Record(Some(self.claim.released(due)))
     }
 
     pub(super) fn succeed(&mut self, answer: Option<Arc<[u8]>>) -> Action {

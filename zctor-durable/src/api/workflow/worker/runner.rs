@@ -106,7 +106,9 @@ where
                 attempt.succeed(answer)
             }
             // The actors that it calls may have stopped already.
-            Err(Failed { delay: None, .. }) if self.system.is_shutting_down() => attempt.release(),
+            Err(Failed { delay: None, .. }) if self.system.is_shutting_down() => {
+                attempt.release_after_failure()
+            }
             Err(failed) => {
                 metered.end(true);
                 attempt.fail(failed)
