@@ -1,0 +1,270 @@
+//! The times at which a shutdown stops waiting, and shutdowns without a caller.
+
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::join;
+use zctor::prelude::*;
+use zctor::sim::Sim;
+use zctor::supervising::{Restart, Task};
+use zctor::{ExitReason, Patience};
+
+use crate::scripted::{
+    Cache, HOUR, LIMIT, MS, NOW, Plan, QUIET, SECOND, Scene, Stage, Store, Tree, act, hang, pass,
+    simulate, step,
+};
+
+#[test]
+fn system_that_is_never_quiet_waits_once_and_then_stops_in_order() {
+    simulate(async |scene| {
+        scene.never_quiet();
+        let store = scene.store(scene.script("store")).recipient(Store::Note);
+        scene.cache(scene.script("cache").flushing(store, "flush"));
+        scene.shut_down().await;
+        let expected = ["stop cache", "flush", "stop store", "stop busy"];
+        assert_eq!(scene.lines(), expected);
+        assert_eq!(scene.times("stop cache"), [QUIET]);
+        assert!(scene.elapsed() <= QUIET + 100 * MS);
+    });
+}
+
+#[test]
+fn time_for_quiet_is_shared_by_all_turns() {
+    simulate(async |scene| {
+        let stage = scene.stage(scene.script("stage"));
+        scene.store(scene.script("store"));
+        let inner = scene.clone();
+        let cache = scene.cache(scene.script("cache").stopping(move || {
+            let sent = stage.run(inner.work(2 * SECOND, "second"));
+            step(async { Ok(sent?) })
+        }));
+        cache.run(scene.work(2 * SECOND, "first")).unwrap();
+        scene.shut_down().await;
+        assert_eq!(scene.times("stop cache"), [2 * SECOND]);
+        assert_eq!(scene.times("stop store"), [QUIET]);
+        assert_eq!(scene.times("stop stage"), [4 * SECOND]);
+    });
+}
+
+#[test]
+fn backlog_that_outlasts_the_wait_for_quiet_still_reaches_an_older_actor() {
+    simulate(async |scene| {
+        let store = scene.store(scene.script("store")).recipient(Store::Note);
+        let stage = scene.stage(scene.script("stage"));
+        for _ in 0..6 {
+            stage.run(scene.work(SECOND, "made")).unwrap();
+            stage.run(pass(&store, "row")).unwrap();
+        }
+        scene.shut_down().await;
+        assert_eq!((scene.count("row"), scene.elapsed()), (6, 6 * SECOND));
+    });
+}
+
+#[test]
+fn hung_actor_delays_trees_by_a_third_and_others_by_two_thirds_and_is_killed_at_the_limit() {
+    simulate(async |scene| {
+        scene.cache(scene.script("cache"));
+        let _tree = scene.tree(Some(scene.script("base")), None).await;
+        let hung = scene.stage(scene.script("hung"));
+        hung.run(hang()).unwrap();
+        let error = scene.failed_shutdown().await;
+        assert_eq!(scene.times("stop base"), [LIMIT / 3]);
+        assert_eq!(scene.times("stop cache"), [LIMIT / 3 * 2]);
+        assert_eq!(scene.elapsed(), LIMIT);
+        assert_eq!(error.killed(), [hung.label()]);
+    });
+}
+
+#[test]
+fn slow_server_costs_no_outsider_its_flush_to_the_store_of_the_tree() {
+    for drains in [3_200 * MS, 4 * SECOND] {
+        simulate(async move |scene| {
+            let drain = scene.work(drains, "drained");
+            let plan = Plan {
+                base: Some(scene.script("store")),
+                top: None,
+                server: Some(Task::child(|stop| stop.then(|()| drain))),
+            };
+            let tree = Tree::start(&scene.system, plan).await.unwrap();
+            let (store, inner) = (tree.base().recipient(Store::Note), scene.clone());
+            scene.cache(scene.script("cache").stopping(move || {
+                let (save, flush) = (inner.work(2 * SECOND, "saved"), pass(&store, "flush"));
+                step(save.then(|_| flush))
+            }));
+            scene.shut_down().await;
+            let expected = ["drained", "stop cache", "saved", "flush", "stop store"];
+            assert_eq!(scene.lines(), expected);
+        });
+    }
+}
+
+#[cfg(feature = "tokio")]
+#[tokio::test(start_paused = true)]
+async fn wait_for_quiet_is_a_quarter_of_a_short_limit_and_does_not_grow_with_a_long_one() {
+    for (limit, quiet) in [(8 * SECOND, 2 * SECOND), (HOUR, QUIET)] {
+        let began = std::time::Instant::now();
+        let builder = System::builder().on_tokio().shutdown_limit(limit);
+        let scene = Scene::new(&builder.build().unwrap());
+        scene.never_quiet();
+        scene.store(scene.script("store"));
+        scene.shut_down().await;
+        let waited = scene.times("stop store")[0];
+        assert!(waited <= quiet + 2 * MS, "{waited:?}");
+        // The schedule also runs in real time, in case a test never advances its clock.
+        assert!(waited >= quiet || began.elapsed() >= quiet, "{waited:?}");
+    }
+}
+
+#[test]
+fn handler_in_a_long_poll_is_released_when_all_are_told_to_stop() {
+    simulate(async |scene| {
+        let stage = scene.stage(scene.script("stage"));
+        let store = scene.store(scene.script("store"));
+        let poll = step(async move {
+            stage.stopped().await;
+            Ok(())
+        });
+        store.run(poll).unwrap();
+        scene.shut_down().await;
+        assert_eq!(scene.times("stop store"), [LIMIT / 3 * 2]);
+    });
+}
+
+#[test]
+fn spawns_work_until_all_are_told_to_stop() {
+    simulate(async |scene| {
+        let stage = scene.stage(scene.script("stage"));
+        stage.run(scene.work(8 * SECOND, "work")).unwrap();
+        let spawn_after = async |time: Duration| {
+            scene.system.sleep(time).await;
+            let builder = Store::builder(scene.script("late"));
+            builder
+                .spawn(&scene.system)
+                .inspect(|it| it.detach())
+                .is_ok()
+        };
+        let spawns = join(spawn_after(6 * SECOND), spawn_after(7 * SECOND));
+        assert_eq!(join(scene.shut_down(), spawns).await.1, (true, false));
+        assert_eq!(scene.count("stop late"), 1);
+    });
+}
+
+#[test]
+fn task_outside_that_keeps_spawning_keeps_no_actor_from_its_turn() {
+    simulate(async |scene| {
+        let store = scene.store(scene.script("store")).recipient(Store::Note);
+        scene.cache(scene.script("cache").flushing(store, "flush"));
+        let accept = async {
+            let mut accepted = 0;
+            while let Ok(peer) = Stage::builder(scene.script("peer")).spawn(&scene.system) {
+                peer.detach();
+                peer.run(scene.work(150 * MS, "request")).unwrap();
+                accepted += 1;
+                scene.system.sleep(100 * MS).await;
+            }
+            accepted
+        };
+        let (accepted, ()) = join(accept, scene.shut_down()).await;
+        assert_eq!(scene.count("request"), accepted);
+        assert_eq!(scene.count("stop peer"), accepted);
+        assert_eq!(scene.count("flush"), 1);
+        assert!(scene.times("stop store")[0] < QUIET + SECOND);
+        assert!(scene.elapsed() <= LIMIT / 3 * 2 + 150 * MS);
+    });
+}
+
+#[test]
+fn hanging_brutal_child_delays_nothing() {
+    for is_supervised in [true, false] {
+        simulate(async move |scene| {
+            let child = Cache::child(scene.script("brutal")).shutdown(Patience::Brutal);
+            let tree = scene.tree(None, None).await;
+            let parent = scene.stage(scene.script("parent"));
+            let brutal = if is_supervised {
+                let child = child.restart(Restart::Temporary);
+                tree.start_child("brutal", child).await.unwrap()
+            } else {
+                let (sender, spawned) = tokio::sync::oneshot::channel();
+                let spawn = act(|ctx| sender.send(ctx.spawn_child(child).unwrap()).unwrap());
+                parent.act(spawn).unwrap();
+                spawned.await.unwrap()
+            };
+            brutal.run(hang()).unwrap();
+            brutal.note("dropped".to_owned()).unwrap();
+            scene.shut_down().await;
+            assert_eq!(scene.lines(), ["stop parent"]);
+            assert_eq!(scene.elapsed(), NOW);
+        });
+    }
+}
+
+#[test]
+fn hanging_child_below_a_brutal_supervisor_delays_nothing() {
+    simulate(async |scene| {
+        let root = scene.tree(None, None).await;
+        let plan = Plan {
+            base: Some(scene.script("base")),
+            ..Plan::default()
+        };
+        let child = Tree::child(plan).shutdown(Patience::Brutal);
+        let branch = root.start_child("branch", child.restart(Restart::Temporary));
+        let base = branch.await.unwrap().base();
+        base.run(hang()).unwrap();
+        base.note("dropped".to_owned()).unwrap();
+        scene.shut_down().await;
+        assert_eq!((scene.lines().len(), scene.elapsed()), (0, NOW));
+    });
+}
+
+#[test]
+fn shutdown_that_was_never_polled_does_nothing() {
+    simulate(async |scene| {
+        let stage = scene.stage(scene.script("stage"));
+        drop(scene.system.shutdown());
+        scene.system.sleep(HOUR).await;
+        assert!(stage.is_alive() && !scene.system.is_shutting_down());
+    });
+}
+
+#[test]
+fn dropped_shutdown_continues_in_order_and_keeps_its_limit() {
+    simulate(async |scene| {
+        let hung = scene.cache(scene.script("hung").stopping(hang));
+        let store = scene.store(scene.script("store")).recipient(Store::Note);
+        let stage = scene.stage(scene.script("stage").flushing(store, "flush"));
+        stage.run(scene.work(SECOND, "work")).unwrap();
+        assert!(scene.system.shutdown().now_or_never().is_none());
+        assert!(scene.system.is_shutting_down());
+        assert!(matches!(hung.stopped().await, ExitReason::Killed));
+        let expected = ["work", "stop stage", "flush", "stop store", "stop hung"];
+        assert_eq!(scene.lines(), expected);
+        assert_eq!(scene.elapsed(), LIMIT);
+        assert_eq!(scene.failed_shutdown().await.killed(), [hung.label()]);
+    });
+}
+
+#[test]
+fn second_caller_does_not_move_the_limit() {
+    simulate(async |scene| {
+        scene.stage(scene.script("hung")).run(hang()).unwrap();
+        let second = async {
+            scene.system.sleep(4 * SECOND).await;
+            scene.failed_shutdown().await
+        };
+        let (first, second) = join(scene.failed_shutdown(), second).await;
+        assert_eq!(first.to_string(), second.to_string());
+        assert_eq!(scene.elapsed(), LIMIT);
+    });
+}
+
+#[test]
+fn end_of_a_simulation_waits_neither_for_quiet_nor_for_turns() {
+    let sim = Sim::new(0);
+    let scene = Scene::new(sim.system());
+    scene.store(scene.script("store"));
+    scene.never_quiet();
+    sim.run_until_idle();
+    drop(sim);
+    assert_eq!(scene.times("stop store"), [NOW]);
+    assert_eq!(scene.times("stop busy"), [100 * MS]);
+}
