@@ -9,6 +9,7 @@
 //!
 //! `harmless.rs` needs no judge. It runs the traffic of `service.rs` with and without an option, and compares the outcomes.
 //! `tree_rules.rs` has the rules for actors that call one another, in the programs of `trees.rs`.
+//! `shutdowns/` shuts random programs down, with one ledger for the whole system.
 //! `gateway.rs` runs a recipe of the manual under load.
 //!
 //! `cases.rs`, `commands.rs`, `counts.rs` and `ends.rs` check exact times, texts and counts, and `traces.rs` the spans.
@@ -41,6 +42,7 @@ mod reports;
 mod run;
 mod service;
 mod settings;
+mod shutdowns;
 mod stops;
 #[path = "../support/mod.rs"]
 mod support;
