@@ -3,7 +3,7 @@
 use actix::fut::wrap_future;
 use actix::prelude::*;
 
-use crate::compare::{Expected, assert_differs, assert_restorable};
+use crate::compare::{Expected, assert_restorable};
 use crate::ports;
 use crate::scenario::*;
 
@@ -328,7 +328,7 @@ fn stream_waits_for_handler() {
             original: "read, worked, read, worked, read, worked",
             ported: "read, read, read, worked, worked, worked",
         };
-        assert_differs(original, ports::stream_of_busy_actor, expected).await;
+        assert_restorable(original, ports::stream_of_busy_actor, expected).await;
     });
 }
 

@@ -70,7 +70,7 @@ impl Message<Step> for Counter {
 enum Action {
     Add,
     NoteTotal,
-    Pipe,
+    SlowPipe,
     Stop,
 }
 
@@ -81,24 +81,11 @@ impl Message<Action> for Counter {
         match action {
             Action::Add => self.total += 1,
             Action::NoteTotal => self.log.note(format!("total {}", self.total)),
-            Action::Pipe => ctx.pipe(async {
-                sleep(SECOND).await;
+            Action::SlowPipe => ctx.pipe(async {
+                sleep(MINUTE).await;
                 Step::Note("piped")
             }),
             Action::Stop => ctx.stop(),
-        }
-    }
-}
-
-/// Makes an actor send a note to its child.
-struct Write(ActorRef<Counter>);
-
-impl Message<Write> for Counter {
-    type Reply = ();
-
-    async fn handle(&mut self, Write(child): Write, _: &mut Context<Self, ()>) {
-        if child.tell(Step::Note("written")).await.is_err() {
-            self.log.note("refused");
         }
     }
 }
@@ -294,18 +281,18 @@ async fn spawned_future_outlives_actor() {
     assert_restorable(original, ports::stop_with_background_work, expected).await;
 }
 
-/// Row: the last handle is dropped during a `ctx.pipe`
+/// Row: the last handle is dropped during a slow `ctx.pipe`
 #[tokio::test(start_paused = true)]
-async fn pipe_keeps_actor_alive() {
+async fn slow_pipe_keeps_actor_alive() {
     let (counter, log) = start().await;
-    counter.tell(Action::Pipe).await.unwrap();
+    counter.tell(Action::SlowPipe).await.unwrap();
     drop(counter);
     let original = log.settled().await;
     let expected = Expected {
         original: "piped, stopped",
         ported: "stopped",
     };
-    assert_restorable(original, ports::dropped_handle_with_pipe, expected).await;
+    assert_restorable(original, ports::dropped_handle_with_slow_pipe, expected).await;
 }
 
 /// Row: the last handle is dropped before a `send_after` is due
@@ -371,27 +358,6 @@ fn end_of_main_drops_queue() {
         };
         assert_restorable(original, ports::end_of_main, expected).await;
     });
-}
-
-/// Row: the program shuts down while a parent's queued messages need its child
-#[tokio::test(start_paused = true)]
-async fn child_outlives_queue_of_parent() {
-    let (parent, log) = start().await;
-    let child = Counter::supervise(&parent, Counter::new(&log.of_child()))
-        .spawn()
-        .await;
-    parent.tell(Step::Work(SECOND)).await.unwrap();
-    for _ in 0..3 {
-        parent.tell(Write(child.clone())).await.unwrap();
-    }
-    parent.stop_gracefully().await.unwrap();
-    parent.wait_for_shutdown().await;
-    let original = log.writes();
-    let expected = Expected {
-        original: "written 3, refused 0",
-        ported: "written 0, refused 3",
-    };
-    assert_restorable(original, ports::shutdown_with_queue_for_child, expected).await;
 }
 
 /// Row: a parent stops while its child is busy

@@ -94,16 +94,22 @@ async fn spawn_child(parent: &ActorRef<Message>, log: &Log) -> ActorRef<Message>
 #[tokio::test(start_paused = true)]
 async fn stop_kills_waiting_child() {
     let (parent, log) = start().await;
-    let child = spawn_child(&parent, &log).await;
-    child.cast(Message::Step(Step::Work(100 * MINUTE))).unwrap();
+    let mut children = Vec::new();
+    for _ in 0..2 {
+        let child = spawn_child(&parent, &log).await;
+        child.cast(Message::Step(Step::Work(100 * MINUTE))).unwrap();
+        children.push(child);
+    }
     sleep(SECOND).await;
     let start = Instant::now();
     parent.stop_and_wait(None, None).await.unwrap();
-    child.wait(None).await.unwrap();
+    for child in children {
+        child.wait(None).await.unwrap();
+    }
     let original = format!("took {} s", start.elapsed().as_secs());
     let expected = Expected {
         original: "took 0 s",
-        ported: "took 5 s",
+        ported: "took 10 s",
     };
     assert_restorable(original, ports::stop_with_waiting_child, expected).await;
 }
@@ -118,10 +124,10 @@ async fn stop_of_root_succeeds() {
     let start = Instant::now();
     let is_ok = parent.stop_and_wait(None, None).await.is_ok();
     child.wait(None).await.unwrap();
-    let original = format!("ok: {is_ok}, took {} s", start.elapsed().as_secs());
+    let original = format!("ok: {is_ok}, took {:.1} s", start.elapsed().as_secs_f64());
     let expected = Expected {
-        original: "ok: true, took 0 s",
-        ported: "ok: false, took 5 s",
+        original: "ok: true, took 0.0 s",
+        ported: "ok: false, took 7.5 s",
     };
     assert_restorable(original, ports::shutdown_with_waiting_child, expected).await;
 }

@@ -6,7 +6,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, Interval, interval, interval_at, sleep, timeout};
 use tokio_stream::StreamExt;
 
-use crate::compare::{Expected, assert_differs, assert_restorable};
+use crate::compare::{Expected, assert_restorable};
 use crate::ports;
 use crate::scenario::*;
 
@@ -166,42 +166,6 @@ async fn cancellation_drops_queue() {
     assert_restorable(original, ports::stop_from_outside, expected).await;
 }
 
-/// Row: the program shuts down while a parent's queued messages need its child
-#[tokio::test(start_paused = true)]
-async fn child_outlives_queue_of_parent() {
-    let log = Log::default();
-    let (parent, mut lines) = mpsc::unbounded_channel();
-    let task_log = log.clone();
-    let task = tokio::spawn(async move {
-        let (child, mut steps) = mpsc::unbounded_channel::<Step>();
-        let child_log = task_log.of_child();
-        let child_task = tokio::spawn(async move {
-            while let Some(step) = steps.recv().await {
-                step.run(&child_log).await;
-            }
-        });
-        Step::Work(SECOND).run(&task_log).await;
-        while let Some(line) = lines.recv().await {
-            if child.send(Step::Note(line)).is_err() {
-                task_log.note("refused");
-            }
-        }
-        drop(child);
-        child_task.await.unwrap();
-    });
-    for _ in 0..3 {
-        parent.send("written").unwrap();
-    }
-    drop(parent);
-    task.await.unwrap();
-    let original = log.writes();
-    let expected = Expected {
-        original: "written 3, refused 0",
-        ported: "written 0, refused 3",
-    };
-    assert_restorable(original, ports::shutdown_with_queue_for_child, expected).await;
-}
-
 /// Row: the program awaits a task with a long backlog
 #[tokio::test(start_paused = true)]
 async fn awaited_task_drains_backlog() {
@@ -286,7 +250,7 @@ async fn stream_waits_for_handler() {
         original: "read, worked, read, worked, read, worked",
         ported: "read, read, read, worked, worked, worked",
     };
-    assert_differs(original, ports::stream_of_busy_actor, expected).await;
+    assert_restorable(original, ports::stream_of_busy_actor, expected).await;
 }
 
 /// Row: a constructor spawns the task

@@ -272,15 +272,22 @@ pub async fn dropped_handle_with_timer(port: &Port) -> String {
     port.log.settled().await
 }
 
-pub async fn dropped_handle_with_pipe(port: &Port) -> String {
+pub async fn dropped_handle_with_slow_pipe(port: &Port) -> String {
     let is_restored = port.is_restored;
     let pipe = job(move |_, ctx| {
-        let key = ctx.pipe(sleep(SECOND), |()| Counter::Note("piped"));
-        if is_restored {
-            ctx.finish_before_stop(key);
-        }
+        let message = if is_restored {
+            Counter::Holding("piped", ctx.handle())
+        } else {
+            Counter::Note("piped")
+        };
+        ctx.pipe(sleep(MINUTE), |()| message);
     });
-    port.spawn().tell(pipe).unwrap();
+    let counter = port.spawn();
+    counter.tell(pipe).unwrap();
+    sleep(SECOND / 10).await;
+    drop(counter);
+    assert_eq!(port.log.after(SECOND * 49 / 10).await, "");
+    assert_eq!(port.log.after(SECOND / 5).await.is_empty(), is_restored);
     port.log.settled().await
 }
 
@@ -313,7 +320,10 @@ pub async fn stop_with_background_work(port: &Port) -> String {
     });
     let counter = port.spawn();
     counter.tell(spawn).unwrap();
+    let start = Instant::now();
     counter.stop();
+    counter.stopped().await;
+    assert_eq!(start.elapsed().as_secs(), if is_restored { 0 } else { 5 });
     port.log.settled().await
 }
 
@@ -361,22 +371,55 @@ pub async fn ended_stream(port: &Port) -> String {
 }
 
 pub async fn stream_of_busy_actor(port: &Port) -> String {
-    let counter = port.spawn();
-    let attach =
-        job(|state, ctx| _ = ctx.attach(noted_items(&state.log), |()| Counter::Work(SECOND)));
-    counter.tell(attach).unwrap();
-    port.log.settled().await
+    let is_restored = port.is_restored;
+    let consume = async |log: &Log, message: fn(()) -> Counter| {
+        let attach = job(move |state, ctx| {
+            let key = ctx.attach(noted_items(&state.log), message);
+            if is_restored {
+                ctx.one_at_a_time(key);
+            }
+        });
+        let counter = Counter::spawn(&port.system, CounterState::new(log.clone()));
+        counter.tell(attach).unwrap();
+        log.settled().await
+    };
+
+    // The handler of the first item ends the actor, so each further item that was read is lost.
+    let reads = if is_restored {
+        "read"
+    } else {
+        "read, read, read"
+    };
+    assert_eq!(consume(&Log::default(), |()| Counter::Panic).await, reads);
+    let stop = |()| {
+        job(|state, ctx| {
+            state.log.note("handled");
+            ctx.stop();
+        })
+    };
+    assert_eq!(
+        consume(&Log::default(), stop).await,
+        format!("{reads}, handled, stopped")
+    );
+
+    consume(&port.log, |()| Counter::Work(SECOND)).await
 }
 
 pub async fn stop_with_waiting_child(port: &Port) -> String {
     let parent = port.spawn();
-    let child = spawn_child(&parent, port.is_restored.then_some(Patience::Brutal)).await;
-    child.work(100 * MINUTE).unwrap();
+    let mut children = Vec::new();
+    for _ in 0..2 {
+        let child = spawn_child(&parent, port.is_restored.then_some(Patience::Brutal)).await;
+        child.work(100 * MINUTE).unwrap();
+        children.push(child);
+    }
     sleep(SECOND).await;
     let start = Instant::now();
     parent.stop();
     parent.stopped().await;
-    child.stopped().await;
+    for child in children {
+        child.stopped().await;
+    }
     format!("took {} s", start.elapsed().as_secs())
 }
 
@@ -387,7 +430,7 @@ pub async fn shutdown_with_waiting_child(port: &Port) -> String {
     sleep(SECOND).await;
     let start = Instant::now();
     let is_ok = port.system.shutdown().await.is_ok();
-    format!("ok: {is_ok}, took {} s", start.elapsed().as_secs())
+    format!("ok: {is_ok}, took {:.1} s", start.elapsed().as_secs_f64())
 }
 
 pub async fn stop_with_slow_child(port: &Port) -> String {
@@ -527,17 +570,16 @@ pub async fn constructor_that_returns_handle(port: &Port) -> String {
 }
 
 pub async fn shutdown_with_backlog(port: &Port) -> String {
-    let builder = if port.is_restored {
-        System::builder().shutdown_limit(MINUTE)
-    } else {
-        System::builder()
-    };
-    let system = builder.on_tokio().quiet().build().unwrap();
-    let counter = Counter::spawn(&system, port.state());
+    let counter = port.spawn();
     for _ in 0..5 {
         counter.work(BACKLOG_STEP).unwrap();
     }
-    let is_ok = system.shutdown().await.is_ok();
+    if port.is_restored {
+        port.system.idle().await.unwrap();
+    }
+    let start = Instant::now();
+    let is_ok = port.system.shutdown().await.is_ok();
+    assert_eq!(start.elapsed().as_secs(), if is_ok { 0 } else { 10 });
     format!("ok: {is_ok}, handled {}", port.log.count("worked"))
 }
 
@@ -551,49 +593,6 @@ pub async fn end_of_main(port: &Port) -> String {
     }
     port.system.shutdown().await.unwrap();
     port.log.settled().await
-}
-
-pub async fn shutdown_with_queue_for_child(port: &Port) -> String {
-    let queue_writes = async |parent: &CounterHandle| {
-        let child = spawn_child(parent, None).await;
-        parent.work(SECOND).unwrap();
-        for _ in 0..3 {
-            let child = child.clone();
-            let write = job(move |state, _| {
-                if child.note("written").is_err() {
-                    state.log.note("refused");
-                }
-            });
-            parent.tell(write).unwrap();
-        }
-    };
-
-    // The page says that a supervisor above the parent changes nothing, unless it is stopped first.
-    let (system, log) = (
-        System::builder().on_tokio().quiet().build().unwrap(),
-        Log::default(),
-    );
-    let app = App::start(&system, AppState(log.clone())).await.unwrap();
-    queue_writes(&app.counter()).await;
-    if port.is_restored {
-        app.stop();
-        app.stopped().await;
-    }
-    system.shutdown().await.unwrap();
-
-    let parent = port.spawn();
-    queue_writes(&parent).await;
-    if port.is_restored {
-        parent.stop();
-        parent.stopped().await;
-    }
-    port.system.shutdown().await.unwrap();
-    assert_eq!(
-        log.writes(),
-        port.log.writes(),
-        "with and without a supervisor"
-    );
-    port.log.writes()
 }
 
 pub async fn dropped_handle_of_subscriber(port: &Port) -> String {

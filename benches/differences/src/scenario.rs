@@ -69,12 +69,6 @@ impl Log {
         notes.iter().filter(|noted| *noted == note).count()
     }
 
-    /// Says how many messages a child has handled, and how many it has refused from its parent.
-    pub fn writes(&self) -> String {
-        let (written, refused) = (self.count("child written"), self.count("refused"));
-        format!("written {written}, refused {refused}")
-    }
-
     pub async fn work(self, time: Duration) {
         sleep(time).await;
         self.note("worked");
