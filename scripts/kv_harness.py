@@ -1,6 +1,6 @@
 """Processes of the example kv, clients that load them, and the checks of their history.
 
-kv-with-faults and test-upgrade import it.
+kv-with-faults, test-upgrade and time-rolling-updates import it.
 """
 
 import json
