@@ -175,7 +175,7 @@ impl Routes<'_> {
                 let mut first = self.hop(None, |_| true).unwrap();
                 first.way = self.rng.choice([Way::Tell, Way::Batch]).unwrap();
                 first.work = self.rng.choice([Work::Handler, Work::Pipe]).unwrap();
-                // A stream runs until its actor stops, so its jobs are like those of a hook.
+                // A stream runs until its actor stops, so its jobs are like a hook's jobs.
                 Step::Attach([first].into_iter().chain(self.flush(first.to)).collect())
             }
             _ => Step::Send(self.route_to_anybody(None)),

@@ -72,7 +72,7 @@ impl State {
         Ok(())
     }
 
-    /// Starts a plain actor, a pool or keys. The future waits for the start, so that the ages are those of the layout.
+    /// Starts a plain actor, a pool or keys. The future waits for the start, so that the ages follow the layout.
     pub fn spawn(self) -> BoxFuture<'static, ()> {
         let node = self.node.unwrap();
         match self.world.program.layout.0[node].of_enum {

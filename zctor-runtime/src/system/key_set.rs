@@ -49,7 +49,7 @@ pub(crate) struct KeySets(Mutex<Sets>);
 #[derive(Default)]
 struct Sets {
     made: u64,
-    /// Those that no shutdown has taken yet.
+    /// The sets that no shutdown has taken yet.
     new: Vec<Weak<KeySet>>,
 }
 

@@ -313,7 +313,7 @@ impl<P: Protocol> Collecting<P> {
         match self.due() {
             _ if asked => {}
             Some(Due::Now) | None => {}
-            // A shutdown waits for the batch, and `idle` would wait forever for one without a time limit.
+            // A shutdown waits for the batch, and `idle` would wait forever for a batch without a time limit.
             _ if self.cell.system.is_shutting_down() => {}
             Some(Due::WhenFull) if self.cell.is_awaited_for_quiet() => {}
             Some(Due::WhenFull) => return Poll::Pending,
