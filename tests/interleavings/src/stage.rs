@@ -84,7 +84,7 @@ impl Stage {
         let began = elapsed();
         let ended = self.shutdown().wait();
         // A crash is named first, and its dropped messages after it.
-        let is_planned = |error: &zctor::Failure| {
+        let is_planned = |error: &Failure| {
             let text = error.to_string();
             text.split("; ").nth(1).is_some_and(|loss| {
                 loss.contains(": planned")
