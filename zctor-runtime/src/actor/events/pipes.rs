@@ -42,7 +42,7 @@ pub(crate) struct Pipes<P: Protocol> {
     finished_work: usize,
     /// The streams that are polled although the actor stops.
     answering: OrderedMap<Tag, ()>,
-    /// The streams that wait until the handler of their item has returned, with whether that item is in a batch.
+    /// The streams that wait until a handler has returned, with whether it handles their item in a batch.
     unreturned: Vec<(Tag, bool)>,
     readers: Readers,
     tasks: Tasks,
@@ -189,6 +189,8 @@ impl<P: Protocol> Pipes<P> {
         let items = cell
             .scope_with(current_trace().without_span().unfollowed())
             .around(items);
+        // The stream reads ahead once this handler has returned or waits. Further handlers may follow in this poll.
+        self.unreturned.push((tag, false));
         cell.wake_after_poll(Waker::from(Arc::clone(&results)));
         let work = signalling(cell, finished(tag, items));
         let work = self.readers.count(Arc::clone(cell) as _, work);

@@ -83,8 +83,9 @@ impl ReadAhead {
         self.is_handling
     }
 
+    /// Called when the handler of an item has returned, or the handler that has attached the stream.
     pub(super) fn note_returned(&mut self) {
-        self.is_handling = false;
+        (self.is_handling, self.is_settled) = (false, true);
     }
 
     /// Notes the time that the handler of an item has taken.
