@@ -350,20 +350,21 @@ fn hang_opens_a_breaker_with_slow_although_its_callers_leave() {
 }
 
 #[test]
-fn hang_behind_a_forward_opens_the_breaker_although_the_ask_is_withdrawn() {
+fn hang_behind_a_forward_opens_the_breaker_when_the_call_has_lasted_for_the_timeout() {
     let (sim, api, keys) = start();
     for _ in 0..3 {
-        // Each call starts a moment after its ask, so it has not run for the whole timeout when it is withdrawn.
+        // Each call starts a moment after its ask, so it has not run for the whole timeout when its caller gives up.
         let asks = join(api.sleep(MS), api.forward(keys.get(1)));
         assert!(sim.block_on(asks).unwrap().1.unwrap_err().is_timeout());
-        sim.run_until_idle();
     }
+    assert_eq!(state(&api, ApiKind::Forward), CircuitState::Closed);
+    sim.advance(MS);
     assert_eq!(state(&api, ApiKind::Forward), CircuitState::Open);
     keys.get(1).kill();
 }
 
 #[test]
-fn overload_at_a_limit_opens_no_breaker_although_each_forward_is_withdrawn() {
+fn overload_at_a_limit_opens_no_breaker_although_each_caller_of_a_forward_times_out() {
     let (sim, api, _) = start();
     let forward = async |number: u32| {
         let provider = Api::spawn(sim.system(), ApiState);
@@ -400,7 +401,8 @@ fn hang_behind_a_forward_opens_the_breaker_although_each_ask_has_waited_for_a_pe
                 .unwrap_err()
                 .is_timeout()
         );
-        sim.run_until_idle();
+        // The wait for the permit.
+        sim.advance(100 * MS);
     }
     assert_eq!(state(&api, ApiKind::PacedForward), CircuitState::Open);
     keys.get(1).kill();

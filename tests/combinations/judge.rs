@@ -67,6 +67,10 @@ impl Call {
         &self.end.as_ref().expect("each caller has ended").1
     }
 
+    fn is_forward(&self) -> bool {
+        matches!(self.message, Message::Forwarded | Message::Transferred)
+    }
+
     /// Returns the time at which the caller of an ask has stopped waiting.
     fn left(&self) -> Option<Duration> {
         let has_left = matches!(
@@ -276,6 +280,15 @@ impl<'a> Judge<'a> {
         self.expect(stale == 0, "`#[latest]` applies to streams", stale);
     }
 
+    /// Returns true if the first poll of the call has queued it, and no option can keep it from its handler.
+    fn is_queued_unconditionally(&self, call: &Call) -> bool {
+        let has_option = ["limit", "breaker", "timeout"]
+            .iter()
+            .any(|it| call.message.has(it));
+        let may_be_held = self.has(Message::Close);
+        !has_option && !may_be_held && !self.history.program().is_bounded() && call.attempts == 1
+    }
+
     fn callers_who_left(&mut self) {
         // A node that is cut off does not learn that a caller has left.
         if self.history.losses() > 0 {
@@ -285,28 +298,24 @@ impl<'a> Judge<'a> {
             let Some(left) = call.left() else {
                 continue;
             };
-            let left = left + self.notice();
-            let is_late = call.runs.iter().any(|run| run.began > left);
-            self.expect(
-                !is_late,
-                "2: the ask of a caller who has left is not handled",
-                call,
-            );
-            if call.message == Message::Forwarded {
-                let is_late = call.forwarded.iter().any(|began| *began > left);
+            let is_remote = self.history.place.is_remote();
+            if is_remote || !matches!(call.seen(), Seen::Left) {
+                let is_late = call.runs.iter().any(|run| run.began > left + self.notice());
                 self.expect(
                     !is_late,
-                    "2: nor is it after a handler with `&self` has forwarded it",
+                    "2: an ask that has timed out, or is withdrawn from a node, is not handled",
+                    call,
+                );
+            } else if self.is_queued_unconditionally(call) && self.is_peaceful() {
+                self.expect(
+                    call.runs.len() == 1,
+                    "2: the ask of a caller who has left is handled",
                     call,
                 );
             }
             let is_due = call.runs.iter().any(|run| !run.is_in_shutdown);
-            if call.message == Message::Transferred && is_due && !self.record.shutdown_failed {
-                self.expect(
-                    !call.forwarded.is_empty(),
-                    "2: what a handler with `&mut self` forwards runs",
-                    call,
-                );
+            if call.is_forward() && is_due && !self.record.shutdown_failed {
+                self.expect(!call.forwarded.is_empty(), "2: a forwarded ask runs", call);
             }
         }
         let unfinished = self.count(|call| {

@@ -334,18 +334,18 @@ fn batched_asks_are_answered_one_by_one() {
             let (sim, platter) = (Sim::new(seed), Platter::default());
             let disk = Disk::spawn(sim.system(), platter.clone());
             let asks: Vec<_> = (0..6).map(|n| disk.double(n).send()).collect();
-            let gone = disk.double(77).send();
+            let late = disk.double(77).timeout(MS).send();
             let answers: Vec<u32> = asks
                 .into_iter()
                 .take(4)
                 .map(|ask| sim.block_on(ask).unwrap().unwrap())
                 .collect();
             assert_eq!(answers, [0, 2, 4, 6]);
-            // Asks whose callers were dropped are left out, and counted.
-            drop(gone);
+            // The two asks whose callers were dropped run, and the one that times out is left out.
+            drop(late);
             sim.advance(5 * MS);
-            assert_eq!(platter.sizes(), [4]);
-            assert_eq!(disk.stats().skipped(), 3);
+            assert_eq!(platter.sizes(), [4, 2]);
+            assert_eq!(disk.stats().skipped(), 1);
             assert_eq!(disk.stats().handled(), 7);
             let fine = disk.check(7, 4).send();
             let wrong = disk.check(4, 7).send();

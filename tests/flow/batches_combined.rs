@@ -464,7 +464,7 @@ fn panicking_drop_of_a_batched_message_loses_no_other_message() {
         let asks: Vec<_> = (0..5)
             .map(|n| bombed.double(n, Bomb(false)).send())
             .collect();
-        drop(bombed.double(99, Bomb(true)).send());
+        drop(bombed.double(99, Bomb(true)).timeout(MS).send());
         sim.advance(20 * MS);
         for (number, ask) in asks.into_iter().enumerate() {
             assert_eq!(sim.block_on(ask).unwrap().unwrap(), number as u32 * 2);

@@ -204,16 +204,14 @@ fn timeouts_open_the_breaker_and_half_open_limits_trials() {
             let third = sim.block_on(upstream.store().send()).unwrap().unwrap_err();
             assert!(third.is_circuit_open());
             assert_eq!(third.retry_after(), None);
-            // A dropped trial makes room for another.
+            // A dropped trial still runs, and its success counts.
             drop(first);
-            let first = upstream.store().send();
             sim.run_until_idle();
             stores
                 .lock()
                 .unwrap()
                 .drain(..)
                 .for_each(|reply| reply.send(()));
-            sim.block_on(first).unwrap().unwrap();
             sim.block_on(second).unwrap().unwrap();
             let last = upstream.store().send();
             sim.run_until_idle();

@@ -360,13 +360,12 @@ fn held_ask_is_skipped_after_its_timeout() {
         let actor = Free::spawn(&system, state);
         let late = actor.ask(1).timeout(Duration::from_millis(20)).wait();
         assert!(late.unwrap_err().is_timeout());
-        drop(actor.ask(2).send());
         let kept = actor.ask(3).send();
         actor.open(2).unwrap();
         expect(&log, "open");
         assert_eq!(kept.wait().unwrap(), 3);
         assert_eq!(take(&log, 1), [("ask", 3)]);
-        assert_eq!(actor.skipped(), 2);
+        assert_eq!(actor.skipped(), 1);
         system.shutdown().wait().unwrap();
     });
 }

@@ -292,10 +292,9 @@ fn sent_ask_is_queued_at_once_and_retried() {
         assert!(sim.block_on(second).unwrap().is_err(), "the second mood");
         assert_eq!(server.calls.lock().unwrap().len(), 2);
         assert_eq!(sim.block_on(first).unwrap().unwrap(), "the page x");
-        let withdrawn = site.page("z".to_owned()).retry(retry(3)).send();
-        drop(withdrawn);
+        drop(site.page("z".to_owned()).retry(retry(3)).send());
         sim.run_until_idle();
-        assert_eq!(server.calls.lock().unwrap().len(), 3);
+        assert_eq!(server.calls.lock().unwrap().len(), 4);
     });
 }
 

@@ -269,12 +269,20 @@ fn shutdown_drops_the_future_when_no_message_waits() {
 }
 
 #[test]
-fn future_is_dropped_with_the_last_handle() {
+fn future_completes_although_the_last_handle_is_dropped() {
     within(10, || {
-        let system = quiet();
-        let (sender, dropped) = channel();
-        drop(Store::spawn_from(&system, never(Guard(sender))));
-        assert_eq!(dropped.recv(), Ok("dropped"));
+        let (system, log) = (quiet(), Log::default());
+        let (open_it, opened) = oneshot();
+        let state = open(log.clone());
+        let store = Store::spawn_from(&system, async move {
+            opened.await;
+            state.await
+        });
+        let stopped = store.stopped();
+        drop(store);
+        open_it();
+        assert!(stopped.wait().unwrap().is_orderly());
+        assert_eq!(log.entries(), ["open", "on_start", "on_stop"]);
         system.shutdown().wait().unwrap();
     });
 }
@@ -295,7 +303,7 @@ fn mailbox_is_closed_before_the_future_is_dropped() {
         let system = Arc::new(quiet());
         let (sender, taken) = channel();
         let farewell = Farewell(Arc::clone(&system), sender);
-        drop(Store::spawn_from(&system, never(farewell)));
+        Store::spawn_from(&system, never(farewell)).stop();
         assert_eq!(taken.recv(), Ok(false), "the message would be lost");
         system.shutdown().wait().unwrap();
     });

@@ -160,9 +160,10 @@ fn every_kind_of_end_is_an_event() {
         let killed = Newest::spawn(&system, state);
         killed.pass().unwrap();
         gate.await_arrival();
-        // Asks whose callers have been dropped.
-        drop(killed.ask().send());
-        drop(killed.ask().send());
+        for _ in 0..2 {
+            let ask = killed.ask().timeout(std::time::Duration::from_millis(1));
+            assert!(ask.send().wait().unwrap_err().is_timeout());
+        }
         let stops = killed.clone();
         gate.open();
         stops.ask().wait().unwrap();

@@ -8,6 +8,7 @@ mod support;
 mod actors;
 mod any_handle;
 mod async_states;
+mod backlogs_in_stops;
 mod crashes;
 mod ctx_fail;
 mod durations;

@@ -253,7 +253,7 @@ fn shutdown_handles_parked_messages_and_refuses_later_ones() {
     notes.held().unwrap();
     let all = notes.all().timeout(Duration::from_secs(60)).send();
     let error = sim.system().shutdown().wait().unwrap_err().to_string();
-    assert!(error.ends_with("has dropped the tell `Held`"), "{error}");
+    assert!(error.ends_with("has dropped the message `Held`"), "{error}");
     assert_eq!(sim.block_on(all).unwrap().unwrap(), [2]);
     assert!(notes.dropped() == 1 && !notes.is_alive());
     let error = notes.add(3).unwrap_err();

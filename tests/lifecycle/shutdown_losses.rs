@@ -47,7 +47,7 @@ fn crash_names_its_cause_and_the_tells_behind_it() {
         (0..96).for_each(|_| stage.tell(note("row")).unwrap());
         let error = scene.failed_shutdown().await;
         assert_says(&error, "has crashed");
-        assert_says(&error, "has dropped the tell `Note` (and 95 like it)");
+        assert_says(&error, "has dropped the message `Note` (and 95 like it)");
         assert!(is_caused_by_the_disk(&error), "{error:?}");
     });
 }
@@ -144,7 +144,7 @@ fn held_tell_is_a_loss_and_a_held_timer_is_none() {
         let stage = scene.stage(scene.script("stage"));
         stage.held(act(|_| {})).unwrap();
         let error = scene.failed_shutdown().await;
-        let loss = format!("actor {} has dropped the tell `Held`", stage.label());
+        let loss = format!("actor {} has dropped the message `Held`", stage.label());
         assert_says(&error, &loss);
         assert!(error.source().is_none());
     });
@@ -168,7 +168,10 @@ fn held_output_item_or_message_to_itself_is_a_loss() {
             |ctx| _ = ctx.attach(stream::repeat(()), |()| held()),
             "the items",
         ),
-        (|ctx| ctx.send(held()).unwrap(), "the tell `Held`"),
+        (
+            |ctx| ctx.send(held()).unwrap(),
+            "the messages that it has sent to itself",
+        ),
     ];
     for (start, loss) in cases {
         simulate(async move |scene| {
@@ -188,7 +191,7 @@ fn tell_to_a_reserved_actor_is_a_loss_and_an_ask_is_none() {
         let seat = Stage::reserve(&scene.system);
         seat.handle().tell(note("row")).unwrap();
         let error = scene.failed_shutdown().await;
-        assert_says(&error, "has dropped the tell `Note`");
+        assert_says(&error, "has dropped the message `Note`");
     });
     simulate(async |scene| {
         let seat = Stage::reserve(&scene.system);
@@ -230,12 +233,35 @@ fn endless_future_of_a_handler_is_a_loss_but_leaves_time_for_each_on_stop() {
 }
 
 #[test]
-fn future_that_on_stop_starts_is_a_loss() {
+fn endless_future_or_output_after_on_stop_is_a_loss() {
+    type Start = fn(&mut Context<Stage>);
+    let cases: [(Start, _); 2] = [
+        (|ctx| _ = ctx.spawn(std::future::pending()), "the futures"),
+        (
+            |ctx| _ = ctx.pipe(async {}, |()| Stage::Answer),
+            "the outputs",
+        ),
+    ];
+    for (start, loss) in cases {
+        simulate(async move |scene| {
+            scene.stage(scene.script("stage").last(start));
+            let error = scene.failed_shutdown().await;
+            assert_says(&error, &format!("has dropped {loss}"));
+        });
+    }
+}
+
+#[test]
+fn dropped_ask_whose_caller_has_left_is_a_loss() {
     simulate(async |scene| {
-        let script = scene.script("stage");
-        scene.stage(script.last(|ctx| _ = ctx.spawn(ctx.system().sleep(MS))));
+        let stage = scene.stage(scene.script("stage"));
+        stage.run(scene.work(SECOND, "work")).unwrap();
+        stage.act(act(|ctx| ctx.fail("broken"))).unwrap();
+        let waiting = stage.ask(scene.work(MS, "answered")).send();
+        drop(stage.ask(scene.work(MS, "departed")).send());
         let error = scene.failed_shutdown().await;
-        assert_says(&error, "has dropped the futures");
+        assert!(waiting.await.unwrap_err().is_stopped());
+        assert_says(&error, "has dropped the message `Ask`");
     });
 }
 

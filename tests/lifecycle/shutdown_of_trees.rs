@@ -203,7 +203,7 @@ fn child_that_crashes_in_a_stopping_tree_is_not_restarted_and_loses_its_queue() 
         };
         let (error, ()) = join(scene.failed_shutdown(), meanwhile).await;
         assert_eq!(scene.lines(), ["stop top", "saved"]);
-        assert_says(&error, "has dropped the tell `Note`");
+        assert_says(&error, "has dropped the message `Note`");
         assert!(is_caused_by_the_disk(&error), "{error}");
     });
 }
@@ -218,7 +218,7 @@ fn queue_of_a_child_whose_restart_comes_too_late_is_a_loss() {
         store.note("row".to_owned()).unwrap();
         scene.system.sleep(SECOND).await;
         let error = scene.failed_shutdown().await;
-        assert_says(&error, "has dropped the tell `Note`");
+        assert_says(&error, "has dropped the message `Note`");
     });
 }
 
@@ -342,7 +342,7 @@ fn earlier_crash_or_kill_does_not_excuse_the_losses_of_the_next_state() {
             tree.top().held(act(|_| {})).unwrap();
             let error = scene.failed_shutdown().await;
             assert_says(&error, "has crashed in `on_stop`");
-            assert_says(&error, "has dropped the tell `Held`");
+            assert_says(&error, "has dropped the message `Held`");
         });
     }
 }

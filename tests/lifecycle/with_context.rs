@@ -136,11 +136,7 @@ fn stop_handles_the_messages_that_have_waited_for_the_state() {
 #[test]
 fn end_during_the_closure_ends_its_children_and_its_work() {
     type End = fn(SessionHandle);
-    let ends: [(End, bool); 3] = [
-        (|it| it.stop(), true),
-        (drop, true),
-        (|it| it.kill(), false),
-    ];
+    let ends: [(End, bool); 2] = [(|it| it.stop(), true), (|it| it.kill(), false)];
     for (end, is_orderly) in ends {
         in_simulations(|sim| {
             let work = Arc::new(());

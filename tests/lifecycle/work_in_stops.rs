@@ -214,3 +214,36 @@ fn timer_or_stream_that_outruns_its_handler_keeps_no_actor_alive() {
         });
     }
 }
+
+#[test]
+fn drop_of_the_last_handle_gives_work_a_minute() {
+    simulate(async |scene| {
+        let (stage, upload) = (
+            spawn(&scene, scene.script("stage")),
+            scene.work(45 * SECOND, "upload"),
+        );
+        let start = act(|ctx| {
+            ctx.pipe(upload, |_| note("output"));
+            ctx.spawn(pending());
+        });
+        stage.act(start).unwrap();
+        End::LastHandle.of(&scene, stage).await;
+        assert_eq!(scene.lines(), ["upload", "output", "stop stage"]);
+        assert_eq!(scene.elapsed(), 60 * SECOND);
+    });
+}
+
+#[test]
+fn future_that_on_stop_starts_finishes_before_the_exit() {
+    for end in ENDS {
+        simulate(async move |scene| {
+            let log = scene.clone();
+            let script = scene.script("stage").last(move |ctx| {
+                let save = log.work(SECOND, "saved");
+                ctx.spawn(async { save.await.unwrap() });
+            });
+            end.of(&scene, spawn(&scene, script)).await;
+            assert_eq!(scene.lines(), ["stop stage", "saved"]);
+        });
+    }
+}

@@ -429,7 +429,7 @@ fn time_of_the_reply_decides_a_timeout_and_not_the_time_of_reading() {
 }
 
 #[test]
-fn ask_is_skipped_after_its_caller_is_dropped() {
+fn ask_is_skipped_after_its_timeout_and_runs_after_a_drop() {
     within(10, || {
         let gate = Gate::default();
         let counted = Arc::new(AtomicU32::new(0));
@@ -453,10 +453,10 @@ fn ask_is_skipped_after_its_caller_is_dropped() {
         gate.open();
         assert_eq!(
             library.counted().wait().unwrap(),
-            2,
-            "the plain message and this one"
+            3,
+            "the dropped ask, the plain message and this one"
         );
-        assert_eq!(library.skipped(), 2);
+        assert_eq!(library.skipped(), 1);
     });
 }
 

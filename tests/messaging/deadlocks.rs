@@ -8,6 +8,7 @@ use std::pin::pin;
 use std::task::Poll;
 use std::thread;
 use std::time::Duration;
+use zctor::ActorId;
 use zctor::prelude::*;
 use zctor::sending::{Undelivered, WaitCycle};
 
@@ -132,13 +133,33 @@ impl NodeActor for Known {
 
 fn nodes(count: usize) -> (System, Vec<NodeHandle>) {
     let system = executors::builder_with(2).build().unwrap();
+    let nodes = group(&system, count);
+    (system, nodes)
+}
+
+fn group(system: &System, count: usize) -> Vec<NodeHandle> {
     let nodes: Vec<_> = (0..count)
-        .map(|_| Node::spawn(&system, Known::default()))
+        .map(|_| Node::spawn(system, Known::default()))
         .collect();
     for node in &nodes {
         node.meet(nodes.clone()).unwrap();
     }
-    (system, nodes)
+    nodes
+}
+
+/// Returns groups that do not know one another. Each deadlock takes a second, so tests form many side by side.
+fn groups(groups: usize, count: usize) -> (System, Vec<Vec<NodeHandle>>) {
+    let system = executors::builder_with(2).build().unwrap();
+    let groups = (0..groups).map(|_| group(&system, count)).collect();
+    (system, groups)
+}
+
+/// Asserts that the cycle has exactly these two actors. Either may have closed it.
+#[track_caller]
+fn assert_is_between(cycle: &WaitCycle, actors: [ActorId; 2]) {
+    let mut names = names(cycle);
+    names.sort_unstable();
+    assert_eq!(names, actors.map(ActorId::get));
 }
 
 fn names(cycle: &WaitCycle) -> Vec<u64> {
@@ -160,17 +181,14 @@ fn actor_that_asks_itself_gets_deadlock() {
 #[test]
 fn actors_that_ask_each_other_get_deadlock() {
     within(10, || {
-        let (_system, nodes) = nodes(2);
-        for _ in 0..1_000 {
-            let cycle = nodes[0].walk(vec![1, 0]).wait().unwrap().unwrap_err();
-            // The actor that was suspended last comes first in the report, which may be either.
-            assert!([[2, 1], [1, 2]].contains(&[names(&cycle)[0], names(&cycle)[1]]));
+        let (_system, pairs) = groups(1_000, 2);
+        let walks = Vec::from_iter(pairs.iter().map(|it| it[0].walk(vec![1, 0]).send()));
+        for (nodes, walk) in pairs.iter().zip(walks) {
+            let cycle = walk.wait().unwrap().unwrap_err();
+            assert_is_between(&cycle, [nodes[0].id(), nodes[1].id()]);
+            let next = nodes[0].walk(vec![1]).wait().unwrap();
+            assert_eq!(next, Ok(1), "and all go on");
         }
-        assert_eq!(
-            nodes[0].walk(vec![1]).wait().unwrap(),
-            Ok(1),
-            "and all go on"
-        );
     });
 }
 
@@ -201,12 +219,11 @@ fn chain_of_asks_is_no_deadlock() {
 #[test]
 fn alternating_asks_are_no_deadlock() {
     within(20, || {
-        let (_system, nodes) = nodes(4);
-        for _ in 0..500 {
-            let [one, two] = nodes[0].both(vec![1, 0], vec![2, 3]).wait().unwrap();
-            let mut names = names(&one.unwrap_err());
-            names.sort_unstable();
-            assert_eq!(names, [1, 2]);
+        let (_system, groups) = groups(500, 4);
+        let both = |nodes: &Vec<NodeHandle>| nodes[0].both(vec![1, 0], vec![2, 3]).send();
+        for (nodes, both) in groups.iter().zip(Vec::from_iter(groups.iter().map(both))) {
+            let [one, two] = both.wait().unwrap();
+            assert_is_between(&one.unwrap_err(), [nodes[0].id(), nodes[1].id()]);
             assert_eq!(two, Ok(2));
         }
     });
@@ -295,26 +312,26 @@ fn sent_reply_is_no_deadlock() {
 #[test]
 fn random_asks_all_end() {
     within(120, || {
-        let (_system, nodes) = nodes(8);
-        let threads: Vec<_> = (0..4)
-            .map(|seed| {
-                let nodes = nodes.clone();
-                thread::spawn(move || {
+        let (_system, groups) = groups(500, 8);
+        thread::scope(|scope| {
+            for seed in 0..4 {
+                let groups = &groups;
+                scope.spawn(move || {
                     let mut random = fastrand::Rng::with_seed(seed);
-                    for _ in 0..1_000 {
+                    let walks = groups.iter().chain(groups).map(|nodes| {
                         let length = random.usize(1..5);
                         let route = (0..length).map(|_| random.usize(0..8)).collect();
-                        match nodes[random.usize(0..8)].walk(route).wait().unwrap() {
+                        (length, nodes[random.usize(0..8)].walk(route).send())
+                    });
+                    for (length, walk) in Vec::from_iter(walks) {
+                        match walk.wait().unwrap() {
                             Ok(steps) => assert_eq!(steps as usize, length),
                             Err(cycle) => assert!(cycle.actors().len() <= 8),
                         }
                     }
-                })
-            })
-            .collect();
-        threads
-            .into_iter()
-            .for_each(|thread| thread.join().unwrap());
+                });
+            }
+        });
     });
 }
 
@@ -356,14 +373,17 @@ fn senders_to_each_others_full_mailboxes_get_deadlock() {
     }
     within(20, || {
         let system = executors::builder_with(2).build().unwrap();
-        let one = Pipe::spawn(&system, Tank::default());
-        let two = Pipe::spawn(&system, Tank::default());
-        one.meet(two.clone()).wait().unwrap();
-        two.meet(one.clone()).wait().unwrap();
-        for _ in 0..200 {
+        let pairs = (0..200).map(|_| {
+            let one = Pipe::spawn(&system, Tank::default());
+            let two = Pipe::spawn(&system, Tank::default());
+            one.meet(two.clone()).wait().unwrap();
+            two.meet(one.clone()).wait().unwrap();
             let (report, reports) = std::sync::mpsc::channel();
             one.pour(report.clone()).wait().unwrap();
             two.pour(report).wait().unwrap();
+            reports
+        });
+        for reports in Vec::from_iter(pairs) {
             // Both get an error, and neither hangs.
             let reports: Vec<_> = reports.into_iter().collect();
             assert_eq!(reports.len(), 2);
@@ -498,17 +518,15 @@ fn dedicated_actors_that_wait_for_each_other_get_deadlock() {
     }
     within(20, || {
         let system = executors::system();
-        let (one, two) = (Clerk::spawn(&system, Pen), Clerk::spawn(&system, Pen));
-        for _ in 0..200 {
+        let pairs = (0..50).map(|_| {
+            let (one, two) = (Clerk::spawn(&system, Pen), Clerk::spawn(&system, Pen));
             let signed = one.sign(Some(two.clone()), None).wait().unwrap();
             assert_eq!(signed, Ok(1));
-            let signed = one
-                .sign(Some(two.clone()), Some(one.clone()))
-                .wait()
-                .unwrap();
-            let mut names = names(&signed.unwrap_err());
-            names.sort_unstable();
-            assert_eq!(names, [1, 2]);
+            let ids = [one.id(), two.id()];
+            (one.sign(Some(two), Some(one.clone())).send(), ids)
+        });
+        for (signed, ids) in Vec::from_iter(pairs) {
+            assert_is_between(&signed.wait().unwrap().unwrap_err(), ids);
         }
     });
 }

@@ -56,8 +56,23 @@ fn actor_with_many_messages_answers_skips_and_counts() {
         let (system, gate) = (executors::system(), Gate::default());
         let wide = Wide::spawn(&system, Counter(gate.clone(), 0));
         wide.pass().unwrap();
-        drop(wide.count().send());
-        drop(wide.later().send());
+        let moment = std::time::Duration::from_millis(1);
+        assert!(
+            wide.count()
+                .timeout(moment)
+                .send()
+                .wait()
+                .unwrap_err()
+                .is_timeout()
+        );
+        assert!(
+            wide.later()
+                .timeout(moment)
+                .send()
+                .wait()
+                .unwrap_err()
+                .is_timeout()
+        );
         gate.open();
         assert_eq!(wide.count().wait().unwrap(), 1);
         assert_eq!(wide.later().wait().unwrap(), 1);

@@ -89,7 +89,7 @@ fn stats_count_each_outcome_of_a_message() {
         // Refused because the mailbox is full, and asks that time out before they are sent.
         desk.pass().unwrap();
         gate.await_arrival();
-        let skipped = desk.ask().send();
+        let skipped = desk.ask().timeout(Duration::from_millis(1)).send();
         desk.note(2).unwrap();
         desk.fail().unwrap();
         desk.note(3).unwrap();
@@ -100,7 +100,7 @@ fn stats_count_each_outcome_of_a_message() {
         drop(desk.ask().timeout(Duration::ZERO).send());
         drop(desk.ask());
         assert_eq!(counts(desk.stats()), [9, 1, 0, 0, 4, 4]);
-        drop(skipped);
+        assert!(skipped.wait().unwrap_err().is_timeout());
         gate.open();
         desk.stopped().wait().unwrap();
         assert_eq!(counts(desk.stats()), [12, 2, 1, 1, 4, 0]);

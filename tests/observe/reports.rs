@@ -188,7 +188,7 @@ impl DeskActor for DeskState {
 }
 
 #[test]
-fn forwarded_change_that_a_shutdown_refuses_is_reported_and_a_read_is_not() {
+fn forwarded_ask_that_a_shutdown_refuses_is_reported() {
     within(60, || {
         let stderr = stderr_of(|| {
             let system = System::builder().shutdown_limit(HANG).build().unwrap();
@@ -202,9 +202,10 @@ fn forwarded_change_that_a_shutdown_refuses_is_reported_and_a_read_is_not() {
             eprintln!("its caller has the error");
         });
         assert!(stderr.contains("its caller has the error"), "{stderr}");
-        let report = "has stopped without answering a forwarded `Ping`";
-        assert_eq!(stderr.matches(report).count(), 1, "{stderr}");
-        assert!(!stderr.contains("`Hang`"), "{stderr}");
+        for message in ["Ping", "Hang"] {
+            let report = format!("has stopped without answering a forwarded `{message}`");
+            assert_eq!(stderr.matches(&report).count(), 1, "{stderr}");
+        }
     });
 }
 

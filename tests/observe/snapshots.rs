@@ -46,7 +46,7 @@ const TREE: &str = r#"House#1: running, 3 of 3 restarts left
 ├── Hand#2 "hall": running, 1 of 8 queued
 ├── Hand#3 "attic": running
 └── Hand#4: running
-ActorPool#5: running, 3 of 3 restarts left
+ActorPool#5: running
 └── Hand#6 "worker[0]": running
 Node#7 "a\nb": running
 ├── Node#8: running

@@ -65,13 +65,13 @@ fn pool_of_fifty_survives_a_crash_in_each_worker_and_gives_up_at_a_crash_loop() 
 }
 
 #[test]
-fn budget_is_shared_by_default_and_when_max_restarts_comes_last() {
+fn budget_is_shared_only_when_max_restarts_comes_last() {
     within(30, || {
         let sim = Sim::builder(0).quiet().build();
         let books = Books::default();
         let builder = || Counter::pool_builder(books.factory()).size(50);
         for (builder, restarts) in [
-            (builder(), 3),
+            (builder(), 50),
             (builder().max_restarts_per_worker(1).max_restarts(5), 5),
             (builder().max_restarts(5).max_restarts_per_worker(1), 50),
         ] {

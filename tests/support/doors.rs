@@ -96,7 +96,7 @@ pub fn take(log: &Log, count: usize) -> Vec<(&'static str, u32)> {
 pub fn assert_drops_held(system: &zctor::System, tell: &str) {
     let error = system.shutdown().wait().unwrap_err().to_string();
     assert!(
-        error.contains(&format!("has dropped the tell {tell}")),
+        error.contains(&format!("has dropped the message {tell}")),
         "{error}"
     );
 }

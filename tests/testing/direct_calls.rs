@@ -211,8 +211,8 @@ fn async_handler_can_be_called_directly() {
             "the handler of `Desk::Fetch` has to wait for something outside of it: \
              call it with `Desk::handle_async(&mut state, message).await`"
         );
-        let kinds = probe.received().len();
-        assert_eq!(kinds, 0, "it was withdrawn before the probe ran");
+        let dropped = sim.block_on(probe.find(DeskKind::Count)).unwrap();
+        assert!(!dropped.is_awaited());
         let answering = async {
             probe.find(DeskKind::Count).await.reply(5u32);
         };

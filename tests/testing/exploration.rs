@@ -842,7 +842,7 @@ fn trace_names_the_sender_of_each_message() {
         artist.paint(1).unwrap();
         sim.advance(Duration::from_secs(1));
         assert_eq!(from("Show"), [Some("Artist"), None]);
-        drop(display.count(1).send());
+        drop(display.count(1).timeout(Duration::from_nanos(1)).send());
         sim.advance(Duration::from_secs(1));
         artist.sum().unwrap();
         sim.advance(Duration::from_secs(1));

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::support::within;
 use zctor::prelude::*;
-use zctor::sim::Sim;
+use zctor::sim::{Fault, Sim};
 use zctor::test::Recording;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -232,8 +232,10 @@ fn skipped_ask_is_not_recorded() {
             .spawn(sim.system())
             .unwrap();
         till.pay(5).unwrap();
-        drop(till.total().send());
-        sim.run_until_idle();
+        let moment = Duration::from_millis(1);
+        sim.system().inject(Fault::hold(till.id(), 2, 2 * moment));
+        drop(till.total().timeout(moment).send());
+        sim.advance(3 * moment);
         assert_eq!(till.stats().skipped(), 1);
         assert_eq!(recording.messages().len(), 1);
     });

@@ -185,9 +185,9 @@ fn lose_no_work_silently() {
             for trouble in TROUBLES {
                 let has = |is_ok| coverage.results.contains(&(Some(trouble), is_ok));
                 assert!(has(true), "no shutdown has succeeded with {trouble:?}");
-                // A late sender is mostly just refused.
+                // A late sender is mostly just refused, and a stop waits for the future of a hook.
                 assert!(
-                    has(false) || trouble == Trouble::LateSender,
+                    has(false) || matches!(trouble, Trouble::LateSender | Trouble::FutureInHook),
                     "no shutdown has failed by {trouble:?}"
                 );
             }

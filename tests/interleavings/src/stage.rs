@@ -88,7 +88,7 @@ impl Stage {
             let text = error.to_string();
             text.split("; ").nth(1).is_some_and(|loss| {
                 loss.contains(": planned")
-                    || loss.starts_with("actor Holding#1 has dropped the tell")
+                    || loss.starts_with("actor Holding#1 has dropped the message")
                     || loss.starts_with("its tokio runtime was dropped")
             })
         };

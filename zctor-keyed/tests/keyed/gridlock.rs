@@ -358,7 +358,7 @@ fn gridlock_refuses_asks_from_actors_and_keeps_tells() {
 }
 
 #[test]
-fn key_whose_callers_have_left_does_not_start() {
+fn key_whose_asks_have_timed_out_does_not_start() {
     simulate(|system| async move {
         let (rooms, log) = at_most(1, &system);
         rooms.get("a").work(SECOND).unwrap();
@@ -366,7 +366,9 @@ fn key_whose_callers_have_left_does_not_start() {
         let [early, late, told] = ["early", "late", "told"].map(|key| rooms.get(key));
         let impatient = late.name().timeout(990 * MS).send();
         system.sleep(MS).await;
-        drop((early.name().send(), told.name().send()));
+        for room in [&early, &told] {
+            assert!(room.name().timeout(MS).await.unwrap_err().is_timeout());
+        }
         told.say(1).unwrap();
         told.say(2).unwrap();
         let error = impatient.await.unwrap_err();
@@ -417,7 +419,7 @@ fn start_that_is_given_up_does_not_hide_a_crash_from_on_restart() {
         let room = rooms.get("a");
         room.crash().unwrap();
         system.sleep(MS).await;
-        drop(room.name().send());
+        assert!(room.name().timeout(MS).await.unwrap_err().is_timeout());
         system.sleep(SECOND).await;
         assert_eq!(log.take(), ["make a"]);
         room.name().await.unwrap();

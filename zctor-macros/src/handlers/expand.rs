@@ -117,18 +117,7 @@ fn constant(handlers: &Handlers, check: Option<TokenStream>) -> TokenStream {
     };
     let awaiting =
         (may_hold || !names.is_empty()).then(|| quote!(.awaiting(#zp::Awaiting::#list(&[#names]))));
-    let readers = tokens::each(&handlers.items, |item| match item {
-        Item::Handler(handler) if handler.reads.is_some() && handler.reply.is_some() => {
-            let (cfg, name) = (
-                conditions(&handler.function.attrs),
-                unraw(&handler.function.sig.ident),
-            );
-            Some(quote!(#cfg #name,))
-        }
-        _ => None,
-    });
-    let reading = (!readers.is_empty()).then(|| quote!(.reading(&[#readers])));
-    let mut value = quote!(#zp::Holds::<Self>::#base #inspect #awaiting #reading);
+    let mut value = quote!(#zp::Holds::<Self>::#base #inspect #awaiting);
     if let Some(check) = check {
         value = quote!({ #check; #value });
     }

@@ -3,14 +3,13 @@
 use std::mem;
 
 use crate::actor::handler::{Counters, Output, Running};
-use crate::cell::ends::MessageEnd;
 use crate::failure::Failure;
 use crate::messaging::reply_channel::{DeferredPort, NoReply, Port};
 use crate::protocol::any_reply::WithoutCaller;
 use crate::protocol::terms::Terms;
 
 impl<T, E> Port<T, E> {
-    /// Returns false, and counts a skipped message, if the caller has stopped waiting.
+    /// Returns false, and counts a skipped message, if the ask is [withdrawn](Terms::is_withdrawn).
     #[must_use]
     pub fn claim(&self, counters: Counters<'_>) -> bool {
         match self.terms() {
@@ -31,9 +30,9 @@ impl<T, E> Port<T, E> {
 
 #[cold]
 fn claim_by_terms(terms: &Terms, Counters(actor): Counters<'_>) -> bool {
-    let is_withdrawn = terms.is_closed();
+    let is_withdrawn = terms.is_withdrawn();
     match is_withdrawn {
-        true => actor.count_end(actor.place_name(), MessageEnd::Skipped),
+        true => actor.count_skipped(),
         false => actor.begin_request(terms.take_request()),
     }
     !is_withdrawn

@@ -15,7 +15,6 @@ use crate::children::factory::{AnyChild, Factories};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
-use crate::protocol::Kind;
 use crate::protocol::Protocol;
 use crate::trace::{scoped, scoped_hook};
 
@@ -60,11 +59,6 @@ pub(crate) trait Behavior<P: Protocol>: Send + 'static {
 
     fn ready(&self, _next: P::Kind) -> bool {
         true
-    }
-
-    /// Returns true if the handler of this kind takes `&self` and a `Reply`.
-    fn only_reads(_kind: P::Kind) -> bool {
-        false
     }
 
     /// Writes the state as text. None if it is not inspectable.
@@ -156,10 +150,6 @@ where
     #[inline]
     fn ready(&self, next: P::Kind) -> bool {
         P::ready(&self.0, next)
-    }
-
-    fn only_reads(kind: P::Kind) -> bool {
-        const { P::HOLDS.handlers() }.only_reads(P::VARIANTS[kind.index()].method())
     }
 
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {

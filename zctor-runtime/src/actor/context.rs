@@ -349,7 +349,7 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Like [`parts_if_any`](Context::parts_if_any), for code that is to be compiled only for actors with such events.
-    pub(crate) fn events_if_any(&mut self) -> Option<(&Cell<P>, &mut dyn AnyLocalEvents<P>)> {
+    pub(crate) fn events_if_any(&mut self) -> Option<(&Arc<Cell<P>>, &mut dyn AnyLocalEvents<P>)> {
         let own = self.own.as_mut()?;
         Some((&self.cell, &mut **inside(own).events.as_mut()?))
     }

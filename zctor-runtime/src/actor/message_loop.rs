@@ -133,7 +133,11 @@ where
                 break 'life end;
             }
             let stopped = at_end(&cell, state.on_stop(&mut ctx)).await;
-            after_stop(&cell, stopped, ctx.take_failure(), ctx.take_leaving())
+            let end = after_stop(&cell, stopped, ctx.take_failure(), ctx.take_leaving());
+            if !matches!(end, LoopEnd::Failed(_)) {
+                poll_fn(|_| ctx.poll_last_work()).await;
+            }
+            end
         };
         drop_state(&cell, &end, state);
         end

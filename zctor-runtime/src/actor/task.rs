@@ -36,7 +36,7 @@ use crate::actor::events::work::AbortedWork;
 use crate::actor::failed_handler::{end_without_start, is_start_cut_short};
 use crate::actor::stop_order::stop_order;
 use crate::cell::Core;
-use crate::cell::flags::WAITED;
+use crate::cell::flags::{HURRIED, WAITED};
 use crate::cell::supervised::parent_link::ParentLink;
 use crate::children::queue::Cost;
 use crate::children::stop::StopChildren;
@@ -433,9 +433,11 @@ fn stop_children(
     reason: ExitReason,
     goes_on: bool,
 ) -> State {
+    let is_orderly = matches!(reason, ExitReason::Normal | ExitReason::Shutdown);
+    let is_hurried = goes_on || !is_orderly || actor.has_flag(HURRIED);
     State::StoppingChildren(Box::new(Stopping {
         work,
-        children: StopChildren::new(stop_order(actor, goes_on), &actor.system),
+        children: StopChildren::new(stop_order(actor, goes_on), &actor.system, is_hurried),
         reason,
         goes_on,
     }))

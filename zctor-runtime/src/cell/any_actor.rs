@@ -5,6 +5,7 @@ use std::any::Any;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::AcqRel;
+use std::task::Waker;
 use std::time::Duration;
 
 use crate::cell::Cell;
@@ -13,6 +14,7 @@ use crate::cell::flags::{ENDING, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN
 use crate::cell::supervised::parent_link::ParentLink;
 use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
+use crate::executor::in_real_time;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::exit::ExitReason;
 use crate::id::ActorLabel;
@@ -47,6 +49,11 @@ impl<P: Protocol> Waiter for Cell<P> {
 
     fn wake(&self) {
         Core::wake(self);
+    }
+
+    fn wake_after(&self, time: Duration, waker: Waker) {
+        let clock = in_real_time(self.executor());
+        clock.set_timer(clock.now() + time, TimerAction::Wake(waker));
     }
 
     fn record_deadlock(&self, cycle: &WaitCycle) {

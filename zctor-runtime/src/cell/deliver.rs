@@ -17,6 +17,7 @@ use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::metrics::sent::Run;
+use crate::protocol::terms::Terms;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, is_high};
 #[cfg(feature = "tracing")]
@@ -269,7 +270,9 @@ impl<P: Protocol> Cell<P> {
         }
         let name = P::kind(&envelope).name();
         self.count_end(Some(name), MessageEnd::of(fault));
-        if matches!(fault, Fault::Stopped) && P::terms(&envelope).is_none() {
+        // No caller learns of the loss of a tell, or of an ask that was to run although its caller has left.
+        let is_unnoticed = |terms: &Terms| terms.is_closed() && !terms.is_withdrawn();
+        if matches!(fault, Fault::Stopped) && P::terms(&envelope).is_none_or(is_unnoticed) {
             self.note_dropped_tell(name);
         }
         catch_panic::catch(|| P::refuse(envelope, fault));

@@ -18,7 +18,7 @@ use crate::protocol::Fault;
 pub(crate) enum MessageEnd {
     /// The handler has crashed, or the reply is the declared error.
     Failed,
-    /// The caller of an ask had left when its turn came.
+    /// The ask was withdrawn when its turn came.
     Skipped,
     /// The sender has got an error in place of a handler's work.
     Returned,
@@ -86,6 +86,12 @@ impl Core {
             },
             None => EventKind::Skipped { message, count },
         });
+    }
+
+    /// Counts the message whose turn has begun as skipped. That is no run of a handler, so it is not timed.
+    pub(crate) fn count_skipped(&self) {
+        self.measure(ActorMeter::cancel);
+        self.count_end(self.place_name(), MessageEnd::Skipped);
     }
 
     fn measure_end(&self, meter: &ActorMeter, message: Option<&str>, end: MessageEnd) {

@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
-use crate::cell::ends::MessageEnd;
 use crate::cell::options::open_reply::OpenReply;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Protocol, caller_waits};
+use crate::protocol::{Fault, Kind, Protocol, caller_waits, is_withdrawn};
 use crate::resilience::pass::Pass;
 use crate::util::catch_panic;
 
@@ -21,12 +20,10 @@ pub(crate) const fn needs_start<P: Protocol>() -> bool {
 #[derive(Clone, Copy)]
 pub(crate) enum Start {
     Alone {
-        /// The handler takes `&self`.
-        only_reads: bool,
         /// The metrics still have the message as one in the mailbox.
         is_queued: bool,
         /// The actor is a relay, which may get the message back, and then starts it again.
-        keeps_pass: bool,
+        is_relay: bool,
     },
     InBatch,
 }
@@ -45,10 +42,10 @@ impl<P: Protocol> Cell<P> {
             return None;
         }
         let admission = P::pass(&mut envelope).and_then(|pass| pass.0.take());
-        if caller_waits::<P>(&envelope) == Some(false) {
+        let is_relay = matches!(start, Start::Alone { is_relay: true, .. });
+        if is_withdrawn::<P>(&envelope) || is_relay && caller_waits::<P>(&envelope) == Some(false) {
             drop(Pass(admission));
-            // The caller has left, so the guards are not asked. The generated dispatch skips the handler of such an
-            // ask.
+            // The dispatch skips such an ask, so the guards are not asked.
             return Some(envelope);
         }
         let kind = P::kind(&envelope);
@@ -63,29 +60,17 @@ impl<P: Protocol> Cell<P> {
             self.discard(envelope, Fault::CircuitOpen);
             return None;
         }
-        if let Start::Alone {
-            keeps_pass: true, ..
-        } = start
-            && let Some(pass) = P::pass(&mut envelope)
-        {
+        if is_relay && let Some(pass) = P::pass(&mut envelope) {
             pass.0 = admission;
         }
         let is_numbered = P::number(&mut envelope).is_some_and(|it| *it != 0);
         if let Some(link) = P::reply_link(&mut envelope) {
-            let only_reads = matches!(
-                start,
-                Start::Alone {
-                    only_reads: true,
-                    ..
-                }
-            );
             let actor = Arc::<Self>::downgrade(self);
             *link = Some(OpenReply::new(
                 actor,
                 kind.index(),
                 self.incarnation(),
                 run,
-                only_reads,
                 is_numbered,
             ));
         }
@@ -102,18 +87,15 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Skips an ask whose caller has left, and which has left the mailbox before its turn.
+    /// Skips an ask that has left the mailbox before its turn.
     pub(crate) fn skip(&self, mut envelope: P::Envelope) {
         if const { P::ZCTOR_NUMBERED } {
             self.skip_numbered(&mut envelope);
         }
         let kind = P::kind(&envelope);
         self.at_message(kind);
-        self.measure(|meter| {
-            meter.begin(kind.index(), true);
-            meter.end();
-        });
-        self.count_end(Some(kind.name()), MessageEnd::Skipped);
+        self.measure(|meter| meter.begin(kind.index(), true));
+        self.count_skipped();
         #[cfg(feature = "test")]
         self.observe_dropped(&envelope, Fault::Stopped);
         catch_panic::dispose(envelope);

@@ -1,10 +1,14 @@
 //! Stopping children: each within its limit, after which it is killed.
+//!
+//! The default limit is for a child that hangs, so it begins again whenever the child's backlog has shrunk. It does not
+//! in a shutdown, whose time the platform limits, or if a failure or a restart waits for the stop.
 
 use std::iter::Peekable;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use crate::cell::flags::HURRIED;
 use crate::children::options::Patience;
 use crate::deadlock::Waiter;
 use crate::executor::Executor;
@@ -17,6 +21,9 @@ use crate::util::wait_queue::Ticket;
 
 /// The number of stopping children that the deadlock search looks at.
 const FEW: usize = 8;
+
+/// The time between two looks at the backlogs.
+const LOOK: Duration = Duration::from_secs(1);
 
 /// The [setting](Entry::setting) of a child that is not declared in the enum of a supervisor.
 pub(crate) const ON_THE_CHILD: &str = "`.shutdown(…)` on the `Child`";
@@ -62,6 +69,8 @@ pub(crate) struct StopChildren {
     deadline: Deadline,
     /// The parent was killed, and its children are killed with it.
     brutal: bool,
+    /// A failure or a restart waits for this stop.
+    is_hurried: bool,
     /// The next child waits for its turn in a shutdown.
     is_held: bool,
     /// The time that a killed child may take to end before it is given up.
@@ -74,6 +83,8 @@ struct Stopping {
     entry: Entry,
     /// The time at which it is killed or given up.
     limit: Option<Instant>,
+    /// Its backlog at the last look. None if its limit does not begin again.
+    backlog: Option<usize>,
     ticket: Option<Ticket>,
     killed: bool,
 }
@@ -82,12 +93,14 @@ impl StopChildren {
     pub(crate) fn new(
         order: Box<dyn Iterator<Item = Next> + Send>,
         system: &SystemInner,
+        is_hurried: bool,
     ) -> StopChildren {
         StopChildren {
             order: order.peekable(),
             stopping: Vec::new(),
             deadline: Deadline::new(Arc::clone(&system.executor), None),
             brutal: false,
+            is_hurried,
             is_held: false,
             // A child that blocks its thread counts as ended after the grace. Another one that
             // only waited for that thread gets it then, and has a grace of its own.
@@ -98,7 +111,7 @@ impl StopChildren {
 
     /// Tells one child to stop now, so that the child ends even if this stop is never polled.
     pub(crate) fn begin_one(entry: Entry, system: &SystemInner) -> StopChildren {
-        let mut children = StopChildren::new(Box::new(std::iter::empty()), system);
+        let mut children = StopChildren::new(Box::new(std::iter::empty()), system, false);
         children.stop(entry);
         children
     }
@@ -178,6 +191,10 @@ impl StopChildren {
         if let (Patience::Within(limit), false) = (entry.limit, entry.keep) {
             entry.child.set_stop_limit(limit);
         }
+        let is_hurried = self.is_hurried || entry.keep;
+        if is_hurried {
+            entry.child.set_flags(HURRIED);
+        }
         entry.child.stop_as_child(entry.keep);
         let killed = entry.limit == Patience::Brutal;
         if killed {
@@ -188,8 +205,9 @@ impl StopChildren {
             Patience::Within(limit) => self.executor.now().checked_add(limit),
             Patience::Infinity => None,
         };
-        self.wake_by(limit);
-        self.stopping.push(Stopping {
+        let is_extended = entry.setting.is_some() && limit.is_some() && !killed && !is_hurried;
+        self.watch(Stopping {
+            backlog: is_extended.then(|| entry.child.queued()),
             entry,
             limit,
             ticket: None,
@@ -197,11 +215,24 @@ impl StopChildren {
         });
     }
 
+    fn watch(&mut self, mut stopping: Stopping) {
+        let system = &stopping.entry.child.system;
+        stopping.backlog.take_if(|_| system.is_shutting_down());
+        if stopping.backlog.is_some() {
+            self.wake_by(self.executor.now().checked_add(LOOK));
+        }
+        self.wake_by(stopping.limit);
+        self.stopping.push(stopping);
+    }
+
     /// Kills a child whose time is over, or whose parent was killed. Forgets one that was killed and
     /// has not ended in time: it blocks its thread, and cannot be waited for.
     fn enforce_limit(&mut self, mut stopping: Stopping, cx: &mut Context<'_>) {
         // A terminated executor has no clock, so no time is left.
         let (now, terminated) = (self.executor.now(), self.executor.is_terminated());
+        if !terminated {
+            stopping.extend(now);
+        }
         if self.brutal && !stopping.killed {
             stopping.kill(now.checked_add(self.grace));
         } else if stopping.limit.is_some_and(|at| terminated || at <= now) {
@@ -230,8 +261,7 @@ impl StopChildren {
             }
             stopping.kill(now.checked_add(self.grace));
         }
-        self.wake_by(stopping.limit);
-        self.stopping.push(stopping);
+        self.watch(stopping);
     }
 
     /// Moves the deadline to `limit`, if that is earlier.
@@ -251,8 +281,25 @@ fn awaited_child(parent: &Arc<dyn AnyActor>) -> Option<Arc<dyn AnyActor>> {
 }
 
 impl Stopping {
+    /// Begins the limit again if the child, or a spawned child that it waits for, has handled queued messages. That
+    /// ends, because their mailboxes are closed.
+    fn extend(&mut self, now: Instant) {
+        let child = &self.entry.child;
+        let (Some(last), Patience::Within(limit)) = (&mut self.backlog, self.entry.limit) else {
+            return;
+        };
+        let stopping = std::iter::successors(Some(Arc::clone(child)), awaited_child);
+        let backlog = stopping.map(|it| it.queued()).sum();
+        if std::mem::replace(last, backlog) != backlog && !child.system.is_shutting_down() {
+            // From the last look, so that a child that hangs in its first message gets no more time.
+            let left = limit.saturating_sub(LOOK);
+            self.limit = now.checked_add(left);
+            child.extend_stop_limit(left);
+        }
+    }
+
     fn kill(&mut self, given_up: Option<Instant>) {
-        self.killed = true;
+        (self.killed, self.backlog) = (true, None);
         self.entry.child.kill_as_child();
         self.limit = given_up;
     }

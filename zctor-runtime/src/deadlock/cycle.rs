@@ -93,7 +93,7 @@ impl WaitCycle {
     }
 
     /// Returns the actors, each of which waits for the next, and the last for the first. The
-    /// first is the one that began to wait last, and so closed the cycle.
+    /// first is the one whose wait ends with the error.
     pub fn actors(&self) -> impl ExactSizeIterator<Item = &ActorLabel> {
         self.0.iter().map(|step| &step.who)
     }

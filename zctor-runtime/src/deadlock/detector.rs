@@ -4,6 +4,7 @@ use std::borrow::Borrow;
 use std::sync::Arc;
 
 use crate::deadlock::cycle::{Awaited, Step, WaitCycle, knot};
+use crate::deadlock::grace::has_stood;
 use crate::deadlock::{Member, Suspicion, Verdict, Wait, Waiter, ids};
 
 /// Confirms the cycles that `actor`, which has just come to rest, may be on. If there is none,
@@ -33,17 +34,13 @@ pub(crate) fn examine(actor: Arc<dyn Waiter>) {
 }
 
 /// Searches for a cycle from `start`, or from an actor that is being stopped and that `start`
-/// waits for.
-pub(crate) fn search(start: Arc<dyn Waiter>) {
+/// waits for. Returns true if it has found one.
+pub(crate) fn search(start: Arc<dyn Waiter>) -> bool {
     let mut stopping = Vec::new();
-    if suspect(start, &mut stopping) {
-        return;
-    }
-    for other in stopping {
-        if suspect(other, &mut Vec::new()) {
-            return;
-        }
-    }
+    suspect(start, &mut stopping)
+        || stopping
+            .into_iter()
+            .any(|other| suspect(other, &mut Vec::new()))
 }
 
 /// Returns whether there is a cycle from `start` to itself, and has its members confirm it. Adds
@@ -196,7 +193,19 @@ fn is_first_report(path: &[(Arc<dyn Waiter>, Wait)]) -> bool {
     keeper.is_some_and(|(waiter, _)| waiter.waits().claim_event(fingerprint))
 }
 
-/// Ends waits of a deadlock with an error.
+/// Returns the position of the wait that a timeout would end first. A timeout around the wait counts as the latest,
+/// because its time is not recorded.
+fn first_to_time_out(path: &[(Arc<dyn Waiter>, Wait)]) -> Option<usize> {
+    let is_limited =
+        |waiter: &dyn Waiter| waiter.waits().while_resting(|it| it.limited) == Some(true);
+    let timed = path.iter().enumerate().filter(|(_, (waiter, wait))| {
+        wait.can_fail() && (wait.deadline.is_some() || is_limited(&**waiter))
+    });
+    let first = timed.min_by_key(|(_, (_, wait))| (wait.deadline.is_none(), wait.deadline));
+    first.map(|(position, _)| position)
+}
+
+/// Ends waits of a confirmed cycle with an error, unless the cycle is in its grace.
 fn report(suspicion: &Suspicion) {
     let path = &suspicion.path;
     let by_kill = path.iter().any(|(_, wait)| wait.ends_by_kill());
@@ -207,9 +216,17 @@ fn report(suspicion: &Suspicion) {
     let first = path.iter().position(|(_, wait)| wait.can_fail());
     // If a stop timeout will kill an actor of the cycle, that frees the others. So only that actor, the first of
     // the path, gets the error.
-    let Some(first) = permit.or(first.filter(|position| *position == 0 || !by_kill)) else {
+    let first = first.filter(|position| *position == 0 || !by_kill);
+    let timed = first_to_time_out(path);
+    let Some(first) = permit.or(timed).or(first) else {
         return;
     };
+    let is_hopeless = suspicion.members.len() == 1
+        || timed.is_none() && path.iter().any(|(_, wait)| wait.is_by_state());
+    if permit.is_none() && !is_hopeless && !has_stood(&suspicion.members, search) {
+        return;
+    }
+    let ends_only_first = by_kill || permit.or(timed).is_some();
     let mut steps = Vec::new();
     for (waiter, wait) in path[first..].iter().chain(&path[..first]) {
         // The supervisor and its plan have the same name.
@@ -226,7 +243,7 @@ fn report(suspicion: &Suspicion) {
         path[first].0.record_deadlock(&cycle);
     }
     for (position, (waiter, wait)) in path.iter().enumerate() {
-        if position != first && (by_kill || permit.is_some() || wait.what != Awaited::Capacity) {
+        if position != first && (ends_only_first || wait.what != Awaited::Capacity) {
             continue;
         }
         let verdict = Verdict {

@@ -48,13 +48,19 @@
 //! the search; none was answered before it, and no member can have answered since. Only then is
 //! it a deadlock. (A wait by state only has to be the same when it is computed again.)
 //!
-//! **Verdict.** The wait that closed the cycle ends with the error, or the next one that can: a
+//! **Grace.** A timeout of another runtime, which zctor cannot see, may still end a confirmed cycle. So a cycle must
+//! stand for a second (`grace.rs`). There is no grace for an actor that waits for itself, or for a cycle through a
+//! supervisor's plan on which no wait has a timeout.
+//!
+//! **Verdict.** If waits on the cycle have timeouts, only the one that expires first ends with the error, because its
+//! handler expects one. Otherwise the wait that closed the cycle does, or the next one that can: a
 //! wait by state has no error to end with, and neither has [`stopped`](crate::Handle::stopped).
-//! All waits for mailbox capacity on the cycle end as well, since the mailbox of an actor that
+//! All waits for mailbox capacity on the cycle then end as well, since the mailbox of an actor that
 //! gave up stays as full as it was.
 
 pub(crate) mod cycle;
 pub(crate) mod detector;
+mod grace;
 pub(crate) mod tracker;
 
 use std::borrow::Borrow;
@@ -62,12 +68,15 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::task::Waker;
+use std::time::Duration;
 
 use crate::deadlock::cycle::{Awaited, WaitCycle};
+use crate::deadlock::grace::Stuck;
 use crate::id::{ActorId, ActorLabel};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, spin_lock};
 use crate::util::ordered_map::OrderedMap;
+use crate::util::platform::Instant;
 
 /// A node of the wait-for graph: an actor, or the plan of a supervisor.
 pub(crate) trait Waiter: Send + Sync {
@@ -86,6 +95,11 @@ pub(crate) trait Waiter: Send + Sync {
     }
 
     fn wake(&self) {}
+
+    /// Wakes `waker` after a time that a test's clock does not hold up.
+    fn wake_after(&self, _time: Duration, waker: Waker) {
+        waker.wake();
+    }
 
     /// Records the event of a deadlock that ends a wait of this actor.
     fn record_deadlock(&self, _cycle: &WaitCycle) {}
@@ -131,6 +145,8 @@ pub(crate) struct Wait {
     pub(crate) message: &'static str,
     pub(crate) what: Awaited,
     pub(crate) handed_over: Option<HandedOver>,
+    /// The end of an ask's timeout.
+    pub(crate) deadline: Option<Instant>,
     /// Shared, since the clone of a waker is foreign code.
     pub(crate) subtask: Option<Arc<Subtask>>,
 }
@@ -170,6 +186,7 @@ impl Wait {
             message: "",
             what,
             handed_over: None,
+            deadline: None,
             subtask: None,
         }
     }
@@ -246,6 +263,8 @@ pub(crate) struct RecordedWaits {
     /// Cycles that the actor may be on, or wait for.
     pub(crate) suspicions: Vec<Arc<Suspicion>>,
     verdict: Option<Verdict>,
+    /// The waits that it has last had on a confirmed cycle.
+    stuck: Option<Stuck>,
     /// The fingerprint of the last cycle that was [claimed](Waits::claim_event) here.
     claimed: u64,
     /// Set while the actor blocks its own thread, when its task cannot be polled.

@@ -13,6 +13,7 @@ use crate::deadlock::{HandedOver, Subtask, Subtasks, Verdict, Wait, Waiter, Wait
 use crate::exit::poll_errors::{CrashReceiver, FailedAsk, PollErrors};
 use crate::id::ActorId;
 use crate::request::Request;
+use crate::util::platform::Instant;
 
 thread_local! {
     /// The address of the waker that the current actor is polled with; 0 outside of actors.
@@ -122,7 +123,20 @@ impl Note {
         target: &dyn Fn() -> Arc<dyn Waiter>,
         message: &'static str,
         what: Awaited,
+    ) {
+        self.pending_until(cx, target, message, what, None, None);
+    }
+
+    /// Like [`pending`](Note::pending), for an ask.
+    #[inline]
+    pub(crate) fn pending_until(
+        &mut self,
+        cx: &Context<'_>,
+        target: &dyn Fn() -> Arc<dyn Waiter>,
+        message: &'static str,
+        what: Awaited,
         handed_over: Option<&HandedOver>,
+        deadline: Option<&Instant>,
     ) {
         let actor = ACTOR.get();
         if actor == 0 {
@@ -137,6 +151,7 @@ impl Note {
             message,
             what,
             handed_over: handed_over.cloned(),
+            deadline: deadline.copied(),
             subtask: None,
         };
         if actor == address(cx) {

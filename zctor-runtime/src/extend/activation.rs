@@ -227,10 +227,6 @@ where
         self.state.ready(next)
     }
 
-    fn only_reads(kind: P::Kind) -> bool {
-        S::only_reads(kind)
-    }
-
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
         self.state.inspect(text)
     }

@@ -235,7 +235,7 @@ impl<A: Activator> OnDemand<A> {
         self.demand().depth.load(Relaxed)
     }
 
-    /// Skips the queued asks whose callers have left. With a `refusal`, the other callers get
+    /// Skips the queued asks that are withdrawn. With a `refusal`, the other callers get
     /// `AskError::Unavailable`, and their number is returned. It stops at the first message that
     /// stays, and a tell always stays. Call it only in [`Activator::activate`].
     #[doc(hidden)]

@@ -109,7 +109,7 @@ pub enum EventKind {
         /// unless the event for the first drop was already read.
         count: u64,
     },
-    /// Asks were skipped, because their callers had stopped waiting while the asks were queued.
+    /// Queued asks were [skipped](crate::Ask#cancel-safety), usually because their timeouts had expired.
     #[non_exhaustive]
     Skipped {
         /// Their variant.

@@ -134,8 +134,8 @@ impl Stats {
         self.dropped
     }
 
-    /// Returns the number of asks whose handlers were skipped, because their callers had
-    /// stopped waiting. They count as handled.
+    /// Returns the number of asks whose handlers were [skipped](crate::Ask#cancel-safety), usually because their timeouts
+    /// had expired. They count as handled.
     #[must_use]
     pub fn skipped(&self) -> u64 {
         self.skipped

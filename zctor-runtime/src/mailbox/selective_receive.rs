@@ -11,8 +11,8 @@ pub(crate) trait Source<K, T> {
     /// Returns the first stashed message after `position` that is the first of its kind.
     fn held_after(&self, position: Option<Position>) -> Option<(Position, K)>;
 
-    /// Takes the first stashed message of a kind, for its handler.
-    fn release(&mut self, kind: K) -> Option<T>;
+    /// Takes the first stashed message of a kind, for its handler. It `was_postponed` unless it has just been fetched.
+    fn release(&mut self, kind: K, was_postponed: bool) -> Option<T>;
 
     /// Moves the next message from the queue to the stash, and returns its kind.
     fn fetch(&mut self) -> Next<K>;
@@ -26,7 +26,7 @@ pub(crate) fn offer<K: Copy, T>(
     let mut position = None;
     while let Some((at, kind)) = source.held_after(position) {
         if ready(kind)
-            && let Some(item) = source.release(kind)
+            && let Some(item) = source.release(kind, true)
         {
             return Next::Item(item);
         }
@@ -37,7 +37,7 @@ pub(crate) fn offer<K: Copy, T>(
             Next::Item(kind) => {
                 // Another thread may have taken it meanwhile, to make room.
                 if ready(kind)
-                    && let Some(item) = source.release(kind)
+                    && let Some(item) = source.release(kind, false)
                 {
                     return Next::Item(item);
                 }
@@ -100,7 +100,7 @@ mod tests {
             Some((position, number % 10))
         }
 
-        fn release(&mut self, kind: u32) -> Option<u32> {
+        fn release(&mut self, kind: u32, _: bool) -> Option<u32> {
             self.held.take(kind as usize)
         }
 

@@ -133,6 +133,10 @@ impl<E> Guard<E> {
     /// Reports the error of the ask to the circuit breaker, unless the actor has done so.
     pub(crate) fn fail(&mut self, error: &mut AskError<E>) {
         self.call.stage = AskStep::Ended;
+        // The ask is withdrawn. One whose caller merely leaves still runs, and so keeps its slot.
+        if let Some(admission) = self.call.shared.admission() {
+            admission.leave_backlog();
+        }
         let Some(judge) = self.call.end_waits() else {
             return;
         };
@@ -281,11 +285,10 @@ impl Call {
         watched.map_err(Refused::CircuitOpen)
     }
 
-    /// Frees all that the ask has at the rate limit, because its caller waits no longer. Returns the judge.
+    /// Ends the wait for a permit or for the breaker, because the caller waits no longer. Returns the judge.
     fn end_waits(&mut self) -> Option<&Arc<dyn AnyJudge>> {
         self.watch.clear();
         let waited_for_permit = self.throttle.take().is_some_and(|it| it.is_waiting());
-        self.shared.admission()?.leave_backlog();
         let Shared::Judge(judge) = &self.shared else {
             return None;
         };

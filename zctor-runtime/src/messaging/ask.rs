@@ -45,8 +45,8 @@ use crate::util::cold_option::ColdOption;
 ///
 /// # Cancel safety
 /// If the future is dropped before the message is queued, nothing is sent. If it is dropped later,
-/// the actor skips the message. A handler that has already started is not interrupted, and its
-/// reply is discarded.
+/// the handler still runs, and its reply is discarded. The actor skips a queued ask only if its timeout has expired,
+/// or if its caller has left while the hook `ready` postponed it. A dropped ask to another node is skipped too.
 ///
 /// ```
 /// use std::time::Duration;
@@ -205,10 +205,9 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     /// [`AskError`] of `Infallible`. Its [`may_have_been_handled`](AskError::may_have_been_handled) is true, because
     /// the forwarding handler has run. A caller on another node gets [`AskError::NoReply`] with the message of the error.
     ///
-    /// If a handler with `&self` calls this, the ask is withdrawn when the original caller drops its ask. After a
-    /// handler with `&mut self` it is handled anyway, because it may complete a change of the state, such as
-    /// the second half of a transfer. The other actor can still refuse it, like any ask. If that actor has stopped
-    /// first in a shutdown of this system, zctor logs a warning.
+    /// This ask is handled even if the original caller has left or timed out, because it may complete a change, such
+    /// as the second half of a transfer. It keeps its own timeout, and the other actor can refuse it, like any ask. If
+    /// that actor has stopped first in a shutdown of this system, zctor logs a warning.
     ///
     /// The message is normally queued before this method returns, so the order of messages is kept.
     /// It is delayed only where an awaited ask would wait: by a full mailbox or a rate limit with
@@ -262,7 +261,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         F: 'static,
     {
         let system = Arc::clone(&self.delivery.handle().cell().system);
-        let (parties, caller) = (self.parties(), reply.if_only_read());
+        let parties = self.parties();
         let queued = if system.forwarded.is_free(parties) {
             self.hand_over()
         } else {
@@ -272,9 +271,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         };
         let mut turn = match queued {
             Poll::Ready(Ok(())) => None,
-            Poll::Ready(Err(error)) => {
-                return self.end_forward(error.map_err(convert), reply, caller.is_none());
-            }
+            Poll::Ready(Err(error)) => return self.end_forward(error.map_err(convert), reply),
             Poll::Pending => Some((system.forwarded.enter(parties), reply.forward_waits())),
         };
         // The other node withdraws the ask if this one leaves first.
@@ -283,31 +280,21 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         let forwarded = async move {
             let _unanswered = unanswered;
             let answer = poll_fn(|cx| {
-                if caller
-                    .as_ref()
-                    .is_some_and(|caller| caller.poll_left(cx).is_ready())
-                {
-                    return Poll::Ready(None);
-                }
                 if let Some((turn, _)) = &turn
                     && turn.poll(cx).is_pending()
                 {
-                    let late = ready!(self.answer.poll_late(&mut self.delivery, cx));
-                    return Poll::Ready(Some(Err(late)));
+                    return self.answer.poll_late(&mut self.delivery, cx).map(Err);
                 }
                 let polled = Pin::new(&mut self).poll(cx);
                 if !self.delivery.is_pending() {
                     // The next ask in the line may be queued.
                     turn = None;
                 }
-                polled.map(Some)
+                polled
             });
             match answer.await {
-                Some(Ok(value)) => reply.send(value),
-                Some(Err(error)) => {
-                    self.end_forward(error.map_err(convert), reply, caller.is_none())
-                }
-                None => {}
+                Ok(value) => reply.send(value),
+                Err(error) => self.end_forward(error.map_err(convert), reply),
             }
         };
         #[cfg(feature = "tracing")]
@@ -317,11 +304,11 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Answers `reply` with the error of this forwarded ask.
     #[cold]
-    fn end_forward<F>(&self, error: AskError<F>, reply: Reply<T, F>, may_complete_change: bool) {
+    fn end_forward<F>(&self, error: AskError<F>, reply: Reply<T, F>) {
         let receiver = self.delivery.actor();
         // A caller who waits may still leave before it reads the error, so the report is made in any case.
         let has_stopped = error.is_stopped() && !error.is_forwarded();
-        if may_complete_change && has_stopped && receiver.system.is_shutting_down() {
+        if has_stopped && receiver.system.is_shutting_down() {
             if !reply.is_awaited() {
                 let what = "a forwarded ask whose caller has left";
                 receiver.note_loss(1, || Loss::Dropped(receiver.label(), what));
@@ -593,8 +580,8 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 /// alive, but an actor that loses its last handle still handles its queued messages.
 ///
 /// # Cancel safety
-/// If the future is dropped, the actor skips the message, unless the handler has already started.
-#[must_use = "dropping it withdraws the ask; await it, or wait for it with `.wait()`"]
+/// If the future is dropped, the handler still runs, with the exceptions that [`Ask`] names.
+#[must_use = "it has the reply, or the error if the ask was refused; await it, or wait for it with `.wait()`"]
 pub struct Sent<T, E = Infallible> {
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,

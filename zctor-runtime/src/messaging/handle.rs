@@ -150,12 +150,13 @@ impl<P: Protocol> Handle<P> {
     ///
     /// After its last message, a stopping actor handles the items that its [streams](crate::Context::attach) have read
     /// ahead, and waits for the [futures](crate::Context::pipe) that its handlers have started. It waits for its other
-    /// futures only while the caller of a deferred or held ask still waits. All that ends before any
-    /// kill, so that `on_stop` still runs:
+    /// futures only while the caller of a deferred or held ask still waits. The futures that `on_stop` starts get the
+    /// rest of that time. It ends before any kill, so that `on_stop` still runs:
     ///
     /// | the actor is stopped by | it waits at most |
     /// |---|---|
-    /// | `stop()`, the drop of its last handle, or a parent without a timeout | 5 s |
+    /// | `stop()`, or a parent without a timeout | 5 s |
+    /// | the drop of its last handle | 60 s |
     /// | its supervisor, pool or parent | four fifths of its `shutdown` timeout, so 4 s by default |
     /// | the shutdown of the system | half of the remaining `shutdown_limit`, but not into its last third, or less if the row above applies |
     ///
@@ -307,8 +308,7 @@ impl<P: Protocol> Handle<P> {
         self.stats().dropped()
     }
 
-    /// Returns how many asks were skipped because their callers had stopped
-    /// waiting.
+    /// Returns how many asks were [skipped](crate::Ask#cancel-safety), usually because their timeouts had expired.
     #[must_use]
     pub fn skipped(&self) -> u64 {
         self.stats().skipped()

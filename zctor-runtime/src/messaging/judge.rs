@@ -3,7 +3,8 @@
 //! A call that has started counts once, by its own result and its own duration, whether or not its caller still waits.
 //! The actor counts it when it sends the reply, because it would otherwise start further asks before a caller has read
 //! the failure that opens the breaker. If the caller stops waiting, a timer counts a call that does not end in time.
-//! An ask that has not started counts only if the service has been silent: see [`Admission::judge_silence`].
+//! An ask that has not started counts only if the service has been silent: see [`Admission::judge_silence`]. If it runs
+//! after its caller has left, its result moves the breaker too, so that a backlog of such asks can open it.
 //!
 //! A breaker ignores results that say nothing about the health of the service: the actor has stopped, or its mailbox
 //! is full. A dropped reply is a failure, and so is any error of a forwarded ask.
@@ -114,7 +115,7 @@ impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
                 return None;
             }
             Some(Err(NoReply::Forwarded(_))) if is_running => Some(Failed::NoReply),
-            // A handler may drop the reply of a caller who has left, and a forwarded ask is withdrawn.
+            // A handler may drop the reply of a caller who has left.
             None | Some(Err(NoReply::Dropped(_))) if is_running && has_left => None,
             None | Some(Err(NoReply::Dropped(_))) if is_running => Some(Failed::NoReply),
             _ => return reply,
@@ -210,6 +211,7 @@ pub(super) fn caller_timed_out(judge: &Arc<dyn AnyJudge>) {
 #[cold]
 pub(super) fn caller_left(judge: &Arc<dyn AnyJudge>) {
     let admission = judge.admission();
+    admission.note_caller_left();
     if !admission.has_started() {
         return settle(&**judge, None);
     }

@@ -80,9 +80,9 @@ impl<T, E> Port<T, E> {
         self.terms().is_some_and(|terms| !terms.is_closed())
     }
 
-    /// Returns true if the caller has stopped waiting.
+    /// See [`Terms::is_withdrawn`].
     pub(crate) fn is_withdrawn(&self) -> bool {
-        self.terms().is_some_and(Terms::is_closed)
+        self.terms().is_some_and(Terms::is_withdrawn)
     }
 
     /// Returns None if the message never had a caller.
@@ -429,7 +429,7 @@ impl<T, E> DeferredPort<T, E> {
 }
 
 impl<T: Send + 'static, E: Send + 'static> DeferredPort<T, E> {
-    /// Returns the reply for the handler of a batch, if the caller still waits.
+    /// Returns the reply for the handler of a batch, unless the ask is withdrawn.
     pub fn claim_reply(self) -> Option<Reply<T, E>> {
         (!self.port.is_withdrawn()).then(|| self.defer())
     }
@@ -587,15 +587,6 @@ impl<T, E> Reply<T, E> {
             Ok(value) => self.send(value),
             Err(error) => self.fail(error),
         }
-    }
-
-    /// Returns the link to the caller, if an ask that is forwarded now may be withdrawn when that caller leaves.
-    pub(crate) fn if_only_read(&self) -> Option<Arc<OpenReply>> {
-        let has_caller = self.0.get().0.is_some();
-        self.0
-            .open_reply()
-            .filter(|open| has_caller && open.is_only_read())
-            .cloned()
     }
 
     /// See [`OpenReply::forward_waits`].

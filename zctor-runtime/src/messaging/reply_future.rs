@@ -184,7 +184,7 @@ impl<T, E> Answer<T, E> {
         delivery: &mut dyn AnyDelivery,
         cx: &mut Context<'_>,
     ) -> Poll<Result<(), AskError<E>>> {
-        let sent = match delivery.queue(cx) {
+        let sent = match delivery.queue(cx, self.deadline.as_ref().map(|it| &it.at)) {
             Poll::Ready(Ok(())) => return Poll::Ready(Ok(())),
             Poll::Ready(Err(refused)) => self.reroute(refused, delivery, Some(cx.waker())),
             Poll::Pending => Poll::Pending,
@@ -270,13 +270,16 @@ impl<T, E> Answer<T, E> {
     }
 
     /// Drops the fields. An open ask is counted as cancelled, unless its answer has arrived, or it
-    /// has never been sent and never waited to be.
+    /// has never been sent and never waited to be. It still runs if it is in a mailbox of this process.
     #[cold]
     #[inline(never)]
     pub(crate) fn abandon(&mut self, actor: &dyn AnyActor, has_begun: bool) {
         let has_crashed = matches!(self.rare.as_deref(), Some(Rare::Crashed(it)) if it.is_certain);
         if self.is_open() && (has_begun || self.rare.is_some()) && !self.reply.is_sent() {
             count_dropped(actor, self.message, has_crashed);
+            if !actor.is_proxy() {
+                self.reply.leave();
+            }
             self.finish();
             actor.caller_left();
         }
@@ -340,7 +343,8 @@ impl<T, E> Answer<T, E> {
                     return polled;
                 }
                 if let Some(passed_on) = self.reply.passed_on() {
-                    note_passed_on(&mut self.note, passed_on, self.message, hold, cx);
+                    let deadline = self.deadline();
+                    note_passed_on(&mut self.note, passed_on, self.message, deadline, hold, cx);
                     return Poll::Pending;
                 }
             }
@@ -350,8 +354,15 @@ impl<T, E> Answer<T, E> {
             demand.note_waiting_caller(actor);
         }
         let handed_over = self.handed_over.as_ref();
-        self.note
-            .pending(cx, hold, self.message, Awaited::Answer, handed_over);
+        let deadline = self.deadline.as_ref().map(|timeout| &timeout.at);
+        self.note.pending_until(
+            cx,
+            hold,
+            self.message,
+            Awaited::Answer,
+            handed_over,
+            deadline,
+        );
         Poll::Pending
     }
 
@@ -458,7 +469,6 @@ impl<T, E> Answer<T, E> {
     /// Ends an ask whose timeout has expired.
     #[cold]
     fn expire(&mut self, actor: &dyn AnyActor) -> AskError<E> {
-        // The actor sees the closed channel, and skips the message.
         self.reply.close();
         actor.caller_left();
         self.rare.clear();
@@ -513,6 +523,7 @@ fn note_passed_on(
     note: &mut Note,
     PassedOn { to, is_new }: PassedOn,
     message: &'static str,
+    deadline: Option<Instant>,
     asked: &dyn Fn() -> Arc<dyn Waiter>,
     cx: &Context<'_>,
 ) {
@@ -525,7 +536,14 @@ fn note_passed_on(
     let open = to.is_none().then(HandedOver::default);
     open.iter().for_each(HandedOver::set);
     let target = || to.clone().unwrap_or_else(asked);
-    note.pending(cx, &target, message, Awaited::Answer, open.as_ref());
+    note.pending_until(
+        cx,
+        &target,
+        message,
+        Awaited::Answer,
+        open.as_ref(),
+        deadline.as_ref(),
+    );
 }
 
 /// Drops a message that was not queued, and counts it as returned. Returns true if it was queued.

@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll, Waker};
 
 use crate::deadlock::{Waiter, tracker};
-use crate::protocol::terms::{CLOSED, HOOKED, OPEN, PASSED_ON, SENT, Terms};
+use crate::protocol::terms::{CLOSED, HOOKED, OPEN, PASSED_ON, SENT, Terms, WITHDRAWN};
 use crate::system::callers::{Callers, Listing};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, SpinMutexGuard, spin_lock};
@@ -285,11 +285,18 @@ impl<V> Receiver<V> {
         Poll::Ready(value)
     }
 
-    /// Refuses the value, or drops it if it has come. A panic in its drop has no consequence.
+    /// Withdraws the ask, and refuses the value, or drops it if it has come. A panic in its drop has no consequence.
     #[inline]
     pub(crate) fn close(&mut self) {
         if let Some(slot) = self.0.take() {
-            slot.close();
+            slot.close(CLOSED | WITHDRAWN);
+        }
+    }
+
+    /// Like [`close`](Receiver::close), but the ask still runs.
+    pub(crate) fn leave(&mut self) {
+        if let Some(slot) = self.0.take() {
+            slot.close(CLOSED);
         }
     }
 }
@@ -398,9 +405,9 @@ impl<V> Slot<V> {
     }
 
     #[cold]
-    fn close(self: Arc<Self>) {
+    fn close(self: Arc<Self>, state: u8) {
         let mut content = spin_lock(&self.content);
-        self.terms.add_state(CLOSED);
+        self.terms.add_state(state);
         let (waker, value) = (content.waker.take(), content.value.take());
         let on_close = content.on_close.take().map(|waker| *waker);
         drop(content);

@@ -15,6 +15,7 @@ use crate::protocol::{AskDeadline, Fault, Kind, Overflow, Protocol};
 use crate::resilience::pass::Pass;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
+use crate::util::platform::Instant;
 use crate::util::wait_queue::Ticket;
 
 /// A message that is to be queued, and the handle that keeps its actor alive meanwhile.
@@ -49,8 +50,8 @@ pub(crate) trait AnyDelivery {
     /// Queues the message without waiting. A refused one stays here.
     fn queue_now(&mut self) -> Result<(), Refused>;
     /// Queues the message, and waits for room if that is the overflow policy. A refused one stays
-    /// here.
-    fn queue(&mut self, cx: &Context<'_>) -> Poll<Result<(), Refused>>;
+    /// here. The `deadline` of an ask is only for the deadlock detector.
+    fn queue(&mut self, cx: &Context<'_>, deadline: Option<&Instant>) -> Poll<Result<(), Refused>>;
 }
 
 impl<P: Protocol> Delivery<P> {
@@ -146,7 +147,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn queue(&mut self, cx: &Context<'_>) -> Poll<Result<(), Refused>> {
+    fn queue(&mut self, cx: &Context<'_>, deadline: Option<&Instant>) -> Poll<Result<(), Refused>> {
         let mut first = None;
         if self.wait.is_new() {
             // Most messages are queued by this first attempt, and never wait.
@@ -155,7 +156,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
                 refused => first = Some(refused),
             }
         }
-        self.wait_for_room(first, cx)
+        self.wait_for_room(first, deadline, cx)
     }
 }
 
@@ -165,6 +166,7 @@ impl<P: Protocol> Delivery<P> {
     fn wait_for_room(
         &mut self,
         mut first: Option<Result<(), Refused>>,
+        deadline: Option<&Instant>,
         cx: &Context<'_>,
     ) -> Poll<Result<(), Refused>> {
         let Delivery {
@@ -176,7 +178,14 @@ impl<P: Protocol> Delivery<P> {
         let message = envelope.as_ref().map(|envelope| P::kind(envelope).name());
         let whom = || Arc::clone(cell) as Arc<dyn Waiter>;
         let attempt = &mut || first.take().unwrap_or_else(|| deliver(cell, envelope));
-        wait.poll(&**cell, message.unwrap_or_default(), &whom, attempt, cx)
+        wait.poll(
+            &**cell,
+            message.unwrap_or_default(),
+            &whom,
+            attempt,
+            deadline,
+            cx,
+        )
     }
 }
 
@@ -220,6 +229,7 @@ impl SlotWait {
         message: &'static str,
         whom: &dyn Fn() -> Arc<dyn Waiter>,
         attempt: &mut dyn FnMut() -> Result<(), Refused>,
+        deadline: Option<&Instant>,
         cx: &Context<'_>,
     ) -> Poll<Result<(), Refused>> {
         if let Some(cycle) = self.note.verdict() {
@@ -239,9 +249,10 @@ impl SlotWait {
         }
         match &outcome {
             Poll::Ready(_) => self.leave(actor),
-            Poll::Pending => self
-                .note
-                .pending(cx, whom, message, Awaited::Capacity, None),
+            Poll::Pending => {
+                self.note
+                    .pending_until(cx, whom, message, Awaited::Capacity, None, deadline)
+            }
         }
         outcome
     }

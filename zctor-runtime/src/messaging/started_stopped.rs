@@ -144,7 +144,7 @@ impl<P: Protocol> Future for Started<P> {
             }
             // A supervisor has started when its children have.
             let whom = || cell.plan().unwrap_or_else(|| Arc::clone(cell) as _);
-            note.pending(cx, &whom, "", Awaited::Start, None);
+            note.pending(cx, &whom, "", Awaited::Start);
             return Poll::Pending;
         };
         note.clear();
@@ -301,7 +301,7 @@ impl<P> Future for Stopped<P> {
             note.clear();
         } else {
             let whom = || Arc::clone(cell) as _;
-            note.pending(cx, &whom, "", Awaited::End, None);
+            note.pending(cx, &whom, "", Awaited::End);
         }
         ended
     }

@@ -123,7 +123,7 @@ impl<P: Protocol> Tell<P> {
                     .or_else(|refused| self.refused(refused)),
             );
         };
-        match ready!(self.delivery.queue(cx)) {
+        match ready!(self.delivery.queue(cx, None)) {
             Ok(()) => Poll::Ready(Ok(())),
             Err(refused) => self.poll_refused(refused, cx),
         }

@@ -68,7 +68,7 @@ impl Wait {
         if polled.is_pending() && !self.waiter.is_in_open_lane() && !cx.waker().data().is_null() {
             let message = actor.variants()[variant].name();
             self.note
-                .pending(cx, &|| delivery.waiter(), message, Awaited::Permit, None);
+                .pending(cx, &|| delivery.waiter(), message, Awaited::Permit);
         } else {
             self.note.clear();
         }

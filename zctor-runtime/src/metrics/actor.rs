@@ -256,6 +256,12 @@ impl ActorMeter {
         self.began.store(start, Relaxed);
     }
 
+    /// Called after [`begin`](Self::begin) if no handler runs.
+    pub(crate) fn cancel(&self) {
+        self.began.store(NONE, Relaxed);
+        self.log(|log| log.waited = None);
+    }
+
     /// Called after a handler, and at the end of an incarnation, which may have been in one.
     #[inline]
     pub(crate) fn end(&self) {

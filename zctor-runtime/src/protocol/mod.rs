@@ -289,6 +289,12 @@ pub(crate) fn caller_waits<P: Protocol>(envelope: &P::Envelope) -> Option<bool> 
     Some(!P::terms(envelope)?.is_closed())
 }
 
+/// Returns true if the message is an ask that its actor [skips](Terms::is_withdrawn).
+#[inline]
+pub(crate) fn is_withdrawn<P: Protocol>(envelope: &P::Envelope) -> bool {
+    P::terms(envelope).is_some_and(Terms::is_withdrawn)
+}
+
 /// Returns the message with its kind, which only its envelope tells.
 pub(crate) fn with_kind<P: Protocol>(message: P) -> (P, P::Kind) {
     let envelope = message.seal();

@@ -20,12 +20,14 @@ pub(crate) const PASSED_ON: u8 = 1 << 2;
 pub(crate) const HOOKED: u8 = 1 << 3;
 const TIMED: u8 = 1 << 4;
 const FOR_REQUEST: u8 = 1 << 5;
+/// Set beside `CLOSED` if the handler must not run.
+pub(crate) const WITHDRAWN: u8 = 1 << 6;
 
 /// The state of an ask, its deadline, and the request for which it was made.
 #[doc(hidden)]
 #[derive(Default)]
 pub struct Terms {
-    /// Changed under the lock of the channel's content, or by the caller before the ask is queued.
+    /// Changed under the lock of the channel's content, or while only the caller or only the actor has the ask.
     state: AtomicU8,
     given: SpinMutex<Given>,
 }
@@ -56,6 +58,20 @@ impl Terms {
     #[inline]
     pub(crate) fn is_closed(&self) -> bool {
         self.state() & CLOSED != 0
+    }
+
+    /// Returns true if the actor skips the ask. A caller that merely leaves does not withdraw its ask, because whether
+    /// the handler runs would then depend on how busy the actor is. So that ask runs, unless its timeout expires first.
+    #[inline]
+    pub(crate) fn is_withdrawn(&self) -> bool {
+        let state = self.state();
+        state & CLOSED != 0 && (state & WITHDRAWN != 0 || self.is_overdue())
+    }
+
+    #[cold]
+    fn is_overdue(&self) -> bool {
+        let expiry = &spin_lock(&self.given).expiry;
+        expiry.as_ref().is_some_and(Expiry::has_passed)
     }
 
     /// Returns true if the handler can start without a further look at the terms.

@@ -107,6 +107,7 @@ struct State {
     call: Option<Admitted>,
     sent: Sent,
     has_started: bool,
+    has_caller_left: bool,
     /// The run of a handler whose outcome the call shares with others.
     run: Option<u64>,
     slot: Option<LimitSlot>,
@@ -222,6 +223,7 @@ impl Admission {
                     let state = &mut *spin_lock(&self.state);
                     let confirmed = match state.call {
                         Some(call) => machine.confirm(call, own.queue(), now).map(Some),
+                        None if state.has_caller_left => machine.admit_abandoned(now).map(Some),
                         // A message that was sent without a reply has no outcome, and so is no call.
                         None => machine.refuse_if_open(now).map(|()| None),
                     };
@@ -284,6 +286,10 @@ impl Admission {
     /// Notes the run of the handler that has replied, unless the call has the run of its batch.
     pub(crate) fn share(&self, run: u64) {
         spin_lock(&self.state).run.get_or_insert(run);
+    }
+
+    pub(crate) fn note_caller_left(&self) {
+        spin_lock(&self.state).has_caller_left = true;
     }
 
     /// Tells the breaker that the caller of a started call has left.

@@ -223,7 +223,7 @@ impl Engine {
             })
         });
         let order = Box::new(Vec::from_iter(order).into_iter());
-        self.step = Step::Stop(StopChildren::new(order, &self.table.system));
+        self.step = Step::Stop(StopChildren::new(order, &self.table.system, false));
     }
 
     /// Permanently ends the actor of a child that has ended and is not restarted for now.

@@ -126,8 +126,7 @@ impl CommandCall {
             }
             if let Some((supervisor, request)) = &self.sent {
                 let plan = || PlanNode::of_command(Weak::clone(supervisor), self.child.clone());
-                self.note
-                    .pending(cx, &plan, request, Awaited::Command, None);
+                self.note.pending(cx, &plan, request, Awaited::Command);
             }
             return Poll::Pending;
         };

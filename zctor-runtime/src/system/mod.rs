@@ -451,8 +451,8 @@ impl System {
     ///
     /// - an actor was killed. If you have set a child's timeout, or `brutal`, the kill by its parent is only reported;
     /// - an actor has crashed, and was not restarted;
-    /// - an accepted tell, an item that a stream has read, or other work was dropped. A dropped ask is no loss,
-    ///   because its caller has an error;
+    /// - an accepted tell, an item that a stream has read, or other work was dropped. A dropped ask is no loss
+    ///   if its caller has an error;
     /// - a handler or hook has returned the refusal of a stopped actor, unless it handled a timer or a monitor;
     /// - the tokio runtime of the system was dropped.
     pub fn shutdown(&self) -> Shutdown {

@@ -274,7 +274,7 @@ where
             at: Duration::ZERO,
         };
         let mut delivery = Delivery::new(&handle, envelope);
-        let delivered = sim.block_on(std::future::poll_fn(|cx| delivery.queue(cx)));
+        let delivered = sim.block_on(std::future::poll_fn(|cx| delivery.queue(cx, None)));
         let text = &answer.answered.message;
         match delivered {
             Ok(Ok(())) => {}

@@ -23,7 +23,7 @@ use crate::testing::waitable::{LIMIT, TimedWait, Waitable};
 /// and forward.
 ///
 /// An ask waits until the test answers it with [`Got::reply`]. A probe takes messages as soon as
-/// they arrive, in order, and skips asks whose callers have stopped waiting by then, as every actor
+/// they arrive, in order, and skips asks that have timed out by then, as every actor
 /// does. It collects no batches and sends itself no ticks. The probe of a supervisor has children
 /// only if you give it a state with their factories: see [`supervising`](Probe::supervising).
 /// Children can be probes themselves: see [`child`](Probe::child).

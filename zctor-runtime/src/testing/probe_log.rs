@@ -183,7 +183,7 @@ impl<P: Protocol> ProbeBehavior<P> {
         let Some(mut delivery) = self.receive(envelope, ctx) else {
             return Ok(());
         };
-        let queued = poll_fn(|cx| delivery.queue(cx)).await;
+        let queued = poll_fn(|cx| delivery.queue(cx, None)).await;
         if let (Err(refused), Some(envelope)) = (queued, delivery.take()) {
             let fault = match refused {
                 Refused::Closed => Fault::Stopped,
@@ -225,7 +225,7 @@ impl<P: Protocol> ProbeBehavior<P> {
         }
         let mut port = PortSlot::default();
         let mut message = P::open_with(envelope, &mut port);
-        // Every actor skips an ask whose caller has gone.
+        // Every actor skips a withdrawn ask.
         if port.0.as_ref().is_some_and(|port| port.is_withdrawn()) {
             ctx.cell()
                 .count_end(ctx.cell().place_name(), MessageEnd::Skipped);

@@ -274,7 +274,7 @@ impl<P: Protocol + Clone, S> Recorder<P, S> {
         let kind = P::kind(&envelope);
         let mut port = PortSlot::default();
         let message = P::open_with(envelope, &mut port);
-        // An ask whose caller has gone is skipped by the actor.
+        // The actor skips a withdrawn ask.
         if !port.0.as_ref().is_some_and(|port| port.is_withdrawn()) {
             self.recording.push(message.clone(), kind, ctx);
         }

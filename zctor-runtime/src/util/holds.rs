@@ -15,8 +15,6 @@ pub struct Holds<S> {
 #[derive(Debug, Clone, Copy)]
 pub struct Handlers {
     awaiting: Awaiting,
-    /// The handlers that take `&self` and a `Reply`.
-    reading: &'static [&'static str],
     parts: &'static [Part],
 }
 
@@ -55,7 +53,6 @@ impl<S> Holds<S> {
             inspect: None,
             handlers: Handlers {
                 awaiting,
-                reading: &[],
                 parts: &[],
             },
         }
@@ -92,13 +89,6 @@ impl<S> Holds<S> {
     #[must_use]
     pub const fn awaiting(mut self, handlers: Awaiting) -> Holds<S> {
         self.handlers.awaiting = handlers;
-        self
-    }
-
-    /// Names the handlers that take `&self` and a `Reply`.
-    #[must_use]
-    pub const fn reading(mut self, handlers: &'static [&'static str]) -> Holds<S> {
-        self.handlers.reading = handlers;
         self
     }
 
@@ -139,11 +129,6 @@ impl Handlers {
     fn of(&self, handler: &str) -> &Handlers {
         let part = self.parts.iter().find(|part| part.0.contains(&handler));
         part.map_or(self, |part| &part.1)
-    }
-
-    /// Returns true if the handler with this name takes `&self` and a `Reply`.
-    pub(crate) fn only_reads(&self, handler: &str) -> bool {
-        self.of(handler).reading.contains(&handler)
     }
 
     /// Returns true if the handler with this name can await.

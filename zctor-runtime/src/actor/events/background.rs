@@ -325,7 +325,6 @@ impl<P: Protocol> Context<P> {
         let (tag, task) = (own.new_tag(cell), task(cell.id));
         let is_work = match cell.place() {
             Place::Message(_) => own.handles != Source::Future,
-            // Nothing waits for it any more, so its loss must be reported.
             Place::Stop => true,
             _ => false,
         };
@@ -401,7 +400,7 @@ impl<P: Protocol> Context<P> {
     /// # system.shutdown().await }
     /// ```
     ///
-    /// The wait has the limit that [`Handle::stop`](crate::Handle::stop) describes, 5 s at most by default.
+    /// The wait has the limit that [`Handle::stop`](crate::Handle::stop) describes.
     /// The call does nothing if the future or stream has finished.
     #[doc(alias = "TaskTracker")]
     #[doc(alias = "graceful")]

@@ -125,6 +125,9 @@ pub(crate) trait AnyLocalEvents<P: Protocol>: Send {
     /// See [`Context::expects_work`](crate::Context::expects_work).
     fn expects_work(&self, cell: &Cell<P>, is_awaited: bool) -> bool;
 
+    /// See [`Context::poll_last_work`](crate::Context::poll_last_work).
+    fn has_last_work(&mut self, cell: &Arc<Cell<P>>) -> bool;
+
     /// Removes timers, pipes and monitors, and drops the messages that were not handled.
     fn close(self: Box<Self>, cell: &Cell<P>);
 }
@@ -191,6 +194,19 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             || self.takes_items(cell) && (self.pipes.is_reading() || cell.has_flag(ARRIVED))
     }
 
+    fn has_last_work(&mut self, cell: &Arc<Cell<P>>) -> bool {
+        if !self.pipes.has_running_work() {
+            return false;
+        }
+        self.take_signals(cell);
+        let is_work = |role| role == Some(Role::Work);
+        while let Some(output) = self.next_of(cell, true, &is_work, &mut None) {
+            cell.discard_own(output.seal(), MessageEnd::Abandoned);
+            report_dropped(&**cell, "the outputs that come after its `on_stop`", 1);
+        }
+        self.pipes.has_running_work() && self.stop_wait.lasts(cell, false)
+    }
+
     fn close(mut self: Box<Self>, cell: &Cell<P>) {
         let links = cell.links();
         links.set_trapping(false);
@@ -222,12 +238,12 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             false => Discard::Abandoned,
         };
         self.pipes.close(cell, why);
+        let mut own = 0;
         while let Some((envelope, sender)) = self.sent.next(&mut None) {
-            if let Sender::Handler(_) = sender {
-                cell.note_dropped_tell(P::kind(&envelope).name());
-            }
+            own += usize::from(matches!(sender, Sender::Handler(_)));
             cell.discard_own(envelope, MessageEnd::Abandoned);
         }
+        report_dropped(cell, "the messages that it has sent to itself", own);
         cell.set_own_waiting(0);
         catch_panic::dispose(self);
     }

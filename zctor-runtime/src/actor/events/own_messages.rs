@@ -109,7 +109,7 @@ impl<P: Protocol> Source<P::Kind, Own<P>> for OwnMessages<P> {
         Some((position, P::kind(envelope)))
     }
 
-    fn release(&mut self, kind: P::Kind) -> Option<Own<P>> {
+    fn release(&mut self, kind: P::Kind, _: bool) -> Option<Own<P>> {
         self.stash.take(kind.index())
     }
 

@@ -2,6 +2,8 @@
 //! have read ahead, and waits for the futures that are work. It waits for its other futures, and for streams of
 //! answers, only while a caller waits for a reply.
 
+use std::task::Poll;
+
 use crate::actor::context::Context;
 use crate::actor::events::local_events::Source;
 use crate::actor::events::stop_wait::{StopWait, has_forwards};
@@ -107,7 +109,19 @@ impl<P: Protocol> Context<P> {
         }
     }
 
-    /// Called in that wait when no message is ready. Returns true if one may still come.
+    /// Called after `on_stop`. Ready when the futures that it has started have finished, or their time has expired. A
+    /// restart does not wait for them.
+    pub(crate) fn poll_last_work(&mut self) -> Poll<()> {
+        match self.events_if_any() {
+            Some((cell, events)) if !cell.is_over() => match events.has_last_work(cell) {
+                true => Poll::Pending,
+                false => Poll::Ready(()),
+            },
+            _ => Poll::Ready(()),
+        }
+    }
+
+    /// Called in the wait for work when no message is ready. Returns true if one may still come.
     pub(crate) fn expects_work(&mut self, is_awaited: bool) -> bool {
         match self.events_if_any() {
             Some((cell, events)) => events.expects_work(cell, is_awaited),

@@ -131,7 +131,8 @@ impl<P: Protocol> Child<P> {
 
     /// Sets the shutdown timeout: when the parent exits, the child has this long to handle its
     /// queued messages and stop, and is then killed. The default is the timeout in `#[child]`, or 5
-    /// seconds.
+    /// seconds. Those 5 seconds begin again while the child's queue shrinks, unless the stop is for a crash, a restart
+    /// or the shutdown of the system.
     pub fn shutdown(mut self, limit: impl Into<Patience>) -> Self {
         self.any.settings.limit = Some(limit.into());
         self

@@ -81,8 +81,8 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// [`started`](Handle::started) returns the error, which is reported like a crash, at
     /// [`Place::State`](crate::Place::State).
     ///
-    /// A [`kill`](Handle::kill) drops the future. So does a stop, or dropping the last handle,
-    /// unless messages are queued: then the future completes, and the actor handles them first.
+    /// A [`kill`](Handle::kill) drops the future. So does a stop, unless messages are queued: then the future
+    /// completes, and the actor handles them first. The drop of the last handle does not cancel it.
     ///
     /// Like a handler, the future must not block its thread for long, unless the thread is
     /// [dedicated](ActorBuilder::dedicated). With the feature `tokio` the future can use tokio's

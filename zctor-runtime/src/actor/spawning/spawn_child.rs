@@ -59,8 +59,8 @@ impl<P: Protocol> Context<P> {
     /// However this actor exits, its children have exited before its [`stopped`](Handle::stopped)
     /// future completes. The children still run during this actor's `on_stop`, and are stopped
     /// after its state is dropped, one by one, the last one first. Each child handles its queued
-    /// messages and runs `on_stop`, and is killed if that takes more than 5 seconds (or
-    /// [`Child::shutdown`]). In a shutdown of the system, the children of one enum stop
+    /// messages and runs `on_stop`, and is killed if that takes more than its
+    /// [timeout](Child::shutdown). In a shutdown of the system, the children of one enum stop
     /// together, the youngest enum first. The children are killed immediately only if a
     /// supervisor above them is killed, or if this actor is killed because it exceeded its own
     /// shutdown timeout.

@@ -127,14 +127,5 @@ pub(crate) fn is_cancelled<P: Protocol>(cell: &Cell<P>) -> bool {
 }
 
 fn is_unneeded<P: Protocol>(cell: &Cell<P>) -> bool {
-    if cell.is_over() {
-        return true;
-    }
-    let to_end = cell.mailbox.is_closed() || !cell.has_holders();
-    if !to_end || cell.queued() > 0 {
-        return false;
-    }
-    // `System::send` needs no handle: a message that it has queued meanwhile is handled.
-    cell.mailbox.close();
-    cell.queued() == 0
+    cell.is_over() || cell.mailbox.is_closed() && cell.queued() == 0
 }

@@ -113,10 +113,6 @@ impl<P: HandledBy<S>, S: Send + 'static> Behavior<P> for WithContext<P, S> {
         Behavior::<P>::ready(&self.state, next)
     }
 
-    fn only_reads(kind: P::Kind) -> bool {
-        <Plain<S> as Behavior<P>>::only_reads(kind)
-    }
-
     fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
         Behavior::<P>::inspect(&self.state, text)
     }

@@ -1,5 +1,7 @@
 //! Selective receive: the turn of an actor with the hook `ready`, which holds back some of its mail.
 //!
+//! An ask is skipped if its caller has left while it was held, because such an ask usually waits to take something.
+//!
 //! The search is `offer` in `mailbox/selective_receive.rs`. This file gives it the actor's mailbox.
 
 use super::{TURN, Turn, is_ready_for};
@@ -11,6 +13,7 @@ use crate::mailbox::Lane;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Source, offer};
 use crate::mailbox::stash::Position as At;
+use crate::protocol::terms::WITHDRAWN;
 use crate::protocol::{Kind, Protocol, QueueOf, caller_waits};
 
 impl<P: Protocol> Turn<'_, P> {
@@ -86,8 +89,12 @@ impl<P: Protocol> Source<P::Kind, P::Envelope> for Mail<'_, '_, P> {
         self.inbox.held_after(self.lane, position, P::kind)
     }
 
-    fn release(&mut self, kind: P::Kind) -> Option<P::Envelope> {
-        self.inbox.release(self.lane, kind.index())
+    fn release(&mut self, kind: P::Kind, was_postponed: bool) -> Option<P::Envelope> {
+        let envelope = self.inbox.release(self.lane, kind.index())?;
+        if let Some(terms) = P::terms(&envelope).filter(|it| was_postponed && it.is_closed()) {
+            terms.add_state(WITHDRAWN);
+        }
+        Some(envelope)
     }
 
     fn fetch(&mut self) -> Next<P::Kind> {

@@ -124,9 +124,8 @@ impl<'a, P: Protocol> Turn<'a, P> {
                 return Poll::Ready(batch);
             };
             let start = Start::Alone {
-                only_reads: S::only_reads(P::kind(&envelope)),
                 is_queued: self.from != Origin::Local && !const { collects::<P, S>() },
-                keeps_pass: !Extras::<P, S>::HANDLES,
+                is_relay: !Extras::<P, S>::HANDLES,
             };
             *message = ctx.cell().start(envelope, start);
             if message.is_some() {

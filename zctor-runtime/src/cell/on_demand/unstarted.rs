@@ -7,22 +7,22 @@ use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
-use crate::protocol::{Kind, Protocol, caller_waits};
+use crate::protocol::{Kind, Protocol, is_withdrawn};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
-    /// Removes the asks at the front of the mailbox whose callers have left, and with a `refusal`
+    /// Removes the withdrawn asks at the front of the mailbox, and with a `refusal`
     /// the other asks there too. Returns the number of refused asks. Only the actor's task calls it.
     pub(crate) fn shed_asks(&self, demand: &Demand, refusal: Option<&str>) -> u64 {
         let mut refused = 0;
         let mut shed = |envelope| {
-            match (caller_waits::<P>(&envelope), refusal) {
-                (Some(false), _) => {
+            match (P::terms(&envelope), refusal) {
+                _ if is_withdrawn::<P>(&envelope) => {
                     self.skip(envelope);
                     demand.discount_message();
                     self.at_opening();
                 }
-                (Some(true), Some(reason)) => {
+                (Some(_), Some(reason)) => {
                     refused += 1;
                     self.refuse_unstarted(envelope, reason);
                 }

@@ -7,14 +7,12 @@
 use std::any::Any;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
 use std::sync::atomic::{AtomicBool, AtomicU32};
-use std::sync::{Arc, Mutex, Weak};
-use std::task::{Context, Poll, Wake, Waker};
+use std::sync::{Arc, Weak};
+use std::task::Wake;
 
 use crate::cell::core::Core;
 use crate::exit::{Crash, Place};
 use crate::system::registry::AnyActor;
-use crate::util::catch_panic;
-use crate::util::lock::lock;
 
 pub(crate) struct OpenReply {
     actor: Weak<dyn AnyActor>,
@@ -22,13 +20,9 @@ pub(crate) struct OpenReply {
     incarnation: u64,
     /// The run of the handler: the number of its first message.
     run: u64,
-    /// The handler takes `&self`.
-    only_reads: bool,
     /// The ask is from the relay of a hosted actor.
     is_numbered: bool,
     is_counted: AtomicBool,
-    /// The task that waits for the reply to a forwarded ask.
-    forwarder: Mutex<Option<Waker>>,
 }
 
 impl OpenReply {
@@ -37,7 +31,6 @@ impl OpenReply {
         variant: usize,
         incarnation: u64,
         run: u64,
-        only_reads: bool,
         is_numbered: bool,
     ) -> Arc<OpenReply> {
         Arc::new(OpenReply {
@@ -45,10 +38,8 @@ impl OpenReply {
             variant,
             incarnation,
             run,
-            only_reads,
             is_numbered,
             is_counted: AtomicBool::new(false),
-            forwarder: Mutex::new(None),
         })
     }
 
@@ -93,13 +84,6 @@ impl OpenReply {
         traffic.is_some_and(|traffic| traffic.gave_up.load(Acquire) == self.incarnation)
     }
 
-    /// Returns true inside the handler that has got the reply, if it takes `&self`. That handler has changed
-    /// nothing, so an ask that it forwards can be withdrawn with its caller.
-    pub(crate) fn is_only_read(&self) -> bool {
-        let actor = self.actor.upgrade().filter(|_| self.only_reads);
-        actor.is_some_and(|actor| actor.is_current() && actor.handled.load(Relaxed) == self.run)
-    }
-
     /// Returns true if `crash` is a failure of the handler that has got the reply.
     pub(crate) fn has_failed_by(&self, crash: &Crash) -> bool {
         let is_own = |actor: Arc<dyn AnyActor>| {
@@ -113,17 +97,6 @@ impl OpenReply {
         let actor = self.actor.upgrade()?;
         actor.traffic().waiting_forwards.fetch_add(1, AcqRel);
         Some(WaitingForward(Weak::clone(&self.actor)))
-    }
-
-    /// Ready when the caller has left.
-    pub(crate) fn poll_left(&self, cx: &Context<'_>) -> Poll<()> {
-        let waker = cx.waker().clone();
-        let earlier = lock(&self.forwarder).replace(waker);
-        drop(earlier);
-        match self.is_counted.load(Acquire) {
-            true => Poll::Pending,
-            false => Poll::Ready(()),
-        }
     }
 }
 
@@ -144,8 +117,6 @@ impl Drop for WaitingForward {
 impl Wake for OpenReply {
     fn wake(self: Arc<Self>) {
         self.close();
-        let forwarder = lock(&self.forwarder).take();
-        forwarder.into_iter().for_each(catch_panic::wake);
     }
 }
 

@@ -10,7 +10,9 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 use crate::cell::core::Core;
-use crate::cell::flags::{ENDING, FAILED, FAILED_EARLY, KILLED, KILLED_BELOW, PAUSED, SUSPENDED};
+use crate::cell::flags::{
+    ENDING, FAILED, FAILED_EARLY, HURRIED, KILLED, KILLED_BELOW, PAUSED, SUSPENDED,
+};
 use crate::cell::monitored::watchers::Scope;
 use crate::cell::restarter::Restarter;
 use crate::child_name::ChildName;
@@ -166,7 +168,7 @@ impl ParentLink {
     ) {
         if next.is_some() {
             let over = KILLED | KILLED_BELOW | FAILED | FAILED_EARLY | ENDING | SUSPENDED | PAUSED;
-            actor.flags.fetch_and(!over, AcqRel);
+            actor.flags.fetch_and(!(over | HURRIED), AcqRel);
             *lock(&actor.links().kill_reason) = None;
             actor.mailbox_state().reopen();
         }

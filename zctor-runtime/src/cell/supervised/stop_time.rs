@@ -5,9 +5,13 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use crate::cell::core::Core;
+use crate::cell::flags::UNHELD;
 
 /// The wait of an actor that nothing will kill, as after `stop()`.
 const WITHOUT_KILL: Duration = Duration::from_secs(5);
+/// The wait after the drop of the last handle. Nobody has asked for that stop, so it outlasts the usual timeouts of
+/// requests. It has an end because a future may wait for the drop of the state, as the reader of a channel does.
+const WITHOUT_HANDLES: Duration = Duration::from_secs(60);
 
 /// Returns the time from `since` that work may take before a kill `at`. The last fifth is for `on_stop`.
 fn time_for_work(since: Duration, at: Duration) -> Duration {
@@ -18,6 +22,12 @@ impl Core {
     /// Notes that the parent kills the actor unless it stops within `limit`.
     pub(crate) fn set_stop_limit(&self, limit: Duration) {
         self.set_killed_at(self.system.events.since_start().saturating_add(limit));
+    }
+
+    /// Like [`set_stop_limit`](Core::set_stop_limit), in place of an earlier limit.
+    pub(crate) fn extend_stop_limit(&self, limit: Duration) {
+        self.rare().killed_at.store(0, Relaxed);
+        self.set_stop_limit(limit);
     }
 
     /// Notes that a child of `spawn_child` is killed with its parent, which has begun to stop its children at `since`.
@@ -82,7 +92,10 @@ impl Core {
         let in_shutdown = self.time_in_shutdown(since);
         let by_parent = self.killed_at().map(|at| time_for_work(since, at));
         let wait = in_shutdown.into_iter().chain(by_parent).min();
-        since.saturating_add(wait.unwrap_or(WITHOUT_KILL))
+        since.saturating_add(wait.unwrap_or(match self.has_flag(UNHELD) {
+            true => WITHOUT_HANDLES,
+            false => WITHOUT_KILL,
+        }))
     }
 
     /// Returns true if the handler of an item that begins now and takes so long would cause no kill.

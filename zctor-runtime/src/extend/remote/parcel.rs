@@ -68,7 +68,7 @@ impl<'a, P: Protocol> Parcel<'a, P> {
     }
 
     fn poll_send(&mut self, cx: &mut Context<'_>) -> Poll<Result<Left<P>, Refused>> {
-        let Err(refused) = ready!(self.delivery.queue(cx)) else {
+        let Err(refused) = ready!(self.delivery.queue(cx, None)) else {
             return Poll::Ready(Ok(None));
         };
         let ((target, slot), mut kept) = (self.delivery.parts(), None);

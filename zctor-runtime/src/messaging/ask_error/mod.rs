@@ -127,7 +127,10 @@ pub enum AskError<E = Infallible> {
     /// actor may be waiting for a reply, for a free slot in a mailbox, for the start or exit of an
     /// actor, or for a supervisor to start, restart or stop a child.
     ///
-    /// An ask counts as waiting even if it has a timeout, or is raced against another future. An
+    /// A cycle of several actors must stand for a second, so that a short timeout can end it. If asks on the cycle
+    /// have their own timeouts, the one that would expire first gets this error.
+    ///
+    /// An ask counts as waiting even if it is raced against another future. An
     /// ask with a deferred reply counts only until its handler has received the
     /// [`Reply`](crate::Reply), because from then on the reply can come from anywhere. The other
     /// kinds of wait do not count if they are raced against a zctor

@@ -157,6 +157,17 @@ impl BreakerMachine {
         self.admit_to(None, now)
     }
 
+    /// Like [`admit`](Self::admit), for a call that was counted when its caller left it in a queue.
+    pub(crate) fn admit_abandoned(&mut self, now: Instant) -> Result<Admitted, CircuitOpen> {
+        let rejected = self.counts.rejected;
+        let admitted = self.admit(now);
+        self.counts.rejected = rejected;
+        admitted.map(|call| Admitted {
+            is_abandoned: true,
+            ..call
+        })
+    }
+
     /// Like [`admit`](Self::admit), for a call that may first wait in a `queue`.
     pub(crate) fn admit_to(
         &mut self,

@@ -35,9 +35,8 @@ pub trait SpawnPool: Spawn {
     /// to start, the pool exits. [`ActorPool::started`] returns the result. If a shutdown has
     /// told all actors to stop, the pool is dead from the start.
     ///
-    /// All workers share one restart budget: the fourth crash within 60 seconds ends the
-    /// pool, whatever its size. For a large pool, use [`pool_builder`](SpawnPool::pool_builder)
-    /// with [`max_restarts_per_worker`](ActorPoolBuilder::max_restarts_per_worker).
+    /// Each worker has its own restart budget: its fourth crash within 60 seconds ends the pool. To change that, use
+    /// [`pool_builder`](SpawnPool::pool_builder).
     ///
     /// # Panics
     /// If `size` is zero. [`pool_builder`](SpawnPool::pool_builder) returns an error instead.
@@ -223,20 +222,19 @@ where
         self
     }
 
-    /// Sets the restart budget: the pool gives up if its workers need more than `most` restarts in
-    /// the window [`within`](ActorPoolBuilder::within). The default is 3.
+    /// Gives all workers one restart budget, whatever the size of the pool: it gives up if they need more than `most`
+    /// restarts together in the window [`within`](ActorPoolBuilder::within).
     ///
-    /// All workers share this budget, whatever the size of the pool. To count each worker
-    /// separately, use [`max_restarts_per_worker`](ActorPoolBuilder::max_restarts_per_worker).
+    /// By default each worker has [its own budget](ActorPoolBuilder::max_restarts_per_worker).
     pub fn max_restarts(mut self, most: u32) -> Self {
         self.pool.supervision.rules.max_restarts = most;
         self.pool.supervision.budget_per_worker = false;
         self
     }
 
-    /// Gives each worker its own restart budget: `most` restarts within the time of
-    /// [`within`](ActorPoolBuilder::within), 60 seconds by default. Crashes of different
-    /// workers then do not add up, so the pool survives a fault that hits many workers
+    /// Sets the restart budget of each worker: `most` restarts within the time of
+    /// [`within`](ActorPoolBuilder::within), by default 3 in 60 seconds. Crashes of different
+    /// workers do not add up, so the pool survives a fault that hits many workers
     /// once, such as the loss of a node.
     ///
     /// If one worker needs more restarts, the whole pool gives up, and the reason from
@@ -260,9 +258,8 @@ where
     /// # let system = System::builder().quiet().build()?;
     /// let parsers = Parser::pool_builder(|_index| ParserState)
     ///     .size(50)
-    ///     .max_restarts_per_worker(3)
+    ///     .max_restarts_per_worker(1)
     ///     .spawn(&system)?;
-    /// // With the default budget, the fourth crash would end the pool.
     /// for parser in parsers.workers() {
     ///     parser.crash()?;
     ///     parser.ping().wait()?;
@@ -291,7 +288,7 @@ where
 
     /// Sets the shutdown timeout: how long a worker may take to handle its queued messages and stop
     /// before it is killed. The timeout applies when the pool stops, and when a resize removes the
-    /// worker. The default is 5 seconds, or no timeout if the workers are supervisors.
+    /// worker. The default is [that of any child](crate::Child::shutdown), or no timeout if the workers are supervisors.
     pub fn shutdown(mut self, limit: impl Into<Patience>) -> Self {
         self.pool.shutdown = Some(limit.into());
         self

@@ -92,17 +92,15 @@ use crate::routing::pool::selection::PoolWorkers;
 /// [builder](crate::SpawnPool::pool_builder)) the pool gives up: all its workers are stopped, and
 /// [`stopped`](ActorPool::stopped) says why.
 ///
-/// By default the restarts of all workers add up, so a pool of 50 gives up at its fourth crash in a
-/// minute, even if four different workers crashed. With
-/// [`max_restarts_per_worker`](crate::ActorPoolBuilder::max_restarts_per_worker) each worker has
-/// its own budget, and the pool gives up only if one worker keeps crashing.
+/// By default each worker has its own budget, so the pool gives up only if one worker keeps crashing. With
+/// [`max_restarts`](crate::ActorPoolBuilder::max_restarts) the restarts of all workers add up.
 ///
 /// # Lifetime
 ///
 /// A clone refers to the same pool. The pool stops when its last handle is dropped, unless
 /// [`detach`](ActorPool::detach) was called. The handles of its workers do not keep it alive. When
-/// the pool stops, each worker handles its queued messages within its shutdown timeout (5 seconds
-/// by default), and exits. A pool that is stopped before its workers have started starts them
+/// the pool stops, each worker handles its queued messages within its
+/// [shutdown timeout](crate::ActorPoolBuilder::shutdown), and exits. A pool that is stopped before its workers have started starts them
 /// first, so that they handle the messages that were already sent.
 pub struct ActorPool<P: Spawn> {
     supervisor: Handle<PoolOf<P>>,

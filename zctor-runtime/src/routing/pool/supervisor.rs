@@ -28,13 +28,16 @@ impl<P: Spawn> PoolOf<P> {
     const WORKERS: &'static [ChildSpec] =
         &[ChildSpec::of::<P>(P::NAME, "worker").count(1).together()];
 
-    pub(crate) const SUPERVISION: Supervision = Supervision::new(
-        Strategy::OneForOne,
-        3,
-        Duration::from_secs(60),
-        AutoShutdown::Never,
-        Self::WORKERS,
-    );
+    pub(crate) const SUPERVISION: Supervision = Supervision {
+        budget_per_worker: true,
+        ..Supervision::new(
+            Strategy::OneForOne,
+            3,
+            Duration::from_secs(60),
+            AutoShutdown::Never,
+            Self::WORKERS,
+        )
+    };
 }
 
 #[diagnostic::do_not_recommend]

@@ -89,7 +89,7 @@ impl fmt::Display for Loss {
             Loss::Crashed(it) => write!(f, "actor {} has crashed {}", it.actor(), text(it)),
             Loss::Refused(it) => write!(f, "actor {} was refused {}", it.actor(), text(it)),
             Loss::Killed(actor) => write!(f, "actor {actor} was killed"),
-            Loss::Tell(actor, name) => write!(f, "actor {actor} has dropped the tell `{name}`"),
+            Loss::Tell(actor, name) => write!(f, "actor {actor} has dropped the message `{name}`"),
             Loss::Dropped(actor, what) => write!(f, "actor {actor} has dropped {what}"),
             Loss::Blocking => f.write_str("a job of `spawn_blocking` has not finished in time"),
             Loss::Runtime => f.write_str("its tokio runtime was dropped while it had actors"),

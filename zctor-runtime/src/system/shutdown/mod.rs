@@ -120,7 +120,7 @@ impl Future for Shutdown {
             ))));
         } else if self.executor.in_actor_task() {
             let target = || Arc::<Waits>::default() as _;
-            self.note.pending(cx, &target, "", Awaited::Shutdown, None);
+            self.note.pending(cx, &target, "", Awaited::Shutdown);
         }
         polled
     }
