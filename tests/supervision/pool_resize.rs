@@ -43,10 +43,12 @@ fn pool_grows_and_shrinks_at_its_end() {
         let names = pool.which_children();
         let names: Vec<_> = names.iter().map(|child| child.name().as_str()).collect();
         assert_eq!(names, ["worker[0]", "worker[1]", "worker[2]"]);
-        assert!(matches!(
-            pool.resize(0).wait(),
-            Err(ResizeError::NoWorkers { .. })
-        ));
+        for size in [0, 100_001, usize::MAX] {
+            let error = pool.resize(size).wait().unwrap_err();
+            assert!(matches!(error, ResizeError::NoWorkers { .. }));
+            assert!(error.to_string().contains("at most 100,000"), "{error}");
+            assert_eq!(Vec::from_iter(pool.workers()), again);
+        }
         system.shutdown().wait().unwrap();
         assert_eq!(books.made.load(SeqCst), books.gone.load(SeqCst));
     });

@@ -425,11 +425,11 @@ fn pool_can_be_a_dynamic_child() {
         let extra = Counter::pool_builder(books.factory()).size(2).child();
         let extra = bank.start_child("extra", extra).wait().unwrap();
         assert_eq!(extra.len(), 2);
-        let error = bank.start_branch(0).wait().unwrap_err();
-        assert!(
-            error.to_string().contains("a pool has at least one worker"),
-            "{error}"
-        );
+        for size in [0, usize::MAX] {
+            let error = bank.start_branch(size).wait().unwrap_err().to_string();
+            let expected = format!("at least one worker, and at most 100,000, not {size}");
+            assert!(error.contains(&expected), "{error}");
+        }
         system.shutdown().wait().unwrap();
     });
 }

@@ -462,16 +462,18 @@ fn pool_name_is_unique_and_can_be_looked_up() {
 }
 
 #[test]
-fn pool_of_size_zero_is_an_error() {
+fn pool_of_size_zero_or_above_the_limit_is_an_error() {
     within(30, || {
         let system = quiet();
-        let builder = Counter::pool_builder(Books::default().factory()).size(0);
-        let error = builder.spawn(&system).unwrap_err();
-        assert_eq!(error.reason(), NotSpawned::NoWorkers);
-        assert_eq!(
-            error.to_string(),
-            "cannot spawn the `ActorPool`: it has no workers"
-        );
+        for size in [0, 100_001, usize::MAX] {
+            let builder = Counter::pool_builder(Books::default().factory()).size(size);
+            let error = builder.spawn(&system).unwrap_err();
+            assert_eq!(error.reason(), NotSpawned::NoWorkers);
+            assert_eq!(
+                error.to_string(),
+                "cannot spawn the `ActorPool`: a pool has at least one worker, and at most 100,000"
+            );
+        }
         assert_eq!(system.actor_count(), 0);
         system.shutdown().wait().unwrap();
     });
@@ -483,6 +485,15 @@ fn pool_of_size_zero_panics_without_builder() {
     within(30, || {
         let system = quiet();
         let _ = Counter::pool(&system, 0, Books::default().factory());
+    });
+}
+
+#[test]
+#[should_panic = "at most 100,000, not 100001"]
+fn pool_above_the_limit_panics_without_builder() {
+    within(30, || {
+        let system = quiet();
+        let _ = Counter::pool(&system, 100_001, Books::default().factory());
     });
 }
 

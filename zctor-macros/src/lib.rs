@@ -520,7 +520,7 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// | `shutdown = infinity` | the child has no shutdown timeout; the default for supervisors |
 /// | `significant` | the child's exit can shut down the supervisor: see `auto_shutdown` |
 /// | `retry_start` | if the child's first start fails, the supervisor starts anyway, and restarts the child as after a crash |
-/// | `count = 4` | starts this many children, each with its index |
+/// | `count = 4` | starts this many children, each with its index; at most 100,000 |
 /// | `mailbox = 64` | the capacity of the child's mailbox, or for a pool of each worker's mailbox: a number or the path of a constant. The default capacity and all other mailbox settings come from the child's enum |
 /// | `dynamic` | the child is not started with the supervisor, but by `start_…`, any number of times |
 ///

@@ -11,6 +11,17 @@ use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown::error::DEFAULT_STOP_LIMIT;
 
+/// The most workers of a pool, and the highest `count` of a child. All are allocated in one step that nothing can
+/// interrupt, so a wrong number would use up the memory.
+const MAX_COUNT: usize = 100_000;
+
+/// The reason why [`is_pool_size`] has returned false.
+pub(crate) const POOL_SIZES: &str = "a pool has at least one worker, and at most 100,000";
+
+pub(crate) fn is_pool_size(size: usize) -> bool {
+    (1..=MAX_COUNT).contains(&size)
+}
+
 /// A supervisor, as `#[supervisor(…)]` declares it.
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
@@ -180,6 +191,10 @@ impl ChildSpec {
     }
 
     pub const fn count(mut self, count: usize) -> ChildSpec {
+        assert!(
+            count <= MAX_COUNT,
+            "the `count` of a child is at most 100,000"
+        );
         self.count = Some(count);
         self
     }

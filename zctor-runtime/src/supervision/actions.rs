@@ -16,6 +16,7 @@ use crate::children::info::ChildState;
 use crate::children::options::Restart;
 use crate::children::queue::{Cost, Request};
 use crate::children::record::{Key, StateOrigin};
+use crate::children::spec::POOL_SIZES;
 use crate::children::stop::{Next, StopChildren};
 use crate::deadlock::tracker;
 use crate::executor::timer_queue::TimerId;
@@ -398,7 +399,7 @@ fn begin(
             NotRegistered::NoThread(error) => {
                 format!("it cannot have a thread of its own: {error}")
             }
-            NotRegistered::NoWorkers => "a pool has at least one worker".to_owned(),
+            NotRegistered::NoWorkers => POOL_SIZES.to_owned(),
         };
         return Err(crashed(Place::Start, text));
     }

@@ -51,7 +51,7 @@ pub(crate) enum NotRegistered {
     NoThread(io::Error),
     /// The actor has ended already.
     Ended,
-    /// The actor is a pool without workers.
+    /// The actor is a pool with too few or too many workers.
     NoWorkers,
 }
 

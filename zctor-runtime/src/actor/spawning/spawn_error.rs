@@ -4,6 +4,7 @@ use std::fmt;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use crate::children::spec::POOL_SIZES;
 use crate::failure::RefusedByStop;
 use crate::id::ActorId;
 use crate::protocol::Protocol;
@@ -37,7 +38,7 @@ pub enum NotSpawned {
     NoThread(io::ErrorKind),
     /// The actor had exited in its [`Seat`](crate::Seat) before it was spawned.
     Ended,
-    /// The pool was configured with zero workers.
+    /// The size of the pool is zero or above 100,000.
     NoWorkers,
 }
 
@@ -90,7 +91,7 @@ impl<S> fmt::Display for SpawnError<S> {
                 write!(f, ": it cannot have a thread of its own: {error}")
             }
             NotRegistered::Ended => write!(f, ": it has ended already"),
-            NotRegistered::NoWorkers => write!(f, ": it has no workers"),
+            NotRegistered::NoWorkers => write!(f, ": {POOL_SIZES}"),
         }
     }
 }

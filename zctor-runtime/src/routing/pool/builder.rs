@@ -15,6 +15,7 @@ use crate::actor::spawning::spawn_error::SpawnError;
 use crate::actor::task;
 use crate::cell::Cell;
 use crate::children::options::Patience;
+use crate::children::spec::{POOL_SIZES, is_pool_size};
 use crate::exit::ExitReason;
 use crate::messaging::handle::Handle;
 use crate::protocol::{Mailbox, Protocol};
@@ -39,7 +40,8 @@ pub trait SpawnPool: Spawn {
     /// [`pool_builder`](SpawnPool::pool_builder).
     ///
     /// # Panics
-    /// If `size` is zero. [`pool_builder`](SpawnPool::pool_builder) returns an error instead.
+    /// If `size` is zero or above 100,000. [`pool_builder`](SpawnPool::pool_builder) returns an
+    /// error instead.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -102,7 +104,7 @@ pub trait SpawnPool: Spawn {
     /// `Result<State, E>`. The factory is called again for each restart. See [`Spawn::spawn_from`].
     ///
     /// # Panics
-    /// If `size` is zero.
+    /// If `size` is zero or above 100,000.
     ///
     /// ```
     /// use std::io;
@@ -187,7 +189,8 @@ where
     /// Starts the pool, or returns one that is dead from the start.
     #[track_caller]
     fn begin(self, system: &System) -> ActorPool<P> {
-        assert!(self.pool.size > 0, "a pool has at least one worker");
+        let size = self.pool.size;
+        assert!(is_pool_size(size), "{POOL_SIZES}, not {size}");
         let cell = self.cell(system);
         if let Err((refusal, state)) = start(&cell, self.pool) {
             drop(state);
@@ -196,7 +199,7 @@ where
         ActorPool::from(Handle::first(cell))
     }
 
-    /// Sets the number of workers. 1 by default.
+    /// Sets the number of workers, from 1 to 100,000. The default is 1.
     pub fn size(mut self, size: usize) -> Self {
         self.pool.size = size;
         self
@@ -297,8 +300,8 @@ where
     /// Starts the pool: see [`SpawnPool::pool`].
     ///
     /// # Errors
-    /// If the size is zero, the name is taken, or a shutdown has told all actors to stop. The error contains
-    /// the factory.
+    /// If the size is zero or above 100,000, the name is taken, or a shutdown has told all actors to
+    /// stop. The error contains the factory.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -315,7 +318,7 @@ where
     pub fn spawn(self, system: &System) -> Result<ActorPool<P>, SpawnError<F>> {
         let name = self.name.clone();
         let error = |refusal, factory| SpawnError::new::<PoolOf<P>>(name, refusal, factory);
-        if self.pool.size == 0 {
+        if !is_pool_size(self.pool.size) {
             return Err(error(NotRegistered::NoWorkers, self.pool.factory));
         }
         let cell = self.cell(system);
@@ -335,7 +338,7 @@ where
     /// restarted pool has the size that is set here, or its previous size if it was resized to more
     /// workers. The workers keep their queued messages.
     ///
-    /// A pool of size zero does not start. If a supervisor's enum declares the pool, set the
+    /// A pool whose size is zero or above 100,000 does not start. If a supervisor's enum declares the pool, set the
     /// capacity of the workers' mailboxes with `#[child(mailbox = 64)]`. Asking for a different
     /// capacity with [`mailbox`](ActorPoolBuilder::mailbox) is an error there.
     pub fn child(self) -> Child<PoolOf<P>> {

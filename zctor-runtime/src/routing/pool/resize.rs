@@ -8,6 +8,7 @@ use crate::actor::spawning::spawn::Spawn;
 use crate::child_name::ChildName;
 use crate::children::error::ChildError;
 use crate::children::queue::Request;
+use crate::children::spec::{POOL_SIZES, is_pool_size};
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::exit::ExitReason;
@@ -37,7 +38,8 @@ impl<P: Spawn> ActorPool<P> {
     /// [`ResizeError::Deadlock`]. Other workers are restarted during a resize as usual.
     ///
     /// # Errors
-    /// If `size` is zero, the pool has exited, or a new worker does not start. In the last case the
+    /// If `size` is zero or above 100,000, the resize fails immediately, and the pool keeps its size.
+    /// It also fails if the pool has exited, or a new worker does not start. In the last case the
     /// pool keeps the workers that started before the failed one.
     ///
     /// ```
@@ -59,7 +61,7 @@ impl<P: Spawn> ActorPool<P> {
     /// ```
     pub fn resize(&self, size: usize) -> Resize {
         let pool = self.actor().label();
-        let call = (size > 0).then(|| {
+        let call = is_pool_size(size).then(|| {
             let request = (Request::Resize(size), ChildName::from("worker"));
             self.actor().call(move |_, _| Ok(request))
         });
@@ -75,7 +77,7 @@ impl<P: Spawn> ActorPool<P> {
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Resize {
     pool: ActorLabel,
-    /// None if the new number is zero.
+    /// None if no pool can have the new size.
     call: Option<CommandCall>,
 }
 
@@ -130,7 +132,7 @@ impl fmt::Debug for Resize {
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum ResizeError {
-    /// The new number is zero.
+    /// The new size is zero or above 100,000.
     NoWorkers {
         /// The pool.
         pool: ActorLabel,
@@ -167,7 +169,7 @@ impl fmt::Display for ResizeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ResizeError::NoWorkers { pool } => {
-                write!(f, "{pool} cannot do without workers: stop it instead")
+                write!(f, "{pool} keeps its size: {POOL_SIZES}")
             }
             ResizeError::NotStarted {
                 pool,

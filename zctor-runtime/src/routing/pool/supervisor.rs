@@ -17,7 +17,7 @@ use crate::cell::Cell;
 use crate::children::arguments::Arguments;
 use crate::children::factory::AnyChild;
 use crate::children::options::{AutoShutdown, Patience, Strategy};
-use crate::children::spec::{ChildSpec, Supervision};
+use crate::children::spec::{ChildSpec, POOL_SIZES, Supervision, is_pool_size};
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::any_reply::{PortMaker, PortTaker};
@@ -94,8 +94,8 @@ pub(crate) struct PoolState<P, F> {
 impl<P: Spawn, F> PoolState<P, F> {
     /// Applies the settings to the table of children, before the first worker starts.
     fn prepare(&self, cell: &Cell<PoolOf<P>>) -> Result<(), Failure> {
-        if self.size == 0 {
-            return Err(Failure::msg("a pool has at least one worker"));
+        if !is_pool_size(self.size) {
+            return Err(Failure::msg(format!("{POOL_SIZES}, not {}", self.size)));
         }
         let Some(child_table) = cell.child_table() else {
             return Ok(());
