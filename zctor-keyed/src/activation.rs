@@ -16,8 +16,9 @@ use zctor::{ExitReason, Failure, System};
 
 use crate::backoff::Backoff;
 use crate::busiest::Tally;
-use crate::common::{Common, Settings, spawn_sweeper, wake};
+use crate::common::{Common, Settings, nanos, spawn_sweeper, wake};
 use crate::directory::Directory;
+use crate::kept::Kept;
 use crate::key::{self, KeyedActor, Spelling};
 use crate::line::LEVELS;
 use crate::residents::{Resident, Usage};
@@ -80,6 +81,7 @@ pub(crate) struct Slot<P: KeyedActor> {
     hash: u64,
     usage: Usage,
     backoff: Backoff,
+    kept: Kept,
     tally: Tally,
     /// It counts in `Counts::admitted`.
     is_admitted: AtomicBool,
@@ -97,6 +99,7 @@ impl<P: KeyedActor> Slot<P> {
             hash,
             usage: Usage::default(),
             backoff: Backoff::default(),
+            kept: Kept::default(),
             tally: Tally::default(),
             is_admitted: AtomicBool::new(false),
             is_engaged: AtomicBool::new(false),
@@ -225,7 +228,10 @@ impl<P: KeyedActor> Activator for Slot<P> {
             kind.counts.admitted.fetch_add(1, Relaxed);
         }
         if let Some(delay) = slot.backoff.left(|| kind.now()) {
-            kind.system.sleep(delay).await;
+            match slot.kept.has_tells() {
+                true => Box::pin(kind.pause(delay, &kind.keys)).await,
+                false => kind.system.sleep(delay).await,
+            }
             if let Some(end) = kind.shed(&actor, false) {
                 return Ok(end);
             }
@@ -247,6 +253,7 @@ impl<P: KeyedActor> Activator for Slot<P> {
         if messages > 0 {
             let text = || catch(|| key::text(&slot.key)).unwrap_or_default();
             kind.busiest.count(&slot.tally, messages, slot.hash, text);
+            slot.kept.release(&kind.kept);
         }
         if !kind.has_limits() {
             return;
@@ -292,6 +299,17 @@ impl<P: KeyedActor> Activator for Slot<P> {
         }
     }
 
+    fn keeps_tells(actor: &Actor<P>, tells: usize) -> bool {
+        let Slot { kind, kept, .. } = actor.activator();
+        // The store repeats the messages of a durable key. A shutdown must get on to the older actors.
+        if tells == 0 || P::ZCTOR_DURABLE || kind.keys.is_closed() {
+            kept.reset(&kind.kept);
+            return false;
+        }
+        let timeout = nanos(kind.settings.start_timeout);
+        kept.keep(&kind.kept, tells, kind.now(), timeout)
+    }
+
     fn release(&self, unused: &mut Unused<'_>) {
         let is_this = |actor: &Actor<P>| std::ptr::eq(actor.activator(), self);
         let directory = &self.kind.directory;
@@ -300,6 +318,10 @@ impl<P: KeyedActor> Activator for Slot<P> {
         // No activation follows an admission if a shutdown begins, or if a thread cannot start.
         if removed.is_some() && self.is_admitted.swap(false, Relaxed) {
             self.kind.counts.admitted.fetch_sub(1, Relaxed);
+        }
+        if removed.is_some() {
+            // The count of its tells may have included a sender that was then refused.
+            self.kept.release(&self.kind.kept);
         }
         dispose(removed);
     }

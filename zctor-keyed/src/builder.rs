@@ -57,7 +57,8 @@ pub trait SpawnKeyed: Protocol {
     /// state. Messages for the key queue up meanwhile, and the actors of other keys keep running.
     ///
     /// If the factory fails, the waiting callers get `AskError::Stopped` with its error as the
-    /// `source()`. The next message tries again, after a backoff.
+    /// `source()`. The key keeps its tells, and tries again after a backoff, until the
+    /// [`start_timeout`](KeyedBuilder::start_timeout) has expired.
     ///
     /// # Examples
     ///
@@ -176,10 +177,10 @@ impl<P: KeyedActor> KeyedBuilder<P> {
     /// waits with its messages, for at most the [`start_timeout`](KeyedBuilder::start_timeout). As
     /// many keys as `limit` may wait, or 10,000 if that is more. Beyond that, a message to an
     /// inactive key is refused: an ask fails with `AskError::Unavailable`, and a tell returns its
-    /// message in an error. A tell that returned `Ok` is dropped and counted if its key does not start
-    /// in time.
+    /// message in an error. A key that waits for its next attempt after a failed start holds no slot,
+    /// and does not count among the waiting keys.
     ///
-    /// Waiting keys start in the order of arrival, and a key whose callers have all left does not
+    /// Waiting keys start in the order of arrival, and a key whose asks have all timed out does not
     /// start.
     ///
     /// Keys that actors ask start first, and a few slots are reserved for them, so that a burst does
@@ -197,6 +198,10 @@ impl<P: KeyedActor> KeyedBuilder<P> {
     /// default is 30 s. When the timeout expires, the start fails as if the factory had failed.
     ///
     /// The timeout does not cover `on_start`.
+    ///
+    /// A failed start fails the queued asks. The key keeps its tells and tries again, for the same
+    /// time from its first failure. The first failure after that drops the tells, and counts them.
+    /// The [guide](crate::guide::keyed#tells-after-a-failed-start) has the limits of what keys keep.
     pub fn start_timeout(mut self, limit: Duration) -> Self {
         self.settings.start_timeout = limit;
         self

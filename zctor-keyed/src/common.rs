@@ -4,7 +4,7 @@ use std::future::poll_fn;
 use std::ops::{ControlFlow, Deref};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
@@ -12,11 +12,12 @@ use std::time::Instant;
 
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 use web_time::Instant;
-use zctor::extend::Activation;
+use zctor::extend::{Activation, KeySet};
 use zctor::{Failure, System};
 use zctor_health::Registration;
 
 use crate::busiest::Busiest;
+use crate::kept::Total;
 use crate::residents::{Resident, Residents, Sweep};
 use crate::starts::Starts;
 
@@ -46,6 +47,7 @@ pub(crate) struct Common {
     pub(crate) busiest: Busiest,
     pub(crate) counts: Counts,
     pub(crate) starts: Starts,
+    pub(crate) kept: Mutex<Total>,
     pub(crate) health: OnceLock<Registration>,
     epoch: Instant,
 }
@@ -54,6 +56,8 @@ pub(crate) struct Common {
 pub(crate) struct Counts {
     /// The keys that are active, including those that wait for a seat.
     pub(crate) admitted: AtomicUsize,
+    /// The admitted keys that keep tells, and wait for their next attempt.
+    pausing: AtomicUsize,
     pub(crate) starts: AtomicU64,
     pub(crate) idle_stops: AtomicU64,
     pub(crate) evictions: AtomicU64,
@@ -65,6 +69,14 @@ pub(crate) struct Counts {
     pub(crate) remembered: AtomicUsize,
 }
 
+impl Counts {
+    /// Returns the number of keys that have a seat, or wait for one.
+    pub(crate) fn contenders(&self) -> usize {
+        let admitted = self.admitted.load(Relaxed);
+        admitted.saturating_sub(self.pausing.load(Relaxed))
+    }
+}
+
 impl Common {
     pub(crate) fn new(system: &System, settings: Settings, is_fallible: bool) -> Common {
         Common {
@@ -74,6 +86,7 @@ impl Common {
             busiest: Busiest::default(),
             counts: Counts::default(),
             starts: Starts::new(is_fallible),
+            kept: Mutex::default(),
             health: OnceLock::new(),
             epoch: system.now(),
         }
@@ -108,7 +121,7 @@ impl Common {
     pub(crate) fn check_line(&self) -> Result<(), String> {
         if let Some(max) = self.settings.max_active
             && let line = max.max(MIN_LINE)
-            && self.counts.admitted.load(Relaxed) >= max.saturating_add(line)
+            && self.counts.contenders() >= max.saturating_add(line)
         {
             self.count_refusals(1);
             return Err(format!(
@@ -117,6 +130,26 @@ impl Common {
             ));
         }
         Ok(())
+    }
+
+    /// Waits for the next attempt of a key that keeps tells. Its turn in a shutdown ends the wait, and wakes its task.
+    pub(crate) async fn pause(&self, delay: Duration, keys: &KeySet) {
+        /// A kill drops the future.
+        struct Pausing<'a>(&'a AtomicUsize);
+
+        impl Drop for Pausing<'_> {
+            fn drop(&mut self) {
+                self.0.fetch_sub(1, Relaxed);
+            }
+        }
+
+        self.counts.pausing.fetch_add(1, Relaxed);
+        let _pausing = Pausing(&self.counts.pausing);
+        let turn = poll_fn(|_| match keys.is_closed() {
+            true => Poll::Ready(()),
+            false => Poll::Pending,
+        });
+        _ = self.system.timeout(delay, turn).await;
     }
 
     pub(crate) fn take_seat(&self, actor: &dyn Resident, waker: &Waker) -> bool {
@@ -176,7 +209,7 @@ impl Common {
         }
     }
 
-    /// Drops the asks whose callers have left, or with `refuses` all asks. If no message remains,
+    /// Drops the withdrawn asks, or with `refuses` all asks. If no message remains,
     /// returns an activation that ends without a state.
     pub(crate) fn shed(&self, actor: &dyn Resident, refuses: bool) -> Option<Activation> {
         let refusal = refuses.then(|| {
@@ -214,7 +247,7 @@ pub(crate) fn spawn_sweeper(kind: Arc<AnyKind>, idle: Duration) {
 }
 
 #[inline]
-fn nanos(duration: Duration) -> u64 {
+pub(crate) fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 

@@ -75,7 +75,7 @@ fn describe(kind: &Common, name: &'static str, report: &mut Report) {
     let age = |at: u64| Duration::from_nanos(now.saturating_sub(at));
     let read = |count: &AtomicU64| count.load(Relaxed);
     let (waiting, since) = kind.residents.line();
-    let active = counts.admitted.load(Relaxed).saturating_sub(waiting);
+    let active = counts.contenders().saturating_sub(waiting);
 
     let protocol = ("protocol", name);
     report.sample(ACTIVE, &[protocol], active as f64);

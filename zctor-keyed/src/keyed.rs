@@ -60,7 +60,8 @@ use crate::key::{AsKey, KeyedActor};
 ///   order. The old state and its timers are gone.
 /// - **A failure stays with its key.** After a crash, the queued messages go to a new state, with a
 ///   backoff from 10 ms to 2 s. If the factory or `on_start` fails, the waiting callers get its
-///   error, and the queued tells are dropped and counted.
+///   error, and the key [keeps its tells](crate::guide::keyed#tells-after-a-failed-start) for further
+///   attempts, by default for 30 s.
 ///
 /// Active actors live until they are idle, are stopped, or their system shuts down, even if you
 /// drop this value.
@@ -168,7 +169,8 @@ impl<P: KeyedActor> Keyed<P> {
         actor.is_some_and(|actor| actor.is_active())
     }
 
-    /// Returns the number of active keys, including those that wait because of `max_active`.
+    /// Returns the number of active keys, including those that wait because of `max_active` or for
+    /// their next attempt to start.
     #[must_use]
     pub fn active_count(&self) -> usize {
         self.kind.counts.admitted.load(Relaxed)

@@ -65,6 +65,7 @@ mod directory;
 pub mod guide;
 mod health;
 mod if_keyed;
+mod kept;
 mod key;
 mod keyed;
 mod line;

@@ -92,8 +92,8 @@ fn failed_factory_gives_its_error_to_all_callers_and_is_tried_again() {
             assert!(causes.any(|cause| cause.is::<io::Error>()), "{error:?}");
         }
         system.sleep(MS).await;
-        assert_eq!(room.dropped(), 3);
-        assert_eq!(room.history().await.unwrap(), []);
+        assert_eq!(room.dropped(), 2);
+        assert_eq!(room.history().await.unwrap(), [1]);
         assert!(system.elapsed() >= 5 * MS);
     });
 }

@@ -11,6 +11,7 @@ mod gridlock;
 mod handles;
 mod health;
 mod idle;
+mod kept_tells;
 mod max_active;
 mod memory;
 mod races;

@@ -359,6 +359,10 @@ pub async fn race<P: Till>(system: &System, plan: Plan) {
     let is_handled = |note: &&Note| entries.handled.contains(note);
     assert_eq!(entries.refused.iter().find(is_handled), None);
     let lost = Vec::from_iter(entries.accepted.iter().filter(|note| !is_handled(note)));
+    if !plan.shuts_down {
+        // A failed start keeps its tells, and no key fails for as long as its timeout.
+        assert!(lost.is_empty(), "{lost:?} are lost");
+    }
     let dropped: u64 = counters.iter().map(Handle::dropped).sum();
     assert!(
         lost.len() as u64 <= dropped,

@@ -8,7 +8,7 @@ use crate::cell::flags::{
     FAILED_EARLY, HAS_TURN, HOSTED, KILLED, KILLED_BELOW, SHUTDOWN, SPAWNED_CHILD,
 };
 use crate::children::options::Patience;
-use crate::exit::{Crash, ExitReason, Place};
+use crate::exit::{Crash, ExitReason, Place, is_refusal};
 use crate::system::registry::AnyActor;
 use crate::system::shutdown::losses::Loss;
 use crate::system::shutdown::order::{Birth, Bond, Member};
@@ -179,10 +179,20 @@ impl Core {
         self.note_dropped(1, || Loss::Tell(self.label(), name));
     }
 
-    /// Called for each crash. A key loses its state by it, whereas a failed load is the answer to its callers.
+    /// Called for each crash. A key loses its state by it, whereas a failed start is the answer to its callers.
     pub(crate) fn note_crash(&self, crash: &Crash) {
-        if self.is_on_demand() && crash.place() != Place::State {
+        if self.is_on_demand() && !is_failed_start(crash) {
             self.note_permanent_crash(crash);
+        }
+    }
+
+    /// Notes the reason why a key drops its tells, unless [`note_crash`](Core::note_crash) has.
+    #[cfg(feature = "extend")]
+    pub(crate) fn note_failed_start(&self, reason: &ExitReason) {
+        if let ExitReason::Crashed(crash) = reason
+            && is_failed_start(crash)
+        {
+            self.note_dropped(1, || Loss::Crashed(crash.clone()));
         }
     }
 
@@ -204,6 +214,15 @@ impl Core {
         if !self.has_flag(FAILED_EARLY) && !is_left_to_relay {
             self.note_loss(1, || Loss::Crashed(crash.clone()));
         }
+    }
+}
+
+/// A refusal in a hook is not considered one, because it always makes a shutdown fail.
+fn is_failed_start(crash: &Crash) -> bool {
+    match crash.place() {
+        Place::State => true,
+        Place::Start | Place::Restart => !is_refusal(crash.as_source()),
+        _ => false,
     }
 }
 

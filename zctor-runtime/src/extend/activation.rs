@@ -85,7 +85,17 @@ impl<A: Activator> AnyActivator for A {
     fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_worked: bool) {
         let actor = typed::<A>(actor);
         catch_panic::catch(|| A::deactivated(&actor, reason));
-        actor.cell.leave_mail(actor.demand(), reason, has_worked);
+        let (cell, demand) = (&actor.cell, actor.demand());
+        let has_failed = matches!(reason, ExitReason::Crashed(_)) && !has_worked;
+        let tells = match has_failed {
+            true => cell.fail_asks(demand, reason),
+            false => 0,
+        };
+        let keeps = catch_panic::catch(|| A::keeps_tells(&actor, tells)) == Some(true);
+        if has_failed && !keeps {
+            cell.drop_tells(reason);
+        }
+        cell.leave_mail(demand, reason);
     }
 
     fn abandon(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, parked: Option<Parked>) {

@@ -77,6 +77,15 @@ pub trait Activator: Sized + Send + Sync + 'static {
         let _ = (actor, reason);
     }
 
+    /// Called after [`deactivated`](Activator::deactivated). If the activation has crashed before its first message,
+    /// its asks have failed, and `tells` messages are left. Returns true if the next activation gets them.
+    /// After any other exit `tells` is zero, and the result has no effect.
+    #[doc(hidden)]
+    fn keeps_tells(actor: &OnDemand<Self>, tells: usize) -> bool {
+        let _ = (actor, tells);
+        false
+    }
+
     /// Called when the last handle of an inactive actor was dropped. If a table makes handles with
     /// [`OnDemand::handle`], call [`Unused::end`] and remove the entry under the table's lock. This
     /// runs in the drop of the handle, so never drop a handle under that lock.

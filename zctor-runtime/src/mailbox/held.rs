@@ -164,18 +164,24 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
             return Vec::new();
         };
         held.withdrawals = 0;
-        let (mut withdrawn, mut ordinary) = (
-            held.high.take_all(has_left),
-            held.ordinary.take_all(has_left),
-        );
+        self.take_all_held(held, has_left)
+    }
+
+    /// Takes the held messages out for which `is` returns true, and frees their slots.
+    pub(super) fn take_all_held(
+        &self,
+        mut held: MutexGuard<'_, Held<T>>,
+        is: fn(&T) -> bool,
+    ) -> Vec<T> {
+        let (mut taken, mut ordinary) = (held.high.take_all(is), held.ordinary.take_all(is));
         drop(held);
         // An unbounded mailbox has counted them out when they were held.
         if self.room.is_some() {
-            withdrawn.iter().for_each(|_| self.count_out(Lane::High));
+            taken.iter().for_each(|_| self.count_out(Lane::High));
             ordinary.iter().for_each(|_| self.withdraw());
         }
-        withdrawn.append(&mut ordinary);
-        withdrawn
+        taken.append(&mut ordinary);
+        taken
     }
 
     /// Returns true if `is` returns true for a held message.

@@ -101,18 +101,55 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     /// position. The mailbox must have no [`Inbox`](receiver::Inbox).
     #[cfg(feature = "extend")]
     pub(crate) fn shed_front(&self, lane: Lane, shed: &mut dyn FnMut(T) -> Option<T>) {
-        let pop = || match lane {
-            Lane::High => self.pop_high(),
-            Lane::Ordinary => self.pop(),
-        };
         // Senders may add messages as fast as they are shed.
-        for item in std::iter::from_fn(pop).take(self.counted()) {
-            match (shed(item), lane) {
-                (Some(kept), Lane::High) => return self.high().push_front(kept),
-                (Some(kept), Lane::Ordinary) => return self.rare().returned.push_front(kept),
-                (None, _) => self.count_out(lane),
+        for item in std::iter::from_fn(|| self.pop_from(lane)).take(self.counted()) {
+            match shed(item) {
+                Some(kept) => return self.push_front(lane, kept),
+                None => self.count_out(lane),
             }
             self.offer_room();
+        }
+    }
+
+    /// Takes the messages out for which `is` returns true, and frees their slots. The others keep their order.
+    /// The mailbox must be closed, and have no [`Inbox`](receiver::Inbox).
+    #[cfg(feature = "extend")]
+    pub(crate) fn take_all(&self, is: fn(&T) -> bool) -> Vec<T> {
+        let mut taken = match self.lock_held() {
+            Some(held) => self.take_all_held(held, is),
+            None => Vec::new(),
+        };
+        for lane in [Lane::High, Lane::Ordinary] {
+            let mut kept = Vec::new();
+            while let Some(item) = self.pop_from(lane) {
+                if is(&item) {
+                    self.count_out(lane);
+                    taken.push(item);
+                } else {
+                    kept.push(item);
+                }
+            }
+            // To the front, because a sender that was counted in before the close may have pushed by now.
+            for item in kept.into_iter().rev() {
+                self.push_front(lane, item);
+            }
+        }
+        taken
+    }
+
+    #[cfg(feature = "extend")]
+    fn pop_from(&self, lane: Lane) -> Option<T> {
+        match lane {
+            Lane::High => self.pop_high(),
+            Lane::Ordinary => self.pop(),
+        }
+    }
+
+    #[cfg(feature = "extend")]
+    fn push_front(&self, lane: Lane, item: T) {
+        match lane {
+            Lane::High => self.high().push_front(item),
+            Lane::Ordinary => self.rare().returned.push_front(item),
         }
     }
 

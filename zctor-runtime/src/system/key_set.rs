@@ -102,7 +102,9 @@ impl KeySet {
         }
     }
 
-    pub(crate) fn is_closed(&self) -> bool {
+    /// Returns true once the set has had its turn in a shutdown.
+    #[must_use]
+    pub fn is_closed(&self) -> bool {
         self.is_closed.load(SeqCst)
     }
 

@@ -17,8 +17,6 @@ use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
-use crate::metrics::failures::FailureKind;
-use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::util::catch_panic;
@@ -240,15 +238,10 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Leaves the mail of an activation that has ended to the next one.
-    pub(crate) fn leave_mail(&self, demand: &Demand, reason: &ExitReason, has_worked: bool) {
+    pub(crate) fn leave_mail(&self, demand: &Demand, reason: &ExitReason) {
         // After a crash it is still open. From here on senders park their messages.
         self.mailbox.close();
-        if let (ExitReason::Crashed(_), false) = (reason, has_worked) {
-            // Otherwise the callers would wait through every further attempt, perhaps for ever.
-            self.discard_batches();
-            let fail = &mut |envelope| self.fail_unstarted(envelope, reason);
-            self.mailbox.empty(fail);
-        } else if reason.is_orderly() && self.has_flag(SHUTDOWN) {
+        if reason.is_orderly() && self.has_flag(SHUTDOWN) {
             // The hook `ready` has held these back, and would do so in every further activation.
             self.any().drop_all_mail();
         }
@@ -302,44 +295,6 @@ impl<P: Protocol> Cell<P> {
         });
         if queued.is_none() {
             self.count_end(Some(kind.name()), MessageEnd::Lost);
-        }
-    }
-
-    /// Drops a queued message because its actor could not start. A caller gets the `reason`.
-    fn fail_unstarted(&self, envelope: P::Envelope, reason: &ExitReason) {
-        struct Fail<'a> {
-            reason: &'a ExitReason,
-            is_ask: bool,
-        }
-
-        impl PortTaker for Fail<'_> {
-            fn take<T: AnyPort>(&mut self, port: T) {
-                self.is_ask = true;
-                port.fail_start(self.reason);
-            }
-        }
-
-        let kind = P::kind(&envelope);
-        self.count_evicted(kind.index());
-        let envelope = self.newest(envelope);
-        #[cfg(feature = "test")]
-        self.observe_dropped(&envelope, Fault::Stopped);
-        self.count_end(Some(kind.name()), MessageEnd::Outlived);
-        let mut fail = Fail {
-            reason,
-            is_ask: false,
-        };
-        catch_panic::catch(|| drop(P::open_with(envelope, &mut fail)));
-        // The caller of an ask counts its error itself.
-        if !fail.is_ask {
-            self.note_dropped_tell(kind.name());
-            let (message, actor) = (kind.name(), self.label());
-            self.count_failures(
-                Some(message),
-                FailureKind::Refused,
-                1,
-                &format_args!("`{message}` was not handled: the actor {actor} {reason}"),
-            );
         }
     }
 

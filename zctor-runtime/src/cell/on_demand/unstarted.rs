@@ -1,16 +1,94 @@
-//! `Cell` methods for the asks that are queued for an on-demand actor without a state.
+//! `Cell` methods for the messages that are queued for an on-demand actor without a state.
+
+use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::on_demand::demand::Demand;
+use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
+use crate::metrics::failures::FailureKind;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
 use crate::protocol::{Kind, Protocol, is_withdrawn};
 use crate::util::catch_panic;
 
+fn is_ask<P: Protocol>(envelope: &P::Envelope) -> bool {
+    P::terms(envelope).is_some()
+}
+
 impl<P: Protocol> Cell<P> {
+    /// Fails the queued asks of an activation that has crashed before its first message, because their callers would
+    /// otherwise wait through every further attempt. Returns the number of tells that are left, in which a sender
+    /// that is delivering just now may be counted.
+    pub(crate) fn fail_asks(&self, demand: &Demand, reason: &ExitReason) -> usize {
+        self.mailbox.close();
+        let state = demand.state();
+        if state.parked.is_none() {
+            // No actor waits for the next attempt, so it must not start before others.
+            demand.depth.store(0, Relaxed);
+        }
+        drop(state);
+        for envelope in self.take_collected(is_ask::<P>) {
+            self.fail_unstarted(envelope, reason);
+        }
+        for envelope in self.mailbox.take_all(is_ask::<P>) {
+            self.fail_queued(envelope, reason);
+        }
+        self.queued()
+    }
+
+    /// Drops the messages that [`fail_asks`](Cell::fail_asks) has left.
+    pub(crate) fn drop_tells(&self, reason: &ExitReason) {
+        let mut has_dropped = false;
+        for envelope in self.take_collected(|_| true) {
+            has_dropped = true;
+            self.fail_unstarted(envelope, reason);
+        }
+        self.mailbox.empty(&mut |envelope| {
+            // A sender that was counted in before the close may have pushed an ask since.
+            has_dropped |= !is_ask::<P>(&envelope);
+            self.fail_queued(envelope, reason);
+        });
+        if has_dropped {
+            self.note_failed_start(reason);
+        }
+    }
+
+    fn fail_queued(&self, envelope: P::Envelope, reason: &ExitReason) {
+        self.count_evicted(P::kind(&envelope).index());
+        self.fail_unstarted(self.newest(envelope), reason);
+    }
+
+    /// Drops a message because its actor could not start. A caller gets the `reason`.
+    fn fail_unstarted(&self, envelope: P::Envelope, reason: &ExitReason) {
+        struct Fail<'a>(&'a ExitReason);
+
+        impl PortTaker for Fail<'_> {
+            fn take<T: AnyPort>(&mut self, port: T) {
+                port.fail_start(self.0);
+            }
+        }
+
+        let (message, is_ask) = (P::kind(&envelope).name(), is_ask::<P>(&envelope));
+        #[cfg(feature = "test")]
+        self.observe_dropped(&envelope, crate::protocol::Fault::Stopped);
+        self.count_end(Some(message), MessageEnd::Outlived);
+        catch_panic::catch(|| drop(P::open_with(envelope, &mut Fail(reason))));
+        // The caller of an ask counts its error itself.
+        if !is_ask {
+            self.note_dropped_tell(message);
+            let actor = self.label();
+            self.count_failures(
+                Some(message),
+                FailureKind::Refused,
+                1,
+                &format_args!("`{message}` was not handled: the actor {actor} {reason}"),
+            );
+        }
+    }
+
     /// Removes the withdrawn asks at the front of the mailbox, and with a `refusal`
     /// the other asks there too. Returns the number of refused asks. Only the actor's task calls it.
     pub(crate) fn shed_asks(&self, demand: &Demand, refusal: Option<&str>) -> u64 {

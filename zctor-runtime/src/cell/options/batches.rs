@@ -133,16 +133,36 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops the messages of a batch that an ended incarnation has collected.
     pub(crate) fn discard_batches(&self) {
+        if const { used_options(P::VARIANTS).batch } {
+            for envelope in self.take_collected(|_| true) {
+                self.discard(envelope, Fault::Stopped);
+            }
+        }
+    }
+
+    /// Takes the messages for which `is` returns true out of the batch that an ended incarnation has collected.
+    pub(crate) fn take_collected(&self, is: fn(&P::Envelope) -> bool) -> Vec<P::Envelope> {
+        let mut taken = Vec::new();
         if const { !used_options(P::VARIANTS).batch } || self.any_batches().is_none() {
-            return;
+            return taken;
         }
-        let kept = self.batches().take_kept();
-        for envelope in kept
-            .into_iter()
-            .flat_map(|kept| kept.items.into_iter().chain(kept.waiting))
-        {
-            self.discard(envelope, Fault::Stopped);
+        let mut left = 0;
+        if let Some(mut kept) = self.batches().take_kept() {
+            for queue in [&mut kept.items, &mut kept.waiting] {
+                for envelope in std::mem::take(queue) {
+                    match is(&envelope) {
+                        true => taken.push(envelope),
+                        false => queue.push_back(envelope),
+                    }
+                }
+                left += queue.len();
+            }
+            kept.open = kept.open.filter(|_| !kept.items.is_empty());
+            if left > 0 {
+                self.batches().keep(kept);
+            }
         }
-        self.set_collected(0);
+        self.set_collected(left);
+        taken
     }
 }
