@@ -34,5 +34,6 @@ mod single_messages;
 mod start_error_causes;
 mod stats;
 mod timeouts_in_turn;
+mod topic_reports;
 mod topics;
 mod wakeups;

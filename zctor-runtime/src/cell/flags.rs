@@ -53,8 +53,8 @@ pub(crate) const FAILED_EARLY: u32 = 1 << 20;
 pub(crate) const REPORTS_REST: u32 = 1 << 21;
 /// The actor has exited permanently, and has told all that wait for that.
 pub(crate) const EXITED: u32 = 1 << 22;
-/// The actor stops because its last handle was dropped.
-pub(crate) const UNHELD: u32 = 1 << 23;
+/// The actor stops because its last handle is gone, and nothing has told it to.
+pub(crate) const ABANDONED: u32 = 1 << 23;
 /// The actor stops for a failure or a restart, which must not wait for the backlogs of its children.
 pub(crate) const HURRIED: u32 = 1 << 24;
 

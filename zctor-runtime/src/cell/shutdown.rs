@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::cell::core::Core;
 use crate::cell::flags::{
-    FAILED_EARLY, HAS_TURN, HOSTED, KILLED, KILLED_BELOW, SHUTDOWN, SPAWNED_CHILD,
+    ABANDONED, FAILED_EARLY, HAS_TURN, HOSTED, KILLED, KILLED_BELOW, SHUTDOWN, SPAWNED_CHILD,
 };
 use crate::children::options::Patience;
 use crate::exit::{Crash, ExitReason, Place, is_refusal};
@@ -147,6 +147,15 @@ impl Core {
         if self.system.is_shutting_down() {
             self.set_flags(SHUTDOWN);
         }
+    }
+
+    /// Notes that the actor stops because its last handle is gone. During a shutdown, that is the reason instead.
+    #[cold]
+    pub(crate) fn exit_without_handles(&self) {
+        self.set_flags(match self.system.is_shutting_down() {
+            true => SHUTDOWN,
+            false => ABANDONED,
+        });
     }
 
     /// Notes a failure, before a caller can learn of it. Its losses then do not fail a shutdown that begins later.

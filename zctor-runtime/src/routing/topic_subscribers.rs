@@ -16,6 +16,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Wake, Waker};
 
 use crate::cell::ends::MessageEnd;
+use crate::cell::flags::ABANDONED;
 use crate::cell::holder::Holder;
 use crate::cell::monitored::watchers::{Monitor, Scope, Ticket, Watcher};
 use crate::lifecycle::event::EventKind;
@@ -24,6 +25,7 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::recipient::{Recipient, WeakRecipient};
 use crate::routing::publish_report::Outcome;
 use crate::system::topic_names::Name;
+use crate::util::backports::LazyText;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
@@ -77,24 +79,23 @@ impl<T: 'static> Subscribers<T> {
         // If an on-demand actor subscribes itself, the subscription ends with its activation. The next activation
         // subscribes again, and would otherwise get each value twice.
         let key = to.actor().filter(|actor| actor.is_on_demand());
-        let is_own = key.as_ref().is_some_and(|actor| actor.is_current());
+        let is_own = to.actor().is_some_and(|actor| actor.is_current());
+        let scope = match is_own && key.is_some() {
+            true => Scope::Incarnation,
+            false => Scope::Actor,
+        };
         let subscriber = Arc::new(Subscriber {
             topic: Arc::downgrade(self),
             number,
             to: Contained::new(to),
             slow,
+            is_own,
+            missed: AtomicU64::new(0),
             subscribed: AtomicBool::new(true),
             monitor: OnceLock::new(),
             _key: key.filter(|_| !is_own).map(Holder::new),
         });
-        subscriber.monitor_actor(
-            recipient,
-            if is_own {
-                Scope::Incarnation
-            } else {
-                Scope::Actor
-            },
-        );
+        subscriber.monitor_actor(recipient, scope);
         let weak = Arc::downgrade(&subscriber);
         let mut list = lock(&self.list);
         if subscriber.is_subscribed() {
@@ -122,6 +123,10 @@ pub(crate) struct Subscriber<T: 'static> {
     /// Has a function of the user, which makes the message of a value.
     to: Contained<WeakRecipient<T>>,
     slow: Slow,
+    /// The actor has subscribed itself.
+    is_own: bool,
+    /// The number of values that its actor has refused.
+    missed: AtomicU64,
     subscribed: AtomicBool,
     /// The monitor that tells it of its actor's end.
     monitor: OnceLock<Ticket>,
@@ -168,13 +173,13 @@ impl<T: 'static> Subscriber<T> {
                 catch_panic::dispose(value);
                 // An actor that has stopped may be restarted, and stays subscribed.
                 if self.has_ended() {
-                    self.leave();
+                    self.leave_at_exit();
                 }
                 Outcome::Gone
             }
-            Some(Err((_, value))) => {
+            Some(Err((refused, value))) => {
                 catch_panic::dispose(value);
-                self.drop_value()
+                self.drop_value(&refused)
             }
             // The function that makes the message has panicked.
             None => {
@@ -185,12 +190,22 @@ impl<T: 'static> Subscriber<T> {
     }
 
     /// Handles a value that the mailbox has no room for.
-    fn drop_value(&self) -> Outcome {
+    #[cold]
+    fn drop_value(&self, refused: &Refused) -> Outcome {
         self.count_dropped();
         // Of several publishers that find the mailbox full, one ends the subscription.
         if self.slow == Slow::Drop || !self.leave() {
+            // Ever more rarely, because a subscriber may lag for as long as it lives.
+            match self.missed.fetch_add(1, Relaxed) + 1 {
+                1 => self.report_missed(format_args!("a value of"), refused),
+                count if 10_u64.pow(count.ilog10()) == count => {
+                    self.report_missed(format_args!("{count} values of"), refused);
+                }
+                _ => {}
+            }
             return Outcome::Dropped;
         }
+        self.report_missed(format_args!("a value, and is unsubscribed from"), refused);
         if let Some(actor) = self.to.actor() {
             let topic = self.topic.upgrade();
             actor
@@ -201,6 +216,45 @@ impl<T: 'static> Subscriber<T> {
                 });
         }
         Outcome::Unsubscribed
+    }
+
+    fn report_missed(&self, what: fmt::Arguments<'_>, refused: &Refused) {
+        let why = match refused {
+            Refused::Full => "its mailbox is full",
+            Refused::Limited(_) => "its rate limit is reached",
+            _ => "the message was refused",
+        };
+        if let Some(actor) = self.to.actor() {
+            let topic = self.topic_in_report();
+            actor.system.report_missed_values(
+                &actor.label(),
+                format_args!("has missed {what} {topic}, because {why}"),
+            );
+        }
+    }
+
+    /// Ends the subscription of an actor that has exited.
+    fn leave_at_exit(&self) {
+        // Before the leave, with which a named topic may be gone.
+        let topic = self.topic_in_report();
+        // A publisher may have noticed the exit first, so the one who ends the subscription reports.
+        if self.leave()
+            && !self.is_own
+            && let Some(actor) = self.to.actor().filter(|actor| actor.has_flag(ABANDONED))
+        {
+            let (label, carries) = (actor.label(), type_name::<T>());
+            actor
+                .system
+                .report_abandoned_subscriber(&label, &topic, carries);
+        }
+    }
+
+    fn topic_in_report(&self) -> impl fmt::Display + use<T> {
+        let name = self.topic.upgrade().and_then(|topic| topic.name().cloned());
+        LazyText(move || match &name {
+            Some(name) => format!("the topic {name:?}"),
+            None => format!("a topic of `{}`", type_name::<T>()),
+        })
     }
 
     fn count_dropped(&self) {
@@ -234,7 +288,7 @@ struct UnsubscribeAtEnd<T: 'static> {
 impl<T: 'static> Wake for UnsubscribeAtEnd<T> {
     fn wake(self: Arc<Self>) {
         if let Some(subscriber) = self.subscriber.upgrade() {
-            subscriber.leave();
+            subscriber.leave_at_exit();
         }
     }
 }
@@ -258,7 +312,8 @@ pub(crate) trait AnySubscriber: Send + Sync {
 ///
 /// Keep the subscription in the subscriber's state. It then ends with that state, and a restarted
 /// actor can subscribe again. A subscription keeps neither the topic nor the subscriber alive,
-/// except for a subscriber on another node.
+/// except for a subscriber on another node. If an actor stops for lack of handles while a subscription that other
+/// code has made for it is active, the log reports that, once for each enum and type of value.
 ///
 /// The subscription of a keyed actor outlasts its idle stops, and a published value starts it again. But a
 /// subscription that the actor makes for itself ends with that activation, even if it is detached.
@@ -363,7 +418,7 @@ impl fmt::Debug for Subscription {
 #[non_exhaustive]
 pub enum Slow {
     /// The value is dropped for this subscriber. The publisher's report and the subscriber's actor
-    /// count it. The subscriber gets later values once its mailbox has a free slot.
+    /// count it, and the log reports the first missed value, the 10th, the 100th and so on. The subscriber gets later values once its mailbox has a free slot.
     #[default]
     Drop,
     /// The value is dropped and counted likewise, and the subscription ends. The report has the

@@ -82,8 +82,8 @@ pub(crate) struct SystemInner {
     pub(crate) follows: Arc<crate::trace::follow_logs::FollowLogs>,
     pub(crate) log: Arc<Log>,
     pub(crate) stacks: Stacks,
-    /// The protocols and variants for which an ignored tell was reported.
-    pub(super) ignored_tells: Mutex<Vec<(&'static str, &'static str)>>,
+    /// The enums, each with a variant or a type, that have had a report which is made only once.
+    pub(super) reported_once: Mutex<Vec<(&'static str, &'static str)>>,
     /// The number of the latest actor. The nodes of a simulation share it.
     pub(crate) spawned: Arc<AtomicU64>,
     #[cfg(feature = "extend")]
@@ -99,7 +99,7 @@ impl SystemInner {
     ) -> SystemInner {
         SystemInner {
             name: name.into(),
-            ignored_tells: Mutex::default(),
+            reported_once: Mutex::default(),
             events: Arc::new(EventLog::new(Arc::clone(&executor))),
             log: Log::new(name, &executor, quiet),
             services: executor

@@ -67,20 +67,57 @@ impl SystemInner {
         }
     }
 
+    /// Returns true only for the first report about this enum and this variant or type.
+    fn is_first_report(&self, actor: &ActorLabel, subject: &'static str) -> bool {
+        let (mut reported, key) = (lock(&self.reported_once), (actor.protocol(), subject));
+        let is_first = !reported.contains(&key);
+        if is_first {
+            reported.push(key);
+        }
+        is_first
+    }
+
     /// Reports a lazy tell that was dropped without a poll, once for each variant.
     pub(crate) fn report_ignored_tell(&self, actor: &ActorLabel, message: &'static str) {
-        let (mut reported, variant) = (lock(&self.ignored_tells), (actor.protocol(), message));
-        if reported.contains(&variant) {
+        if !self.is_first_report(actor, message) {
             return;
         }
-        reported.push(variant);
-        drop(reported);
         self.report(
             LogEntry::warn("ignored_tell").actor(actor),
             format_args!(
                 "`{message}` was not sent to {actor}, because its `Tell` was dropped unused; await it, or call \
                  `.or_drop()` to send it only if that needs no wait"
             ),
+        );
+    }
+
+    /// Reports a subscriber that has stopped for lack of handles. A service may end each of its sessions that way, so
+    /// there is one report for each enum and each type that a topic `carries`.
+    pub(crate) fn report_abandoned_subscriber(
+        &self,
+        actor: &ActorLabel,
+        topic: &dyn fmt::Display,
+        carries: &'static str,
+    ) {
+        if self.is_first_report(actor, carries) {
+            self.report(
+                LogEntry::warn("subscriber").actor(actor),
+                format_args!(
+                    "actor {actor} has stopped because its last handle was dropped, although it was subscribed to \
+                     {topic}; a subscription does not keep its actor alive, so keep a handle, or call `detach` on it"
+                ),
+            );
+        }
+    }
+
+    /// Reports the values of a topic that a subscriber has missed so far.
+    pub(crate) fn report_missed_values(&self, actor: &ActorLabel, text: fmt::Arguments<'_>) {
+        self.report(
+            LogEntry {
+                is_per_message: true,
+                ..LogEntry::warn("subscriber").actor(actor)
+            },
+            format_args!("actor {actor} {text}"),
         );
     }
 

@@ -11,7 +11,6 @@ use crate::actor::events::local_events::SignalFilter;
 use crate::actor::extras::Extras;
 use crate::actor::options::batching::Origin;
 use crate::cell::Cell;
-use crate::cell::flags::UNHELD;
 use crate::cell::work::Doing;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::fill;
@@ -98,8 +97,7 @@ impl<P: Protocol> Turn<'_, P> {
                 if const { Extras::<P, S>::IN_TURN } {
                     Extras::<P, S>::after_last_handle(ctx.cell());
                 }
-                ctx.cell().set_flags(UNHELD);
-                ctx.cell().exit_with_system();
+                ctx.cell().exit_without_handles();
                 ctx.cell().mailbox.close();
             } else if self.rest::<S>() {
                 let has_work = self.collecting

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use crate::cell::core::Core;
-use crate::cell::flags::UNHELD;
+use crate::cell::flags::ABANDONED;
 
 /// The wait of an actor that nothing will kill, as after `stop()`.
 const WITHOUT_KILL: Duration = Duration::from_secs(5);
@@ -92,7 +92,7 @@ impl Core {
         let in_shutdown = self.time_in_shutdown(since);
         let by_parent = self.killed_at().map(|at| time_for_work(since, at));
         let wait = in_shutdown.into_iter().chain(by_parent).min();
-        since.saturating_add(wait.unwrap_or(match self.has_flag(UNHELD) {
+        since.saturating_add(wait.unwrap_or(match self.has_flag(ABANDONED) {
             true => WITHOUT_HANDLES,
             false => WITHOUT_KILL,
         }))
