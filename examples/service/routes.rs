@@ -63,7 +63,7 @@ impl IntoResponse for ApiError {
             }
             // The error's message names your actors, so the client gets only a status.
             ApiError::Ask(error) => {
-                eprintln!("a request has failed: {error}");
+                eprintln!("a request has failed: {error:?}");
                 let status = StatusCode::from_u16(error.http_status());
                 let after = error
                     .retry_after()

@@ -8,7 +8,7 @@ use zctor::prelude::*;
 use zctor::{ActorPool, CircuitState, Retry};
 
 use crate::cases::{SECOND, simulate};
-use crate::support::{Gate, within};
+use crate::support::{Gate, with_causes, within};
 
 #[actor]
 enum Clerk {
@@ -183,10 +183,9 @@ fn supervised(system: &System) -> (ActorPool<Clerk>, ClerkHandle) {
 #[track_caller]
 fn assert_crashed(answer: Result<(), AskError>, cause: &str) {
     let error = answer.unwrap_err();
-    assert!(
-        matches!(error, AskError::Crashed { .. }) && error.to_string().ends_with(cause),
-        "{error:?}"
-    );
+    assert!(matches!(error, AskError::Crashed { .. }), "{error:?}");
+    let text = with_causes(error);
+    assert!(text.ends_with(cause), "{text}");
 }
 
 #[test]
@@ -272,7 +271,7 @@ fn crash_of_an_actor_that_keeps_the_reply_is_no_refusal() {
         let error = poll.await.unwrap_err();
         assert!(
             matches!(error, AskError::Stopped { reason: None, .. })
-                && error.to_string().ends_with("no desk"),
+                && std::error::Error::source(&error).unwrap().to_string() == "no desk",
             "{error:?}"
         );
     });

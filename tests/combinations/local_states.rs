@@ -11,7 +11,7 @@ use zctor_keyed::prelude::*;
 
 use crate::cases::SECOND;
 use crate::programs::MS;
-use crate::support::{eventually, within};
+use crate::support::{eventually, with_causes, within};
 
 #[actor(thread = local, key = u8, double)]
 enum Engine {
@@ -244,7 +244,7 @@ fn closure_of_an_added_child_is_called_for_each_start() {
         )))
     });
     let engine = host.start_child("added", child).wait().unwrap();
-    let error = engine.panic().wait().unwrap_err().to_string();
+    let error = with_causes(engine.panic().wait().unwrap_err());
     assert!(error.contains("a bad script"), "{error}");
     assert_eq!(engine.count().wait().unwrap(), 21);
 }
@@ -260,7 +260,7 @@ fn failed_start_names_its_cause() {
             (failed, "no script"),
             (moved.unwrap(), "made on another thread"),
         ] {
-            let error = engine.started().wait().unwrap_err().to_string();
+            let error = with_causes(engine.started().wait().unwrap_err());
             assert!(error.contains(cause), "{error}");
         }
     });

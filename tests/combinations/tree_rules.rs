@@ -121,7 +121,7 @@ async fn bad_job(run: &mut Run) -> Verdict {
     };
     // On real threads the reason of a crash can be too late for its caller.
     let is_virtual = run.world.hooks_take > Duration::ZERO;
-    let has_cause = matches!(&answer, Err(error @ AskError::Crashed { .. }) if error.to_string().contains(BAD_JOB));
+    let has_cause = matches!(&answer, Err(error @ AskError::Crashed { .. }) if format!("{error:?}").contains(BAD_JOB));
     rule!(
         has_cause || !is_virtual && answer.is_err(),
         "a failure keeps its cause: {answer:?}"

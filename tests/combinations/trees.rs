@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use crate::support::with_causes;
 use futures_util::future::{self, BoxFuture, FutureExt};
 use futures_util::stream::{self, StreamExt};
 use zctor::prelude::*;
@@ -405,7 +406,7 @@ macro_rules! program {
 
             async fn plain(&mut self, way: Way, job: Job, ctx: &mut Context<Node>) -> zctor::Result<()> {
                 match self.work(job, ctx).await {
-                    Err(error) if way == Way::Stringify => Err(format!("no luck: {:?}", error.to_string()).into()),
+                    Err(error) if way == Way::Stringify => Err(format!("no luck: {:?}", with_causes(error)).into()),
                     result => result,
                 }
             }
@@ -423,14 +424,14 @@ macro_rules! program {
                         ctx.spawn(async move {
                             match next.ask(way, job, None).await {
                                 Ok(()) => reply.send(()),
-                                Err(error) => std::panic::resume_unwind(Box::new(error.to_string())),
+                                Err(error) => std::panic::resume_unwind(Box::new(with_causes(error))),
                             }
                         });
                     }
                     (_, Some((next, next_way))) => {
                         let answer = next.ask(next_way, job, None);
                         let failure = move |error: AskError| match way {
-                            Way::PipeString => Failure::msg(error.to_string()),
+                            Way::PipeString => Failure::msg(with_causes(error)),
                             _ => error.into(),
                         };
                         ctx.pipe(async move { answer.await.map_err(failure) }, |result| Node::Done(result, reply));

@@ -1,6 +1,6 @@
 //! Handlers that use tokio outside a runtime: the crash names the remedy.
 
-use crate::support::within;
+use crate::support::{with_causes, within};
 use std::time::Duration;
 use zctor::prelude::*;
 
@@ -26,7 +26,8 @@ fn crash_without_runtime_names_the_tokio_feature() {
         let system = System::builder().quiet().build().unwrap();
         let error = Egg::spawn(&system, Pot).boil().wait().unwrap_err();
         let text = "with the feature `tokio` of zctor, handlers run inside one";
-        assert!(error.to_string().ends_with(text), "{error}");
+        let error = with_causes(error);
+        assert!(error.ends_with(text), "{error}");
         let blocking = system.spawn_blocking(|| drop(tokio::spawn(async {})));
         let error = blocking.wait().unwrap_err();
         assert!(error.to_string().ends_with(text), "{error}");
@@ -40,9 +41,7 @@ fn crash_without_runtime_in_simulation_names_its_clock() {
     within(30, || {
         let sim = zctor::sim::Sim::new(1);
         let error = Egg::spawn(sim.system(), Pot).boil().wait().unwrap_err();
-        assert!(
-            error.to_string().contains("`ctx.system().sleep(…)`"),
-            "{error}"
-        );
+        let error = with_causes(error);
+        assert!(error.contains("`ctx.system().sleep(…)`"), "{error}");
     });
 }

@@ -1,6 +1,6 @@
 //! `.wait()` in a handler would block a worker: it is refused at once, and the message is not sent.
 
-use crate::support::within;
+use crate::support::{with_causes, within};
 use zctor::prelude::*;
 use zctor::sending::Undelivered;
 use zctor::spawning::StartError;
@@ -100,7 +100,7 @@ fn wait_in_a_simulated_handler_returns_error() {
     let refused = zctor::sim::Sim::new(1).run(|system| async move {
         let other = Own::spawn(&system, Desk);
         let waits = Own::spawn(&system, Desk);
-        waits.ask(other).await.unwrap_err().to_string()
+        with_causes(waits.ask(other).await.unwrap_err())
     });
     let refused = refused.unwrap();
     assert!(

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::actors::{Idler, IdlerActor};
 use crate::executors;
-use crate::support::{eventually, within};
+use crate::support::{eventually, with_causes, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::spawning::StartError;
@@ -147,7 +147,7 @@ fn failed_future_is_a_failed_start_with_its_error() {
         let store = Store::spawn_from(&system, async { Err::<Disk, _>(not_found()) });
         let error = store.started().wait().unwrap_err();
         assert_eq!(
-            error.to_string(),
+            with_causes(error.clone()),
             "the actor Store#1 did not start: crashed in the future that makes its state: no disk"
         );
         let StartError::Crashed(crash) = error else {
@@ -175,7 +175,7 @@ fn panic_in_the_future_names_its_place() {
             }
         });
         assert_eq!(
-            store.started().wait().unwrap_err().to_string(),
+            with_causes(store.started().wait().unwrap_err()),
             "the actor Store#1 did not start: crashed in the future that makes its state: panicked: head crash"
         );
         system.shutdown().wait().unwrap();
@@ -439,7 +439,7 @@ fn supervisor_does_not_start_when_the_future_of_a_child_fails() {
         let system = quiet();
         let log = Log::default();
         let error = Shop::start(&system, Plan::new(&log, 0..1)).wait();
-        let text = error.unwrap_err().to_string();
+        let text = with_causes(error.unwrap_err());
         assert!(
             text.contains("stock") && text.contains("in the future that makes its state: no disk"),
             "{text}"
@@ -627,7 +627,7 @@ fn supervisor_state_may_come_from_a_future() {
 
         let error = Shop::start_from(&system, async { Err::<Plan, _>(not_found()) });
         assert_eq!(
-            error.wait().unwrap_err().to_string(),
+            with_causes(error.wait().unwrap_err()),
             "the actor Shop#3 did not start: crashed in the future that makes its state: no disk"
         );
         system.shutdown().wait().unwrap();
@@ -663,7 +663,7 @@ fn pool_workers_are_restarted_with_states_from_futures() {
 
         let bad = Store::pool_builder_from(|_index| async { Err::<Disk, _>(not_found()) });
         let bad = bad.size(2).mailbox(5).spawn(&system).unwrap();
-        let text = bad.started().wait().unwrap_err().to_string();
+        let text = with_causes(bad.started().wait().unwrap_err());
         assert!(
             text.contains("in the future that makes its state: no disk"),
             "{text}"

@@ -2,7 +2,7 @@
 //! no other actor.
 
 use crate::executors;
-use crate::support::{Gate, within};
+use crate::support::{Gate, with_causes, within};
 use std::fmt;
 use std::future::Future;
 use std::panic::panic_any;
@@ -185,12 +185,12 @@ fn callers_learn_of_a_crash_whose_text_panics() {
         let plain = Plain::spawn(&system, State::default());
         let error = plain.refuse().wait().unwrap_err();
         let text = "`Refuse` was not answered: the actor Plain#1 crashed in the handler of `Refuse`: an error that cannot be shown";
-        assert_eq!(error.to_string(), text);
+        assert_eq!(with_causes(error), text);
         let reason = plain.stopped().wait().unwrap();
         assert!(matches!(reason, ExitReason::Crashed(_)), "it was caught");
         for error in [
-            plain.put(1).wait().unwrap_err().to_string(),
-            plain.ping().wait().unwrap_err().to_string(),
+            with_causes(plain.put(1).wait().unwrap_err()),
+            with_causes(plain.ping().wait().unwrap_err()),
         ] {
             assert!(error.ends_with("an error that cannot be shown"), "{error}");
         }

@@ -2,7 +2,7 @@
 
 use crate::actors::{Idler, IdlerActor};
 use crate::executors;
-use crate::support::{Gate, eventually, within};
+use crate::support::{Gate, eventually, with_causes, within};
 use std::sync::{Arc, Mutex};
 use zctor::prelude::*;
 use zctor::spawning::StartError;
@@ -226,7 +226,7 @@ fn failing_panicking_or_killed_start_is_reported() {
         let worker = builder(Start::Badly).spawn(&system).unwrap();
         let error = worker.started().wait().unwrap_err();
         let text = "the actor Worker#1 \"main\" did not start: crashed in `on_start`: no gloves";
-        assert_eq!(error.to_string(), text);
+        assert_eq!(with_causes(error), text);
         worker.stopped().wait().unwrap();
 
         // The name is free again.

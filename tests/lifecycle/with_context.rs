@@ -4,6 +4,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::support::with_causes;
 use zctor::prelude::*;
 use zctor::sending::WeakHandle;
 use zctor::sim::Sim;
@@ -197,7 +198,7 @@ fn ask_to_the_own_actor_is_a_deadlock() {
             ctx.handle().child().await?;
             open(ctx, Log::default()).await
         });
-        let error = session.started().wait().unwrap_err().to_string();
+        let error = with_causes(session.started().wait().unwrap_err());
         assert!(error.contains("deadlock"), "{error}");
     });
 }

@@ -2,6 +2,7 @@
 
 use crate::executors;
 use crate::support::{Gate, within};
+use std::error::Error;
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
@@ -20,7 +21,7 @@ impl fmt::Display for NoSuchBook {
     }
 }
 
-impl std::error::Error for NoSuchBook {}
+impl Error for NoSuchBook {}
 
 #[actor]
 enum Library {
@@ -130,7 +131,7 @@ fn ask_returns_the_error_of_the_handler_and_the_actor_lives() {
                 .wait()
                 .unwrap_err()
                 .to_string(),
-            "the handler answered with an error: NoSuchBook(\"Dracula\")"
+            "no such book: Dracula"
         );
         assert_eq!(library.count().wait().unwrap(), 3);
     });
@@ -166,7 +167,11 @@ fn ask_returns_crashed_when_the_handler_panics_or_fails() {
         let error = library.panic().wait().unwrap_err();
         assert_eq!(
             error.to_string(),
-            "`Panic` was not answered: the actor Library#1 crashed in the handler of `Panic`: panicked: the shelf broke"
+            "`Panic` was not answered: the actor Library#1 crashed in the handler of `Panic`"
+        );
+        assert_eq!(
+            error.source().unwrap().to_string(),
+            "panicked: the shelf broke"
         );
         match error {
             AskError::Crashed {
@@ -180,7 +185,11 @@ fn ask_returns_crashed_when_the_handler_panics_or_fails() {
         let error = library.fail().wait().unwrap_err();
         assert_eq!(
             error.to_string(),
-            "`Fail` was not answered: the actor Library#1 crashed in the handler of `Fail`: invalid digit found in string"
+            "`Fail` was not answered: the actor Library#1 crashed in the handler of `Fail`"
+        );
+        assert_eq!(
+            error.source().unwrap().to_string(),
+            "invalid digit found in string"
         );
         match library.stopped().wait().unwrap() {
             ExitReason::Crashed(crash) => {
@@ -235,7 +244,7 @@ fn stopped_error_names_the_reason_of_the_end() {
         let panic = library.panic().send();
         let queued = library.count().send();
         gate.open();
-        let crash = "crashed in the handler of `Panic`: panicked: the shelf broke";
+        let crash = "crashed in the handler of `Panic`";
         let error = panic.wait().unwrap_err().to_string();
         assert!(error.ends_with(crash), "{error}");
         let error = queued.wait().unwrap_err();

@@ -12,7 +12,7 @@ use zctor::spawning::{ActorLabel, StartError};
 use zctor::{BreakerSettings, CircuitBreaker, ExitReason, GuardedError};
 
 use crate::executors;
-use crate::support::{Gate, within};
+use crate::support::{Gate, with_causes, within};
 
 #[actor(mailbox = 1, overflow = reject)]
 enum Archive {
@@ -114,7 +114,17 @@ fn source_text(error: &dyn Error) -> Option<String> {
 fn assert_shown_once(error: impl Error + Send + Sync + 'static) {
     assert!(error.source().is_some(), "{error}");
     let text = error.to_string();
-    assert_eq!(format!("{:?}", Failure::from(error)), text);
+    let causes = std::iter::successors(error.source(), |&it| it.source());
+    let root = causes.last().unwrap().to_string();
+    let whole = format!("{:?}", Failure::from(error));
+    assert!(
+        whole.starts_with(&text) && !whole.contains("caused by"),
+        "{whole}"
+    );
+    assert!(
+        whole == text || whole.matches(&root).count() == 1,
+        "{whole}"
+    );
 }
 
 #[test]
@@ -293,11 +303,7 @@ fn failed_start_offers_all_causes_and_shows_each_once() {
         };
         let archive = Archive::spawn_from(system, state);
         let error: StartError = archive.started().wait().unwrap_err();
-        assert!(
-            error
-                .to_string()
-                .ends_with("no archive: invalid digit found in string")
-        );
+        assert!(with_causes(error.clone()).ends_with("no archive: invalid digit found in string"));
         assert_eq!(source_text(&error).unwrap(), "no archive");
         assert!(
             error

@@ -18,6 +18,7 @@ mod deferred_replies;
 mod departed_callers;
 mod dispatch;
 mod error_causes;
+mod error_messages;
 mod failed_asks;
 mod handles;
 mod maybe_handled;

@@ -104,7 +104,8 @@ fn caller_gets_the_cause() {
         assert!(error.may_have_been_handled());
         let text = error.to_string();
         assert!(text.contains("Meter#1"), "{text}");
-        assert!(text.contains("invalid digit"), "{text}");
+        let cause = std::error::Error::source(&error).unwrap().to_string();
+        assert!(cause.contains("invalid digit"), "{cause}");
     }
     assert_eq!(calls(&sim, &meter), 2);
 }

@@ -15,6 +15,7 @@ use zctor::{Retry, Topic};
 
 use crate::crew::Hand;
 use crate::house::{hand, quiet};
+use crate::support::with_causes;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -251,10 +252,7 @@ fn crash_fails_its_ask_or_its_tells_once() {
     let crashed = desk.panic().wait().unwrap_err();
     let refused = desk.panic().wait().unwrap_err();
     assert_eq!(failures(&sim, "Panic"), [(Refused, 1), (Crashed, 1)]);
-    assert_eq!(
-        texts(&sim, "Panic"),
-        [refused, crashed].map(|error| error.to_string())
-    );
+    assert_eq!(texts(&sim, "Panic"), [refused, crashed].map(with_causes));
     assert_eq!((of(&sim, "Panic").failed, of(&sim, "Panic").errors), (1, 0));
 
     let desk = Desk::spawn(sim.system(), State);

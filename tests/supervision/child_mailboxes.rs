@@ -3,7 +3,7 @@
 
 use crate::actors::{Member, MemberActor};
 use crate::executors;
-use crate::support::within;
+use crate::support::{with_causes, within};
 use zctor::prelude::*;
 use zctor::{ChildError, PoolOf};
 
@@ -161,14 +161,14 @@ fn factory_with_another_capacity_than_declared_is_an_error() {
         assert_eq!(office.declared().capacity(), Some(5));
 
         let error = Office::start(&system, Floor { said: Some(64) }).wait();
-        let text = error.unwrap_err().to_string();
+        let text = with_causes(error.unwrap_err());
         assert!(text.contains("`#[child(mailbox = 64)]`"), "{text}");
         println!("{text}");
         assert!(text.contains("declared"), "{text}");
 
         let error = office.start_visit(Some(64)).wait().unwrap_err();
         assert!(matches!(error, ChildError::NotStarted { .. }), "{error}");
-        let text = error.to_string();
+        let text = with_causes(error);
         assert!(text.contains("`#[child(mailbox = 64)]`"), "{text}");
         system.shutdown().wait().unwrap();
     });

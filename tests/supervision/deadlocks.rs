@@ -1,7 +1,7 @@
 //! Deadlocks with supervisors: handlers and hooks that wait for a start, an end or a supervisor get
 //! an error if the wait closes a cycle. Other waits are never reported.
 
-use crate::support::within;
+use crate::support::{with_causes, within};
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -219,7 +219,7 @@ fn start_that_fails_with_deadlock_names_the_cycle() {
     simulated(|system| async move {
         let shop = Shop::start(&system, Plan::default()).await.unwrap();
         let error = Town::start(&system, Ground(shop)).await.unwrap_err();
-        let error = error.to_string();
+        let error = with_causes(error);
         assert!(error.contains("\"till\" waits for Hand#"), "{error}");
         assert!(error.contains("\"stock\" waits for Market#"), "{error}");
     });

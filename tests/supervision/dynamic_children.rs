@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use crate::crew::{Hand, Log, Worker};
 use crate::executors;
-use crate::support::{eventually, within};
+use crate::support::{eventually, with_causes, within};
 use zctor::ChildError;
 use zctor::prelude::*;
 use zctor::supervising::{ChildState, Restart};
@@ -135,7 +135,10 @@ fn failed_start_leaves_no_dynamic_child() {
         let shop = Shop::start(&system, premises).wait().unwrap();
         *failures.lock().unwrap() = 1;
         let error = shop.start_visit(NotClone("ann".into())).wait().unwrap_err();
-        assert!(error.to_string().contains("not today"), "{error}");
+        assert!(
+            with_causes(error.clone()).contains("not today"),
+            "{error:?}"
+        );
         assert_eq!(names(&shop), ["till"]);
         assert_eq!(system.actor_count(), 2);
         system.shutdown().wait().unwrap();

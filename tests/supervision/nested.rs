@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use crate::crew::{Hand, Log, Worker};
 use crate::executors;
-use crate::support::{eventually, within};
+use crate::support::{eventually, with_causes, within};
 use zctor::prelude::*;
 use zctor::spawning::StartError;
 use zctor::{ChildError, ExitReason};
@@ -109,7 +109,7 @@ fn failed_start_stops_started_siblings_and_names_the_child() {
         *plan.failures.lock().unwrap() = 1;
         let log = plan.log.clone();
         let error = House::start(&system, plan).wait().unwrap_err();
-        let text = error.to_string();
+        let text = with_causes(error.clone());
         assert_eq!(
             text,
             "the actor House#1 did not start: crashed at the start of its children: \

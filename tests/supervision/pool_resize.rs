@@ -10,7 +10,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::counters::{Books, Counter, index, pool, quiet};
-use crate::support::{Gate, eventually, within};
+use crate::support::{Gate, eventually, with_causes, within};
 use zctor::prelude::*;
 use zctor::sending::WeakHandle;
 use zctor::{ActorPool, Batch, ExitReason, PoolOf, ResizeError};
@@ -133,9 +133,10 @@ fn failed_growth_keeps_the_started_workers() {
             "{text}"
         );
         assert!(
-            text.ends_with("did not start: crashed in `on_start`: not today"),
+            text.ends_with("did not start: crashed in `on_start`"),
             "{text}"
         );
+        assert_eq!(with_causes(error), format!("{text}: not today"));
         assert_eq!(pool.len(), 4);
         assert!(pool.is_alive());
         assert_eq!(system.actor_count(), 5);

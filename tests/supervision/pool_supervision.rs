@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::counters::{Books, Counter, index, pool, quiet};
 use crate::executors;
-use crate::support::{Gate, HANG, eventually, rounds, within};
+use crate::support::{Gate, HANG, eventually, rounds, with_causes, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::spawning::StartError;
@@ -189,7 +189,10 @@ fn pool_ends_if_a_worker_does_not_start() {
         let error = pool.started().wait().unwrap_err();
         assert!(matches!(error, StartError::Crashed(_)), "{error}");
         assert!(error.to_string().contains("`worker[0]`"), "{error}");
-        assert!(error.to_string().contains("not today"), "{error}");
+        assert!(
+            with_causes(error.clone()).contains("not today"),
+            "{error:?}"
+        );
         pool.stopped().wait().unwrap();
         assert_eq!(system.actor_count(), 0);
         system.shutdown().wait().unwrap();
@@ -426,7 +429,7 @@ fn pool_can_be_a_dynamic_child() {
         let extra = bank.start_child("extra", extra).wait().unwrap();
         assert_eq!(extra.len(), 2);
         for size in [0, usize::MAX] {
-            let error = bank.start_branch(size).wait().unwrap_err().to_string();
+            let error = with_causes(bank.start_branch(size).wait().unwrap_err());
             let expected = format!("at least one worker, and at most 100,000, not {size}");
             assert!(error.contains(&expected), "{error}");
         }
@@ -444,7 +447,7 @@ fn pool_as_child_accepts_messages_before_its_start() {
         };
         let error = Bank::start(&system, plan).wait().unwrap_err();
         assert!(
-            error.to_string().contains("`#[child(mailbox = 4)]`"),
+            with_causes(error.clone()).contains("`#[child(mailbox = 4)]`"),
             "{error}"
         );
         system.shutdown().wait().unwrap();

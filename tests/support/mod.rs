@@ -111,6 +111,11 @@ impl Gate {
     }
 }
 
+/// Returns the message of an error with its causes, as a log has it.
+pub fn with_causes(error: impl Into<zctor::Failure>) -> String {
+    format!("{:#}", error.into())
+}
+
 /// Waits until `condition` holds.
 pub fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
     for _ in 0..HANG.as_millis() {

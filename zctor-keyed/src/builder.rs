@@ -89,7 +89,7 @@ pub trait SpawnKeyed: Protocol {
     /// let customers = Customer::keyed_from(&system, load);
     /// assert_eq!(customers.get(7).name().wait()?, "Ada");
     /// let error = customers.get(8).name().wait().unwrap_err();
-    /// assert!(error.to_string().contains("no customer has the ID 8"));
+    /// assert_eq!(std::error::Error::source(&error).unwrap().to_string(), "no customer has the ID 8");
     /// # system.shutdown().wait() }
     /// ```
     #[must_use]

@@ -9,6 +9,8 @@ use std::cell::Cell;
 use std::error::Error;
 use std::fmt;
 
+use crate::util::in_full::in_full;
+
 /// The end of the reason of a rejection for which no handler is to blame. It is a part of the string, so that it
 /// passes between nodes of any release.
 #[cfg_attr(not(feature = "extend"), expect(unreachable_pub))]
@@ -231,7 +233,7 @@ impl Failure {
         let mut shown = String::new();
         let mut next = Some(self.as_error() as &(dyn Error + 'static));
         while let Some(error) = next.filter(|it| !it.is::<RefusedByStop>()) {
-            let text = error.to_string();
+            let text = in_full(|| error.to_string());
             if shown.is_empty() || !quotes(&shown, &text) {
                 visit(error, &text);
                 shown = text;
@@ -265,7 +267,7 @@ impl WithCauses<'_> {
             if !all.is_empty() {
                 all.push_str(": ");
             }
-            all.push_str(&describe(error).unwrap_or_else(|| text.to_owned()));
+            all.push_str(&in_full(|| describe(error)).unwrap_or_else(|| text.to_owned()));
         });
         all
     }
@@ -277,9 +279,19 @@ impl fmt::Display for WithCauses<'_> {
     }
 }
 
+/// `{}` formats only the error's own message. `{:#}` adds its causes on the same line, for a log.
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&self.0, f)
+        match f.alternate() {
+            true => WithCauses(self).fmt(f),
+            false => fmt::Display::fmt(&self.0, f),
+        }
+    }
+}
+
+impl AsRef<dyn Error + Send + Sync> for Failure {
+    fn as_ref(&self) -> &(dyn Error + Send + Sync + 'static) {
+        self.as_error()
     }
 }
 

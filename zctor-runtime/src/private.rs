@@ -55,7 +55,9 @@ pub use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 pub use crate::mailbox::conflate::NoLatest;
 pub use crate::messaging::ask::{Ask, ask, guard, guard_strictly};
 pub use crate::messaging::ask_error::AskError;
-pub use crate::messaging::error_text::{ErrorOf, NoText, TextByDebug, TextByDisplay};
+pub use crate::messaging::error_text::{
+    ErrorOf, NoText, TextByBox, TextByDebug, TextByDisplay, TextByError,
+};
 pub use crate::messaging::flush::{FlushError, configure, flush};
 pub use crate::messaging::handle::{Handle, tell};
 pub use crate::messaging::reply_channel::{

@@ -52,7 +52,7 @@ async fn error_restarts_the_child_with_its_queue_until_the_budget_is_used() {
     child.note(2).unwrap();
     let error = failed.await.unwrap_err();
     assert!(
-        matches!(error, AskError::Crashed { .. }) && error.to_string().contains("out of paper")
+        matches!(error, AskError::Crashed { .. }) && format!("{error:?}").contains("out of paper")
     );
     assert_eq!(child.notes().await.unwrap(), [2]);
     child.fail().await.unwrap_err();

@@ -59,7 +59,8 @@ where
                     reason: ExitReason::Shutdown,
                     ..
                 } => SHUT_DOWN.to_owned(),
-                error => catch(|| plain(&error.to_string())).unwrap_or_else(|panic| panic),
+                error => catch(|| plain(&format!("{:#}", Failure::from(error))))
+                    .unwrap_or_else(|panic| panic),
             })?;
             let lent = host.export(actor, None);
             lent.ok_or_else(|| "it is in another system than the cluster's".to_owned())

@@ -15,9 +15,12 @@ pub(crate) async fn guarded(
 ) -> Result<(), StoreError> {
     let mut handler = pin!(handler);
     poll_fn(|cx| match catch(|| handler.as_mut().poll(cx)) {
-        Ok(polled) => {
-            polled.map_err(|failure| StoreError::of_kind(ErrorKind::HandlerFailed, plain(&failure)))
-        }
+        Ok(polled) => polled.map_err(|failure| {
+            StoreError::of_kind(
+                ErrorKind::HandlerFailed,
+                plain(&format_args!("{failure:#}")),
+            )
+        }),
         Err(panic) => Poll::Ready(Err(StoreError::of_kind(
             ErrorKind::Panic,
             format!("it {panic}"),

@@ -39,6 +39,7 @@ pub(crate) trait WatchSource: Send + Sync {
 impl WatchedKey {
     /// Encodes the query.
     pub(crate) fn stream<Q: Remote, T: 'static, E: 'static>(self, message: Q) -> Watch<T, E> {
+        extend::register_errors::<Q>();
         let envelope = extend::envelope(message);
         let message = extend::variant::<Q>(&envelope).name();
         let body = messages::encode::<Q>(&envelope).map_err(RouteError::MessageEncoding);
@@ -135,7 +136,7 @@ impl<T: 'static, E: 'static> PortSink for Decoder<T, E> {
 /// With `Store::join`, the cluster's `message_limit` must be at least 128 KiB.
 #[must_use = "it does nothing unless it is polled; call `.next().await` or `.until(…).await`"]
 #[doc(alias = "subscription")]
-pub struct Watch<T, E = Infallible> {
+pub struct Watch<T, E: 'static = Infallible> {
     source: Box<dyn WatchSource>,
     message: &'static str,
     decode: Decode<T, E>,
@@ -229,7 +230,7 @@ impl<T, E> Stream for Watch<T, E> {
 
 /// The future of [`Watch::until`]. [`Watch`] has an example.
 #[must_use = "it does nothing unless it is awaited"]
-pub struct Until<T, E, F> {
+pub struct Until<T, E: 'static, F> {
     watch: Watch<T, E>,
     condition: F,
     limit: Option<Duration>,

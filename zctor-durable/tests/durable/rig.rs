@@ -126,12 +126,17 @@ pub async fn wallets(store: &Store) -> Durable<Wallet> {
     wallets.await.unwrap()
 }
 
-/// Asserts that `result` is an error whose message has all of `words`, and returns the error.
+/// Asserts that `result` is an error whose message has all of `words`, and returns the error. Of a `Rejected` it reads
+/// the `Debug`, because its message leaves the cause out.
 #[track_caller]
-pub fn fails_with<T: Debug, E: Display>(result: Result<T, E>, words: &[&str]) -> E {
+pub fn fails_with<T: Debug, E: Display + Debug>(result: Result<T, E>, words: &[&str]) -> E {
     let error = result.expect_err("it should fail");
+    let text = match format!("{error:?}") {
+        whole if whole.starts_with("Rejected(") => whole,
+        _ => error.to_string(),
+    };
     for word in words {
-        assert!(error.to_string().contains(word), "no {word:?} in: {error}");
+        assert!(text.contains(word), "no {word:?} in: {text}");
     }
     error
 }

@@ -64,6 +64,12 @@ fn failed_handler_leaves_nothing() {
             ];
             let error = fails_with(notebooks.get("a").run(steps).await, &[word]);
             assert!(matches!(error, AskError::Rejected { .. }), "{error:?}");
+            assert!(
+                error.to_string().ends_with("Notebook[\"a\"] failed"),
+                "{error}"
+            );
+            let cause = std::error::Error::source(&error).unwrap();
+            assert!(cause.to_string().contains(word), "{cause}");
             assert_eq!(lines(&notebooks, "a").await, [1]);
         }
         notebooks

@@ -7,7 +7,7 @@ use crate::postgres::{Folder, Server};
 use crate::rig::{Node, program, succeeds};
 use crate::shelf::Edit::{self, Add, Log};
 use crate::shelf::{Note, Shelf, WIDE_KEYS, assert_keys, is_complete, notes, sql_in, start};
-use crate::support::{HANG, eventually};
+use crate::support::{HANG, eventually, with_causes};
 
 fn block_on<T>(future: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
@@ -43,7 +43,7 @@ fn remedies(node: &Node, shelves: &Durable<Shelf>) -> [String; 2] {
         .find(|(_, it)| it.text.contains("`items`"))
         .unwrap();
     let append = shelves.get(u64::MAX).edit(vec![Log(1, None)]);
-    let refused = append.timeout(HANG).wait().unwrap_err().to_string();
+    let refused = with_causes(append.timeout(HANG).wait().unwrap_err());
     [&omitted.detail, &refused].map(|advice| {
         assert!(advice.contains("restart each node"), "{advice}");
         sql_in(advice).to_owned()

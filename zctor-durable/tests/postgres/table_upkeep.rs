@@ -10,7 +10,7 @@ use crate::postgres::{Server, url_as};
 use crate::rig::{Node, has};
 use crate::shelf::Edit::{Add, Log};
 use crate::shelf::{Note, Shelf, ShelfState, sql_in};
-use crate::support::{HANG, eventually, within};
+use crate::support::{HANG, eventually, with_causes, within};
 
 const BY_KEY: &str = "CREATE TABLE notes (LIKE former INCLUDING ALL) PARTITION BY HASH (key);
     CREATE TABLE even PARTITION OF notes FOR VALUES WITH (MODULUS 2, REMAINDER 0);
@@ -86,7 +86,7 @@ fn history_partitioned_under_a_node_is_purged_and_gets_columns_and_indexes() {
             if create == BY_RANGE {
                 let call = shelves.get(1).edit(vec![Log(100, None)]).timeout(HANG);
                 has(
-                    &call.wait().unwrap_err().to_string(),
+                    &with_causes(call.wait().unwrap_err()),
                     &["no partition", "notes"],
                 );
             }

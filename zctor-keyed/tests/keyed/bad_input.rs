@@ -8,7 +8,7 @@ use zctor_keyed::prelude::*;
 
 use crate::max_active::at_most;
 use crate::room::{Room, RoomState, rooms, simulate};
-use crate::support::within;
+use crate::support::{with_causes, within};
 use crate::traffic::{Books, Bounded, Note};
 use crate::{MS, SECOND};
 
@@ -79,7 +79,7 @@ fn hanging_factory_fails_at_the_start_timeout_and_blocks_no_other_key() {
         let stuck = rooms.get("stuck").name().send();
         rooms.get("other").name().await.unwrap();
         assert!(system.elapsed().is_zero());
-        let error = stuck.await.unwrap_err().to_string();
+        let error = with_causes(stuck.await.unwrap_err());
         assert!(error.contains("`start_timeout` of 1s"), "{error}");
         assert_eq!(system.elapsed(), SECOND);
     });

@@ -10,6 +10,7 @@ use zctor::sim::SimSystem;
 use zctor_keyed::prelude::*;
 
 use crate::room::{Room, RoomState, rooms, simulate};
+use crate::support::with_causes;
 use crate::{MS, SECOND};
 
 /// Crashes the key `a` several times without keeping a handle, and returns the time until it starts again.
@@ -110,7 +111,8 @@ fn failed_on_start_or_panicking_factory_gives_its_error_to_the_caller() {
         for (key, why) in [("cellar", "is flooded"), ("attic", "is locked")] {
             let error = rooms.get(key).name().await.unwrap_err();
             assert!(error.is_stopped(), "{error}");
-            assert!(error.to_string().contains(why), "{error}");
+            assert!(!error.to_string().contains(why), "{error}");
+            assert!(with_causes(error).contains(why));
         }
         assert_eq!(rooms.get("hall").name().await.unwrap(), "hall");
     });

@@ -6,7 +6,7 @@ use zctor::prelude::*;
 use zctor_keyed::prelude::*;
 
 use crate::room::{IDLE, Room, RoomState, active, rooms, run, simulate, slow_to_stop};
-use crate::support::{rounds, within};
+use crate::support::{rounds, with_causes, within};
 use crate::{MS, SECOND, executors};
 
 #[test]
@@ -165,7 +165,7 @@ fn shutdown_handles_accepted_messages_and_refuses_later_ones() {
 fn key_of_a_spawned_actor_panics_with_the_remedy() {
     simulate(|system| async move {
         let room = Room::spawn(&system, RoomState::default());
-        let error = room.name().await.unwrap_err().to_string();
+        let error = with_causes(room.name().await.unwrap_err());
         assert!(error.contains("start it with `Room::keyed("), "{error}");
     });
 }

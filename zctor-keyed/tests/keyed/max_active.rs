@@ -7,7 +7,7 @@ use zctor::sim::Sim;
 use zctor_keyed::prelude::*;
 
 use crate::room::{Log, Room, active, simulate};
-use crate::support::rounds;
+use crate::support::{rounds, with_causes};
 use crate::{MS, SECOND};
 
 pub fn at_most(limit: usize, system: &System) -> (Keyed<Room>, Log) {
@@ -97,7 +97,7 @@ fn key_that_waits_too_long_fails_with_the_reason() {
         let (rooms, _) = at_most(1, &system);
         let waiting = rooms.get("a").wait().send();
         system.sleep(MS).await;
-        let error = rooms.get("b").name().await.unwrap_err().to_string();
+        let error = with_causes(rooms.get("b").name().await.unwrap_err());
         assert!(error.contains("`max_active` allows stayed busy"), "{error}");
         assert_eq!(system.elapsed(), 30 * SECOND + MS);
         drop(waiting);

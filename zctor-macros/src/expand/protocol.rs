@@ -287,13 +287,13 @@ fn row(actor: &Actor, number: usize, variant: &Variant) -> TokenStream {
         true => quote!(#zp::Variant::deferred(#row)),
         false => row,
     };
-    // Formats the error, for the report of a handler that fails.
+    // Only this code can see whether the error has `Display` and `Error`.
     let row = match variant.ask.as_ref().and_then(|ask| ask.error.as_ref()) {
         Some(error) => {
             let given = local("error");
             quote!(#zp::Variant::fails(#row, |#given| {
-                use #zp::{NoText as _, TextByDebug as _, TextByDisplay as _};
-                (&&&#zp::ErrorOf::<#error>::NEW).text(#given)
+                use #zp::{NoText as _, TextByBox as _, TextByDebug as _, TextByDisplay as _, TextByError as _};
+                (&&&&&#zp::ErrorOf::<#error>::NEW).text(#given)
             }))
         }
         None => row,

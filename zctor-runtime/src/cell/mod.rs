@@ -38,7 +38,7 @@ use crate::cell::core::Profile;
 use crate::children::spec::Supervision;
 use crate::children::table::ChildTable;
 use crate::mailbox::Mailbox;
-use crate::protocol::{Protocol, QueueOf, Thread};
+use crate::protocol::{Protocol, QueueOf, Thread, declared_errors};
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 use crate::system::stacks::ALWAYS_FITS;
@@ -120,6 +120,7 @@ impl<P: Protocol> Cell<P> {
         mailbox: crate::protocol::Mailbox,
         supervision: Option<&Supervision>,
     ) -> Arc<Cell<P>> {
+        declared_errors::register::<P>();
         let cell = Arc::new(Cell {
             core: Core::new(system, name, Self::PROFILE, mailbox.overflow()),
             mailbox: Mailbox::new(mailbox.capacity()),
@@ -150,6 +151,7 @@ impl<P: Protocol> Cell<P> {
             let bytes = size_of::<P::Envelope>();
             system.check_message_size(TypeId::of::<P>(), P::NAME, bytes, dedicated);
         }
+        declared_errors::register::<P>();
         let cell = Arc::new_cyclic(|cell: &Weak<Cell<P>>| {
             let mut core = Core::new(system, None, Self::PROFILE, P::MAILBOX.overflow());
             core.demand = Some(Box::new(on_demand::demand::Demand::new(

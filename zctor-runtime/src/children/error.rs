@@ -8,6 +8,7 @@ use crate::child_name::ChildName;
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::ExitReason;
+use crate::exit::brief::Brief;
 use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::util::catch_panic::Contained;
@@ -149,8 +150,9 @@ impl fmt::Display for ChildError {
                 reason,
             } => write!(
                 f,
-                "the child `{child}` of {supervisor}, {}, did not start: {reason}",
-                actor.short()
+                "the child `{child}` of {supervisor}, {}, did not start: {}",
+                actor.short(),
+                Brief(reason)
             ),
             ChildError::OnlyOnce { supervisor, child } => write!(
                 f,

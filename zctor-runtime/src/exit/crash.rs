@@ -16,6 +16,7 @@ use crate::failure::{Failure, RefusedByStop, WithCauses};
 use crate::id::ActorLabel;
 use crate::util::backports::floor_char_boundary;
 use crate::util::catch_panic::{self, Contained};
+use crate::util::in_full::in_full;
 
 /// The panic or error that crashed an actor.
 #[derive(Clone)]
@@ -268,7 +269,7 @@ impl Crash {
     pub fn cause(&self) -> String {
         match &*self.0.cause {
             Cause::Panic(text, _) | Cause::Ask(_, text) => text.clone(),
-            Cause::Error(failure) => failure.to_string(),
+            Cause::Error(failure) => in_full(|| failure.to_string()),
         }
     }
 

@@ -1,6 +1,7 @@
 //! How an actor ended. Everything that reports an end uses these types, so the folder uses
 //! only `util`, `failure`, `id` and `child_name`. Begin with [`ExitReason`].
 
+pub(crate) mod brief;
 pub(crate) mod crash;
 pub(crate) mod poll_errors;
 
@@ -303,15 +304,6 @@ impl fmt::Display for Fate<'_> {
             Some(reason @ ExitReason::Linked(_)) => write!(f, "was {reason}"),
             Some(reason) => reason.fmt(f),
         }
-    }
-}
-
-/// Displays why an actor refuses a message: it has exited for this reason, or is stopping.
-pub(crate) struct HasExited<'a>(pub(crate) &'a ActorLabel, pub(crate) Option<&'a ExitReason>);
-
-impl fmt::Display for HasExited<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the actor {} {}", self.0, Fate(self.1))
     }
 }
 

@@ -12,6 +12,7 @@
 
 use std::any::Any;
 use std::error::Error;
+use std::fmt;
 use std::sync::Mutex;
 
 use crate::exit::crash::{Cause, Crash};
@@ -23,9 +24,27 @@ use crate::util::catch_panic;
 /// and so the state of an actor that keeps one.
 pub(crate) type CrashReceiver = Mutex<oneshot::AsyncReceiver<Crash>>;
 
-/// Returns the text of the error that one message was answered with, from an
-/// [`AskError::Failed`](crate::AskError::Failed); None for every other error.
-pub(crate) type ErrorText = fn(AnyError<'_>) -> Option<String>;
+/// Returns the declared error of one variant; None for every other value.
+pub(crate) type ErrorText = fn(AnyError<'_>) -> Option<Declared<'_>>;
+
+/// A declared error, by the best trait that it has. It displays as reports show it.
+#[allow(missing_debug_implementations)]
+#[derive(Clone, Copy)]
+pub enum Declared<'a> {
+    /// Its message, and the error whose `source()` it has.
+    Error(&'a dyn fmt::Display, &'a (dyn Error + 'static)),
+    Display(&'a dyn fmt::Display),
+    Debug(&'a dyn fmt::Debug),
+}
+
+impl fmt::Display for Declared<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Declared::Error(error, _) | Declared::Display(error) => error.fmt(f),
+            Declared::Debug(error) => write!(f, "{error:?}"),
+        }
+    }
+}
 
 /// A value that may be the declared error of a variant, or hold it.
 #[derive(Clone, Copy, Debug)]

@@ -3,7 +3,7 @@
 use crate::messaging::ask::Ask;
 use crate::messaging::handle::{Handle, tell};
 use crate::messaging::tell_error::TellError;
-use crate::protocol::{Attachment, Kind, Protocol, Variant};
+use crate::protocol::{Attachment, Kind, Protocol, Variant, declared_errors};
 
 /// A message of the protocol `P` as it is queued: its fields, and the reply port of an ask.
 pub type Envelope<P> = <P as Protocol>::Envelope;
@@ -16,6 +16,12 @@ pub fn variant<P: Protocol>(envelope: &Envelope<P>) -> &'static Variant {
 /// Returns the envelope of a message that has no caller.
 pub fn envelope<P: Protocol>(message: P) -> Envelope<P> {
     message.seal()
+}
+
+/// Lets the declared errors of `P` be displayed, for a request that has no handle.
+#[doc(hidden)]
+pub fn register_errors<P: Protocol>() {
+    declared_errors::register::<P>();
 }
 
 /// Queues an envelope like [`Handle::tell`]. Returns false if it was refused, and is dropped.

@@ -29,7 +29,7 @@ pub(crate) const fn has_guards<P: Protocol>() -> bool {
 }
 
 /// The circuit breaker and the rate limit of one ask.
-pub(crate) struct Guard<E> {
+pub(crate) struct Guard<E: 'static> {
     call: Call,
     ignores: Ignores<E>,
 }

@@ -69,7 +69,7 @@ use crate::util::cold_option::ColdOption;
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or sent with `.send()`"]
 #[doc(alias = "call")]
 #[repr(C)]
-pub struct Ask<P: Protocol, T, E = Infallible> {
+pub struct Ask<P: Protocol, T, E: 'static = Infallible> {
     /// Has the message until it is queued, and keeps the actor alive.
     delivery: Delivery<P>,
     /// Its circuit breaker and its rate limit.
@@ -582,7 +582,7 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 /// # Cancel safety
 /// If the future is dropped, the handler still runs, with the exceptions that [`Ask`] names.
 #[must_use = "it has the reply, or the error if the ask was refused; await it, or wait for it with `.wait()`"]
-pub struct Sent<T, E = Infallible> {
+pub struct Sent<T, E: 'static = Infallible> {
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
     guard: ColdOption<Guard<E>>,

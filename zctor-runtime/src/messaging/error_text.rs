@@ -1,15 +1,16 @@
-//! Texts of the errors that asks are answered with, by the traits that these errors have.
+//! Finds the traits that a declared error has, although `AskError` demands only `Debug`.
 //!
-//! Generated code calls `(&&&ErrorOf::<E>::NEW).text(error)` with the three traits in scope. The
-//! compiler chooses the first that fits: `Display`, `Debug`, or no text.
+//! Generated code calls `(&&&&&ErrorOf::<E>::NEW).text(error)` with the five traits in scope. The
+//! compiler chooses the first that fits: `Error`, a box of an error, `Display`, `Debug`, or nothing.
 
+use std::error::Error;
 use std::fmt::{Debug, Display};
 use std::marker::PhantomData;
 
-use crate::exit::poll_errors::AnyError;
+use crate::exit::poll_errors::{AnyError, Declared};
 use crate::messaging::ask_error::AskError;
 
-/// Selects the text for errors of the type `E`.
+/// Selects the traits of errors of the type `E`.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct ErrorOf<E>(PhantomData<fn() -> E>);
@@ -19,29 +20,58 @@ impl<E> ErrorOf<E> {
     pub const NEW: Self = ErrorOf(PhantomData);
 }
 
-/// Text of an `E` with `Display`.
+/// For an `E` that implements `Error`.
 #[doc(hidden)]
-pub trait TextByDisplay {
-    /// Returns the text of the `E` in an `AskError::Failed`.
-    fn text(&self, error: AnyError<'_>) -> Option<String>;
+pub trait TextByError {
+    /// Returns the `E` that `error` is or holds.
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>>;
 }
 
-impl<E: Display + Debug + 'static> TextByDisplay for &&ErrorOf<E> {
-    fn text(&self, error: AnyError<'_>) -> Option<String> {
-        failed::<E>(error).map(ToString::to_string)
+impl<E: Error + 'static> TextByError for &&&&ErrorOf<E> {
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>> {
+        failed::<E>(error).map(|error| Declared::Error(error, error))
     }
 }
 
-/// Text of an `E` with `Debug`.
+/// For an `E` that holds any error, such as `Failure` or anyhow's error.
+#[doc(hidden)]
+pub trait TextByBox {
+    /// Returns the `E` that `error` is or holds.
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>>;
+}
+
+impl<E> TextByBox for &&&ErrorOf<E>
+where
+    E: AsRef<dyn Error + Send + Sync> + Display + Debug + 'static,
+{
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>> {
+        failed::<E>(error).map(|error| Declared::Error(error, error.as_ref()))
+    }
+}
+
+/// For an `E` with `Display`.
+#[doc(hidden)]
+pub trait TextByDisplay {
+    /// Returns the `E` that `error` is or holds.
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>>;
+}
+
+impl<E: Display + Debug + 'static> TextByDisplay for &&ErrorOf<E> {
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>> {
+        failed::<E>(error).map(|error| Declared::Display(error))
+    }
+}
+
+/// For an `E` with `Debug`.
 #[doc(hidden)]
 pub trait TextByDebug {
-    /// Returns the text of the `E` in an `AskError::Failed`.
-    fn text(&self, error: AnyError<'_>) -> Option<String>;
+    /// Returns the `E` that `error` is or holds.
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>>;
 }
 
 impl<E: Debug + 'static> TextByDebug for &ErrorOf<E> {
-    fn text(&self, error: AnyError<'_>) -> Option<String> {
-        failed::<E>(error).map(|error| format!("{error:?}"))
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>> {
+        failed::<E>(error).map(|error| Declared::Debug(error))
     }
 }
 
@@ -49,11 +79,11 @@ impl<E: Debug + 'static> TextByDebug for &ErrorOf<E> {
 #[doc(hidden)]
 pub trait NoText {
     /// Returns None.
-    fn text(&self, error: AnyError<'_>) -> Option<String>;
+    fn text<'a>(&self, error: AnyError<'a>) -> Option<Declared<'a>>;
 }
 
 impl<E> NoText for ErrorOf<E> {
-    fn text(&self, _: AnyError<'_>) -> Option<String> {
+    fn text<'a>(&self, _: AnyError<'a>) -> Option<Declared<'a>> {
         None
     }
 }

@@ -29,7 +29,7 @@ use crate::util::platform::Instant;
 pub(crate) type Ignores<E> = Option<fn(&AskError<E>) -> bool>;
 
 /// The admission of an ask, with all that counts its outcome. The caller, the message and the reply channel share it.
-pub(super) struct Judge<E> {
+pub(super) struct Judge<E: 'static> {
     pub(super) admission: Admission,
     pub(super) actor: Weak<dyn AnyActor>,
     pub(super) message: &'static str,

@@ -30,7 +30,7 @@ use crate::util::platform::Instant;
 // The times come last, here and in `Ask`. Fields behind their padding are zeroed by a misaligned
 // write, which stalls the first poll.
 #[repr(C)]
-pub(crate) struct Answer<T, E> {
+pub(crate) struct Answer<T, E: 'static> {
     reply: Receiver<Outcome<T, E>>,
     rare: ColdOption<Box<Rare>>,
     note: Note,

@@ -61,7 +61,7 @@ use crate::util::platform::Instant;
 /// # system.shutdown().wait() }
 /// ```
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or sent with `.send()`"]
-pub struct IdempotentAsk<P: Protocol, T, E = Infallible> {
+pub struct IdempotentAsk<P: Protocol, T, E: 'static = Infallible> {
     handle: Handle<P>,
     make: Make<P, T, E>,
     limit: Option<Duration>,
@@ -186,7 +186,7 @@ impl<P: Protocol, T, E> fmt::Debug for IdempotentAsk<P, T, E> {
 /// # Cancel safety
 /// Like [`Ask`]. If the future is dropped between two attempts, no further attempt is made.
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or sent with `.send()`"]
-pub struct Retrying<P: Protocol, T, E = Infallible> {
+pub struct Retrying<P: Protocol, T, E: 'static = Infallible> {
     ask: IdempotentAsk<P, T, E>,
     policy: Retry,
     /// Chooses the errors to retry after, in place of the default.
@@ -213,7 +213,7 @@ impl Drop for Retried {
 
 type When<E> = Box<dyn FnMut(&AskError<E>) -> bool + Send>;
 
-enum State<P: Protocol, T, E> {
+enum State<P: Protocol, T, E: 'static> {
     Before,
     Trying(Box<Ask<P, T, E>>),
     /// The first try failed before this was polled.

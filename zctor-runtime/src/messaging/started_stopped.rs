@@ -11,6 +11,7 @@ use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::executor::budget::DelayedError;
+use crate::exit::brief::Brief;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
 use crate::protocol::Protocol;
@@ -92,7 +93,8 @@ impl Drop for Watch {
 /// let system = System::new()?;
 /// Lamp::spawn(&system, LampState { socket: Some(1) }).started().wait()?;
 /// let error = Lamp::spawn(&system, LampState { socket: None }).started().wait().unwrap_err();
-/// assert_eq!(error.to_string(), "the actor Lamp#2 did not start: crashed in `on_start`: no socket");
+/// assert_eq!(error.to_string(), "the actor Lamp#2 did not start: crashed in `on_start`");
+/// assert_eq!(std::error::Error::source(&error).unwrap().to_string(), "no socket");
 /// # system.shutdown().wait() }
 /// ```
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
@@ -166,7 +168,7 @@ impl<P: Protocol> fmt::Debug for Started<P> {
     }
 }
 
-/// The error of an actor that did not start.
+/// The error of an actor that did not start. The message of a crash is its `source()`.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -218,12 +220,13 @@ impl fmt::Display for StartError {
             StartError::Crashed(crash) => {
                 write!(
                     f,
-                    "the actor {} did not start: crashed {crash}",
-                    crash.actor()
+                    "the actor {} did not start: {}",
+                    crash.actor(),
+                    Brief(format_args!("crashed {crash}"))
                 )
             }
             StartError::Ended { actor, reason } => {
-                write!(f, "the actor {actor} did not start: {reason}")
+                write!(f, "the actor {actor} did not start: {}", Brief(reason))
             }
             StartError::Deadlock { actor, cycle } => {
                 write!(f, "the actor {actor} cannot start yet: deadlock: {cycle}")

@@ -13,7 +13,10 @@ use std::time::Duration;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::deadlock::cycle::WaitCycle;
-use crate::exit::{ExitReason, HasExited};
+use crate::exit::ExitReason;
+#[cfg(feature = "extend")]
+use crate::exit::brief::Brief;
+use crate::exit::brief::HasExited;
 use crate::failure::note_undelivered;
 use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
@@ -26,7 +29,7 @@ use crate::system::registry::AnyActor;
 /// The error of a tell that was not delivered. It contains the message, so that you can retry.
 ///
 /// It implements `std::error::Error` for every protocol, even if the messages are neither `Debug`
-/// nor `Sync`.
+/// nor `Sync`. If the actor has crashed, the error names the handler, and has the crash's message as its `source()`.
 ///
 /// ```
 /// # use zctor::prelude::*;
@@ -328,7 +331,7 @@ impl fmt::Display for Refusal {
             Refused::CircuitOpen(open) => open.fmt(f),
             Refused::WaitInHandler(refused) => refused.fmt(f),
             #[cfg(feature = "extend")]
-            Refused::Remote(problem) => write!(f, "{actor}: {problem}"),
+            Refused::Remote(problem) => write!(f, "{actor}: {}", Brief(problem)),
         }
     }
 }

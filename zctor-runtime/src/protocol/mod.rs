@@ -2,13 +2,15 @@
 //!
 //! Begin here, then read `variant.rs` (the rows of the table of messages) and `actor_options.rs`.
 //! `any_reply.rs` is for code that answers messages of any protocol, such as probes,
-//! `exit_report.rs` for answers of other nodes, and `content.rs` for traces. `habits.rs`, `type_checks.rs` and
+//! `exit_report.rs` for answers of other nodes, `content.rs` for traces, and `declared_errors.rs` for
+//! the messages of errors. `habits.rs`, `type_checks.rs` and
 //! `parameter_names.rs` exist for the compiler's messages. The runtime is generic over `Protocol`,
 //! so this folder uses only settings and values of the folders below it.
 
 pub(crate) mod actor_options;
 pub(crate) mod any_reply;
 pub(crate) mod content;
+pub(crate) mod declared_errors;
 #[cfg(feature = "extend")]
 pub(crate) mod exit_report;
 pub(crate) mod habits;

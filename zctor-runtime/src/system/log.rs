@@ -15,6 +15,7 @@ use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::executor::{Executor, Job, in_real_time, write_report};
 use crate::system::log_entry::{Level, LogEntry, printable};
 use crate::util::catch_panic;
+use crate::util::in_full::in_full;
 use crate::util::line_limit::LineLimit;
 use crate::util::lock::lock;
 use crate::util::platform::{IN_BROWSER, Instant};
@@ -121,7 +122,7 @@ impl Log {
             return self.count_later();
         };
         self.write_left_out(entry.kind, entry.on_stderr, left_out);
-        self.write(entry, Some(printable(text)));
+        self.write(entry, Some(in_full(|| printable(text))));
         if entry.level == Level::Error {
             self.outlets().for_each(|outlet| outlet.catch_up(CATCH_UP));
         }

@@ -5,6 +5,7 @@ pub(crate) mod backports;
 pub(crate) mod catch_panic;
 pub(crate) mod cold_option;
 pub(crate) mod holds;
+pub(crate) mod in_full;
 pub(crate) mod line_limit;
 pub(crate) mod lock;
 pub(crate) mod ordered_map;

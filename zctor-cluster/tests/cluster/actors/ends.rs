@@ -6,6 +6,7 @@ use zctor::stopping::Place;
 
 use super::net::{MOMENT, SECOND, simulate};
 use super::store::{Shelf, Store, Tie, assert_names, end, share, shared, store};
+use crate::support::with_causes;
 
 #[test]
 fn stop_and_kill_mean_the_remote_actor() {
@@ -38,10 +39,14 @@ fn stop_and_kill_mean_the_remote_actor() {
 fn crash_reaches_the_caller_and_the_handle_with_its_reason() {
     simulate(|_, a, b| {
         let (_, remote) = shared(b, a);
-        assert_names(
-            &remote.panic().wait().unwrap_err(),
-            &["@b", "crashed", "as asked"],
+        let error = remote.panic().wait().unwrap_err();
+        assert!(
+            error
+                .to_string()
+                .ends_with("@b\" crashed in the handler of `Panic`"),
+            "{error}"
         );
+        assert_names(&with_causes(error), &["as asked"]);
         let ExitReason::Crashed(crash) = end(&remote) else {
             panic!("no crash")
         };

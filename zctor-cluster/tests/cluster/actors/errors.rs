@@ -8,6 +8,7 @@ use zctor_cluster::{ClusterError, JoinError};
 
 use super::net::{MOMENT, SECOND, simulate, simulate_once};
 use super::store::{Store, StoreHandle, assert_names, shared, store};
+use crate::support::with_causes;
 
 /// A value whose serde code fails: 1 when it is written, 2 when it is read.
 #[derive(Debug)]
@@ -246,7 +247,8 @@ fn resumed_error_on_another_node_names_its_cause() {
         let meter = a.lookup::<Meter>("meter").wait()?;
         let error = meter.add("x".to_owned()).wait().unwrap_err();
         assert!(matches!(error, AskError::HandlerFailed { .. }), "{error}");
-        assert_names(&error, &["meter@b", "invalid digit"]);
+        assert!(error.to_string().ends_with("\"meter@b\" failed"), "{error}");
+        assert_names(&with_causes(error), &["invalid digit"]);
         assert_eq!(meter.add("2".to_owned()).wait()?, 7);
         Ok(())
     });

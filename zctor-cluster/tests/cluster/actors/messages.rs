@@ -47,6 +47,7 @@ fn remote_handle_has_tells_asks_errors_and_deferred_replies() {
             assert_eq!(remote.pop().wait()?, item);
         }
         assert!(matches!(remote.pop().wait(), Err(AskError::Failed(error)) if error == "empty"));
+        assert_eq!(remote.pop().wait().unwrap_err().to_string(), "empty");
         let later = remote.later().send();
         assert!(remote.resolve(Some(7)).wait()?);
         assert_eq!(later.wait()?, 7);

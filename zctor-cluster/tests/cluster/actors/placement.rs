@@ -8,6 +8,7 @@ use zctor_cluster::{Cluster, ClusterError};
 
 use super::net::{Net, SECOND, simulate};
 use super::store::{Shelf, Store, assert_names};
+use crate::support::with_causes;
 
 /// Registers a kind whose actors hold `mark`.
 fn offer(node: &Cluster, mark: u32) {
@@ -95,7 +96,7 @@ fn pool_whose_kind_fails_on_all_nodes_does_not_start() {
     simulate(|_, a, b| {
         offer_broken(b);
         let error = pool(a, 2).started().wait().unwrap_err();
-        assert_names(&error, &["a setting is missing"]);
+        assert_names(&with_causes(error), &["a setting is missing"]);
         Ok(())
     });
 }
@@ -104,7 +105,10 @@ fn pool_whose_kind_fails_on_all_nodes_does_not_start() {
 fn pool_waits_for_its_kind_but_not_forever() {
     simulate(|net, a, b| {
         let (early, began) = (pool(a, 2), a.system().now());
-        assert_names(&early.started().wait().unwrap_err(), &["\"store\""]);
+        assert_names(
+            &with_causes(early.started().wait().unwrap_err()),
+            &["\"store\""],
+        );
         assert_eq!((a.system().now() - began).as_secs(), 15);
         let pool = pool(a, 2);
         net.pass(SECOND * 10);

@@ -8,6 +8,7 @@ use super::shelf::{
 };
 use super::until_complete;
 use crate::rig::{fails_with, in_memory_once, on_file};
+use crate::support::with_causes;
 use crate::{MINUTE, MS, SECOND};
 
 const OMITTED: &str = "the view `items` lacks the keys above `i64::MAX`";
@@ -46,7 +47,7 @@ fn narrow_tables_name_the_sql_that_widens_them() {
         }
         assert_eq!(rig.problems().await, [OMITTED]);
         let refused = shelves.get(u64::MAX).edit(vec![Log(1, None)]).await;
-        let for_notes = fails_with(refused, &["`notes`", "restart each node"]).to_string();
+        let for_notes = with_causes(fails_with(refused, &["`notes`", "restart each node"]));
         rig.stop().await;
 
         let shelves = start(&rig.open().await).await;

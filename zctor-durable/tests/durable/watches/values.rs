@@ -118,6 +118,7 @@ fn declared_error_is_an_item_and_ends_until() {
             second().until(|_| true).await,
             Err(AskError::Failed(0))
         ));
+        assert_eq!(second().until(|_| true).await.unwrap_err().to_string(), "0");
         let mut watch = second();
         for count in 0..2 {
             assert_eq!(

@@ -96,7 +96,7 @@ pub fn check(store: &Store, is_sealed: bool) {
     assert_eq!((cents, tier), (65, Tier::Plain));
 
     if is_sealed {
-        let error = contents("gold").unwrap_err().to_string();
+        let error = format!("{:?}", contents("gold").unwrap_err());
         assert!(error.contains("does not know the variant"), "{error}");
     } else {
         assert_eq!(contents("gold").unwrap(), (100, Tier::Unknown, vec![]));

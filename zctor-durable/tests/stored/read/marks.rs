@@ -91,7 +91,7 @@ pub fn check(store: &Store) {
     inbox.wait().unwrap();
 
     let refused = profiles.get("rich").visit(1).wait();
-    let error = refused.unwrap_err().to_string();
+    let error = format!("{:?}", refused.unwrap_err());
     assert!(error.contains("points"), "{error}");
 
     let plain = profiles.get("plain");

@@ -5,6 +5,7 @@ use zctor::test::Probe;
 use zctor_raft::HaltKind;
 
 use super::*;
+use crate::support::with_causes;
 
 #[test]
 fn time_and_random_numbers_agree_on_all_replicas() {
@@ -31,11 +32,15 @@ fn errors_are_replies_and_keep_the_state() {
     let journal = world.journals()[1].handle();
     assert_eq!(world.run(journal.unique(4)).unwrap(), 1);
     let declared = world.run(journal.unique(4)).unwrap_err();
+    assert_eq!(declared.to_string(), "4 is taken");
     assert_eq!(declared.into_failed().unwrap(), "4 is taken");
     let other = world.run(journal.parse("x".into())).unwrap_err();
     assert!(matches!(other, AskError::Rejected { .. }));
-    assert_says(&other, "invalid digit");
-    assert_says(&world.run(journal.at(9)).unwrap_err(), "`At` panicked");
+    let panicked = world.run(journal.at(9)).unwrap_err();
+    for (error, cause) in [(other, "invalid digit"), (panicked, "`At` panicked")] {
+        assert!(error.to_string().ends_with(" failed"), "{error}");
+        assert_says(&with_causes(error), cause);
+    }
     assert_eq!(world.run(journal.notes()).unwrap(), [4]);
 }
 

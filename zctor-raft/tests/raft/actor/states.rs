@@ -7,6 +7,7 @@ use std::io::{self, Read, Write};
 use zctor_raft::{HaltKind, Snapshot};
 
 use super::*;
+use crate::support::with_causes;
 
 #[actor(replicated)]
 enum Stepper {
@@ -228,7 +229,7 @@ fn checked_replica_undoes_a_query_that_writes() {
     let replica = world.start(ALONE, Swapper::replicate_checked, Cell::new(0));
     let swapper = replica.unwrap().handle();
     assert_says(
-        &world.run(swapper.swap(1)).unwrap_err(),
+        &with_causes(world.run(swapper.swap(1)).unwrap_err()),
         "changed the state",
     );
     assert_eq!(world.run(swapper.swap(0)).unwrap(), 0);

@@ -115,9 +115,10 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     ///
     /// let lost = Journal::spawn_from(&system, create(folder.join("no/such/folder")));
     /// let error = lost.started().wait().unwrap_err();
-    /// assert!(error.to_string().starts_with(
-    ///     "the actor Journal#2 did not start: crashed in the future that makes its state: "
-    /// ));
+    /// assert_eq!(
+    ///     error.to_string(),
+    ///     "the actor Journal#2 did not start: crashed in the future that makes its state"
+    /// );
     /// system.shutdown().wait()?;
     /// assert_eq!(std::fs::read_to_string(folder.join("journal"))?, "opened\n");
     /// # std::fs::remove_dir_all(folder)?;

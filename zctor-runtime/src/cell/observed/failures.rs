@@ -15,6 +15,7 @@ use crate::metrics::actor::ActorMeter;
 use crate::metrics::failures::{FailureKind, LastError, Outcomes};
 use crate::protocol::Variant;
 use crate::util::catch_panic;
+use crate::util::in_full::in_full;
 
 impl Core {
     /// Returns the counters of a variant, or else those of values that never became a message. None
@@ -37,7 +38,7 @@ impl Core {
         };
         // The text comes first, so that a reader who sees the first failure also finds a text.
         if message.is_some() {
-            self.keep_text(outcomes, Some(kind), &|| Some(truncate(error)));
+            self.keep_text(outcomes, Some(kind), &|| Some(in_full(|| truncate(error))));
         }
         outcomes.add_failures(kind, count, self.is_ending());
     }
@@ -60,7 +61,8 @@ impl Core {
             self.keep_text(outcomes, None, &|| {
                 let text_of = variant.error_text()?;
                 // The error's `Display` is the user's code.
-                let text = catch_panic::catch(|| text_of(AnyError::Declared(error)))??;
+                let text = || Some(text_of(AnyError::Declared(error))?.to_string());
+                let text = catch_panic::catch(|| in_full(text))??;
                 Some(truncate(&text))
             });
             outcomes.errors.fetch_add(1, Relaxed);

@@ -111,12 +111,16 @@ impl<E> AskError<E> {
     /// Returns the error of an ask whose handler has failed.
     pub(crate) fn of_crash(crash: Option<Crash>, actor: ActorLabel, message: &'static str) -> Self {
         match crash {
-            Some(failed) if failed.is_resumed() => AskError::HandlerFailed {
-                actor,
-                message,
-                cause: failed.cause().into(),
-                details: Details::NONE,
-            },
+            Some(failed) if failed.is_resumed() => {
+                let cause = failed.cause();
+                let error = AskError::HandlerFailed {
+                    actor,
+                    message,
+                    cause: cause.as_str().into(),
+                    details: Details::NONE,
+                };
+                error.caused_by(&cause)
+            }
             crash => AskError::Crashed {
                 actor,
                 message,

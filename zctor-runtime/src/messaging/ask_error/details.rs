@@ -19,6 +19,8 @@ pub(crate) struct Facts {
     /// The code of `extend::refuse`, or 0.
     #[cfg(feature = "extend")]
     pub(crate) code: u8,
+    /// The message of a panic or of an undeclared error, which the variant has only as a string.
+    pub(crate) cause: Option<Failure>,
     /// The error of the ask that this one was forwarded as.
     pub(crate) forward_error: Option<Failure>,
 }

@@ -3,6 +3,7 @@
 mod conversions;
 pub(super) mod count;
 pub(super) mod details;
+mod name;
 pub(crate) mod passing_on;
 #[cfg(feature = "extend")]
 mod routed;
@@ -25,6 +26,9 @@ use crate::messaging::ask_error::details::Details;
 /// [`may_have_been_handled`](AskError::may_have_been_handled) can be true for a variant that otherwise sends nothing.
 ///
 /// It implements `std::error::Error` whenever `E` is `Debug`.
+///
+/// Its `Display` leaves out the message of a panic or of an undeclared error, because that message can quote a
+/// password or the input of another caller. `source()` has that message, and `{:?}` shows everything.
 ///
 /// ```
 /// use zctor::prelude::*;
@@ -54,12 +58,18 @@ use crate::messaging::ask_error::details::Details;
 ///     other => panic!("{other:?}"),
 /// }
 /// let error = account.withdraw(7).wait().unwrap_err();
-/// assert_eq!(error.to_string(), "the handler answered with an error: Overdrawn");
+/// assert_eq!(error.to_string(), "Overdrawn");
 /// # system.shutdown().wait() }
 /// ```
 #[non_exhaustive]
-pub enum AskError<E = Infallible> {
-    /// The handler returned its declared error, which is displayed with its `Debug` format.
+// The message of `Failed` needs the `TypeId` of `E`. With the bound here, and not on `Display`, a function
+// `fn status<E: Debug>(error: AskError<E>)` implies it.
+pub enum AskError<E: 'static = Infallible> {
+    /// The handler returned its declared error, and this variant has that error's `Display` and `source()`.
+    ///
+    /// An error without `Display` is displayed as the name of its variant or type, without its fields. So is an `E`
+    /// whose `Display` no `#[reply]` can see: a type parameter without that bound, or a type that only
+    /// [`map_err`](AskError::map_err) makes, other than a string or a [`Failure`](crate::Failure).
     Failed(E),
     /// The timeout expired before the reply was sent. The message may still be handled.
     #[non_exhaustive]
@@ -277,7 +287,7 @@ pub enum AskError<E = Infallible> {
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
-        /// The description of the failure.
+        /// The description of the failure. If a handler has failed, `Display` leaves it to `source()`.
         reason: Arc<str>,
         #[doc(hidden)]
         details: Details,
@@ -290,7 +300,8 @@ pub enum AskError<E = Infallible> {
         actor: ActorLabel,
         /// The name of the message's variant.
         message: &'static str,
-        /// The message of the error, with its causes. The middle of a long message is left out.
+        /// The message of the error, with its causes. The middle of a long message is left out. `Display` leaves
+        /// it to `source()`.
         cause: Arc<str>,
         #[doc(hidden)]
         details: Details,

@@ -48,10 +48,10 @@ impl<E> AskError<E> {
 }
 
 /// Separates the declared error of an ask from the failure to get a reply, so that `??` passes each on with its own
-/// type and message.
+/// type.
 ///
-/// A single `?` passes on the whole [`AskError`], which shows a declared error in its `Debug` form, and hides it
-/// from `downcast_ref`.
+/// A single `?` passes on the whole [`AskError`], which has the message of a declared error, but hides its type
+/// from `downcast_ref` and `From`.
 ///
 /// ```
 /// use std::num::ParseIntError;
@@ -74,7 +74,6 @@ impl<E> AskError<E> {
 ///
 /// let error = zctor::wait(double(&parser, "x"))?.unwrap_err();
 /// assert!(error.downcast_ref::<ParseIntError>().is_some());
-/// assert_eq!(error.to_string(), "invalid digit found in string");
 /// # system.shutdown().wait() }
 /// ```
 pub trait Nested<T, E> {

@@ -1,7 +1,8 @@
 //! Makes an [`AskError`] from the reasons that the route of a proxy gives.
 
 use crate::exit::ExitReason;
-use crate::failure::Failure;
+use crate::exit::brief::split_at_crash;
+use crate::failure::{Failure, NO_HANDLER};
 use crate::id::ActorLabel;
 use crate::mailbox::route_error::RouteError;
 use crate::messaging::ask_error::AskError;
@@ -12,7 +13,11 @@ use crate::system::registry::AnyActor;
 impl<E> AskError<E> {
     /// Converts the reason why a route has refused the message.
     pub(crate) fn of_route(error: RouteError, actor: ActorLabel, message: &'static str) -> Self {
-        match error {
+        let cause = match &error {
+            RouteError::Rejected(reason) if !reason.ends_with(NO_HANDLER) => Some(reason.clone()),
+            other => split_at_crash(&other.to_string()).1.map(str::to_owned),
+        };
+        let error = match error {
             RouteError::Unreachable(node) => AskError::Unreachable {
                 actor,
                 message,
@@ -49,6 +54,10 @@ impl<E> AskError<E> {
                 problem: other.to_string().into(),
                 details: Details::NONE,
             },
+        };
+        match cause {
+            Some(cause) => error.caused_by(&cause),
+            None => error,
         }
     }
 

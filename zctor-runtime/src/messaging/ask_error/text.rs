@@ -1,16 +1,21 @@
 //! The message and the source of an [`AskError`].
 //!
-//! It implements `Error` only if `E` is `Debug`, since an error must be able to show itself. The
-//! `E` of `Failed` is not offered as the source, for which it would have to be an error itself.
+//! It implements `Error` only if `E` is `Debug`, since an error must be able to show itself. `Failed` is transparent:
+//! it has the message and the source of its `E`, so a chain of causes shows each message once.
 
 use std::fmt;
 
 use crate::executor::block_on::WaitInHandler;
-use crate::exit::{ExitReason, HasExited};
+use crate::exit::ExitReason;
+use crate::exit::brief::{Brief, HasExited};
+use crate::exit::poll_errors::Declared;
 use crate::failure::{NO_HANDLER, RefusedByStop};
 use crate::messaging::ask_error::AskError;
+use crate::messaging::ask_error::name::name_of;
+use crate::protocol::declared_errors::with_display;
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
+use crate::util::in_full::{ForOperator, in_full, is_in_full};
 
 impl<E: fmt::Debug> fmt::Display for AskError<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -18,10 +23,14 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             write!(f, "`{message}` was not answered: ")?;
         }
         if let Some((actor, error)) = self.forward_error() {
-            return write!(f, "{actor} forwarded it, and {error}");
+            return write!(f, "{actor} forwarded it, and {}", Brief(error));
         }
         match self {
-            AskError::Failed(error) => write!(f, "the handler answered with an error: {error:?}"),
+            AskError::Failed(error) => match with_display(error) {
+                Some(error) => error.fmt(f),
+                None if is_in_full() => write!(f, "{error:?}"),
+                None => f.write_str(&name_of(error)),
+            },
             AskError::Timeout { actor, limit, .. } => {
                 write!(f, "{actor} took longer than {limit:?}")
             }
@@ -31,7 +40,12 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
             // This may be another actor, which had the reply.
             AskError::Crashed {
                 crash: Some(crash), ..
-            } => write!(f, "the actor {} crashed {crash}", crash.actor()),
+            } => write!(
+                f,
+                "the actor {} {}",
+                crash.actor(),
+                Brief(format_args!("crashed {crash}"))
+            ),
             AskError::Crashed { actor, .. } => write!(f, "the actor {actor} crashed"),
             AskError::Full { actor, .. } => write!(f, "the mailbox of {actor} is full"),
             AskError::NoReply { actor, .. } if self.was_given_up() => {
@@ -54,17 +68,21 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
                 f,
                 "the node `{node}` of {actor} has left, and may have handled it or not"
             ),
-            AskError::Encoding { actor, problem, .. } => write!(f, "{actor}: {problem}"),
+            AskError::Encoding { actor, problem, .. } => {
+                write!(f, "{actor}: {}", Brief(problem))
+            }
             AskError::Unavailable { actor, reason, .. } => write!(
                 f,
-                "{actor} is unavailable, and has not applied it: {reason}"
+                "{actor} is unavailable, and has not applied it: {}",
+                Brief(reason)
             ),
             AskError::OutcomeUnknown { actor, reason, .. } => write!(
                 f,
-                "{actor} may apply it or not, so check before repeating it: {reason}"
+                "{actor} may apply it or not, so check before repeating it: {}",
+                Brief(reason)
             ),
             AskError::Rejected { actor, reason, .. } if reason.ends_with(NO_HANDLER) => {
-                write!(f, "{actor} has refused it: {reason}")
+                write!(f, "{actor} has refused it: {}", Brief(reason))
             }
             AskError::Rejected { actor, reason, .. }
             | AskError::HandlerFailed {
@@ -72,7 +90,7 @@ impl<E: fmt::Debug> fmt::Display for AskError<E> {
                 cause: reason,
                 ..
             } => {
-                write!(f, "the handler of {actor} failed: {reason}")
+                write!(f, "the handler of {actor} failed{}", ForOperator(reason))
             }
         }
     }
@@ -90,7 +108,10 @@ impl<E> AskError<E> {
 
 impl<E: fmt::Debug> fmt::Debug for AskError<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}({self})", self.names().0)
+        match self {
+            AskError::Failed(error) => f.debug_tuple("Failed").field(error).finish(),
+            _ => in_full(|| write!(f, "{}({self})", self.names().0)),
+        }
     }
 }
 
@@ -100,13 +121,17 @@ impl<E: fmt::Debug> std::error::Error for AskError<E> {
             return Some(error.as_error());
         }
         match self {
+            AskError::Failed(error) => match with_display(error)? {
+                Declared::Error(_, error) => error.source(),
+                Declared::Display(_) | Declared::Debug(_) => None,
+            },
             AskError::Stopped { reason, .. } => match self.failure() {
                 Some(failure) => failure.as_source(),
                 None => Some(ExitReason::as_cause_of_refusal(reason.as_ref())),
             },
             AskError::NoReply { .. } if self.was_given_up() => Some(&RefusedByStop),
             AskError::Crashed { crash, .. } => Some(crash.as_ref()?.as_source()),
-            _ => None,
+            _ => Some(self.facts()?.cause.as_ref()?.as_error()),
         }
     }
 }

@@ -92,6 +92,11 @@ impl<E> AskError<E> {
         self
     }
 
+    /// Sets the `source()` of an error whose `Display` leaves `cause` out.
+    pub(super) fn caused_by(self, cause: &str) -> Self {
+        self.with(|facts| facts.cause = Some(Failure::msg(cause)))
+    }
+
     /// Returns an error of the same kind for another ask.
     pub(super) fn same_kind(&self, actor: ActorLabel, message: &'static str) -> Self {
         let error = self.relabel(actor, message);

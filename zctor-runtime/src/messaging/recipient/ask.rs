@@ -48,7 +48,7 @@ use crate::util::catch_panic::Contained;
 /// ```
 #[doc(alias = "ReplyRecipient")]
 #[doc(alias = "MessageChannel")]
-pub struct AskRecipient<T, R, E = Infallible> {
+pub struct AskRecipient<T, R, E: 'static = Infallible> {
     actor: Arc<dyn AnyActor>,
     ask: Arc<dyn Fn(T) -> RecipientAsk<R, E> + Send + Sync>,
 }
@@ -110,7 +110,7 @@ impl<T, R, E> fmt::Debug for AskRecipient<T, R, E> {
 
 /// The future of [`AskRecipient::ask`]. It is an [`Ask`] of any protocol, with the same errors and cancel safety.
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or sent with `.send()`"]
-pub struct RecipientAsk<R, E = Infallible>(Box<dyn AnyAsk<R, E>>);
+pub struct RecipientAsk<R, E: 'static = Infallible>(Box<dyn AnyAsk<R, E>>);
 
 impl<R, E> RecipientAsk<R, E> {
     /// Replaces the timeout that the actor declares: see [`Ask::timeout`].
@@ -151,7 +151,9 @@ impl<R, E> fmt::Debug for RecipientAsk<R, E> {
     }
 }
 
-trait AnyAsk<R, E>: Future<Output = Result<R, AskError<E>>> + fmt::Debug + Send + Unpin {
+trait AnyAsk<R, E: 'static>:
+    Future<Output = Result<R, AskError<E>>> + fmt::Debug + Send + Unpin
+{
     fn timeout(self: Box<Self>, limit: Duration) -> RecipientAsk<R, E>;
     fn wait(self: Box<Self>) -> Result<R, AskError<E>>;
     fn send(self: Box<Self>) -> Sent<R, E>;

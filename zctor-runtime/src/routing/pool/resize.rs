@@ -12,6 +12,7 @@ use crate::children::spec::{POOL_SIZES, is_pool_size};
 use crate::deadlock::cycle::WaitCycle;
 use crate::executor::block_on::{WaitInHandler, wait};
 use crate::exit::ExitReason;
+use crate::exit::brief::Brief;
 use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::routing::pool::ActorPool;
@@ -178,8 +179,9 @@ impl fmt::Display for ResizeError {
                 reason,
             } => write!(
                 f,
-                "the `{worker}` of {pool}, {}, did not start: {reason}",
-                actor.short()
+                "the `{worker}` of {pool}, {}, did not start: {}",
+                actor.short(),
+                Brief(reason)
             ),
             ResizeError::Stopped { pool } => write!(f, "{pool} has stopped"),
             ResizeError::Deadlock { pool, cycle } => {

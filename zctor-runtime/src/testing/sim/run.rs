@@ -12,6 +12,7 @@ use crate::testing::sim::setup::Setup;
 use crate::testing::sim::simulation::Sim;
 use crate::testing::sim::system::SimSystem;
 use crate::testing::sim::trace::Trace;
+use crate::util::in_full::in_full;
 use crate::util::lock::lock;
 
 /// The return value of a scenario of [`explore`](crate::testing::sim::explore): `()`, or a
@@ -44,7 +45,7 @@ impl<T: Outcome, E: fmt::Display> Outcome for Result<T, E> {
     fn failure(self) -> Option<String> {
         match self {
             Ok(value) => value.failure(),
-            Err(error) => Some(error.to_string()),
+            Err(error) => Some(in_full(|| error.to_string())),
         }
     }
 }
