@@ -57,6 +57,12 @@ pub async fn assert_differs(
     );
 }
 
+/// Asserts that the original and the plain port have the same outcome.
+pub async fn assert_agrees(original: String, port: impl AsyncFn(&Port) -> String, expected: &str) {
+    let ported = run(port, false).await;
+    assert_eq!((&*original, &*ported), (expected, expected));
+}
+
 async fn run(scenario: impl AsyncFn(&Port) -> String, is_restored: bool) -> String {
     let system = System::builder().on_tokio().quiet().build().unwrap();
     let port = Port {

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use zctor::prelude::*;
+use zctor::supervising::Patience;
 
-use crate::scenario::{HostNotFound, Log, Step};
+use crate::scenario::{HostNotFound, Log, ORDER, Step, slow_result_of_order};
 
 type Job = Box<dyn FnOnce(&mut CounterState, &mut Context<Counter>) + Send>;
 
@@ -34,18 +35,35 @@ pub enum Counter {
     Fetch(Duration),
     #[reply((), deferred)]
     FetchConcurrently(Duration),
+    #[reply((), deferred)]
+    GetIfAwaited,
+    #[reply((), error = HostNotFound, deferred)]
+    Order(u32),
+    /// Replaces a child, with one whose start succeeds or fails.
+    #[priority(high)]
+    Respawn(Result<(), HostNotFound>),
 }
 
 pub fn job(job: impl FnOnce(&mut CounterState, &mut Context<Counter>) + Send + 'static) -> Counter {
     Counter::Run(Box::new(job))
 }
 
+/// Sends the actor `message` when `child` has exited.
+pub fn watch(ctx: &mut Context<Counter>, child: &CounterHandle, message: Counter) {
+    let (parent, stopped) = (ctx.handle(), child.stopped());
+    tokio::spawn(async move {
+        stopped.await;
+        parent.tell(message).or_drop();
+    });
+}
+
 pub struct CounterState {
     pub log: Log,
     pub total: u32,
     pub is_aborted: bool,
+    /// False if the cleanup has moved out of `on_stop`.
+    pub has_on_stop: bool,
     pub cleanup: Option<Cleanup>,
-    pub awaited_child: Option<CounterHandle>,
 }
 
 impl CounterState {
@@ -54,8 +72,8 @@ impl CounterState {
             log,
             total: 0,
             is_aborted: false,
+            has_on_stop: true,
             cleanup: None,
-            awaited_child: None,
         }
     }
 
@@ -79,12 +97,10 @@ impl CounterActor for CounterState {
         !self.is_aborted
     }
 
-    async fn on_stop(&mut self, _: &mut Context<Counter>) {
-        if let Some(child) = &self.awaited_child {
-            child.stop();
-            child.stopped().await;
+    fn on_stop(&mut self) {
+        if self.has_on_stop {
+            self.log.note("stopped");
         }
-        self.log.note("stopped");
     }
 
     fn note(&mut self, note: &'static str) {
@@ -140,12 +156,41 @@ impl CounterActor for CounterState {
         self.log.clone().work(time).await;
     }
 
-    fn fetch_concurrently(&mut self, time: Duration, reply: Reply<()>, ctx: &mut Context<Counter>) {
+    fn fetch_concurrently(&mut self, time: Duration, reply: Reply<()>) {
         let log = self.log.clone();
-        ctx.spawn(async move {
+        tokio::spawn(async move {
             log.work(time).await;
             reply.send(());
         });
+    }
+
+    fn get_if_awaited(&mut self, reply: Reply<()>) {
+        if reply.is_awaited() {
+            self.log.note("asked");
+            reply.send(());
+        }
+    }
+
+    async fn order(&mut self, caller: u32, reply: Reply<(), HostNotFound>) {
+        if reply.is_awaited() {
+            tokio::spawn(async move { reply.send_result(slow_result_of_order(caller).await) });
+            self.log.clone().work(ORDER).await;
+        }
+    }
+
+    async fn respawn(&mut self, start: Result<(), HostNotFound>, ctx: &mut Context<Counter>) {
+        let state = CounterState::new(self.log.of_child());
+        let child = Counter::child_with_context(async move |_| {
+            start?;
+            Ok(state)
+        });
+        let child = ctx.spawn_child(child.shutdown(Patience::Brutal)).unwrap();
+        if child.started().await.is_ok() {
+            watch(ctx, &child, Counter::Respawn(Ok(())));
+            child.note("new").unwrap();
+        } else {
+            self.log.note("no start");
+        }
     }
 }
 
@@ -154,20 +199,10 @@ pub enum Waiting {
     Add,
 }
 
-#[actor(mailbox = 16, overflow = reject)]
-pub enum Rejecting {
-    Add,
-}
-
 pub struct BoundedState;
 
 #[handlers]
 impl WaitingActor for BoundedState {
-    fn add(&mut self) {}
-}
-
-#[handlers]
-impl RejectingActor for BoundedState {
     fn add(&mut self) {}
 }
 
@@ -179,7 +214,7 @@ pub enum App {
 
 #[supervisor(max_restarts = 5, within = "5s")]
 pub enum Tolerant {
-    #[child]
+    #[child(shutdown = infinity)]
     Counter(Counter),
 }
 

@@ -2,10 +2,11 @@
 
 use actix::fut::wrap_future;
 use actix::prelude::*;
+use tokio::time::{sleep, timeout};
 
-use crate::compare::{Expected, assert_restorable};
-use crate::ports;
+use crate::compare::{Expected, assert_agrees, assert_restorable};
 use crate::scenario::*;
+use crate::{ports, programs};
 
 struct Counter {
     log: Log,
@@ -68,6 +69,19 @@ impl Handler<Resolve> for Counter {
     }
 }
 
+#[derive(Message)]
+#[rtype(result = "Result<(), HostNotFound>")]
+struct Order(u32);
+
+impl Handler<Order> for Counter {
+    type Result = ResponseFuture<Result<(), HostNotFound>>;
+
+    fn handle(&mut self, Order(caller): Order, ctx: &mut Context<Self>) -> Self::Result {
+        ctx.wait(wrap_future(self.log.clone().work(ORDER)));
+        Box::pin(slow_result_of_order(caller))
+    }
+}
+
 impl StreamHandler<&'static str> for Counter {
     fn handle(&mut self, item: &'static str, _: &mut Context<Self>) {
         self.log.note(item);
@@ -116,6 +130,26 @@ fn send_queues_before_await() {
     });
 }
 
+/// Row: a caller leaves while its ask is queued
+#[test]
+fn abandoned_ask_is_skipped() {
+    in_actix(async {
+        let (counter, log) = start();
+        counter.do_send(job(|state, ctx| {
+            ctx.wait(wrap_future(state.log.clone().work(MINUTE)))
+        }));
+        timeout(SECOND, counter.send(note("asked")))
+            .await
+            .unwrap_err();
+        let original = log.settled().await;
+        let expected = Expected {
+            original: "worked",
+            ported: "worked, asked",
+        };
+        assert_restorable(original, ports::abandoned_ask, expected).await;
+    });
+}
+
 /// Row: a handler awaits
 #[test]
 fn response_future_lets_messages_pass() {
@@ -160,25 +194,6 @@ fn failed_ask_keeps_actor_running() {
             ported: "",
         };
         assert_restorable(original, ports::failing_ask, expected).await;
-    });
-}
-
-/// Row: the caller prints the error of a handler
-#[test]
-fn printed_error_is_its_display() {
-    in_actix(async {
-        let (counter, _) = start();
-        let original = counter
-            .send(Resolve)
-            .await
-            .unwrap()
-            .unwrap_err()
-            .to_string();
-        let expected = Expected {
-            original: "no such host",
-            ported: "the handler answered with an error: HostNotFound",
-        };
-        assert_restorable(original, ports::printed_error, expected).await;
     });
 }
 
@@ -257,7 +272,7 @@ fn backlog_delays_stop_of_system() {
     };
     in_actix(assert_restorable(
         original,
-        ports::shutdown_with_backlog,
+        ports::last_message_behind_backlog,
         expected,
     ));
 }
@@ -351,4 +366,76 @@ fn handler_runs_on_starting_thread() {
         };
         assert_restorable(original, ports::thread_of_handler, expected).await;
     });
+}
+
+// The remaining tests belong to no single row.
+
+#[test]
+fn printed_error_is_its_display() {
+    in_actix(async {
+        let (counter, _) = start();
+        let original = counter
+            .send(Resolve)
+            .await
+            .unwrap()
+            .unwrap_err()
+            .to_string();
+        assert_agrees(original, ports::printed_error, "no such host").await;
+    });
+}
+
+/// Returns the counts of the load, and the number of messages of the last backlog that were handled.
+fn program() -> (Counts, usize) {
+    let tick = || job(|_, ctx| _ = ctx.run_interval(PERIOD, |state, _| state.log.note("tick")));
+    let system = System::with_tokio_rt(paused_runtime);
+    let (shop, log, counts) = system.block_on(async {
+        let (reader, log) = start();
+        let state = Counter {
+            log: log.clone(),
+            total: 0,
+        };
+        let shop = Supervisor::start(|_| state);
+        shop.do_send(job(|state, _| state.total += 1));
+        shop.do_send(job(|_, ctx| ctx.stop()));
+        sleep(SECOND).await;
+        // The hook `stopped` also runs before a restart.
+        log.take_counts();
+
+        reader.do_send(tick());
+        reader.do_send(job(|state, ctx| _ = ctx.add_stream(feed(&state.log))));
+        drop(reader);
+        log.note(fill(|| shop.try_send(note("tried")).is_ok()));
+        for _ in 0..20 {
+            shop.do_send(note("told"));
+        }
+        shop.do_send(tick());
+        shop.do_send(job(|state, _| {
+            state.log.note(format!("total {}", state.total))
+        }));
+        hundred_callers(&log, |caller| {
+            let shop = shop.clone();
+            async move { matches!(shop.send(Order(caller)).await, Ok(Ok(()))) }
+        });
+        sleep(10 * MINUTE + SECOND).await;
+        let counts = log.take_counts();
+        (shop, log, counts)
+    });
+    for _ in 0..5 {
+        shop.do_send(job(|state, ctx| {
+            ctx.wait(wrap_future(state.log.clone().work(BACKLOG_STEP)))
+        }));
+    }
+    shop.do_send(job(|_, _| System::current().stop()));
+    system.run().unwrap();
+    (counts, log.count("worked"))
+}
+
+#[test]
+fn all_lines_work_together() {
+    let original = program();
+    assert_eq!(
+        (original.0["worked"], original.0["tried"], original.1),
+        (67, 16, 5)
+    );
+    assert_eq!(paused_runtime().block_on(programs::from_actix()), original);
 }

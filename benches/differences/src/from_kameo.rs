@@ -8,9 +8,10 @@ use kameo::prelude::*;
 use kameo_actors::pubsub::{PubSub, Publish, Subscribe};
 use tokio::time::{sleep, timeout};
 
-use crate::compare::{Expected, assert_differs, assert_restorable};
-use crate::ports;
+use crate::compare::{Expected, assert_agrees, assert_differs, assert_restorable};
+use crate::programs::Ending;
 use crate::scenario::*;
+use crate::{ports, programs};
 
 #[derive(Clone)]
 struct Counter {
@@ -82,7 +83,7 @@ impl Message<Action> for Counter {
             Action::Add => self.total += 1,
             Action::NoteTotal => self.log.note(format!("total {}", self.total)),
             Action::SlowPipe => ctx.pipe(async {
-                sleep(MINUTE).await;
+                sleep(2 * MINUTE).await;
                 Step::Note("piped")
             }),
             Action::Stop => ctx.stop(),
@@ -117,7 +118,28 @@ impl Message<Background> for Counter {
     type Reply = DelegatedReply<()>;
 
     async fn handle(&mut self, _: Background, ctx: &mut Context<Self, Self::Reply>) -> Self::Reply {
-        ctx.spawn(self.log.clone().work(MINUTE))
+        ctx.spawn(self.log.clone().work(2 * MINUTE))
+    }
+}
+
+struct Bug;
+
+impl Message<Bug> for Counter {
+    type Reply = DelegatedReply<()>;
+
+    async fn handle(&mut self, _: Bug, ctx: &mut Context<Self, Self::Reply>) -> Self::Reply {
+        ctx.spawn(buggy_future())
+    }
+}
+
+struct Order(u32);
+
+impl Message<Order> for Counter {
+    type Reply = Result<(), HostNotFound>;
+
+    async fn handle(&mut self, order: Order, _: &mut Context<Self, Self::Reply>) -> Self::Reply {
+        self.log.clone().work(ORDER).await;
+        result_of_order(order.0)
     }
 }
 
@@ -147,22 +169,6 @@ async fn spawn(state: Counter) -> ActorRef<Counter> {
 async fn start() -> (ActorRef<Counter>, Log) {
     let log = Log::default();
     (spawn(Counter::new(&log)).await, log)
-}
-
-/// Row: a caller leaves while its ask is queued
-#[tokio::test(start_paused = true)]
-async fn abandoned_ask_is_handled() {
-    let (counter, log) = start().await;
-    counter.tell(Step::Work(MINUTE)).await.unwrap();
-    timeout(SECOND, counter.ask(Step::Note("asked")))
-        .await
-        .unwrap_err();
-    let original = log.settled().await;
-    let expected = Expected {
-        original: "worked, asked",
-        ported: "worked",
-    };
-    assert_restorable(original, ports::abandoned_ask, expected).await;
 }
 
 /// Row: 64 messages are queued
@@ -195,18 +201,6 @@ async fn failed_ask_keeps_actor_running() {
     assert_restorable(original, ports::failing_ask, expected).await;
 }
 
-/// Row: the caller prints the error of a handler
-#[tokio::test(start_paused = true)]
-async fn printed_error_is_its_display() {
-    let (counter, _) = start().await;
-    let original = counter.ask(Resolve).await.unwrap_err().to_string();
-    let expected = Expected {
-        original: "no such host",
-        ported: "the handler answered with an error: HostNotFound",
-    };
-    assert_restorable(original, ports::printed_error, expected).await;
-}
-
 /// Row: a handler panics
 #[tokio::test(start_paused = true)]
 async fn panic_runs_on_stop() {
@@ -217,7 +211,7 @@ async fn panic_runs_on_stop() {
         original: "stopped",
         ported: "",
     };
-    assert_restorable(original, ports::cleanup_after_panic, expected).await;
+    assert_restorable(original, ports::on_stop_after_panic, expected).await;
 }
 
 /// Row: the actor is killed
@@ -230,7 +224,7 @@ async fn kill_runs_on_stop() {
         original: "stopped",
         ported: "",
     };
-    assert_restorable(original, ports::cleanup_after_kill, expected).await;
+    assert_restorable(original, ports::on_stop_after_kill, expected).await;
 }
 
 /// Row: `on_panic` continues
@@ -279,6 +273,21 @@ async fn spawned_future_outlives_actor() {
         ported: "stopped",
     };
     assert_restorable(original, ports::stop_with_background_work, expected).await;
+}
+
+/// Row: a future of `ctx.spawn` panics
+#[tokio::test(start_paused = true)]
+async fn spawned_future_panics_alone() {
+    let (counter, log) = start().await;
+    counter.tell(Bug).await.unwrap();
+    sleep(SECOND).await;
+    counter.tell(Step::Note("next")).await.unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "next",
+        ported: "",
+    };
+    assert_restorable(original, ports::panic_in_background, expected).await;
 }
 
 /// Row: the last handle is dropped during a slow `ctx.pipe`
@@ -437,4 +446,87 @@ async fn fourth_crash_is_restarted() {
         ported: "answers: false",
     };
     assert_restorable(original, ports::four_crashes, expected).await;
+}
+
+// The remaining tests belong to no single row.
+
+#[tokio::test(start_paused = true)]
+async fn abandoned_ask_is_handled() {
+    let (counter, log) = start().await;
+    counter.tell(Step::Work(MINUTE)).await.unwrap();
+    timeout(SECOND, counter.ask(Step::Note("asked")))
+        .await
+        .unwrap_err();
+    let original = log.settled().await;
+    assert_agrees(original, ports::abandoned_ask, "worked, asked").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn printed_error_is_its_display() {
+    let (counter, _) = start().await;
+    let original = counter.ask(Resolve).await.unwrap_err().to_string();
+    assert_agrees(original, ports::printed_error, "no such host").await;
+}
+
+/// Returns the counts of the load, and the log of the ending.
+async fn program(ending: Ending) -> (Counts, Log) {
+    let log = Log::default();
+    let helper = spawn(Counter::new(&log)).await;
+    helper.tell(Action::SlowPipe).await.unwrap();
+    helper.tell(Step::Note("timer")).send_after(3 * MINUTE);
+    helper.attach_stream(feed(&log), (), ());
+    drop(helper);
+    let topic = PubSub::spawn(PubSub::<News>::default());
+    topic
+        .ask(Subscribe(spawn(Counter::new(&log)).await))
+        .await
+        .unwrap();
+
+    let root = spawn(Counter::new(&Log::default())).await;
+    let shop = Counter::supervise(&root, Counter::new(&log)).spawn().await;
+    let clerk = Counter::supervise(&shop, Counter::new(&log.of_child()))
+        .spawn()
+        .await;
+    shop.tell(Bug).await.unwrap();
+    sleep(SECOND).await;
+    hundred_callers(&log, |caller| {
+        let shop = shop.clone();
+        async move { shop.ask(Order(caller)).await.is_ok() }
+    });
+    sleep(MINUTE).await;
+    for _ in 0..4 {
+        clerk.tell(Step::Panic).await.unwrap();
+        sleep(SECOND / 100).await;
+    }
+    topic.ask(Publish(News)).await.unwrap();
+    sleep(10 * MINUTE).await;
+    let counts = log.take_counts();
+
+    shop.tell(Background).await.unwrap();
+    clerk.tell(Step::Work(MINUTE)).await.unwrap();
+    clerk.tell(Step::Note("queued")).await.unwrap();
+    sleep(SECOND).await;
+    match ending {
+        Ending::StopOfRoot => root.stop_gracefully().await.unwrap(),
+        Ending::OwnStop => shop.tell(Action::Stop).await.unwrap(),
+        Ending::Panic => shop.tell(Step::Panic).await.unwrap(),
+        Ending::Kill => shop.kill(),
+        Ending::EndOfMain => return (counts, log),
+    }
+    sleep(10 * MINUTE).await;
+    (counts, log)
+}
+
+#[test]
+fn all_lines_work_together() {
+    use Ending::*;
+    for ending in [StopOfRoot, OwnStop, Panic, Kill, EndOfMain] {
+        let outcome =
+            |(counts, log): (Counts, Log)| (counts, paused_runtime().block_on(log.settled()));
+        // Each runtime is dropped at the end of its statement, as at the end of `main`.
+        let original = paused_runtime().block_on(program(ending));
+        let ported = paused_runtime().block_on(programs::from_kameo(ending));
+        assert_eq!((original.0["worked"], original.0["left"]), (88, 34));
+        assert_eq!(outcome(ported), outcome(original), "{ending:?}");
+    }
 }

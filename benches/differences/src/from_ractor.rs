@@ -3,15 +3,16 @@
 use ractor::{Actor, ActorProcessingErr, ActorRef, RpcReplyPort, SupervisionEvent};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::compare::{Expected, assert_restorable};
-use crate::ports;
+use crate::compare::{Expected, assert_agrees, assert_restorable};
 use crate::scenario::*;
+use crate::{ports, programs};
 
 type Handled<T = ()> = Result<T, ActorProcessingErr>;
 
 enum Message {
     Step(Step),
     Get(RpcReplyPort<()>),
+    Order(RpcReplyPort<()>),
     Resolve(RpcReplyPort<Result<(), HostNotFound>>),
 }
 
@@ -33,6 +34,10 @@ impl Actor for Counter {
                 log.note("asked");
                 let _ = reply.send(());
             }
+            Message::Order(reply) => {
+                log.clone().work(ORDER).await;
+                let _ = reply.send(());
+            }
             Message::Resolve(reply) => _ = reply.send(Err(HostNotFound)),
         }
         Ok(())
@@ -45,7 +50,9 @@ impl Actor for Counter {
 }
 
 /// A parent that replaces a crashed child.
-struct Respawner;
+struct Respawner {
+    can_start: bool,
+}
 
 impl Actor for Respawner {
     type Msg = Message;
@@ -63,10 +70,11 @@ impl Actor for Respawner {
         log: &mut Log,
     ) -> Handled {
         if let SupervisionEvent::ActorFailed(..) = event {
-            spawn_child(&myself, log)
-                .await
-                .cast(Message::Step(Step::Note("new")))
-                .unwrap();
+            let start = self.can_start.then(|| log.of_child()).ok_or(HostNotFound);
+            match Actor::spawn_linked(None, Counter, start, myself.get_cell()).await {
+                Ok((child, _)) => child.cast(Message::Step(Step::Note("new"))).unwrap(),
+                Err(_) => log.note("no start"),
+            }
         }
         Ok(())
     }
@@ -150,7 +158,9 @@ async fn crashed_child_stops_parent() {
 #[tokio::test(start_paused = true)]
 async fn respawned_child_has_empty_queue() {
     let log = Log::default();
-    let (parent, _) = Actor::spawn(None, Respawner, log.clone()).await.unwrap();
+    let (parent, _) = Actor::spawn(None, Respawner { can_start: true }, log.clone())
+        .await
+        .unwrap();
     let child = spawn_child(&parent, &log).await;
     child.cast(Message::Step(Step::Panic)).unwrap();
     child.cast(Message::Step(Step::Note("queued"))).unwrap();
@@ -207,37 +217,6 @@ async fn failed_pre_start_fails_spawn() {
     assert_restorable(original, ports::failed_start, expected).await;
 }
 
-/// Row: a caller leaves while its ask is queued
-#[tokio::test(start_paused = true)]
-async fn abandoned_ask_is_handled() {
-    let (counter, log) = start().await;
-    counter.cast(Message::Step(Step::Work(MINUTE))).unwrap();
-    timeout(SECOND, counter.call(Message::Get, None))
-        .await
-        .unwrap_err();
-    let original = log.settled().await;
-    let expected = Expected {
-        original: "worked, asked",
-        ported: "worked",
-    };
-    assert_restorable(original, ports::abandoned_ask, expected).await;
-}
-
-/// Row: the caller prints the error of a handler
-#[tokio::test(start_paused = true)]
-async fn printed_error_is_its_display() {
-    let (counter, _) = start().await;
-    let original = ractor::call!(counter, Message::Resolve)
-        .unwrap()
-        .unwrap_err()
-        .to_string();
-    let expected = Expected {
-        original: "no such host",
-        ported: "the handler answered with an error: HostNotFound",
-    };
-    assert_restorable(original, ports::printed_error, expected).await;
-}
-
 /// Row: a slow handler misses ticks
 #[tokio::test(start_paused = true)]
 async fn missed_ticks_follow() {
@@ -252,4 +231,77 @@ async fn missed_ticks_follow() {
         ported: "worked, tick",
     };
     assert_restorable(original, ports::missed_ticks, expected).await;
+}
+
+// The remaining tests belong to no single row.
+
+#[tokio::test(start_paused = true)]
+async fn abandoned_ask_is_handled() {
+    let (counter, log) = start().await;
+    counter.cast(Message::Step(Step::Work(MINUTE))).unwrap();
+    timeout(SECOND, counter.call(Message::Get, None))
+        .await
+        .unwrap_err();
+    let original = log.settled().await;
+    assert_agrees(original, ports::abandoned_ask, "worked, asked").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn printed_error_is_its_display() {
+    let (counter, _) = start().await;
+    let original = ractor::call!(counter, Message::Resolve)
+        .unwrap()
+        .unwrap_err()
+        .to_string();
+    assert_agrees(original, ports::printed_error, "no such host").await;
+}
+
+/// Returns the counts of a first load, and of a second one that a stop or the crash of a child ends.
+async fn program(child_crashes: bool) -> [Counts; 2] {
+    let (shop, log) = start().await;
+    shop.send_interval(PERIOD, || Message::Step(Step::Note("tick")));
+    let listener = spawn_child(&shop, &log).await;
+    listener
+        .cast(Message::Step(Step::Work(100 * MINUTE)))
+        .unwrap();
+    let clerk = spawn_child(&shop, &log).await;
+    for can_start in [true, false] {
+        let parent = Respawner { can_start };
+        let (parent, _) = Actor::spawn_linked(None, parent, log.clone(), shop.get_cell())
+            .await
+            .unwrap();
+        let child = spawn_child(&parent, &log).await;
+        child.cast(Message::Step(Step::Panic)).unwrap();
+        child.cast(Message::Step(Step::Note("queued"))).unwrap();
+    }
+    let order = |_| {
+        let shop = shop.clone();
+        async move { ractor::call!(shop, Message::Order).is_ok() }
+    };
+    hundred_callers(&log, order);
+    sleep(10 * MINUTE + SECOND).await;
+    let first = log.take_counts();
+
+    hundred_callers(&log, order);
+    sleep(MIDWAY).await;
+    shop.cast(Message::Step(Step::Note("told"))).unwrap();
+    if child_crashes {
+        clerk.cast(Message::Step(Step::Panic)).unwrap();
+    } else {
+        shop.stop(None);
+    }
+    let start = Instant::now();
+    shop.wait(None).await.unwrap();
+    log.note(format!("took {} s", start.elapsed().as_secs()));
+    sleep(MINUTE).await;
+    [first, log.take_counts()]
+}
+
+#[tokio::test(start_paused = true)]
+async fn all_lines_work_together() {
+    for child_crashes in [false, true] {
+        let original = program(child_crashes).await;
+        assert_eq!((original[0]["worked"], original[1]["worked"]), (100, 24));
+        assert_eq!(programs::from_ractor(child_crashes).await, original);
+    }
 }

@@ -6,9 +6,9 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, Interval, interval, interval_at, sleep, timeout};
 use tokio_stream::StreamExt;
 
-use crate::compare::{Expected, assert_restorable};
-use crate::ports;
+use crate::compare::{Expected, assert_agrees, assert_restorable};
 use crate::scenario::*;
+use crate::{ports, programs};
 
 enum Message {
     Step(Step),
@@ -16,6 +16,10 @@ enum Message {
     Resolve(oneshot::Sender<Result<(), HostNotFound>>),
     Fail,
     Spawn,
+    SpawnBug,
+    Order(oneshot::Sender<()>),
+    /// Spawns a task that reports back.
+    Fetch(mpsc::Sender<Message>),
 }
 
 async fn handle(message: Message, log: &Log) -> Result<(), HostNotFound> {
@@ -27,7 +31,18 @@ async fn handle(message: Message, log: &Log) -> Result<(), HostNotFound> {
         }
         Message::Resolve(reply) => _ = reply.send(Err(HostNotFound)),
         Message::Fail => return Err(HostNotFound),
-        Message::Spawn => _ = tokio::spawn(log.clone().work(MINUTE)),
+        Message::Spawn => _ = tokio::spawn(log.clone().work(2 * MINUTE)),
+        Message::SpawnBug => _ = tokio::spawn(buggy_future()),
+        Message::Order(reply) => {
+            log.clone().work(ORDER).await;
+            let _ = reply.send(());
+        }
+        Message::Fetch(own) => {
+            tokio::spawn(async move {
+                sleep(3 * MINUTE + SECOND).await;
+                let _ = own.send(Message::Step(Step::Note("fetched"))).await;
+            });
+        }
     }
     Ok(())
 }
@@ -71,25 +86,6 @@ fn ran_in_child_process(test: &str) -> bool {
     true
 }
 
-/// Row: a caller leaves while its ask is queued
-#[tokio::test(start_paused = true)]
-async fn abandoned_ask_is_handled() {
-    let (counter, log) = start();
-    counter
-        .send(Message::Step(Step::Work(MINUTE)))
-        .await
-        .unwrap();
-    let (sender, reply) = oneshot::channel();
-    counter.send(Message::Get(sender)).await.unwrap();
-    timeout(SECOND, reply).await.unwrap_err();
-    let original = log.settled().await;
-    let expected = Expected {
-        original: "worked, asked",
-        ported: "worked",
-    };
-    assert_restorable(original, ports::abandoned_ask, expected).await;
-}
-
 /// Row: the messages fill an `mpsc::channel(64)`
 #[tokio::test(start_paused = true)]
 async fn full_channel_delays_sender() {
@@ -121,20 +117,6 @@ async fn logged_error_keeps_loop_running() {
         ported: "",
     };
     assert_restorable(original, ports::failing_tell, expected).await;
-}
-
-/// Row: the caller prints the error of a handler
-#[tokio::test(start_paused = true)]
-async fn printed_error_is_its_display() {
-    let (counter, _) = start();
-    let (sender, reply) = oneshot::channel();
-    counter.send(Message::Resolve(sender)).await.unwrap();
-    let original = reply.await.unwrap().unwrap_err().to_string();
-    let expected = Expected {
-        original: "no such host",
-        ported: "the handler answered with an error: HostNotFound",
-    };
-    assert_restorable(original, ports::printed_error, expected).await;
 }
 
 /// Row: a cancellation ends the loop, in a `biased` `select!`
@@ -204,6 +186,46 @@ async fn spawned_task_outlives_loop() {
     assert_restorable(original, ports::stop_with_background_work, expected).await;
 }
 
+/// Row: a task that the loop has spawned panics
+#[tokio::test(start_paused = true)]
+async fn spawned_task_panics_alone() {
+    let (counter, log) = start();
+    counter.send(Message::SpawnBug).await.unwrap();
+    sleep(SECOND).await;
+    counter
+        .send(Message::Step(Step::Note("next")))
+        .await
+        .unwrap();
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "next",
+        ported: "",
+    };
+    assert_restorable(original, ports::panic_in_background, expected).await;
+}
+
+/// Row: the last sender is dropped while the loop also reads a stream
+#[tokio::test(start_paused = true)]
+async fn stream_keeps_loop_running() {
+    let log = Log::default();
+    let (_, mut steps) = mpsc::unbounded_channel::<Step>();
+    let mut items = late_item().chain(tokio_stream::once("end"));
+    loop {
+        tokio::select! {
+            Some(step) = steps.recv() => step.run(&log).await,
+            Some(item) = items.next() => log.note(item),
+            else => break,
+        }
+    }
+    log.note("stopped");
+    let original = log.settled().await;
+    let expected = Expected {
+        original: "item, end, stopped",
+        ported: "stopped",
+    };
+    assert_restorable(original, ports::dropped_handle_with_stream, expected).await;
+}
+
 /// Row: an interval starts
 #[tokio::test(start_paused = true)]
 async fn interval_ticks_immediately() {
@@ -232,7 +254,7 @@ async fn missed_ticks_follow() {
         original: "worked, tick, tick, tick",
         ported: "worked, tick",
     };
-    assert_restorable(original, ports::missed_ticks, expected).await;
+    assert_restorable(original, ports::missed_ticks_of_interval, expected).await;
 }
 
 /// Row: a stream is faster than its handler
@@ -283,4 +305,93 @@ async fn task_outlives_constructor() {
         ported: "answers: false",
     };
     assert_restorable(original, ports::constructor_that_returns_handle, expected).await;
+}
+
+// The remaining tests belong to no single row.
+
+#[tokio::test(start_paused = true)]
+async fn abandoned_ask_is_handled() {
+    let (counter, log) = start();
+    counter
+        .send(Message::Step(Step::Work(MINUTE)))
+        .await
+        .unwrap();
+    let (sender, reply) = oneshot::channel();
+    counter.send(Message::Get(sender)).await.unwrap();
+    timeout(SECOND, reply).await.unwrap_err();
+    let original = log.settled().await;
+    assert_agrees(original, ports::abandoned_ask, "worked, asked").await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn printed_error_is_its_display() {
+    let (counter, _) = start();
+    let (sender, reply) = oneshot::channel();
+    counter.send(Message::Resolve(sender)).await.unwrap();
+    let original = reply.await.unwrap().unwrap_err().to_string();
+    assert_agrees(original, ports::printed_error, "no such host").await;
+}
+
+async fn program(is_cancelled: bool) -> Counts {
+    let log = Log::default();
+    let (shop, mut messages) = mpsc::channel(64);
+    let (cancel, mut cancelled) = mpsc::channel(1);
+    let (mut ticks, mut items, task_log) = (interval(PERIOD), feed(&log), log.clone());
+    let task = tokio::spawn(async move {
+        let (mut has_senders, mut has_items) = (true, true);
+        while has_senders || has_items {
+            tokio::select! {
+                biased;
+                Some(()) = cancelled.recv() => break,
+                _ = ticks.tick() => task_log.note("tick"),
+                item = items.next(), if has_items => match item {
+                    Some(item) => task_log.note(item),
+                    None => has_items = false,
+                },
+                message = messages.recv(), if has_senders => match message {
+                    Some(message) => _ = handle(message, &task_log).await,
+                    None => has_senders = false,
+                },
+            }
+        }
+    });
+    for message in [
+        Message::Fail,
+        Message::SpawnBug,
+        Message::Fetch(shop.clone()),
+    ] {
+        shop.send(message).await.unwrap();
+    }
+    hundred_callers(&log, |_| {
+        let (shop, (sender, reply)) = (shop.clone(), oneshot::channel());
+        async move { shop.send(Message::Order(sender)).await.is_ok() && reply.await.is_ok() }
+    });
+    sleep(ORDER / 10).await;
+    shop.send(Message::Step(Step::Note("told"))).await.unwrap();
+    sleep(MIDWAY - ORDER / 10).await;
+    if is_cancelled {
+        cancel.send(()).await.unwrap();
+    }
+    drop(shop);
+    task.await.unwrap();
+    sleep(SECOND).await;
+    log.take_counts()
+}
+
+#[tokio::test(start_paused = true)]
+async fn all_lines_work_together() {
+    let original = program(false).await;
+    assert_eq!(
+        (original["worked"], original["item"], original["fetched"]),
+        (88, 20, 1)
+    );
+    assert_eq!(programs::from_tasks(false).await, original);
+
+    let (mut original, mut ported) = (program(true).await, programs::from_tasks(true).await);
+    assert_eq!((original["worked"], original.get("told")), (24, None));
+    // The port reads one more item during the last handler, and must not lose it.
+    for (counts, items) in [(&mut original, Some(1)), (&mut ported, Some(2))] {
+        assert_eq!([counts.remove("read"), counts.remove("item")], [items; 2]);
+    }
+    assert_eq!(ported, original);
 }

@@ -4,6 +4,9 @@
 //! on the rival, and [`compare`] then runs a function of [`ports`] on zctor, without and with the
 //! line that restores the rival's behaviour. All of them describe what happened in a string.
 //!
+//! After the rows, a module tests defaults on which zctor agrees with the rival. Its last test runs
+//! a program under load, and compares it with a port in [`programs`] that has all restoring lines.
+//!
 //! To add a row, write its test under a doc comment that repeats the row's first cell. The tests of
 //! [`tables`] fail until the page and the tests agree.
 //!
@@ -19,6 +22,7 @@ mod from_kameo;
 mod from_ractor;
 mod from_tasks;
 mod ports;
+mod programs;
 mod recipients;
 mod scenario;
 mod tables;

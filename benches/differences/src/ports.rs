@@ -3,17 +3,19 @@
 use std::time::Duration;
 
 use tokio::sync::oneshot;
-use tokio::time::{Instant, interval_at, sleep, timeout};
+use tokio::time::{Instant, interval, interval_at, sleep, timeout};
 use tokio_stream::wrappers::IntervalStream;
 use zctor::prelude::*;
-use zctor::sending::Nested;
 use zctor::supervising::Patience;
 
 use crate::compare::Port;
 use crate::counter::*;
 use crate::scenario::*;
 
-async fn spawn_child(parent: &CounterHandle, patience: Option<Patience>) -> CounterHandle {
+pub(crate) async fn spawn_child(
+    parent: &CounterHandle,
+    patience: Option<Patience>,
+) -> CounterHandle {
     let (sender, child) = oneshot::channel();
     let spawn = job(move |state, ctx| {
         let child = match patience {
@@ -26,13 +28,26 @@ async fn spawn_child(parent: &CounterHandle, patience: Option<Patience>) -> Coun
     child.await.unwrap()
 }
 
+/// Spawns an actor. If the port is restored, the cleanup is in the `on_stop` of its first child.
+fn spawn_with_cleanup(port: &Port) -> CounterHandle {
+    let counter = port.spawn();
+    if port.is_restored {
+        let spawn = job(|state, ctx| {
+            state.has_on_stop = false;
+            let log = state.log.clone();
+            ctx.spawn_child(Counter::child(CounterState::new(log)))
+                .unwrap();
+        });
+        counter.tell(spawn).unwrap();
+    }
+    counter
+}
+
 pub async fn abandoned_ask(port: &Port) -> String {
     let counter = port.spawn();
     counter.work(MINUTE).unwrap();
     if port.is_restored {
-        timeout(SECOND, tokio::spawn(counter.get().send()))
-            .await
-            .unwrap_err();
+        timeout(SECOND, counter.get_if_awaited()).await.unwrap_err();
     } else {
         timeout(SECOND, counter.get()).await.unwrap_err();
     }
@@ -83,13 +98,8 @@ pub async fn fast_sender(port: &Port) -> String {
 }
 
 pub async fn sender_that_tries(port: &Port) -> String {
-    if port.is_restored {
-        let counter = Rejecting::spawn(&port.system, BoundedState);
-        fill(|| counter.add().is_ok())
-    } else {
-        let counter = port.spawn();
-        fill(|| counter.note("added").is_ok())
-    }
+    let counter = port.spawn();
+    fill(|| (!port.is_restored || counter.queued() < 16) && counter.note("added").is_ok())
 }
 
 pub async fn failing_ask(port: &Port) -> String {
@@ -120,16 +130,7 @@ pub async fn failing_tell(port: &Port) -> String {
 }
 
 pub async fn printed_error(port: &Port) -> String {
-    let counter = port.spawn();
-    let call = async || -> Result<(), Box<dyn std::error::Error>> {
-        if port.is_restored {
-            counter.declared().await.nested()??;
-        } else {
-            counter.declared().await?;
-        }
-        Ok(())
-    };
-    call().await.unwrap_err().to_string()
+    port.spawn().declared().await.unwrap_err().to_string()
 }
 
 pub async fn failed_start(port: &Port) -> String {
@@ -157,16 +158,15 @@ pub async fn cleanup_after_panic(port: &Port) -> String {
     port.log.settled().await
 }
 
-pub async fn cleanup_after_kill(port: &Port) -> String {
-    let cleanup = port.is_restored.then(|| Cleanup(port.log.clone()));
-    let counter = Counter::spawn(
-        &port.system,
-        CounterState {
-            cleanup,
-            ..port.state()
-        },
-    );
-    counter.started().await.unwrap();
+pub async fn on_stop_after_panic(port: &Port) -> String {
+    let counter = spawn_with_cleanup(port);
+    counter.panic().unwrap();
+    port.log.settled().await
+}
+
+pub async fn on_stop_after_kill(port: &Port) -> String {
+    let counter = spawn_with_cleanup(port);
+    sleep(SECOND).await;
     counter.kill();
     port.log.settled().await
 }
@@ -190,7 +190,11 @@ pub async fn state_after_error(port: &Port) -> String {
     let app = App::start(&port.system, AppState(port.log.clone()))
         .await
         .unwrap();
-    let counter = app.counter();
+    let counter = if port.is_restored {
+        port.spawn()
+    } else {
+        app.counter()
+    };
     counter.tell(job(|state, _| state.total += 1)).unwrap();
     counter
         .tell(if port.is_restored {
@@ -217,6 +221,8 @@ pub async fn stop_from_outside(port: &Port) -> String {
     } else {
         counter.stop();
     }
+    counter.stopped().await;
+    port.system.shutdown().await.unwrap();
     port.log.settled().await
 }
 
@@ -280,13 +286,13 @@ pub async fn dropped_handle_with_slow_pipe(port: &Port) -> String {
         } else {
             Counter::Note("piped")
         };
-        ctx.pipe(sleep(MINUTE), |()| message);
+        ctx.pipe(sleep(2 * MINUTE), |()| message);
     });
     let counter = port.spawn();
     counter.tell(pipe).unwrap();
     sleep(SECOND / 10).await;
     drop(counter);
-    assert_eq!(port.log.after(SECOND * 49 / 10).await, "");
+    assert_eq!(port.log.after(MINUTE - SECOND / 10).await, "");
     assert_eq!(port.log.after(SECOND / 5).await.is_empty(), is_restored);
     port.log.settled().await
 }
@@ -310,20 +316,44 @@ pub async fn dropped_handle_with_stream(port: &Port) -> String {
 
 pub async fn stop_with_background_work(port: &Port) -> String {
     let is_restored = port.is_restored;
-    let spawn = job(move |state, ctx| {
-        let work = state.log.clone().work(MINUTE);
+    let end = async |log: &Log, end: fn(CounterHandle), seconds| {
+        let spawn = job(move |state, ctx| {
+            let work = state.log.clone().work(2 * MINUTE);
+            if is_restored {
+                tokio::spawn(work);
+            } else {
+                ctx.spawn(work);
+            }
+        });
+        let counter = Counter::spawn(&port.system, CounterState::new(log.clone()));
+        counter.tell(spawn).unwrap();
+        let (start, stopped) = (Instant::now(), counter.stopped());
+        end(counter);
+        stopped.await;
+        assert_eq!(
+            start.elapsed().as_secs(),
+            if is_restored { 0 } else { seconds }
+        );
+        log.settled().await
+    };
+    let outcome = end(&port.log, |counter| counter.stop(), 5).await;
+    assert_eq!(end(&Log::default(), drop, 60).await, outcome);
+    outcome
+}
+
+pub async fn panic_in_background(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let spawn = job(move |_, ctx| {
         if is_restored {
-            tokio::spawn(work);
+            tokio::spawn(buggy_future());
         } else {
-            ctx.spawn(work);
+            ctx.spawn(buggy_future());
         }
     });
     let counter = port.spawn();
     counter.tell(spawn).unwrap();
-    let start = Instant::now();
-    counter.stop();
-    counter.stopped().await;
-    assert_eq!(start.elapsed().as_secs(), if is_restored { 0 } else { 5 });
+    sleep(SECOND).await;
+    counter.note("next").or_drop();
     port.log.settled().await
 }
 
@@ -331,9 +361,11 @@ pub async fn first_tick(port: &Port) -> String {
     let is_restored = port.is_restored;
     let set = job(move |_, ctx| {
         if is_restored {
-            ctx.send(Counter::Note("tick")).unwrap();
+            let ticks = IntervalStream::new(interval(PERIOD));
+            ctx.attach(ticks, |_| Counter::Note("tick"));
+        } else {
+            ctx.send_every(PERIOD, || Counter::Note("tick"));
         }
-        ctx.send_every(PERIOD, || Counter::Note("tick"));
     });
     let counter = port.spawn();
     counter.tell(set).unwrap();
@@ -356,11 +388,34 @@ pub async fn missed_ticks(port: &Port) -> String {
     port.log.after(THREE_TICKS + SECOND).await
 }
 
+pub async fn missed_ticks_of_interval(port: &Port) -> String {
+    let is_restored = port.is_restored;
+    let set = job(move |_, ctx| {
+        if is_restored {
+            let ticks = IntervalStream::new(interval(PERIOD));
+            ctx.attach(ticks, |_| Counter::Note("tick"));
+        } else {
+            ctx.send_every(PERIOD, || Counter::Note("tick"));
+        }
+    });
+    let counter = port.spawn();
+    counter.tell(set).unwrap();
+    // The first tick has its own row.
+    sleep(SECOND).await;
+    port.log.take_counts();
+    counter.work(THREE_TICKS).unwrap();
+    port.log.after(THREE_TICKS + SECOND).await
+}
+
 pub async fn ended_stream(port: &Port) -> String {
     let is_restored = port.is_restored;
     let attach = job(move |_, ctx| {
         if is_restored {
-            ctx.attach_then(late_item(), Counter::Note, job(|_, ctx| ctx.stop()));
+            let stop = job(|state, ctx| {
+                state.is_aborted = true;
+                ctx.stop();
+            });
+            ctx.attach_then(late_item(), Counter::Note, stop);
         } else {
             ctx.attach(late_item(), Counter::Note);
         }
@@ -445,14 +500,11 @@ pub async fn stop_with_slow_child(port: &Port) -> String {
 }
 
 pub async fn order_of_stops(port: &Port) -> String {
-    let parent = port.spawn();
-    let child = spawn_child(&parent, None).await;
-    child.work(SECOND).unwrap();
-    if port.is_restored {
-        parent
-            .tell(job(|state, _| state.awaited_child = Some(child)))
-            .unwrap();
-    }
+    let parent = spawn_with_cleanup(port);
+    let child = Counter::child(CounterState::new(port.log.of_child()));
+    let spawn = job(|_, ctx| ctx.spawn_child(child).unwrap().work(SECOND).unwrap());
+    parent.tell(spawn).unwrap();
+    sleep(SECOND / 10).await;
     parent.stop();
     port.log.settled().await
 }
@@ -463,9 +515,7 @@ pub async fn crashed_child(port: &Port) -> String {
     child.panic().unwrap();
     if port.is_restored {
         parent
-            .tell(job(move |_, ctx| {
-                _ = ctx.monitor(&child, |_| job(|_, ctx| ctx.stop()))
-            }))
+            .tell(job(move |_, ctx| watch(ctx, &child, Counter::Abort)))
             .unwrap();
     }
     port.log.settled().await
@@ -480,10 +530,10 @@ pub async fn queue_at_restart(port: &Port) -> String {
         let parent = port.spawn();
         let child = spawn_child(&parent, None).await;
         crash(&child);
-        let respawn =
-            job(|state, ctx| ctx.spawn_child(state.child()).unwrap().note("new").unwrap());
         parent
-            .tell(job(move |_, ctx| _ = ctx.monitor(&child, |_| respawn)))
+            .tell(job(move |_, ctx| {
+                watch(ctx, &child, Counter::Respawn(Ok(())))
+            }))
             .unwrap();
         port.log.settled().await
     } else {
@@ -575,8 +625,26 @@ pub async fn shutdown_with_backlog(port: &Port) -> String {
         counter.work(BACKLOG_STEP).unwrap();
     }
     if port.is_restored {
-        port.system.idle().await.unwrap();
+        let stopped = counter.stopped();
+        drop(counter);
+        stopped.await;
     }
+    timed_shutdown(port).await
+}
+
+pub async fn last_message_behind_backlog(port: &Port) -> String {
+    let counter = port.spawn();
+    for _ in 0..5 {
+        counter.work(BACKLOG_STEP).unwrap();
+    }
+    if port.is_restored {
+        counter.tell(job(|_, ctx| ctx.stop())).unwrap();
+        counter.stopped().await;
+    }
+    timed_shutdown(port).await
+}
+
+async fn timed_shutdown(port: &Port) -> String {
     let start = Instant::now();
     let is_ok = port.system.shutdown().await.is_ok();
     assert_eq!(start.elapsed().as_secs(), if is_ok { 0 } else { 10 });
@@ -584,14 +652,16 @@ pub async fn shutdown_with_backlog(port: &Port) -> String {
 }
 
 pub async fn end_of_main(port: &Port) -> String {
-    let counter = port.spawn();
+    let mut builder = System::builder().on_tokio().quiet();
+    if port.is_restored {
+        builder = builder.shutdown_limit(Duration::ZERO);
+    }
+    let system = builder.build().unwrap();
+    let counter = Counter::spawn(&system, port.state());
     counter.work(2 * SECOND).unwrap();
     counter.note("queued").unwrap();
     sleep(SECOND).await;
-    if port.is_restored {
-        counter.kill();
-    }
-    port.system.shutdown().await.unwrap();
+    assert_eq!(system.shutdown().await.is_err(), port.is_restored);
     port.log.settled().await
 }
 

@@ -1,6 +1,6 @@
 //! The parts that the originals and the ports share.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::ffi::OsString;
 use std::fmt;
 use std::future::poll_fn;
@@ -10,7 +10,8 @@ use std::task::Poll;
 use std::time::Duration;
 
 use tokio::runtime::{Builder, Runtime};
-use tokio::time::sleep;
+use tokio::time::{interval, sleep, timeout};
+use tokio_stream::wrappers::IntervalStream;
 use tokio_stream::{Stream, StreamExt};
 
 pub const SECOND: Duration = Duration::from_secs(1);
@@ -21,6 +22,10 @@ pub const PERIOD: Duration = Duration::from_secs(10);
 pub const THREE_TICKS: Duration = Duration::from_secs(35);
 /// The time for each of the five messages of a backlog. Two of them fit into the default shutdown timeout.
 pub const BACKLOG_STEP: Duration = Duration::from_secs(4);
+/// The time for each ask of [`hundred_callers`].
+pub const ORDER: Duration = Duration::from_millis(300);
+/// A moment in the 24th ask of [`hundred_callers`], just after the second item of [`feed`] is due.
+pub const MIDWAY: Duration = Duration::from_millis(7050);
 
 /// A message that each rival's actor understands.
 pub enum Step {
@@ -39,6 +44,8 @@ impl Step {
         }
     }
 }
+
+pub type Counts = BTreeMap<String, usize>;
 
 /// A record of what the actors of a scenario did.
 #[derive(Clone, Default)]
@@ -67,6 +74,15 @@ impl Log {
     pub fn count(&self, note: &str) -> usize {
         let notes = self.notes.lock().unwrap();
         notes.iter().filter(|noted| *noted == note).count()
+    }
+
+    /// Empties the record, and returns how often each note was in it.
+    pub fn take_counts(&self) -> Counts {
+        let mut counts = Counts::new();
+        for note in self.notes.lock().unwrap().drain(..) {
+            *counts.entry(note).or_default() += 1;
+        }
+        counts
     }
 
     pub async fn work(self, time: Duration) {
@@ -117,6 +133,60 @@ pub fn late_item() -> impl Stream<Item = &'static str> + Send + Unpin {
 pub fn noted_items(log: &Log) -> impl Stream<Item = ()> + Send + Unpin + use<> {
     let log = log.clone();
     tokio_stream::iter(0..3).map(move |_| log.note("read"))
+}
+
+/// Returns a stream of 20 items, one every 7 s, that notes "read" whenever it yields one.
+pub fn feed(log: &Log) -> impl Stream<Item = &'static str> + Send + Unpin + use<> {
+    let log = log.clone();
+    IntervalStream::new(interval(7 * SECOND))
+        .take(20)
+        .map(move |_| {
+            log.note("read");
+            "item"
+        })
+}
+
+/// Starts 100 callers, a millisecond apart, and notes their outcomes. Each third leaves during the first [`ORDER`].
+pub fn hundred_callers<F>(log: &Log, ask: impl Fn(u32) -> F)
+where
+    F: Future<Output = bool> + Send + 'static,
+{
+    for caller in 0..100 {
+        let (log, ask) = (log.clone(), ask(caller));
+        let patience = if caller % 3 == 0 {
+            ORDER / 2
+        } else {
+            60 * MINUTE
+        };
+        tokio::spawn(async move {
+            sleep(SECOND / 1000 * (caller + 1)).await;
+            log.note(match timeout(patience, ask).await {
+                Ok(true) => "answered",
+                Ok(false) => "failed",
+                Err(_) => "left",
+            });
+        });
+    }
+}
+
+/// Returns the result of a caller's order. Each tenth fails.
+pub fn result_of_order(caller: u32) -> Result<(), HostNotFound> {
+    if caller % 10 == 1 {
+        Err(HostNotFound)
+    } else {
+        Ok(())
+    }
+}
+
+/// Like [`result_of_order`], but takes two minutes, and panics for one caller.
+pub async fn slow_result_of_order(caller: u32) -> Result<(), HostNotFound> {
+    sleep(2 * MINUTE).await;
+    assert_ne!(caller, 50, "a bug in a future");
+    result_of_order(caller)
+}
+
+pub async fn buggy_future() {
+    panic!("a bug in a future");
 }
 
 /// Offers 100 messages, and says how many `send` has accepted before it first refused one.

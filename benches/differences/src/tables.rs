@@ -12,6 +12,9 @@ const TABLES: [(&str, &str); 4] = [
     ("Differences from ractor", include_str!("from_ractor.rs")),
 ];
 
+/// The comment before the tests that belong to no single row.
+const END_OF_ROWS: &str = "// The remaining tests belong to no single row.";
+
 struct Row {
     condition: &'static str,
     remedy: &'static str,
@@ -69,6 +72,7 @@ fn has_span(code: &str, span: &str) -> bool {
 #[test]
 fn each_row_has_a_test_and_each_test_a_row() {
     for (heading, source) in TABLES {
+        let source = source.split_once(END_OF_ROWS).unwrap().0;
         let documented: Vec<_> = rows(heading).iter().map(|row| row.condition).collect();
         let tested: Vec<_> = tests(source).iter().map(|test| test.0).collect();
         assert_eq!(documented, tested, "{heading}");
