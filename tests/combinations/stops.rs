@@ -409,7 +409,7 @@ fn work_that_hangs_is_reported_and_causes_no_kill() {
         parent.stop();
         parent.stopped().await;
         assert_eq!(log.take(), [0, STOPPED]);
-        assert_eq!(system.now() - began, 4_200 * MS);
+        assert_eq!(system.now() - began, 5 * SECOND);
         assert_reports(&["the futures that its handlers have started are dropped: 1"]);
     });
 }

@@ -5,7 +5,9 @@ use std::time::Duration;
 use zctor::ActorPool;
 use zctor::prelude::*;
 
-use crate::scripted::{MS, SECOND, Scene, Stage, StageHandle, act, hang, simulate_seeds};
+use crate::scripted::{
+    LIMIT, MS, SECOND, Scene, Script, Stage, StageHandle, act, hang, simulate_seeds,
+};
 use crate::support::rounds;
 
 const JOBS: usize = 60;
@@ -62,6 +64,29 @@ fn removed_worker_handles_its_queue_and_the_future_of_its_last_message() {
 }
 
 #[test]
+fn removed_worker_finishes_long_jobs() {
+    simulate(async |scene| {
+        let pool = pool(&scene);
+        let last = pool.workers().last().unwrap();
+        (0..3).for_each(|_| last.run(scene.work(50 * SECOND, "job")).unwrap());
+        pool.resize(1).await.unwrap();
+        assert_eq!(scene.times("stop worker"), [150 * SECOND]);
+    });
+}
+
+#[test]
+fn shutdown_during_a_resize_kills_a_hung_worker_in_time_for_the_others() {
+    simulate(async |scene| {
+        let pool = pool(&scene);
+        pool.workers().last().unwrap().run(hang()).unwrap();
+        let _ = scene.system.timeout(10 * SECOND, pool.resize(1)).await;
+        scene.failed_shutdown().await;
+        assert_eq!(scene.count("stop worker"), 1);
+        assert!(scene.elapsed() < 10 * SECOND + LIMIT);
+    });
+}
+
+#[test]
 fn stopped_parent_waits_for_the_queue_of_its_grandchild() {
     simulate(async |scene| {
         let parent = scene.stage(scene.script("parent"));
@@ -76,7 +101,7 @@ fn stopped_parent_waits_for_the_queue_of_its_grandchild() {
 }
 
 #[test]
-fn child_that_hangs_behind_its_queue_is_killed() {
+fn worker_that_hangs_behind_its_queue_is_killed() {
     simulate(async |scene| {
         let pool = pool(&scene);
         let worker = pool.workers().last().unwrap();
@@ -84,7 +109,7 @@ fn child_that_hangs_behind_its_queue_is_killed() {
         worker.run(hang()).unwrap();
         pool.resize(1).await.unwrap();
         assert_eq!((scene.count("job"), scene.count("stop worker")), (JOBS, 0));
-        assert!((22 * SECOND..=23 * SECOND).contains(&scene.elapsed()));
+        assert!((77 * SECOND..=78 * SECOND).contains(&scene.elapsed()));
     });
 }
 
@@ -106,6 +131,36 @@ fn timeout_that_the_program_has_chosen_stays() {
     simulate(async |scene| {
         let child = Stage::child(scene.script("child")).shutdown(5 * SECOND);
         assert_eq!(time_of_end(&scene, child, |it| it.stop()).await, 5 * SECOND);
+    });
+}
+
+#[supervisor(strategy = one_for_all)]
+enum Group {
+    #[child]
+    Base(Stage),
+    #[child(restart = temporary)]
+    Import(Stage),
+}
+
+impl GroupChildren for Script {
+    fn base(&mut self, _: &GroupHandle) -> Child<Stage> {
+        Stage::child(self.clone())
+    }
+    fn import(&mut self, _: &GroupHandle) -> Child<Stage> {
+        Stage::child(self.clone())
+    }
+}
+
+#[test]
+fn restart_of_a_group_does_not_wait_for_the_backlog_of_a_temporary_child() {
+    simulate(async |scene| {
+        let group = Group::start(&scene.system, scene.script("child"))
+            .await
+            .unwrap();
+        fill(&scene, &group.import());
+        group.base().act(act(|ctx| ctx.fail("broken"))).unwrap();
+        group.base().ask(scene.work(MS, "answer")).await.unwrap();
+        assert_eq!(scene.elapsed(), 5 * SECOND + MS);
     });
 }
 

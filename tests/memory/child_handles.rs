@@ -4,7 +4,7 @@
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 use crate::heap::bytes_in_use;
-use crate::support::{alone, eventually, within};
+use crate::support::{alone, eventually, with_causes, within};
 use zctor::prelude::*;
 use zctor::sim::Sim;
 
@@ -153,11 +153,11 @@ fn supervisor_refuses_children_with_the_option() {
     within(10, || {
         let system = System::builder().quiet().build().unwrap();
         let error = Shop::start(&system, Plan { wrong: true }).wait();
-        let text = error.unwrap_err().to_string();
+        let text = with_causes(error.unwrap_err());
         assert!(text.contains("`.ends_with_last_handle()` is for"), "{text}");
         let shop = Shop::start(&system, Plan { wrong: false }).wait().unwrap();
         let extra = shop.start_child("extra", request().ends_with_last_handle());
-        let text = extra.wait().unwrap_err().to_string();
+        let text = with_causes(extra.wait().unwrap_err());
         assert!(text.contains("`.ends_with_last_handle()` is for"), "{text}");
         system.shutdown().wait().unwrap();
     });

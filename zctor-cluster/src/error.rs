@@ -3,6 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use zctor::Failure;
+use zctor::extend::guard::split_at_crash;
 use zctor::sending::WaitInHandler;
 use zctor::spawning::ActorLabel;
 
@@ -107,8 +109,10 @@ pub enum ClusterError {
         kind: String,
         /// The name of the node.
         node: String,
-        /// The description of the failure.
+        /// The description of the failure. `Display` leaves the message of the user's error or panic to `source()`.
         reason: String,
+        #[doc(hidden)]
+        cause: Option<Failure>,
     },
     /// A node has reached its limit of names, members of a group, or remote handles.
     #[non_exhaustive]
@@ -197,7 +201,10 @@ impl fmt::Display for ClusterError {
                 f,
                 "the node `{node}` has no kind {kind:?}; call `register_kind` there"
             ),
-            ClusterError::SpawnFailed { kind, node, reason } => {
+            ClusterError::SpawnFailed {
+                kind, node, reason, ..
+            } => {
+                let (reason, _) = split_off_cause(reason);
                 write!(f, "{kind:?} did not start on the node `{node}`: {reason}")
             }
             ClusterError::TooMany { name, node } => write!(
@@ -210,11 +217,32 @@ impl fmt::Display for ClusterError {
     }
 }
 
+impl ClusterError {
+    pub(crate) fn spawn_failed(kind: String, node: String, reason: String) -> ClusterError {
+        let cause = split_off_cause(&reason).1.map(Failure::msg);
+        ClusterError::SpawnFailed {
+            kind,
+            node,
+            reason,
+            cause,
+        }
+    }
+}
+
+/// Splits the reason of a failed spawn into zctor's words and the user's, which may quote a secret.
+fn split_off_cause(reason: &str) -> (&str, Option<&str>) {
+    match reason.split_once(": ") {
+        Some((words, cause)) if words.starts_with("its function ") => (words, Some(cause)),
+        _ => split_at_crash(reason),
+    }
+}
+
 impl std::error::Error for ClusterError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
             Self::Join(error) => Some(error),
             Self::WaitInHandler(error) => Some(error),
+            Self::SpawnFailed { cause, .. } => Some(cause.as_ref()?.as_ref()),
             _ => None,
         }
     }

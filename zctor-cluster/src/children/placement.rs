@@ -20,8 +20,8 @@ struct Table {
     starts: u64,
     /// The time that the slowest successful start has taken.
     longest_start: Option<Duration>,
-    /// The last time at which a worker has given up its wait for a node.
-    gave_up: Option<Instant>,
+    /// The worker that has last given up its wait for a node, and when.
+    gave_up: Option<(usize, Instant)>,
     /// The last node on which a worker did not start, and the reason.
     failure: Option<(String, String)>,
     /// The nodes to which a move has failed, by name.
@@ -159,11 +159,16 @@ impl Placement {
     }
 
     /// Returns true for one worker in each `period`, so that an outage costs the pool one restart in that time.
-    pub(super) fn may_give_up(&self, now: Instant, period: Duration) -> bool {
+    ///
+    /// It is the same worker for as long as that one waits, because each worker may have its own budget.
+    pub(super) fn may_give_up(&self, index: usize, now: Instant, period: Duration) -> bool {
         let gave_up = &mut lock(&self.table).gave_up;
-        let is_due = gave_up.is_none_or(|last| now >= last + period);
+        let is_due = gave_up.is_none_or(|(worker, last)| match worker == index {
+            true => now >= last + period,
+            false => now >= last + 2 * period,
+        });
         if is_due {
-            *gave_up = Some(now);
+            *gave_up = Some((index, now));
         }
         is_due
     }

@@ -89,11 +89,9 @@ impl Directory {
             }
         }
         match refusals().pop_first() {
-            Some((node, Refusal { reason, .. })) => Err(ClusterError::SpawnFailed {
-                kind: kind.clone(),
-                node,
-                reason,
-            }),
+            Some((node, Refusal { reason, .. })) => {
+                Err(ClusterError::spawn_failed(kind.clone(), node, reason))
+            }
             None => Ok(moved),
         }
     }

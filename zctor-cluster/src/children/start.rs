@@ -74,7 +74,7 @@ impl Directory {
         let waits = |error: &_, now| {
             // If workers have run before, a node with a good release may be restarting.
             let may_pass = is_absence(error) || placement.longest_start().is_some();
-            may_pass && (now < end || !placement.may_give_up(now, PATIENCE))
+            may_pass && (now < end || !placement.may_give_up(index, now, PATIENCE))
         };
         let attempt = || self.try_nodes(relay, (placement, index), argument);
         let started = self.repeat(relay, attempt, waits).await;
@@ -198,14 +198,15 @@ impl Directory {
                 Err(error) => error,
             };
             if !is_absence(&error) {
-                trouble = Some(error.to_string());
-                placement.set_failure(
-                    &seat.node,
-                    match &error {
-                        ClusterError::SpawnFailed { reason, .. } => reason.clone(),
-                        other => other.to_string(),
-                    },
-                );
+                let reason = match &error {
+                    ClusterError::SpawnFailed { reason, .. } => reason.clone(),
+                    other => other.to_string(),
+                };
+                trouble = Some(match std::error::Error::source(&error) {
+                    Some(cause) => format!("{error}: {cause}"),
+                    None => error.to_string(),
+                });
+                placement.set_failure(&seat.node, reason);
             }
             errors.push(error);
             is_due = true;

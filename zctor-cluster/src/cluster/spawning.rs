@@ -39,7 +39,7 @@ impl Cluster {
     }
 
     /// Like [`register_kind`](Cluster::register_kind), for a function that can fail, such as one that uses an
-    /// actor's builder. The node that has asked gets [`ClusterError::SpawnFailed`] with the error's message, and a
+    /// actor's builder. The node that has asked gets [`ClusterError::SpawnFailed`] with the error's message as its `source()`, and a
     /// pool tries its next node.
     ///
     /// # Errors

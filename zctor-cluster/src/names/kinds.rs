@@ -74,7 +74,7 @@ impl Subject {
         let Subject { name: kind, node } = self.clone();
         match reason.is_empty() {
             true => ClusterError::UnknownKind { kind, node },
-            false => ClusterError::SpawnFailed { kind, node, reason },
+            false => ClusterError::spawn_failed(kind, node, reason),
         }
     }
 }

@@ -21,7 +21,9 @@ pub(crate) enum Db {
     #[reply((), error = io::Error)]
     #[breaker(failures = 5, recovery = "2s")]
     Charge,
+    /// Its timeout is too long to end the cycle with `Forget` before that is a deadlock.
     #[reply(())]
+    #[timeout("5s")]
     Invalidate(CacheHandle),
 }
 
@@ -30,6 +32,7 @@ pub(crate) enum Cache {
     #[reply(())]
     Get,
     #[reply(())]
+    #[timeout("5s")]
     Forget,
 }
 

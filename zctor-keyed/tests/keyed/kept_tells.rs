@@ -16,7 +16,7 @@ use zctor_keyed::KeyedBuilder;
 use zctor_keyed::prelude::*;
 
 use crate::room::{IDLE, Log, Room, RoomState, simulate};
-use crate::support::within;
+use crate::support::{with_causes, within};
 use crate::{MS, SECOND};
 
 /// The default of `start_timeout`.
@@ -145,7 +145,7 @@ fn ask_between_attempts_gets_the_result_of_the_next_one() {
         let room = rooms(&system).0.get("nowhere");
         room.say(1).unwrap();
         system.sleep(10 * SECOND).await;
-        let error = room.name().await.unwrap_err().to_string();
+        let error = with_causes(room.name().await.unwrap_err());
         assert!(error.contains("no such room"), "{error}");
         assert!(system.elapsed() <= 10 * SECOND + PAUSE + MS);
         assert_eq!(room.dropped(), 1);
@@ -339,6 +339,18 @@ fn shutdown_that_drops_kept_tells_fails_early_with_their_cause() {
             assert_eq!(error.source().unwrap().to_string(), "no such room");
             assert!(error.killed().is_empty());
             assert!(system.elapsed() - delay < 2600 * MS);
+        });
+    }
+}
+
+#[test]
+fn failed_load_in_a_shutdown_is_a_loss_only_for_an_ask_whose_caller_has_left() {
+    for has_left in [false, true] {
+        simulate(move |system| async move {
+            let (rooms, database) = built(Room::keyed_builder().start_timeout(SECOND), &system);
+            database.fail(Fault::Hang, 1);
+            let _waiting = Some(rooms.get("a").history().send()).filter(|_| !has_left);
+            assert_eq!(system.shutdown().await.is_err(), has_left);
         });
     }
 }

@@ -17,9 +17,8 @@ use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::metrics::sent::Run;
-use crate::protocol::terms::Terms;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Protocol, is_high};
+use crate::protocol::{Fault, Kind, Protocol, is_high, is_unawaited};
 #[cfg(feature = "tracing")]
 use crate::trace::scope::Sender;
 use crate::util::catch_panic;
@@ -270,9 +269,7 @@ impl<P: Protocol> Cell<P> {
         }
         let name = P::kind(&envelope).name();
         self.count_end(Some(name), MessageEnd::of(fault));
-        // No caller learns of the loss of a tell, or of an ask that was to run although its caller has left.
-        let is_unnoticed = |terms: &Terms| terms.is_closed() && !terms.is_withdrawn();
-        if matches!(fault, Fault::Stopped) && P::terms(&envelope).is_none_or(is_unnoticed) {
+        if matches!(fault, Fault::Stopped) && is_unawaited::<P>(&envelope) {
             self.note_dropped_tell(name);
         }
         catch_panic::catch(|| P::refuse(envelope, fault));

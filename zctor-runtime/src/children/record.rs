@@ -78,6 +78,7 @@ impl ChildRecord {
             child: Arc::clone(&self.actor),
             limit: self.spec.patience(),
             setting: self.spec.shutdown.is_none().then_some(setting),
+            is_worker: self.spec.together,
             keep,
             is_holder: false,
             concurrent: false,

@@ -1,7 +1,8 @@
 //! Stopping children: each within its limit, after which it is killed.
 //!
 //! The default limit is for a child that hangs, so it begins again whenever the child's backlog has shrunk. It does not
-//! in a shutdown, whose time the platform limits, or if a failure or a restart waits for the stop.
+//! in a shutdown, whose time the platform limits, or if a failure or a restart waits for the stop. Where it does, a worker
+//! of a pool has a longer one, because its handlers are jobs, whereas another child may await a socket forever.
 
 use std::iter::Peekable;
 use std::sync::Arc;
@@ -10,6 +11,7 @@ use std::time::Duration;
 
 use crate::cell::flags::HURRIED;
 use crate::children::options::Patience;
+use crate::children::spec::LIMIT;
 use crate::deadlock::Waiter;
 use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
@@ -25,6 +27,9 @@ const FEW: usize = 8;
 /// The time between two looks at the backlogs.
 const LOOK: Duration = Duration::from_secs(1);
 
+/// The default limit of a pool's worker, where it begins again.
+const FOR_A_JOB: Patience = Patience::Within(Duration::from_secs(60));
+
 /// The [setting](Entry::setting) of a child that is not declared in the enum of a supervisor.
 pub(crate) const ON_THE_CHILD: &str = "`.shutdown(…)` on the `Child`";
 
@@ -34,6 +39,7 @@ pub(crate) struct Entry {
     pub(crate) limit: Patience,
     /// The setting that would raise `limit`, if the program has left that at its default.
     pub(crate) setting: Option<&'static str>,
+    pub(crate) is_worker: bool,
     /// The child keeps its mail for its next incarnation.
     pub(crate) keep: bool,
     /// The entry counts as a handle, so the child lives without others.
@@ -188,10 +194,15 @@ impl StopChildren {
         if self.brutal {
             entry.limit = Patience::Brutal;
         }
+        let is_hurried = self.is_hurried || entry.keep;
+        let has_default = entry.setting.is_some() && entry.limit == LIMIT;
+        let is_extended = has_default && !is_hurried && !entry.child.system.is_shutting_down();
+        if is_extended && entry.is_worker {
+            entry.limit = FOR_A_JOB;
+        }
         if let (Patience::Within(limit), false) = (entry.limit, entry.keep) {
             entry.child.set_stop_limit(limit);
         }
-        let is_hurried = self.is_hurried || entry.keep;
         if is_hurried {
             entry.child.set_flags(HURRIED);
         }
@@ -205,7 +216,6 @@ impl StopChildren {
             Patience::Within(limit) => self.executor.now().checked_add(limit),
             Patience::Infinity => None,
         };
-        let is_extended = entry.setting.is_some() && limit.is_some() && !killed && !is_hurried;
         self.watch(Stopping {
             backlog: is_extended.then(|| entry.child.queued()),
             entry,
@@ -215,9 +225,7 @@ impl StopChildren {
         });
     }
 
-    fn watch(&mut self, mut stopping: Stopping) {
-        let system = &stopping.entry.child.system;
-        stopping.backlog.take_if(|_| system.is_shutting_down());
+    fn watch(&mut self, stopping: Stopping) {
         if stopping.backlog.is_some() {
             self.wake_by(self.executor.now().checked_add(LOOK));
         }
@@ -282,15 +290,21 @@ fn awaited_child(parent: &Arc<dyn AnyActor>) -> Option<Arc<dyn AnyActor>> {
 
 impl Stopping {
     /// Begins the limit again if the child, or a spawned child that it waits for, has handled queued messages. That
-    /// ends, because their mailboxes are closed.
+    /// ends, because their mailboxes are closed. Once a shutdown has begun, the usual limit begins for the last time.
     fn extend(&mut self, now: Instant) {
-        let child = &self.entry.child;
-        let (Some(last), Patience::Within(limit)) = (&mut self.backlog, self.entry.limit) else {
+        let Some(last) = self.backlog.take() else {
             return;
         };
-        let stopping = std::iter::successors(Some(Arc::clone(child)), awaited_child);
-        let backlog = stopping.map(|it| it.queued()).sum();
-        if std::mem::replace(last, backlog) != backlog && !child.system.is_shutting_down() {
+        let child = &self.entry.child;
+        if child.system.is_shutting_down() {
+            self.entry.limit = LIMIT;
+        } else {
+            let stopping = std::iter::successors(Some(Arc::clone(child)), awaited_child);
+            if *self.backlog.insert(stopping.map(|it| it.queued()).sum()) == last {
+                return;
+            }
+        }
+        if let Patience::Within(limit) = self.entry.limit {
             // From the last look, so that a child that hangs in its first message gets no more time.
             let left = limit.saturating_sub(LOOK);
             self.limit = now.checked_add(left);

@@ -96,7 +96,7 @@ pub(crate) trait Waiter: Send + Sync {
 
     fn wake(&self) {}
 
-    /// Wakes `waker` after a time that a test's clock does not hold up.
+    /// Wakes `waker` after this time, which is real if a test has stopped the clock.
     fn wake_after(&self, _time: Duration, waker: Waker) {
         waker.wake();
     }

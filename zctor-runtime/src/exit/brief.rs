@@ -11,13 +11,19 @@ use crate::util::in_full::is_in_full;
 
 /// Splits a text into zctor's own words, and the message of the crash or the panic with which it ends.
 ///
-/// Each `Place` that runs the user's code begins with "in", and has no colon.
-pub(crate) fn split_at_crash(text: &str) -> (&str, Option<&str>) {
-    let marks = ["crashed in ", "panicked: "].map(|mark| text.find(mark));
+/// Each `Place` that runs the user's code begins with "in", and has no colon. A long text has lost its middle, and
+/// perhaps those words with it, so its end is considered the message too.
+#[doc(hidden)]
+#[must_use]
+pub fn split_at_crash(text: &str) -> (&str, Option<&str>) {
+    let (head, tail) = text
+        .split_once(" … ")
+        .map_or((text, None), |it| (it.0, Some(it.1)));
+    let marks = ["crashed in ", "panicked: "].map(|mark| head.find(mark));
     let start = marks.into_iter().flatten().min();
-    match start.and_then(|start| Some(start + text[start..].find(": ")?)) {
+    match start.and_then(|start| Some(start + head[start..].find(": ")?)) {
         Some(colon) => (&text[..colon], Some(&text[colon + 2..])),
-        None => (text, None),
+        None => (head, tail),
     }
 }
 
@@ -45,8 +51,18 @@ impl fmt::Display for HasExited<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::exit::crash::truncate;
     use crate::exit::{Cause, Crash, Place};
     use crate::id::ActorId;
+
+    #[test]
+    fn truncated_text_shows_no_part_of_the_message() {
+        for before in 0..200 {
+            let (words, message) = ("w".repeat(before), "secret: ".repeat(100));
+            let text = truncate(&format_args!("{words} crashed in `on_start`: {message}"));
+            assert!(!Brief(text).to_string().contains("ecret"), "{before}");
+        }
+    }
 
     #[test]
     fn no_place_of_the_users_code_shows_its_message() {

@@ -5,6 +5,8 @@ use std::fmt::{self, Display, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+pub use crate::exit::brief::split_at_crash;
+
 /// The length at which a text is cut, in bytes.
 const MAX_TEXT: usize = 1_000;
 

@@ -24,7 +24,7 @@ impl<'a, M> Gathered<'a, M> {
         Gathered { items, skipped: 0 }
     }
 
-    /// Returns the number of asks that were left out, since their callers have gone.
+    /// Returns the number of asks that were left out, because they were withdrawn.
     pub(crate) fn skipped(&self) -> u64 {
         self.skipped
     }

@@ -335,7 +335,7 @@ impl<P: Protocol, T, E> Retrying<P, T, E> {
     /// }
     /// # system.shutdown().wait() }
     /// ```
-    #[must_use = "dropping it withdraws the ask; await it, or wait for it with `.wait()`"]
+    #[must_use = "dropping it ends the retries; await it, or wait for it with `.wait()`"]
     pub fn send(mut self) -> Self {
         if let State::Before = self.state {
             let mut ask = self.try_once();

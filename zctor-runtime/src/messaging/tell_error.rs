@@ -248,7 +248,7 @@ impl Refusal {
             Refused::WaitInHandler(refused) => Some(refused),
             Refused::Full | Refused::Deadlock(_) => None,
             #[cfg(feature = "extend")]
-            Refused::Remote(_) => None,
+            Refused::Remote(problem) => Some(&**problem),
         }
     }
 

@@ -56,7 +56,7 @@ pub trait AnyPort: Any + Send {
     /// Returns true if the caller waits.
     fn is_awaited(&self) -> bool;
 
-    /// Returns true if the caller has stopped waiting.
+    /// Returns true if the actor skips the ask.
     fn is_withdrawn(&self) -> bool;
 
     /// Answers.

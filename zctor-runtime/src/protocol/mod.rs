@@ -297,6 +297,12 @@ pub(crate) fn is_withdrawn<P: Protocol>(envelope: &P::Envelope) -> bool {
     P::terms(envelope).is_some_and(Terms::is_withdrawn)
 }
 
+/// Returns true if no caller learns of the loss of this message: it is a tell, or an ask that was to run although its
+/// caller has left.
+pub(crate) fn is_unawaited<P: Protocol>(envelope: &P::Envelope) -> bool {
+    caller_waits::<P>(envelope) != Some(true) && !is_withdrawn::<P>(envelope)
+}
+
 /// Returns the message with its kind, which only its envelope tells.
 pub(crate) fn with_kind<P: Protocol>(message: P) -> (P, P::Kind) {
     let envelope = message.seal();

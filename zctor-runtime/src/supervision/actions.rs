@@ -224,7 +224,8 @@ impl Engine {
             })
         });
         let order = Box::new(Vec::from_iter(order).into_iter());
-        self.step = Step::Stop(StopChildren::new(order, &self.table.system, false));
+        let is_hurried = self.planner.is_restarting();
+        self.step = Step::Stop(StopChildren::new(order, &self.table.system, is_hurried));
     }
 
     /// Permanently ends the actor of a child that has ended and is not restarted for now.

@@ -38,7 +38,9 @@ fn cycle() {
         let sent = ask.send();
         stage.run_sender(async { sent.await.unwrap() });
     }
-    finish(size, Clock::Stands, |_| true);
+    // Only a confirmed cycle sets a timer, so the clock hides no missed one.
+    let clock = if is_ring { Clock::Moves } else { Clock::Stands };
+    finish(size, clock, |_| true);
     stage.shut_down();
 }
 

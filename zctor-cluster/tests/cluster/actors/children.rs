@@ -59,7 +59,9 @@ fn failed_spawn_names_the_kind_and_the_node() {
             error("z", "store"),
             ClusterError::Unreachable { .. }
         ));
-        assert_names(&error("b", "broken"), &["broken", "`b`", "no stock"]);
+        let broken = error("b", "broken");
+        assert_names(&broken, &["broken", "`b`"]);
+        assert_names(&std::error::Error::source(&broken).unwrap(), &["no stock"]);
         assert_names(&error("b", "store"), &["store", "`b`", "argument"]);
         Ok(())
     });

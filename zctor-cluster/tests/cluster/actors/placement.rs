@@ -73,7 +73,10 @@ fn worker_that_cannot_start_on_one_node_starts_on_the_next() {
         assert_eq!(marks(&pool), [2; 4]);
         let error = a.rebalance(&pool).wait().unwrap_err();
         assert!(matches!(error, ClusterError::SpawnFailed { .. }));
-        assert_names(&error, &["`b`", "\"store\"", "a setting is missing"]);
+        assert_names(&error, &["`b`", "\"store\""]);
+        assert!(!error.to_string().contains("a setting is missing"));
+        let cause = std::error::Error::source(&error).unwrap();
+        assert_names(&cause, &["a setting is missing"]);
         assert_eq!(marks(&pool), [2; 4]);
         // No worker loses its state for a second attempt.
         pool.workers().try_for_each(|it| it.push(7))?;

@@ -43,7 +43,8 @@ impl<P: Protocol> Context<P> {
     /// let sim = zctor::sim::Sim::new(1);
     /// let fetcher = Fetcher::spawn(sim.system(), FetcherState);
     /// let error = fetcher.fetch().wait().unwrap_err();
-    /// assert!(error.to_string().ends_with("the time limit of 5s was over"));
+    /// let with_causes = format!("{:#}", Failure::from(error));
+    /// assert!(with_causes.ends_with("the time limit of 5s was over"));
     /// ```
     pub fn timeout<F: IntoFuture>(&self, limit: Duration, future: F) -> Timeout<F::IntoFuture> {
         not_replicated!("timeout", timer);

@@ -134,6 +134,7 @@ impl<P: Protocol> Context<P> {
             child: actor,
             limit: settings.limit.unwrap_or(LIMIT),
             setting: settings.limit.is_none().then_some(ON_THE_CHILD),
+            is_worker: false,
             keep: false,
             is_holder: !ends_with_last_handle,
             concurrent: settings.stops_concurrently,

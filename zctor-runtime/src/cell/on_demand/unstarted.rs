@@ -11,7 +11,7 @@ use crate::mailbox::route_error::RouteError;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
-use crate::protocol::{Kind, Protocol, is_withdrawn};
+use crate::protocol::{Kind, Protocol, is_unawaited, is_withdrawn};
 use crate::util::catch_panic;
 
 fn is_ask<P: Protocol>(envelope: &P::Envelope) -> bool {
@@ -41,18 +41,20 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops the messages that [`fail_asks`](Cell::fail_asks) has left.
     pub(crate) fn drop_tells(&self, reason: &ExitReason) {
-        let mut has_dropped = false;
+        let mut tells = 0;
         for envelope in self.take_collected(|_| true) {
-            has_dropped = true;
+            tells += 1;
             self.fail_unstarted(envelope, reason);
         }
         self.mailbox.empty(&mut |envelope| {
             // A sender that was counted in before the close may have pushed an ask since.
-            has_dropped |= !is_ask::<P>(&envelope);
+            tells += usize::from(!is_ask::<P>(&envelope));
             self.fail_queued(envelope, reason);
         });
-        if has_dropped {
+        if tells > 0 && !self.is_durable_key() {
             self.note_failed_start(reason);
+            let text = format_args!("has not started, so its tells are dropped: {tells}");
+            self.system.report_cut_short(&self.label(), text);
         }
     }
 
@@ -75,10 +77,12 @@ impl<P: Protocol> Cell<P> {
         #[cfg(feature = "test")]
         self.observe_dropped(&envelope, crate::protocol::Fault::Stopped);
         self.count_end(Some(message), MessageEnd::Outlived);
+        if is_unawaited::<P>(&envelope) {
+            self.note_dropped_tell(message);
+        }
         catch_panic::catch(|| drop(P::open_with(envelope, &mut Fail(reason))));
         // The caller of an ask counts its error itself.
         if !is_ask {
-            self.note_dropped_tell(message);
             let actor = self.label();
             self.count_failures(
                 Some(message),

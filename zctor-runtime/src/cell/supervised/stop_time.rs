@@ -9,7 +9,7 @@ use crate::cell::flags::ABANDONED;
 
 /// The wait of an actor that nothing will kill, as after `stop()`.
 const WITHOUT_KILL: Duration = Duration::from_secs(5);
-/// The wait after the drop of the last handle. Nobody has asked for that stop, so it outlasts the usual timeouts of
+/// The wait after the drop of the last handle. The program has not asked for that stop, so it outlasts the usual timeouts of
 /// requests. It has an end because a future may wait for the drop of the state, as the reader of a channel does.
 const WITHOUT_HANDLES: Duration = Duration::from_secs(60);
 

@@ -291,7 +291,8 @@ where
 
     /// Sets the shutdown timeout: how long a worker may take to handle its queued messages and stop
     /// before it is killed. The timeout applies when the pool stops, and when a resize removes the
-    /// worker. The default is [that of any child](crate::Child::shutdown), or no timeout if the workers are supervisors.
+    /// worker. The default is 60 seconds for each message, but 5 seconds in all if the stop is for a crash, a restart
+    /// or the shutdown of the system. Workers that are supervisors have no timeout.
     pub fn shutdown(mut self, limit: impl Into<Patience>) -> Self {
         self.pool.shutdown = Some(limit.into());
         self

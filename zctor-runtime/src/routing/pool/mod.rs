@@ -245,7 +245,7 @@ impl<P: Spawn> ActorPool<P> {
     /// let lamps = Lamp::pool(&system, 2, |_index| LampState);
     /// lamps.started().wait()?;
     /// assert_eq!(lamps.running_tree().to_string(), "\
-    /// ActorPool#1: running, one_for_one, max 3 restarts within 60s
+    /// ActorPool#1: running, one_for_one, max 3 restarts per worker within 60s
     /// ├── worker[0]: Lamp#2, running, permanent, shutdown 5s
     /// └── worker[1]: Lamp#3, running, permanent, shutdown 5s");
     /// # system.shutdown().wait() }
