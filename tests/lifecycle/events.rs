@@ -161,7 +161,7 @@ fn every_kind_of_end_is_an_event() {
         killed.pass().unwrap();
         gate.await_arrival();
         for _ in 0..2 {
-            let ask = killed.ask().timeout(std::time::Duration::from_millis(1));
+            let ask = killed.ask().timeout(Duration::from_millis(1));
             assert!(ask.send().wait().unwrap_err().is_timeout());
         }
         let stops = killed.clone();

@@ -236,7 +236,7 @@ fn endless_future_of_a_handler_is_a_loss_but_leaves_time_for_each_on_stop() {
 fn endless_future_or_output_after_on_stop_is_a_loss() {
     type Start = fn(&mut Context<Stage>);
     let cases: [(Start, _); 2] = [
-        (|ctx| _ = ctx.spawn(std::future::pending()), "the futures"),
+        (|ctx| _ = ctx.spawn(pending()), "the futures"),
         (
             |ctx| _ = ctx.pipe(async {}, |()| Stage::Answer),
             "the outputs",

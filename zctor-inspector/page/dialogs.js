@@ -125,7 +125,11 @@ function failures(frame) {
       : h("p", {}, `No request has failed in the last ${duration(frame.window)}.`),
     h("h3", {}, "Since the start"),
     Object.entries(FAILURE_KINDS).map(([kind, [label, meaning]]) => line(label, meaning, counts[kind])),
-    line("skipped", "Of these requests, the ones whose handler never ran, usually because they had timed out.", skipped),
+    line(
+      "skipped",
+      "Of these requests, the ones whose handler never ran, usually because they had timed out.",
+      skipped,
+    ),
   ];
 }
 

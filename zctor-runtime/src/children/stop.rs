@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use crate::cell::flags::HURRIED;
 use crate::children::options::Patience;
 use crate::children::spec::LIMIT;
 use crate::deadlock::Waiter;
@@ -204,7 +203,7 @@ impl StopChildren {
             entry.child.set_stop_limit(limit);
         }
         if is_hurried {
-            entry.child.set_flags(HURRIED);
+            entry.child.hurry();
         }
         entry.child.stop_as_child(entry.keep);
         let killed = entry.limit == Patience::Brutal;

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use crate::cell::core::Core;
-use crate::cell::flags::ABANDONED;
+use crate::cell::flags::{ABANDONED, HURRIED};
 
 /// The wait of an actor that nothing will kill, as after `stop()`.
 const WITHOUT_KILL: Duration = Duration::from_secs(5);
@@ -22,6 +22,11 @@ impl Core {
     /// Notes that the parent kills the actor unless it stops within `limit`.
     pub(crate) fn set_stop_limit(&self, limit: Duration) {
         self.set_killed_at(self.system.events.since_start().saturating_add(limit));
+    }
+
+    /// Notes that a failure or a restart waits for the stop, so that the actor's children get no more time either.
+    pub(crate) fn hurry(&self) {
+        self.set_flags(HURRIED);
     }
 
     /// Like [`set_stop_limit`](Core::set_stop_limit), in place of an earlier limit.
