@@ -121,6 +121,25 @@ fn each_mode_checks_what_libpq_checks() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn named_authority_without_a_mode_never_leads_to_plain_text() {
+    within(5, || {
+        let db = Secured::start("host all all 127.0.0.1/32 password");
+        db.files
+            .write("other.crt", &Authority::new("other").0.pem());
+        let url = |query| db.url("wrong.test", query);
+        connects(&url("sslrootcert=$/ca.crt"));
+        is_refused(&url("sslrootcert=$/other.crt"), &["unknown issuer"]);
+        connects(&url("sslrootcert=$/other.crt&sslmode=prefer"));
+
+        let plain = Server::start();
+        let authority = db.files.path().join("ca.crt");
+        let url = format!("{}?sslrootcert={}", plain.url(), authority.display());
+        is_refused(&url, &["does not offer TLS"]);
+    });
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn files_may_have_byte_order_marks() {
     within(5, || {
         let db = Secured::start("hostssl all all 127.0.0.1/32 password clientcert=verify-ca");
@@ -249,8 +268,9 @@ fn unverified_remote_server_of_a_private_network_is_logged_until_a_remedy() {
     let db = Secured::start("host all all 127.0.0.1/32 password");
     for (host, query, count) in [
         ("db.test", "sslmode=require", 1),
-        // The default mode falls back to plain text.
-        ("db.test", "sslrootcert=$/ca.crt", 1),
+        // This mode falls back to plain text.
+        ("db.test", "sslmode=prefer&sslrootcert=$/ca.crt", 1),
+        ("db.test", "sslrootcert=$/ca.crt", 0),
         ("db.test", "sslmode=verify-full&sslrootcert=$/ca.crt", 0),
         ("db.test", "sslmode=no-verify", 0),
         ("db.test", "sslmode=disable", 0),

@@ -78,6 +78,8 @@ fn parameters_of_providers_and_drivers_are_understood() {
         ("sslmode=verify-full&sslrootcert=ca.pem", Mode::VerifyFull, file()),
         ("sslmode=verify-ca&sslrootcert=ca.pem&target_session_attrs=read-write", Mode::VerifyCa, file()),
         ("sslmode=require&sslrootcert=ca.pem", Mode::Require, file()),
+        ("sslrootcert=ca.pem", Mode::VerifyCa, file()),
+        ("sslmode=prefer&sslrootcert=ca.pem", Mode::Prefer, file()),
         ("sslmode=verify-full", Mode::VerifyFull, Roots::System),
         ("sslrootcert=system", Mode::VerifyFull, Roots::System),
         ("sslmode=no-verify", Mode::Require, Roots::None),

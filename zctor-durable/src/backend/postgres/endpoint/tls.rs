@@ -83,6 +83,8 @@ impl Tls {
                         .into(),
                 );
             }
+            // `prefer` would answer a wrong certificate with plain text.
+            (None, Some(file), _) => (Mode::VerifyCa, Roots::File(path(file)?)),
             (mode, file, _) => (
                 mode.unwrap_or(Mode::Prefer),
                 file.map(path).transpose()?.map_or(Roots::None, Roots::File),
