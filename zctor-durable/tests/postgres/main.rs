@@ -15,6 +15,7 @@ mod delivery;
 mod departures;
 mod direct;
 mod failing;
+mod flushing;
 mod intake;
 mod intake_backlog;
 mod large_keys;

@@ -1,13 +1,12 @@
 //! Servers that a store cannot use. Each error names the cause and the remedy.
 
-use std::env;
 use std::net::TcpListener;
 
 use tokio_postgres::NoTls;
 
 use crate::postgres::{Bouncer, Server};
-use crate::rig::{has, is_refused};
-use crate::support::{child_process, within};
+use crate::rig::is_refused;
+use crate::support::within;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -81,23 +80,5 @@ fn server_without_free_connections_is_named() {
         let held = runtime.block_on(tokio_postgres::connect(&server.url(), NoTls));
         let _held = held.unwrap();
         is_refused(&server.url(), &["too many clients", "`max_connections`"]);
-    });
-}
-
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn synchronous_commit_that_is_off_is_logged() {
-    within(5, || {
-        let mut child = child_process(|| {
-            let system = zctor::System::new().unwrap();
-            let store = zctor_durable::Store::open(&system, env::var("URL").unwrap());
-            store.wait().unwrap();
-            system.shutdown().wait().unwrap();
-        });
-        let server = Server::start_with(&[("synchronous_commit", "off")]);
-        let output = child.env("URL", server.url()).output().unwrap();
-        let log = String::from_utf8(output.stderr).unwrap();
-        has(&log, &["`synchronous_commit` is off", "can lose"]);
-        assert!(output.status.success() && !log.contains("secret"), "{log}");
     });
 }

@@ -98,9 +98,12 @@ pub(super) async fn record_loss(
     schema: &str,
     at: Option<WallTime>,
 ) -> Result<(), Fault> {
+    let begin = format!("WHERE {schema}.zctor_begin_write_1()");
     let mut statement = Statement::new(match at {
-        Some(_) => format!("INSERT INTO {schema}.zctor_losses VALUES ($1) ON CONFLICT DO NOTHING"),
-        None => format!("DELETE FROM {schema}.zctor_losses"),
+        Some(_) => {
+            format!("INSERT INTO {schema}.zctor_losses SELECT $1 {begin} ON CONFLICT DO NOTHING")
+        }
+        None => format!("DELETE FROM {schema}.zctor_losses {begin}"),
     });
     if let Some(at) = at {
         statement.bind(at);

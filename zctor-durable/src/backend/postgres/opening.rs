@@ -154,13 +154,12 @@ async fn check_settings(connection: &Connection) -> Result<Vec<Risk>, Fault> {
     if found.try_get::<_, &str>(3)? == "off" {
         risks.push(("`fsync` is off", "a crash of the server"));
     }
-    match (found.try_get(4)?, found.try_get(5)?) {
-        ("off", _) => risks.push(("`synchronous_commit` is off", "a crash of the server")),
-        ("local", true) => risks.push((
+    // `zctor_begin_write_1` raises `off` to `on`.
+    if let ("local", true) = (found.try_get(4)?, found.try_get(5)?) {
+        risks.push((
             "`synchronous_commit` is `local`",
             "a fail-over to its synchronous standby",
-        )),
-        _ => {}
+        ));
     }
     Ok(risks)
 }

@@ -61,7 +61,8 @@ fn upgrade_waits_for_no_running_transaction_and_changes_only_the_corrected_funct
     restore("format-1", &name);
     let sources = format!(
         "SELECT proname, pg_get_function_arguments(oid), pg_get_function_result(oid), proconfig,
-             CASE WHEN proname NOT IN ('zctor_commit_1', 'zctor_join_1') THEN md5(prosrc) END FROM pg_proc
+             CASE WHEN proname NOT IN ('zctor_begin_write_1', 'zctor_commit_1', 'zctor_join_1')
+                 THEN md5(prosrc) END FROM pg_proc
          WHERE pronamespace = '{name}'::regnamespace AND proname <> 'zctor_survey_1' ORDER BY 1"
     );
     let before = SERVER.sql(&sources);
