@@ -67,7 +67,8 @@ impl<'a> Expected<'a> {
     }
 
     fn variant<E: Error>(self, variants: &Named, name: &str) -> Result<Expected<'a>, E> {
-        let unknown = || E::custom(format_args!("the variant `{name}` is unknown"));
+        // The name is left out, because the sender's version may have a string here.
+        let unknown = || E::custom("a variant is unknown");
         Ok(self.part(*variants.get(name).ok_or_else(unknown)?))
     }
 
@@ -110,6 +111,15 @@ impl<'de> Visitor<'de> for Expected<'_> {
         require(self.is_optional, "the value must not be `None`")
     }
 
+    // serde's own errors for these two would quote the value.
+    fn visit_bool<E: Error>(self, _: bool) -> Result<(), E> {
+        require(false, OTHER_TYPE)
+    }
+
+    fn visit_f64<E: Error>(self, _: f64) -> Result<(), E> {
+        require(false, OTHER_TYPE)
+    }
+
     fn visit_i64<E: Error>(self, value: i64) -> Result<(), E> {
         self.integer(value.into())
     }
@@ -144,7 +154,8 @@ impl<'de> Visitor<'de> for Expected<'_> {
             while entries.next_entry_seed(key, value)?.is_some() {}
             return Ok(());
         }
-        while let Some(name) = entries.next_key::<&str>()? {
+        let other_type = |_| A::Error::custom(OTHER_TYPE);
+        while let Some(name) = entries.next_key::<&str>().map_err(other_type)? {
             match self.kind {
                 Type::Enum(variants) => entries.next_value_seed(self.variant(variants, name)?)?,
                 Type::Struct(fields) => match fields.get(name) {

@@ -73,11 +73,33 @@ fn description_refuses_what_the_decoder_refuses_at_any_depth() {
     verdict(|it| it.count.0 = 255).unwrap();
     pays(new::Pay::Cash).unwrap();
     pays(new::Pay::Card { digits: vec![4] }).unwrap();
-    assert_says(&pays(new::Pay::Later).unwrap_err(), "variant `Later`");
-    assert_says(&pays(new::Pay::Voucher(0.5)).unwrap_err(), "`Voucher`");
+    assert_says(&pays(new::Pay::Later).unwrap_err(), "a variant is unknown");
+    assert_says(
+        &pays(new::Pay::Voucher(0.5)).unwrap_err(),
+        "a variant is unknown",
+    );
     let note = verdict(|it| it.note = Some(String::new()));
     assert_says(&note.unwrap_err(), "field `note`");
     assert_says(&verdict(|it| it.count.0 = 256).unwrap_err(), "range");
+}
+
+#[test]
+fn value_of_another_type_is_not_quoted() {
+    #[actor(replicated)]
+    enum Till {
+        Pay(old::Pay),
+    }
+    let card = BTreeMap::from([(4111, 0)]);
+    let mut values = [Vec::new(), Vec::new(), Vec::new()];
+    encode_value(&"4111", &mut values[0]).unwrap();
+    encode_value(&4111.5, &mut values[1]).unwrap();
+    encode_value(&card, &mut values[2]).unwrap();
+    for value in values {
+        let length = u32::try_from(value.len()).unwrap().to_le_bytes();
+        let message = [b"\x03Pay\x010", &length[..], &value].concat();
+        let error = Till::schema().vocabulary().check(&message).unwrap_err();
+        assert!(!error.to_string().contains("4111"), "{error}");
+    }
 }
 
 #[test]
