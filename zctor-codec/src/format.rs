@@ -9,10 +9,13 @@ use serde::de::DeserializeOwned;
 
 use crate::bounded::{self, Dialect};
 use crate::budget::Budget;
+use crate::description::Described;
 use crate::error::CodecError;
 use crate::fingerprint::fingerprint;
-use crate::lossless::{Lossless, Refusal};
+use crate::lossless::{Checks, Lossless};
+use crate::msgpack::{pack, unpack};
 use crate::probe::{Shape, shape_at};
+use crate::read_back::{Unchecked, is_sealing, unpack_sealed};
 
 /// An encoding of serde's values.
 pub trait Format {
@@ -22,11 +25,17 @@ pub trait Format {
     /// True if an unknown field of a message is an error, unless it is `None`.
     const STRICT: bool = false;
 
-    /// Appends `value`.
-    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError>;
+    /// Appends `value`, unless it would visibly be read as another value.
+    fn write<T: Serialize + DeserializeOwned>(
+        value: &T,
+        out: &mut Vec<u8>,
+    ) -> Result<(), CodecError>;
 
     /// Takes a value from the front of `bytes`.
-    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError>;
+    fn read<T: Serialize + DeserializeOwned>(
+        bytes: &mut &[u8],
+        budget: &Budget,
+    ) -> Result<T, CodecError>;
 
     /// Returns a hash of those properties of the type on which two nodes must agree.
     fn fingerprint<T: DeserializeOwned>() -> u64;
@@ -44,12 +53,15 @@ impl Format for Compact {
     const EVOLVABLE: bool = false;
 
     #[inline]
-    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
-        let refusal = Refusal::default();
-        let checked = Lossless::<_, false>::new(value, &refusal);
+    fn write<T: Serialize + DeserializeOwned>(
+        value: &T,
+        out: &mut Vec<u8>,
+    ) -> Result<(), CodecError> {
+        let checks = Checks::new(Some(Described::of::<T, false>()));
+        let checked = Lossless::<_, false>::new(value, &checks);
         let written = postcard::serialize_with_flavor(&checked, Append(out));
-        written.map_err(|error| match (refusal.get(), &error) {
-            (Some(reason), _) => CodecError::new(reason),
+        written.map_err(|error| match (checks.refusal.take(), &error) {
+            (Some(reason), _) => reason,
             (_, postcard::Error::SerializeSeqLengthUnknown) => needs_names(),
             // postcard drops the text of the user's error. The other format keeps it.
             _ => match rmp_serde::encode::write_named(&mut io::sink(), value) {
@@ -60,7 +72,10 @@ impl Format for Compact {
     }
 
     #[inline]
-    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
+    fn read<T: Serialize + DeserializeOwned>(
+        bytes: &mut &[u8],
+        budget: &Budget,
+    ) -> Result<T, CodecError> {
         let mut format = postcard::Deserializer::from_bytes(bytes);
         let value = bounded::decode::<_, true>(PhantomData, &mut format, Dialect::Compact, budget)
             .map_err(explain)?;
@@ -115,16 +130,25 @@ pub enum Evolvable {}
 impl Format for Evolvable {
     const EVOLVABLE: bool = true;
 
-    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
-        let refusal = Refusal::default();
-        let checked = Lossless::<_, true>::new(value, &refusal);
-        rmp_serde::encode::write_named(out, &checked).map_err(CodecError::new)
+    fn write<T: Serialize + DeserializeOwned>(
+        value: &T,
+        out: &mut Vec<u8>,
+    ) -> Result<(), CodecError> {
+        let reader = Described::of::<T, true>();
+        if reader.is_plain() {
+            return pack(value, Some(reader), out);
+        }
+        let unchecked = Unchecked::new(value, Some(reader))?;
+        out.extend_from_slice(unchecked.bytes());
+        unchecked.check().map(drop)
     }
 
     /// Takes all of `bytes`: the borrowing deserializer does not tell where a value ends.
-    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
-        let mut format = rmp_serde::Deserializer::from_read_ref(std::mem::take(bytes));
-        bounded::decode::<_, false>(PhantomData, &mut format, Dialect::Evolvable, budget)
+    fn read<T: Serialize + DeserializeOwned>(
+        bytes: &mut &[u8],
+        budget: &Budget,
+    ) -> Result<T, CodecError> {
+        unpack(std::mem::take(bytes), budget)
     }
 
     fn fingerprint<T: DeserializeOwned>() -> u64 {
@@ -140,12 +164,26 @@ impl Format for Logged {
     const EVOLVABLE: bool = true;
     const STRICT: bool = true;
 
-    fn write<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
-        Evolvable::write(value, out)
+    fn write<T: Serialize + DeserializeOwned>(
+        value: &T,
+        out: &mut Vec<u8>,
+    ) -> Result<(), CodecError> {
+        let reader = Described::of::<T, true>();
+        // zctor-durable reads back whole messages, and has its own marks.
+        if !is_sealing() || reader.is_plain() {
+            return pack(value, Some(reader), out);
+        }
+        let unchecked = Unchecked::new(value, Some(reader))?;
+        out.extend_from_slice(unchecked.bytes());
+        out.extend(unchecked.seal()?);
+        Ok(())
     }
 
-    fn read<T: DeserializeOwned>(bytes: &mut &[u8], budget: &Budget) -> Result<T, CodecError> {
-        Evolvable::read(bytes, budget)
+    fn read<T: Serialize + DeserializeOwned>(
+        bytes: &mut &[u8],
+        budget: &Budget,
+    ) -> Result<T, CodecError> {
+        unpack_sealed(std::mem::take(bytes), budget)
     }
 
     fn fingerprint<T: DeserializeOwned>() -> u64 {
@@ -161,8 +199,8 @@ impl Format for Logged {
 ///
 /// A field that `T` does not have is an error unless it is `None`, because its data would be lost.
 /// Memory is not limited, so use [`decode_value`] for bytes that you do not trust.
-pub fn decode_stored<T: DeserializeOwned>(mut bytes: &[u8]) -> Result<T, CodecError> {
-    Evolvable::read(&mut bytes, &Budget::unlimited().strict(true))
+pub fn decode_stored<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    unpack(bytes, &Budget::unlimited().strict(true))
 }
 
 /// Appends a value to `out`, as MessagePack with the names of fields.
@@ -170,7 +208,7 @@ pub fn decode_stored<T: DeserializeOwned>(mut bytes: &[u8]) -> Result<T, CodecEr
 /// Fails for `Some(None)` and `Some(())`, because they would be decoded as `None`. After an error,
 /// `out` may have a part of the value.
 pub fn encode_value<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Result<(), CodecError> {
-    Evolvable::write(value, out)
+    pack(value, None, out)
 }
 
 /// Decodes the output of [`encode_value`] from another process.
@@ -178,7 +216,7 @@ pub fn encode_value<T: Serialize + ?Sized>(value: &T, out: &mut Vec<u8>) -> Resu
 /// Fields that `T` does not have are skipped. Depth and memory are limited as in
 /// [`Remote::decode`](crate::Remote::decode).
 pub fn decode_value<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
-    read_all(bytes, Evolvable::read)
+    unpack(bytes, &Budget::of(bytes))
 }
 
 /// A function that takes a value from the front of its input.

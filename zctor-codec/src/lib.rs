@@ -41,6 +41,7 @@
 // variants and their fields, and `message.rs` lays them out. Each value is in one of the two
 // formats of `format.rs`; it is encoded through `lossless.rs` and decoded through `bounded.rs`.
 // `stream.rs` does the same for a large state, without holding its bytes in memory.
+// `description.rs` and `read_back.rs` find the values that would arrive changed.
 // Nodes compare their enums by `schema.rs`, and replicas theirs by `vocabulary.rs` and
 // `conformance.rs`. The tests are in `zctor-cluster/tests/cluster/codec/`, because
 // `#[actor(remote)]` needs that crate.
@@ -55,6 +56,7 @@ pub mod __private;
 mod bounded;
 mod budget;
 mod conformance;
+mod description;
 mod digest;
 mod error;
 mod fingerprint;
@@ -62,9 +64,13 @@ mod format;
 mod held_reply;
 mod lossless;
 mod message;
+mod msgpack;
+#[doc(hidden)]
+pub mod packed;
 mod probe;
 #[cfg(feature = "tracing")]
 mod propagator;
+mod read_back;
 mod remote;
 mod schema;
 mod splice;
@@ -87,6 +93,8 @@ pub use held_reply::HeldReply;
 pub use message::skipping_unknown_fields;
 #[cfg(feature = "tracing")]
 pub use propagator::TracePropagator;
+#[doc(hidden)]
+pub use read_back::{Unchecked, sealing};
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
 #[doc(hidden)]
@@ -96,7 +104,7 @@ pub use stream::{read_stored, write_stored};
 #[doc(hidden)]
 pub use tracestate::shorten_tracestate;
 #[doc(hidden)]
-pub use type_names::{TypeNames, record_type_names};
+pub use type_names::{TypeNames, note_handle, record_type_names};
 pub use values::ReplyCodec;
 pub use vocabulary::Vocabulary;
 pub use waiting_caller::WaitingCaller;

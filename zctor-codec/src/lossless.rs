@@ -1,13 +1,16 @@
 //! An adapter for serde's serializers that refuses values which would arrive as other values.
 //!
 //! postcard leaves no trace of a skipped field, so the next bytes would be read in its place.
+//! A skip that serde does not report shows in a comparison with the reader: see `description.rs`.
 //! MessagePack writes `None`, `Some(None)` and `Some(())` alike. In the compact format the adapter
 //! also writes the name of a variant in place of its index: see `variant.rs`.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 
 use serde::ser::{self, Serialize, Serializer};
 
+use crate::description::{Described, Layout};
+use crate::error::CodecError;
 use crate::type_names;
 
 const SKIPPED: &str =
@@ -15,24 +18,91 @@ const SKIPPED: &str =
 const NESTED_NIL: &str =
     "`Some(None)` and `Some(())` would arrive as `None`; use an enum or a `bool`";
 
-/// The reason of a refusal. Errors of postcard have no text.
-pub(crate) type Refusal = Cell<Option<&'static str>>;
+/// The state of encoding one value.
+pub(crate) struct Checks {
+    /// The type that will decode the value, if that is known.
+    reader: Option<Described>,
+    /// The open structs that `reader` has not accepted before, the innermost last.
+    unchecked: RefCell<Vec<Layout>>,
+    /// The reason of a refusal. Errors of postcard have no text.
+    pub(crate) refusal: Cell<Option<CodecError>>,
+}
+
+impl Checks {
+    #[inline]
+    pub(crate) fn new(reader: Option<Described>) -> Checks {
+        Checks {
+            reader,
+            unchecked: RefCell::default(),
+            refusal: Cell::default(),
+        }
+    }
+
+    /// Returns true if the fields that begin here must be noted, and checked at their end.
+    #[inline]
+    fn begin(&self, name: Name, variant: Name, count: Option<usize>) -> bool {
+        let is_new = self
+            .reader
+            .is_some_and(|it| !it.accepts(name, variant, count));
+        if is_new {
+            self.open(name, variant, count);
+        }
+        is_new
+    }
+
+    #[cold]
+    fn open(&self, name: Name, variant: Name, count: Option<usize>) {
+        self.unchecked.borrow_mut().push(Layout {
+            name,
+            variant,
+            count,
+            keys: Vec::new(),
+        });
+    }
+
+    #[cold]
+    fn note_key(&self, key: Name) {
+        if let Some(layout) = self.unchecked.borrow_mut().last_mut() {
+            layout.keys.push(key);
+        }
+    }
+
+    #[cold]
+    fn end<E: ser::Error>(&self) -> Result<(), E> {
+        let written = self.unchecked.borrow_mut().pop();
+        let checked = self
+            .reader
+            .zip(written)
+            .map_or(Ok(()), |(reader, it)| reader.check(&it));
+        checked.map_err(|reason| self.refuse(reason))
+    }
+
+    #[cold]
+    fn refuse<E: ser::Error>(&self, reason: CodecError) -> E {
+        let error = E::custom(&reason);
+        self.refusal.set(Some(reason));
+        error
+    }
+}
 
 /// A value or a serializer, which wraps in turn all that it hands on.
 pub(crate) struct Lossless<'a, T, const EVOLVABLE: bool> {
     inner: T,
-    refusal: &'a Refusal,
+    checks: &'a Checks,
     /// True directly inside a `Some`.
     in_some: bool,
+    /// True for fields whose layout is the last one in `checks`.
+    is_unchecked: bool,
 }
 
 impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     #[inline]
-    pub(crate) fn new(inner: T, refusal: &'a Refusal) -> Self {
+    pub(crate) fn new(inner: T, checks: &'a Checks) -> Self {
         Lossless {
             inner,
-            refusal,
+            checks,
             in_some: false,
+            is_unchecked: false,
         }
     }
 
@@ -40,8 +110,23 @@ impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     fn wrap<U>(&self, inner: U, in_some: bool) -> Lossless<'a, U, EVOLVABLE> {
         Lossless {
             inner,
-            refusal: self.refusal,
+            checks: self.checks,
             in_some,
+            is_unchecked: false,
+        }
+    }
+
+    /// Checks a variant without a list of fields. MessagePack tells such variants apart by itself.
+    #[inline]
+    fn check_variant<E: ser::Error>(
+        &self,
+        name: Name,
+        variant: Name,
+        count: Option<usize>,
+    ) -> Result<(), E> {
+        match !EVOLVABLE && self.checks.begin(name, variant, count) {
+            true => self.checks.end(),
+            false => Ok(()),
         }
     }
 
@@ -69,8 +154,7 @@ impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     #[inline]
     fn refuse_if<E: ser::Error>(&self, is_lossy: bool, reason: &'static str) -> Result<(), E> {
         if is_lossy {
-            self.refusal.set(Some(reason));
-            return Err(E::custom(reason));
+            return Err(self.checks.refuse(CodecError::new(reason)));
         }
         Ok(())
     }
@@ -95,14 +179,15 @@ macro_rules! plain {
 }
 
 macro_rules! compound {
-    ($($method:ident($($name:ident: $type:ty),*) -> $parts:ident $([$noted:ident])? $({$map:expr})?)*) => {$(
+    ($($method:ident($($name:ident: $type:ty),*) -> $parts:ident $([$noted:ident, $length:ident, by_position = $by_position:expr])? $({$map:expr})?)*) => {$(
         type $parts = Lossless<'a, S::$parts, EVOLVABLE>;
 
         #[inline]
         fn $method(self, $($name: $type),*) -> Result<Self::$parts, S::Error> {
             $(self.note($noted);)?
             $(self.note_map($map);)?
-            Ok(Lossless::new(self.inner.$method($($name),*)?, self.refusal))
+            let is_unchecked = false $(|| $by_position && self.checks.begin($noted, "", Some($length)))?;
+            Ok(Lossless { is_unchecked, ..Lossless::new(self.inner.$method($($name),*)?, self.checks) })
         }
     )*};
 }
@@ -127,7 +212,9 @@ macro_rules! variant_with_fields {
                     ser::$parts::serialize_field(&mut parts, $($key,)? byte)?;
                 }
             }
-            Ok(Lossless::new(parts, self.refusal))
+            let is_by_position = !(EVOLVABLE && $is_struct);
+            let is_unchecked = is_by_position && self.checks.begin(name, variant, Some(length));
+            Ok(Lossless { is_unchecked, ..Lossless::new(parts, self.checks) })
         }
     };
 }
@@ -148,8 +235,8 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         serialize_seq(length: Option<usize>) -> SerializeSeq
         serialize_map(length: Option<usize>) -> SerializeMap {None}
         serialize_tuple(length: usize) -> SerializeTuple
-        serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct [name]
-        serialize_struct(name: Name, length: usize) -> SerializeStruct [name] {Some(name)}
+        serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct [name, length, by_position = true]
+        serialize_struct(name: Name, length: usize) -> SerializeStruct [name, length, by_position = !EVOLVABLE] {Some(name)}
     }
 
     variant_with_fields!(serialize_tuple_variant -> SerializeTupleVariant, is_struct = false);
@@ -164,6 +251,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
     ) -> Result<S::Ok, S::Error> {
         self.note(name);
         self.note_tag(variant);
+        self.check_variant::<S::Error>(name, variant, Some(0))?;
         match EVOLVABLE {
             true => self.inner.serialize_unit_variant(name, index, variant),
             false => self.inner.serialize_str(variant),
@@ -217,6 +305,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         self.note(name);
         self.note_tag(variant);
         self.note_map(None);
+        self.check_variant::<S::Error>(name, variant, None)?;
         let value = self.wrap(value, false);
         if !EVOLVABLE {
             return (variant, value).serialize(self.inner);
@@ -242,6 +331,9 @@ macro_rules! parts {
                 if const { EVOLVABLE && size_of::<&T>() > size_of::<usize>() } {
                     type_names::expect_literal();
                 }
+                $(if self.is_unchecked {
+                    self.checks.note_key($key);
+                })?
                 let value = self.wrap(value, false);
                 self.inner.$method($($key,)? &value)
             })*
@@ -252,6 +344,9 @@ macro_rules! parts {
 
             #[inline]
             fn end(self) -> Result<S::Ok, S::Error> {
+                if self.is_unchecked {
+                    self.checks.end::<S::Error>()?;
+                }
                 self.inner.end()
             }
         }

@@ -10,7 +10,7 @@ use std::cell::Cell;
 
 use serde::de::value::{BorrowedStrDeserializer, U64Deserializer};
 use serde::de::{
-    DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess,
+    DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, IgnoredAny, MapAccess, SeqAccess,
     VariantAccess, Visitor,
 };
 use zctor::extend::guard::catch;
@@ -28,6 +28,8 @@ type Names = &'static [&'static str];
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Shape {
     pub(crate) kind: &'static str,
+    /// The name of a struct with fields or of an enum, and otherwise empty.
+    pub(crate) name: &'static str,
     /// The number of inner types.
     pub(crate) parts: usize,
     /// The names of fields or variants.
@@ -40,6 +42,7 @@ impl Shape {
     fn anonymous(kind: &'static str, parts: usize, names: Names) -> Shape {
         Shape {
             kind,
+            name: "",
             parts,
             names,
             visitor: None,
@@ -50,21 +53,47 @@ impl Shape {
         let visitor = Some([type_name::<V>(), type_name::<V::Value>()]);
         Shape {
             kind,
+            name: "",
             parts,
             names,
             visitor,
         }
     }
+
+    fn named(self, name: &'static str) -> Shape {
+        Shape { name, ..self }
+    }
+}
+
+/// The question of a probe.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Aim {
+    /// The shape that nodes compare. Its paths must stay the same in each release.
+    Shape,
+    /// Like `Shape`, but a variant is always chosen by its name, and a newtype variant is a step.
+    Layout,
+    /// Like `Layout`, but finds a struct only if it has a field at this position.
+    Position(usize),
 }
 
 /// Returns the shape at `path` in `T`, or `None` if `T` does not let a probe get there.
 pub(crate) fn shape_at<T: DeserializeOwned>(path: &[usize], dialect: Dialect) -> Option<Shape> {
+    probe::<T>(path, dialect, Aim::Shape)
+}
+
+/// Like [`shape_at`], with any aim.
+pub(crate) fn probe<T: DeserializeOwned>(
+    path: &[usize],
+    dialect: Dialect,
+    aim: Aim,
+) -> Option<Shape> {
     FILLERS.iter().find_map(|filler| {
         let found = &Cell::new(None);
         let probe = Probe {
             path,
             filler,
             dialect,
+            aim,
             found,
         };
         let _ = catch(|| drop(T::deserialize(probe)));
@@ -77,6 +106,7 @@ struct Probe<'a> {
     path: &'a [usize],
     filler: &'static [u8],
     dialect: Dialect,
+    aim: Aim,
     found: &'a Cell<Option<Shape>>,
 }
 
@@ -96,6 +126,21 @@ impl<'a> Probe<'a> {
             name: shape.names.get(index).copied(),
             before: Some(index),
         })
+    }
+
+    fn fields<'de, V: Visitor<'de>>(
+        self,
+        shape: Shape,
+        visitor: V,
+    ) -> Result<V::Value, CodecError> {
+        match (self.aim, self.path) {
+            (Aim::Position(index), []) => visitor.visit_map(Position {
+                index: Some(index),
+                shape,
+                found: self.found,
+            }),
+            _ => visitor.visit_map(self.step(shape)?),
+        }
     }
 
     fn leaf<T>(self, kind: &'static str) -> Result<T, CodecError> {
@@ -159,11 +204,11 @@ impl<'de> Deserializer<'de> for Probe<'_> {
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         length: usize,
         visitor: V,
     ) -> Result<V::Value, CodecError> {
-        self.deserialize_tuple(length, visitor)
+        visitor.visit_seq(self.step(Shape::of::<V>("tuple", length, &[]).named(name))?)
     }
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
@@ -172,20 +217,23 @@ impl<'de> Deserializer<'de> for Probe<'_> {
 
     fn deserialize_struct<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         fields: Names,
         visitor: V,
     ) -> Result<V::Value, CodecError> {
-        visitor.visit_map(self.step(Shape::of::<V>("struct", fields.len(), fields))?)
+        self.fields(
+            Shape::of::<V>("struct", fields.len(), fields).named(name),
+            visitor,
+        )
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
         self,
-        _: &'static str,
+        name: &'static str,
         variants: Names,
         visitor: V,
     ) -> Result<V::Value, CodecError> {
-        visitor.visit_enum(self.step(Shape::of::<V>("enum", variants.len(), variants))?)
+        visitor.visit_enum(self.step(Shape::of::<V>("enum", variants.len(), variants).named(name))?)
     }
 
     fn is_human_readable(&self) -> bool {
@@ -205,7 +253,10 @@ impl<'de> VariantAccess<'de> for Probe<'_> {
         self,
         seed: S,
     ) -> Result<S::Value, CodecError> {
-        seed.deserialize(self)
+        seed.deserialize(match self.aim {
+            Aim::Shape => self,
+            _ => self.step(Shape::anonymous("newtype", 1, &[]))?.probe,
+        })
     }
 
     fn tuple_variant<V: Visitor<'de>>(
@@ -221,7 +272,33 @@ impl<'de> VariantAccess<'de> for Probe<'_> {
         fields: Names,
         visitor: V,
     ) -> Result<V::Value, CodecError> {
-        visitor.visit_map(self.step(Shape::anonymous("struct", fields.len(), fields))?)
+        self.fields(Shape::anonymous("struct", fields.len(), fields), visitor)
+    }
+}
+
+/// Offers a struct one field by its position, which a derived `Deserialize` accepts like a name.
+struct Position<'a> {
+    index: Option<usize>,
+    shape: Shape,
+    found: &'a Cell<Option<Shape>>,
+}
+
+impl<'de> MapAccess<'de> for Position<'_> {
+    type Error = CodecError;
+
+    fn next_key_seed<S: DeserializeSeed<'de>>(
+        &mut self,
+        seed: S,
+    ) -> Result<Option<S::Value>, CodecError> {
+        let key = |index: usize| seed.deserialize(U64Deserializer::<CodecError>::new(index as u64));
+        self.index.take().map(key).transpose()
+    }
+
+    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, _: S) -> Result<S::Value, CodecError> {
+        if type_name::<S::Value>() != type_name::<IgnoredAny>() {
+            self.found.set(Some(self.shape));
+        }
+        Err(done())
     }
 }
 
@@ -300,7 +377,8 @@ impl<'a, 'de> EnumAccess<'de> for Parts<'a> {
         seed: S,
     ) -> Result<(S::Value, Probe<'a>), CodecError> {
         // The names include aliases, so the index of a name may be the index of another variant.
-        if let Some(name) = self.name.filter(|_| self.probe.is_human_readable()) {
+        let is_by_name = self.probe.is_human_readable() || self.probe.aim != Aim::Shape;
+        if let Some(name) = self.name.filter(|_| is_by_name) {
             let name = BorrowedStrDeserializer::<CodecError>::new(name);
             return Ok((seed.deserialize(name)?, self.probe));
         }

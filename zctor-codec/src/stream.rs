@@ -1,6 +1,7 @@
 //! Stored values that are too large to be in memory both as a value and as bytes.
 //!
-//! The format is the same as for [`encode_value`](crate::encode_value) and [`decode_stored`].
+//! The format is the same as for [`encode_value`](crate::encode_value) and
+//! [`decode_stored`](crate::decode_stored).
 
 use std::io::{self, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
 use std::marker::PhantomData;
@@ -11,9 +12,10 @@ use zctor::extend::guard::{catch, dispose};
 
 use crate::bounded::{self, Dialect};
 use crate::budget::Budget;
+use crate::description::Described;
 use crate::error::{CodecError, REFUSED_COPIES};
-use crate::format::decode_stored;
-use crate::lossless::{Lossless, Refusal};
+use crate::lossless::{Checks, Lossless};
+use crate::read_back::unpack_sealed;
 
 /// Like [`encode_value`](crate::encode_value), but writes the bytes as they are encoded.
 ///
@@ -21,8 +23,8 @@ use crate::lossless::{Lossless, Refusal};
 ///
 /// Returns an error of `out` unchanged. After an error, `out` may have a part of the value.
 pub fn write_stored<T: Serialize + ?Sized>(value: &T, out: &mut dyn Write) -> io::Result<()> {
-    let (refusal, mut out) = (Refusal::default(), BufWriter::new(out));
-    let checked = Lossless::<_, true>::new(value, &refusal);
+    let (checks, mut out) = (Checks::new(None), BufWriter::new(out));
+    let checked = Lossless::<_, true>::new(value, &checks);
     match rmp_serde::encode::write_named(&mut out, &checked) {
         Ok(()) => out.into_inner().map(drop).map_err(io::Error::from),
         Err(rmp_serde::encode::Error::InvalidValueWrite(error)) => Err(error.into()),
@@ -30,27 +32,33 @@ pub fn write_stored<T: Serialize + ?Sized>(value: &T, out: &mut dyn Write) -> io
     }
 }
 
-/// Like [`decode_stored`] for the rest of `input`, but decodes the bytes as they are read.
+/// Like [`decode_stored`](crate::decode_stored) for the rest of `input`, but decodes the bytes as
+/// they are read, and checks a seal.
 ///
 /// A hand-written `Deserialize` may borrow from its input, for example through `&str`, and a stream
 /// cannot lend its bytes. So if decoding the stream fails, this function reads all bytes into
-/// memory, and decodes them again.
+/// memory, and decodes them again. The check of a seal needs all bytes too.
 ///
 /// # Errors
 ///
 /// Returns an error of `input` unchanged, and an error of decoding as `InvalidData`.
-pub fn read_stored<T: DeserializeOwned>(input: &mut (impl Read + Seek)) -> io::Result<T> {
+pub fn read_stored<T: Serialize + DeserializeOwned>(
+    input: &mut (impl Read + Seek),
+) -> io::Result<T> {
     let start = input.stream_position()?;
-    if let Some(value) = decode_stream(input)? {
+    if Described::of::<T, true>().is_plain()
+        && let Some(value) = decode_stream(input)?
+    {
         return Ok(value);
     }
     let mut bytes = Vec::new();
     input.seek(SeekFrom::Start(start))?;
     input.read_to_end(&mut bytes)?;
-    decode_stored(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+    unpack_sealed(&bytes, &Budget::unlimited().strict(true))
+        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
-/// Returns `None` unless the result is the value that [`decode_stored`] would return.
+/// Returns `None` unless the result is the value that `decode_stored` would return.
 fn decode_stream<T: DeserializeOwned>(input: &mut dyn Read) -> io::Result<Option<T>> {
     let mut input = BufReader::new(Fused { input, error: None });
     let refused_before = REFUSED_COPIES.get();
@@ -104,7 +112,7 @@ mod tests {
     use serde::{Deserialize, Deserializer};
 
     use super::*;
-    use crate::encode_value;
+    use crate::{decode_stored, encode_value};
 
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
     #[serde(untagged)]

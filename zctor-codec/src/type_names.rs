@@ -1,11 +1,14 @@
 //! Records the names of the types in a message, which its bytes do not have.
 //!
-//! A variant of an untagged enum is decoded as the first one that fits. zctor-durable notices that by
-//! comparing the names before and after decoding. The record is a thread-local, because generated
-//! code has no parameter for it.
+//! A variant of an untagged enum is decoded as the first one that fits. That shows when the names
+//! before and after decoding are compared. The record is a thread-local, because generated code
+//! has no parameter for it.
 
 use std::cell::RefCell;
-use std::hash::{DefaultHasher, Hasher};
+use std::collections::BTreeMap;
+
+use crate::error::CodecError;
+use crate::packed::items::hash;
 
 /// The names that a value has written in the evolvable format.
 #[doc(hidden)]
@@ -17,6 +20,8 @@ pub struct TypeNames {
     pub tags: Vec<u64>,
     /// For each map of the output, in order, the name of its struct or variant if its keys are fields.
     pub maps: Vec<Option<&'static str>>,
+    /// True if the value has a handle, which only the receiver of its message can decode.
+    pub(crate) has_handle: bool,
     literals: Vec<Box<str>>,
     expects_literal: bool,
 }
@@ -39,6 +44,45 @@ impl TypeNames {
     pub fn has_literals(&self) -> bool {
         !self.literals.is_empty()
     }
+
+    /// Returns true if the value has no struct and no enum. A struct with a flattened field is
+    /// written as a map, without its name.
+    #[must_use]
+    pub fn is_flat(&self) -> bool {
+        self.types.is_empty() && !self.has_literals()
+    }
+
+    /// Fails if decoding has replaced one type with another. The decoded value may have fewer or
+    /// more parts, because a `Deserialize` may tidy up.
+    pub fn check_decoded(&self, decoded: &TypeNames) -> Result<(), CodecError> {
+        if decoded.types == self.types {
+            return Ok(());
+        }
+        // A mix-up of untagged variants keeps the tags, so a replaced tag shows an intended conversion.
+        match replaced(&self.types, &decoded.types) {
+            Some((lost, gained)) if replaced(&self.tags, &decoded.tags).is_none() => {
+                Err(CodecError::new(format_args!(
+                    "a `{lost}` in it would be decoded as a `{gained}`; give its untagged enum a tag \
+                     (old data stays readable if `{gained}` becomes the last variant, with \
+                     `#[serde(untagged)]`), or if that is intended, give both types one \
+                     `#[serde(rename = \"…\")]`"
+                )))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns an item that has become rarer and one that has become more frequent, if there are both.
+fn replaced<T: Copy + Ord>(before: &[T], after: &[T]) -> Option<(T, T)> {
+    let mut surplus = BTreeMap::<_, isize>::new();
+    for (items, step) in [(before, -1), (after, 1)] {
+        for &item in items {
+            *surplus.entry(item).or_default() += step;
+        }
+    }
+    let with_sign = |sign| surplus.iter().find(|(_, count)| count.signum() == sign);
+    Some((*with_sign(-1)?.0, *with_sign(1)?.0))
 }
 
 thread_local! {
@@ -70,9 +114,7 @@ pub(crate) fn note(name: &'static str) {
 #[inline]
 pub(crate) fn note_tag(tag: &str) {
     with_record(|names| {
-        let mut hasher = DefaultHasher::new();
-        hasher.write(tag.as_bytes());
-        names.tags.push(hasher.finish());
+        names.tags.push(hash(0, tag.as_bytes()));
         if std::mem::take(&mut names.expects_literal)
             && names.literals.len() < MAX_LITERALS
             && !names.is_literal(tag.as_bytes())
@@ -80,6 +122,11 @@ pub(crate) fn note_tag(tag: &str) {
             names.literals.push(tag.into());
         }
     });
+}
+
+/// Notes that the value which is being encoded has the handle of an actor.
+pub fn note_handle() {
+    with_record(|names| names.has_handle = true);
 }
 
 pub(crate) fn note_map(name: Option<&'static str>) {

@@ -101,6 +101,7 @@ pub fn serialize_handle<P: Remote, S: Serializer>(
     let (position, handle) = (list.len(), handle.clone());
     list.push(Box::new(move |host| host.export(&handle, None)));
     LEAVING.set(Some(list));
+    zctor_codec::note_handle();
     match u32::try_from(position) {
         Ok(number) if position < MAX_HANDLES => serializer.serialize_u32(number),
         _ => Err(ser::Error::custom(format_args!(

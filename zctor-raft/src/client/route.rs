@@ -8,7 +8,7 @@ use zctor::extend::guard::catch;
 use zctor::extend::remote::{Actor, WeakActor, trace_request};
 use zctor::extend::{Caller, Command, Envelope, Route, RouteError, Routed, proxy, variant};
 use zctor_cluster::Cluster;
-use zctor_codec::{Remote, WaitingCaller};
+use zctor_codec::{Remote, WaitingCaller, sealing};
 
 use super::lane::Access;
 use super::queue::{Phase, Queue, Queued};
@@ -62,7 +62,8 @@ fn access(variant: &Variant) -> Access {
 impl GroupRoute {
     fn encode<P: Remote>(&self, envelope: &Envelope<P>) -> Result<Vec<u8>, RouteError> {
         let (mut bytes, limit) = (Vec::with_capacity(64), self.max_bytes);
-        let written = catch(|| P::encode(envelope, &mut bytes).map_err(|it| it.to_string()));
+        let encode = || P::encode(envelope, &mut bytes).map_err(|it| it.to_string());
+        let written = catch(|| sealing(encode));
         Err(RouteError::MessageEncoding(match written.flatten() {
             Ok(()) if bytes.len() <= limit => return Ok(bytes),
             Ok(()) => format!(

@@ -22,8 +22,9 @@ pub(crate) trait Input: Read + Seek {}
 
 impl<T: Read + Seek> Input for T {}
 
-/// A function that writes a state as it was at an earlier time.
-pub(crate) type Saver = Box<dyn FnOnce(&mut dyn Write) -> io::Result<()> + Send>;
+/// A function that writes a state as it was at an earlier time. It returns the state's seal, which
+/// follows the state in a snapshot: see `read_back.rs` of zctor-codec.
+pub(crate) type Saver = Box<dyn FnOnce(&mut dyn Write) -> io::Result<Vec<u8>> + Send>;
 
 /// A function that reads a saved state, and makes a `T` of it.
 pub(crate) type Loader<T> = Box<dyn FnOnce(&mut dyn Input) -> io::Result<T> + Send>;

@@ -1,5 +1,5 @@
-//! The data of a snapshot: the length of the header (`u64`, little-endian), the header, and the
-//! user's state.
+//! The data of a snapshot: the length of the header (`u64`, little-endian), the header, the
+//! user's state, and the state's seal if it has one.
 
 use std::io::{self, Read, Write};
 
@@ -27,6 +27,12 @@ pub(crate) struct Capture {
 
 impl Capture {
     pub(crate) fn write(self, out: &mut dyn Write) -> io::Result<()> {
+        let seal = self.write_unsealed(out)?;
+        out.write_all(&seal)
+    }
+
+    /// Writes the part that is the same in each release, and returns the rest.
+    pub(crate) fn write_unsealed(self, out: &mut dyn Write) -> io::Result<Vec<u8>> {
         let header = encode(&self.header);
         out.write_all(&(header.len() as u64).to_le_bytes())?;
         out.write_all(&header)?;

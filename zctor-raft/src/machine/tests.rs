@@ -49,7 +49,9 @@ impl Application for Echo {
     }
 
     fn save(&self) -> io::Result<Saver> {
-        Ok(Box::new(|out: &mut dyn Write| out.write_all(b"echo")))
+        Ok(Box::new(|out: &mut dyn Write| {
+            out.write_all(b"echo").map(|()| Vec::new())
+        }))
     }
 
     fn load(&mut self, input: &mut dyn Input) -> io::Result<()> {

@@ -54,7 +54,10 @@ impl Member {
         let applied = Arc::clone(&self.state.applied).lock_owned().await;
         let digest = Runtime::spawn_blocking(move || {
             let mut digest = Digest(0);
-            applied.capture()?.write(&mut digest).map(|()| digest.0)
+            applied
+                .capture()?
+                .write_unsealed(&mut digest)
+                .map(|_| digest.0)
         });
         digest
             .await

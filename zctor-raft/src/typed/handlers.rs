@@ -9,7 +9,7 @@ use zctor::extend::remote::Actor;
 use zctor::protocol_info::Kind;
 use zctor::{HandledBy, System};
 use zctor_cluster::Remote;
-use zctor_codec::HeldReply;
+use zctor_codec::{HeldReply, Unchecked, sealing};
 
 use super::snapshot::Snapshot;
 use super::spool::Spool;
@@ -129,9 +129,16 @@ impl<P: Remote + HandledBy<S>, S: Snapshot> Application for Handlers<P, S> {
         if let Some(fork) = fork(&self.state)? {
             return Ok(saver(fork));
         }
+        if let Some(unchecked) = guarded("saving", || self.state.save_unchecked())? {
+            return Ok(Box::new(|out: &mut dyn Write| {
+                write_checked(unchecked, out)
+            }));
+        }
         let mut spool = Spool::default();
         guarded("saving", || self.state.save(&mut spool))?;
-        Ok(Box::new(|out: &mut dyn Write| spool.drain_to(out)))
+        Ok(Box::new(|out: &mut dyn Write| {
+            spool.drain_to(out).map(|()| Vec::new())
+        }))
     }
 
     fn into_saver(self: Box<Self>) -> io::Result<Saver> {
@@ -169,7 +176,21 @@ fn fork<S: Snapshot>(state: &S) -> io::Result<Option<S>> {
 }
 
 fn saver(state: impl Snapshot) -> Saver {
-    Box::new(|out: &mut dyn Write| guarded("saving", move || state.save(out)))
+    Box::new(|out: &mut dyn Write| {
+        guarded("saving", move || match state.save_unchecked()? {
+            Some(unchecked) => {
+                drop(state);
+                write_checked(unchecked, out)
+            }
+            None => state.save(out).map(|()| Vec::new()),
+        })
+    })
+}
+
+/// Writes a state, and returns its seal. Commands do not wait while the state is read back.
+fn write_checked(state: Unchecked, out: &mut dyn Write) -> io::Result<Vec<u8>> {
+    out.write_all(state.bytes())?;
+    state.seal().map_err(io::Error::other)
 }
 
 fn to_bytes(state: &impl Snapshot) -> io::Result<Vec<u8>> {
@@ -225,7 +246,7 @@ impl<P: Remote> Decoded<P> {
 fn encode_reply(mut reply: HeldReply) -> Outcome {
     let encode = move || {
         let mut bytes = Vec::new();
-        let encoded = reply.encode(&mut bytes);
+        let encoded = sealing(|| reply.encode(&mut bytes));
         encoded.map(|()| bytes).map_err(|error| error.to_string())
     };
     let problem = match catch(encode).flatten() {

@@ -1,10 +1,10 @@
 //! [`Snapshot`]: a state as bytes.
 
-use std::io::{self, Read, Seek, Write};
+use std::io::{self, Cursor, Read, Seek, Write};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use zctor_codec::{decode_stored, read_stored, write_stored};
+use zctor_codec::{Unchecked, read_stored, write_stored};
 
 /// The state of a replicated actor, which can be saved as a Raft snapshot and loaded again. Every
 /// type that is `Serialize + DeserializeOwned` implements this trait.
@@ -81,6 +81,13 @@ pub trait Snapshot: Sized + Send + 'static {
         Self::load(input)
     }
 
+    /// Replaces [`save`](Snapshot::save) for a serde state that must be read back, because it has
+    /// `tag`, `untagged` or `flatten` in it.
+    #[doc(hidden)]
+    fn save_unchecked(&self) -> io::Result<Option<Unchecked>> {
+        Ok(None)
+    }
+
     /// Returns a copy that later commands do not change, so that another thread can save the copy.
     /// The default returns `None`, and the state is then saved to memory first.
     fn fork(&self) -> Option<Self> {
@@ -97,7 +104,11 @@ impl<S: Serialize + DeserializeOwned + Send + 'static> Snapshot for S {
     fn load(input: &mut dyn Read) -> io::Result<S> {
         let mut bytes = Vec::new();
         input.read_to_end(&mut bytes)?;
-        decode_stored(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+        read_stored(&mut Cursor::new(bytes))
+    }
+
+    fn save_unchecked(&self) -> io::Result<Option<Unchecked>> {
+        Unchecked::of(self).map_err(io::Error::other)
     }
 
     fn load_seekable(input: &mut (impl Read + Seek)) -> io::Result<S> {

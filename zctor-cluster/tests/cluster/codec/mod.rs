@@ -6,6 +6,7 @@
 )]
 
 mod bad_bytes;
+mod changed_values;
 mod evolvable;
 mod fingerprints;
 mod forms;

@@ -60,7 +60,7 @@ pub fn ask<P: Remote, To: Remote, T: 'static, E: 'static>(
     P::into_port(envelope, &mut ours);
     To::decode(&bytes, &mut theirs).unwrap();
     bytes.clear();
-    (theirs.codec().encode)(reply.as_ref(), &mut bytes).unwrap();
+    (theirs.codec().encode)(reply.as_ref(), &mut bytes).map_err(|error| error.to_string())?;
     (ours.codec().decode)(&bytes).map_err(|error| error.to_string())
 }
 

@@ -84,7 +84,7 @@ fn write_within_limit(tree: &mut Tree<'_>) -> Result<Vec<u8>, String> {
     }
     let what = match tree.frame {
         Frame::Message => "the message",
-        Frame::Reply => "its reply",
+        Frame::Reply | Frame::Value => "its reply",
     };
     check_size(what, bytes.len().saturating_sub(MAX_FIELD_OF_MARKS))?;
     Ok(bytes)

@@ -1,19 +1,18 @@
 //! Lets two releases exchange messages whose fields differ, without losing a value.
 //!
 //! The sender marks each field that has its default (`defaults.rs`, `marking.rs`). A receiver drops an
-//! unknown field only if it has that mark (`losses.rs`, `reading.rs`), and a receipt remembers the marks of
+//! unknown field only if it has that mark (`reading.rs`), and a receipt remembers the marks of
 //! its request (`repeats.rs`). serde shows neither defaults nor what it drops, so all of this edits the
-//! encoded message (`items.rs`, `tree.rs`), and observes what the real decoder makes of it.
+//! encoded message (`zctor_codec::packed`), and observes what the real decoder makes of it.
 
 mod defaults;
-mod items;
-mod losses;
 mod marking;
 mod reading;
 pub(crate) mod repeats;
 #[cfg(test)]
 mod tests;
-mod tree;
+
+use zctor_codec::packed::{items, losses, tree};
 
 pub(crate) use defaults::{Source, forget_defaults};
 pub(crate) use marking::mark;

@@ -1,5 +1,6 @@
 //! Handlers, handles, states and versions of a replicated actor, on three simulated nodes.
 
+mod buffered;
 mod errors;
 mod handlers;
 mod handles;

@@ -1,10 +1,10 @@
 //! The items of MessagePack, and the framing of a message's fields.
 
-pub(super) const NIL: &[u8] = &[0xc0];
+pub const NIL: &[u8] = &[0xc0];
 
 /// A whole value, or the start of a list or a map with its length.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Item<'a> {
+pub enum Item<'a> {
     /// The content of a string.
     Text(&'a [u8]),
     /// All bytes of any other value without parts.
@@ -13,7 +13,8 @@ pub(super) enum Item<'a> {
     Map(usize),
 }
 
-pub(super) fn read_item<'a>(bytes: &mut &'a [u8]) -> Option<Item<'a>> {
+#[inline]
+pub fn read_item<'a>(bytes: &mut &'a [u8]) -> Option<Item<'a>> {
     let start = *bytes;
     let marker = *bytes.split_off_first()?;
     let length = match marker {
@@ -46,19 +47,21 @@ fn read_length(bytes: &mut &[u8], log_width: u8) -> Option<usize> {
         .ok()
 }
 
-pub(super) fn big_endian(digits: &[u8]) -> u64 {
+#[inline]
+pub fn big_endian(digits: &[u8]) -> u64 {
     digits
         .iter()
         .fold(0, |number, digit| number << 8 | u64::from(*digit))
 }
 
 /// Returns the part of `start` that comes before `rest`.
-pub(super) fn passed<'a>(start: &'a [u8], rest: &[u8]) -> &'a [u8] {
+#[inline]
+pub fn passed<'a>(start: &'a [u8], rest: &[u8]) -> &'a [u8] {
     &start[..start.len() - rest.len()]
 }
 
 /// Passes one value with all its parts, and returns the number of its maps.
-pub(super) fn skip_value(bytes: &mut &[u8]) -> Option<usize> {
+pub fn skip_value(bytes: &mut &[u8]) -> Option<usize> {
     let mut left = 1_usize;
     let mut maps = 0;
     while left > 0 {
@@ -76,20 +79,22 @@ pub(super) fn skip_value(bytes: &mut &[u8]) -> Option<usize> {
 }
 
 /// Reads the name of a message's variant, or of one of its fields.
-pub(super) fn read_name<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
+#[inline]
+pub fn read_name<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     let length = usize::from(*bytes.split_off_first()?);
     bytes.split_off(..length)
 }
 
 /// Reads the name and the value of a field of a message's variant.
-pub(super) fn read_field<'a>(bytes: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
+#[inline]
+pub fn read_field<'a>(bytes: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
     let name = read_name(bytes)?;
     let length = u32::from_le_bytes(bytes.split_off(..4)?.try_into().ok()?);
     Some((name, bytes.split_off(..length as usize)?))
 }
 
 /// Appends a field of a message's variant. Its name has at most 255 bytes.
-pub(super) fn write_field(name: &[u8], out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
+pub fn write_field(name: &[u8], out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
     out.push(name.len() as u8);
     out.extend_from_slice(name);
     out.extend([0; 4]);
@@ -101,7 +106,7 @@ pub(super) fn write_field(name: &[u8], out: &mut Vec<u8>, write: impl FnOnce(&mu
 }
 
 /// Appends the start of a list or a map, given its markers for lengths of 4 and of 16 bits.
-pub(super) fn write_length([short, long]: [u8; 2], length: usize, out: &mut Vec<u8>) {
+pub fn write_length([short, long]: [u8; 2], length: usize, out: &mut Vec<u8>) {
     if length < 16 {
         out.push(short + length as u8);
     } else if let Ok(length) = u16::try_from(length) {
@@ -114,12 +119,14 @@ pub(super) fn write_length([short, long]: [u8; 2], length: usize, out: &mut Vec<
 }
 
 /// Adds bytes to a hash. Receipts store such hashes, so no step may change.
-pub(super) fn hash(seed: u64, bytes: &[u8]) -> u64 {
+#[inline]
+pub fn hash(seed: u64, bytes: &[u8]) -> u64 {
     let start = join(seed, bytes.len() as u64);
     bytes.chunks(8).map(big_endian).fold(start, join)
 }
 
-pub(super) fn join(first: u64, second: u64) -> u64 {
+#[inline]
+pub fn join(first: u64, second: u64) -> u64 {
     let mixed = first.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ second;
     let mixed = (mixed ^ (mixed >> 32)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     mixed ^ (mixed >> 29)

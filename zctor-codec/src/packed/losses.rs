@@ -20,31 +20,26 @@ const NO_VARIANT: &[u8] = b"\xcf\0\0\0\x01\0\0\0\0";
 const NO_BUFFERED_VARIANT: &[u8] = b"\x81\xcf\0\0\0\x01\0\0\0\0\xc0";
 
 /// The most groups of suspects that a receiver examines. Each probe decodes the whole message.
-pub(super) const RECEIVER_BUDGET: usize = 256;
+pub const RECEIVER_BUDGET: usize = 256;
 
 /// It is far lower, so that a receiver of the same release gets through all that the sender has examined.
-pub(super) const SENDER_BUDGET: usize = 64;
+pub const SENDER_BUDGET: usize = 64;
 
 /// The most parts into which a group is split without using the budget.
 const FREE_PARTS: usize = 16;
 
 /// Nodes that have no effect on the decoded message. None is inside of a lost field.
 #[derive(Default)]
-pub(super) struct Losses {
+pub struct Losses {
     /// Leaves out the unmarked nils.
-    pub(super) fields: BTreeSet<usize>,
-    pub(super) variants: Vec<usize>,
+    pub fields: BTreeSet<usize>,
+    pub variants: Vec<usize>,
     /// The suspects beyond the budget, which may be lost too.
-    pub(super) unexamined: Vec<usize>,
+    pub unexamined: Vec<usize>,
 }
 
 impl Losses {
-    pub(super) fn find(
-        tree: &Tree<'_>,
-        rewritten: &[u8],
-        rewrite: Rewrite<'_>,
-        budget: usize,
-    ) -> Losses {
+    pub fn find(tree: &Tree<'_>, rewritten: &[u8], rewrite: Rewrite<'_>, budget: usize) -> Losses {
         let mut losses = Losses::default();
         let Some(result) = Tree::parse(tree.frame, rewritten) else {
             return losses;

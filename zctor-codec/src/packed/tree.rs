@@ -14,24 +14,26 @@ use super::items::{
 };
 
 /// No UTF-8 has this byte, or the next one, with which the context of a trace begins.
-pub(super) const MARKS: u8 = 0xfe;
+pub const MARKS: u8 = 0xfe;
 
 /// The decoder accepts 128 levels, of which a variant with fields is one. Here it is two.
 const MAX_DEPTH: usize = 260;
 
-pub(super) const ROOT: usize = 0;
+pub const ROOT: usize = 0;
 
 /// Decodes a message or a reply with this release's types, and encodes the result.
-pub(super) type Rewrite<'a> = &'a dyn Fn(&[u8]) -> Result<Vec<u8>, String>;
+pub type Rewrite<'a> = &'a dyn Fn(&[u8]) -> Result<Vec<u8>, String>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Frame {
+pub enum Frame {
     Message,
     Reply,
+    /// A value by itself.
+    Value,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mark {
+pub enum Mark {
     /// A receiver may drop the field only if it is nil.
     Plain = 0,
     /// The field has the sender's default, so a receiver may drop it.
@@ -43,7 +45,7 @@ pub(super) enum Mark {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub enum Kind {
     Root,
     /// Includes a list of atoms, because it may be millions of bytes.
     Atom,
@@ -53,15 +55,15 @@ pub(super) enum Kind {
     Map(u32),
 }
 
-pub(super) struct Node<'a> {
+pub struct Node<'a> {
     /// The name of a field, or else an encoded key. It is empty in a list.
-    pub(super) key: &'a [u8],
-    pub(super) is_named: bool,
-    pub(super) mark: Mark,
-    pub(super) kind: Kind,
+    pub key: &'a [u8],
+    pub is_named: bool,
+    pub mark: Mark,
+    pub kind: Kind,
     /// The encoded value. The root has the bytes that come before its children.
-    pub(super) bytes: &'a [u8],
-    pub(super) parent: usize,
+    pub bytes: &'a [u8],
+    pub parent: usize,
     /// The index behind its last descendant.
     end: usize,
 }
@@ -79,11 +81,12 @@ impl<'a> Node<'a> {
         }
     }
 
-    pub(super) fn is_nil(&self) -> bool {
+    #[inline]
+    pub fn is_nil(&self) -> bool {
         self.bytes == NIL
     }
 
-    pub(super) fn is_droppable(&self) -> bool {
+    pub fn is_droppable(&self) -> bool {
         match self.mark {
             Mark::Plain => self.is_nil(),
             Mark::Default | Mark::Lossy => true,
@@ -91,7 +94,7 @@ impl<'a> Node<'a> {
         }
     }
 
-    pub(super) fn text(&self) -> Option<&'a [u8]> {
+    pub fn text(&self) -> Option<&'a [u8]> {
         match read_item(&mut { self.bytes })? {
             Item::Text(text) => Some(text),
             _ => None,
@@ -100,7 +103,7 @@ impl<'a> Node<'a> {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Edit {
+pub enum Edit {
     Keep,
     Remove,
     Value(&'static [u8]),
@@ -110,14 +113,14 @@ pub(super) enum Edit {
 }
 
 impl Edit {
-    pub(super) fn only_if(self, applies: bool) -> Edit {
+    pub fn only_if(self, applies: bool) -> Edit {
         if applies { self } else { Edit::Keep }
     }
 }
 
 /// The properties that a fingerprint covers. It never covers marks, or the order of a map.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Detail {
+pub enum Detail {
     Exact,
     /// Ignores the order of a list, because it may be a `HashSet`.
     Unordered,
@@ -126,19 +129,20 @@ pub(super) enum Detail {
 }
 
 /// The nodes are in the order of their bytes, so a parent comes before its children.
-pub(super) struct Tree<'a> {
-    pub(super) frame: Frame,
-    pub(super) nodes: Vec<Node<'a>>,
-    pub(super) maps: usize,
+pub struct Tree<'a> {
+    pub frame: Frame,
+    pub nodes: Vec<Node<'a>>,
+    pub maps: usize,
 }
 
 impl<'a> Tree<'a> {
     /// Returns None for bytes that no decoder accepts. The context of a trace is left out.
-    pub(super) fn parse(frame: Frame, bytes: &'a [u8]) -> Option<Tree<'a>> {
+    pub fn parse(frame: Frame, bytes: &'a [u8]) -> Option<Tree<'a>> {
         let mut rest = bytes;
         match frame {
             Frame::Message => read_name(&mut rest)?,
             Frame::Reply => rest.split_off(..1)?,
+            Frame::Value => &[],
         };
         let mut tree = Tree {
             frame,
@@ -151,7 +155,7 @@ impl<'a> Tree<'a> {
         });
         match frame {
             Frame::Message => tree.read_fields(rest)?,
-            Frame::Reply => tree.read_value(Node::below(ROOT), &mut rest, 0)?,
+            Frame::Reply | Frame::Value => tree.read_value(Node::below(ROOT), &mut rest, 0)?,
         }
         tree.nodes[ROOT].end = tree.nodes.len();
         Some(tree)
@@ -243,35 +247,37 @@ impl<'a> Tree<'a> {
         })
     }
 
-    pub(super) fn descendants(&self, at: usize) -> Range<usize> {
+    #[inline]
+    pub fn descendants(&self, at: usize) -> Range<usize> {
         at + 1..self.nodes[at].end
     }
 
-    pub(super) fn children(&self, at: usize) -> impl Iterator<Item = usize> + Clone {
+    #[inline]
+    pub fn children(&self, at: usize) -> impl Iterator<Item = usize> + Clone {
         let end = self.nodes[at].end;
         let inside = move |child| (child < end).then_some(child);
         successors(inside(at + 1), move |&child| inside(self.nodes[child].end))
     }
 
     /// Returns a node and its ancestors, without the root.
-    pub(super) fn upwards(&self, at: usize) -> impl Iterator<Item = usize> {
+    pub fn upwards(&self, at: usize) -> impl Iterator<Item = usize> {
         successors(Some(at), |&at| Some(self.nodes[at].parent)).take_while(|&at| at != ROOT)
     }
 
     /// Returns a hash of the names of a node and its siblings, which tells most structs apart.
-    pub(super) fn sibling_names(&self, at: usize) -> u64 {
+    pub fn sibling_names(&self, at: usize) -> u64 {
         // A map may have millions.
         let siblings = self.children(self.nodes[at].parent).take(64);
         siblings.fold(0, |sum, sibling| hash(sum, self.nodes[sibling].key))
     }
 
     /// Adds the string in the first sibling, which may be an internal tag, or data.
-    pub(super) fn sibling_names_and_tag(&self, at: usize) -> u64 {
+    pub fn sibling_names_and_tag(&self, at: usize) -> u64 {
         let first = &self.nodes[self.nodes[at].parent + 1];
         hash(self.sibling_names(at), first.text().unwrap_or_default())
     }
 
-    pub(super) fn fingerprint(&self, at: usize, detail: Detail) -> u64 {
+    pub fn fingerprint(&self, at: usize, detail: Detail) -> u64 {
         let node = &self.nodes[at];
         let parts = self
             .children(at)
@@ -295,10 +301,10 @@ impl<'a> Tree<'a> {
     }
 
     /// Encodes the tree with its marks, and with an edit of each node.
-    pub(super) fn write(&self, edit: &dyn Fn(usize) -> Edit) -> Vec<u8> {
+    pub fn write(&self, edit: &dyn Fn(usize) -> Edit) -> Vec<u8> {
         let mut out = Vec::with_capacity(128);
         out.extend_from_slice(self.nodes[ROOT].bytes);
-        if self.frame == Frame::Reply {
+        if self.frame != Frame::Message {
             self.write_value(ROOT + 1, edit, &mut out);
             return out;
         }
@@ -363,6 +369,6 @@ fn write_key(node: &Node<'_>, out: &mut Vec<u8>) {
 }
 
 /// Returns the fingerprint of a whole message or reply.
-pub(super) fn fingerprint_of(frame: Frame, bytes: &[u8], detail: Detail) -> Option<u64> {
+pub fn fingerprint_of(frame: Frame, bytes: &[u8], detail: Detail) -> Option<u64> {
     Some(Tree::parse(frame, bytes)?.fingerprint(ROOT, detail))
 }
