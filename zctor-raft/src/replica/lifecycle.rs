@@ -278,6 +278,7 @@ impl Member {
         raft.is_initialized().await.map_err(|it| self.cause(it))?;
         self.raft.set(raft.clone()).ok();
         scope.spawn(member().keep_log_short(raft.clone()));
+        scope.spawn(member().wait_for_seed(group.clone()));
         scope.spawn(member().watch_contact());
         scope.spawn(member().hand_over_when_unfit(raft.clone()));
         scope.spawn(member().exchange_versions(group.id));

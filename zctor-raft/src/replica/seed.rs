@@ -1,6 +1,9 @@
 //! The first snapshot of a group: the initial state, or a backup.
 //!
-//! Each first voter stores its own. Later members get the leader's, as no log reaches before it.
+//! Two initial states that look alike may still differ, for example in the order of a list. So only one
+//! first voter, the *source*, stores its state. It is the only one that knows the voters, and so the first
+//! leader. All other members get the leader's snapshot, as no log reaches before it. A backup is the same on
+//! all first voters, so each stores its own.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -10,6 +13,7 @@ use openraft::storage::RaftLogStorage;
 use openraft::vote::leader_id_std::CommittedLeaderId;
 
 use super::ReplicaError;
+use super::contact::WARN_AFTER;
 use super::member::{Member, Topic};
 use super::state::snapshot_error;
 use super::status::index_of;
@@ -27,6 +31,11 @@ pub(super) type Backup = (SnapshotMeta, StoredSnapshot);
 /// Includes the index, which an election changes without changing the data.
 pub(super) fn checksum((meta, data): &Backup) -> u32 {
     crc32fast::hash(&encode(&(data.checksum(), index_of(meta.last_log_id))))
+}
+
+/// Returns the first voter whose initial state becomes the group's.
+fn source(group: &Group) -> &str {
+    group.founders.values().min().map_or("", String::as_str)
 }
 
 /// A hash that ignores the order of the bytes, since equal `HashMap`s differ in it.
@@ -65,8 +74,27 @@ impl Member {
             .map_err(|it| snapshot_error("written", it))
     }
 
-    /// Gives a first voter its first snapshot. Unlike `Raft::initialize`, this does not make all of
-    /// them candidates at once.
+    /// Warns while a first voter lacks the snapshot that began its group.
+    pub(super) async fn wait_for_seed(self: Arc<Self>, group: Group) {
+        let timeout = self.config.election_timeout;
+        let is_founder = group.founders.contains_key(&self.store.id());
+        let warn_at = self.system().now() + timeout * WARN_AFTER;
+        while is_founder && self.store.snapshot().is_none() {
+            if self.system().now() >= warn_at {
+                let text = format!(
+                    "this replica waits for the initial state of {:?}: check that node. If its storage \
+                     is lost and no other member has data, start all first voters with empty storage",
+                    source(&group)
+                );
+                self.warn(Topic::Group, Some(text));
+            }
+            sleep(timeout).await;
+        }
+        self.warn(Topic::Group, None);
+    }
+
+    /// Gives a first voter its first snapshot, unless it gets the leader's. Unlike `Raft::initialize`,
+    /// this does not make all of them candidates at once.
     pub(super) async fn seed(
         &self,
         group: &Group,
@@ -83,7 +111,7 @@ impl Member {
                     .to_owned(),
             ));
         }
-        if !is_due {
+        if !is_due || backup.is_none() && source(group) != self.node() {
             return Ok(());
         }
         let voters = vec![group.founders.keys().copied().collect()];

@@ -50,8 +50,9 @@ pub trait Replicated: Remote {}
 /// The future does not wait for a quorum, so `Ok` does not mean that the group can commit commands
 /// yet.
 ///
-/// `state` is the state before the first command, and must be equal on all first voters. It becomes
-/// the first snapshot, so later members and restarted replicas ignore this argument.
+/// `state` is the state before the first command. Give all first voters the same. The state of the
+/// one whose name sorts first becomes the first snapshot, which all other members get. Later members
+/// and restarted replicas ignore this argument.
 ///
 /// # Errors
 ///

@@ -39,6 +39,23 @@ fn checked_replica_finds_dependence_on_hash_order() {
     assert_says(&halt, "`Step` has made two equal states differ");
 }
 
+#[test]
+fn first_voters_whose_states_differ_in_order_all_get_the_first_one() {
+    let world = World::new();
+    let replicas = [0, 1, 2].map(|node| {
+        let mut pages = Pages {
+            notes: vec![1, 2, 3],
+            ..Pages::default()
+        };
+        pages.notes.rotate_left(node);
+        world.start((node, 3), Journal::replicate, pages).unwrap()
+    });
+    for replica in &replicas {
+        world.lead(replica);
+        assert_eq!(world.run(replica.handle().notes()).unwrap(), [1, 2, 3]);
+    }
+}
+
 #[derive(PartialEq, Serialize, Deserialize)]
 struct Forgetful {
     #[serde(skip)]

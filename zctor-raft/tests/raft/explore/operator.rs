@@ -16,8 +16,13 @@ pub async fn change_members(
     let mut nodes = world.servers.clone();
     let voters = world.founders.len();
     for _ in 0..count {
-        // A disk that is lost before the first leader leaves no group to repair.
-        while world.leader().is_none() {
+        // A disk that is lost before the first commit may leave no group to repair.
+        let has_committed = |(_, leader): (u64, SimNode)| {
+            world
+                .replica(&leader)
+                .is_some_and(|it| it.status().committed > 0)
+        };
+        while !world.leader().is_some_and(has_committed) {
             world.system.sleep(ELECTION / 3).await;
         }
         world

@@ -81,6 +81,22 @@ fn first_voters_with_different_states_wait() {
 }
 
 #[test]
+fn first_voters_wait_for_a_source_that_crashes_before_it_leads() {
+    simulate(|world| {
+        for node in ABC {
+            world.start_with(node, Config::new(ABC, Storage::memory()), &["opening"])?;
+        }
+        world.sim.advance(SECOND / 2);
+        world.crash("a");
+        world.until_warned("b", r#"waits for the initial state of "a""#);
+        world.restart("a")?;
+        assert_eq!(world.write(), 2);
+        world.until("b", |it| it.warnings.is_empty());
+        Ok(())
+    });
+}
+
+#[test]
 fn name_added_to_the_list_is_told_to_become_a_learner() {
     simulate(|world| {
         world.found();

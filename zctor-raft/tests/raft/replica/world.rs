@@ -131,6 +131,10 @@ impl World {
         for node in ABC {
             self.start(node, config(&self.machine(node))).unwrap();
         }
+        // The followers learn the voters from the leader's snapshot.
+        for node in ABC {
+            self.until(node, |it| !it.voters.is_empty());
+        }
         self.leader()
     }
 
