@@ -142,7 +142,7 @@ impl<P: DurableActor> Durable<P> {
     where
         P: HasTable<R>,
     {
-        Rows::new(Arc::clone(&self.0.store.engine), self.0.tables.get::<R>())
+        Rows::new(Arc::clone(&self.0.store.engine), &self.0.tables)
     }
 
     /// Returns the owner, the state and the waiting work of a key, for an admin page. It reads the database, and

@@ -12,10 +12,11 @@ use zctor::System;
 use zctor::extend::guard::lock;
 
 use super::filling::Filling;
-use super::progress::{Progress, trusts_marks};
+use super::progress::{Gaps, Progress, trusts_marks};
 use super::tables::Tables;
 use crate::backend::records::{StateRow, Write};
 use crate::backend::roster::Shards;
+use crate::backend::table::gap::Gap;
 use crate::backend::table::layout::Cells;
 use crate::backend::table::value::Value;
 use crate::backend::table::writes::MarkChange;
@@ -162,6 +163,7 @@ impl Filler {
             new.retain(|shard, _| !(filled.contains(*shard) && trusts_marks(&self.view.table)));
             self.pass(&new).await;
         }
+        self.close_gaps(owned, filled).await?;
         self.has_shards();
         let mut bad = self.view.omitted.shards();
         self.bad_keys
@@ -174,6 +176,26 @@ impl Filler {
         self.shards.retain(|shard, _| !done.contains_key(shard));
         self.report();
         Ok(!done.is_empty())
+    }
+
+    /// Closes the gaps of the shards that are filled or have had a pass, even if they have bad keys.
+    async fn close_gaps(
+        &mut self,
+        owned: &TenureByShard,
+        filled: Shards,
+    ) -> Result<(), StoreError> {
+        let gaps = Gaps::read(&*self.engine.backend, &self.view.table).await?;
+        self.has_shards();
+        let omitted = self.view.omitted.shards();
+        let mut closed = owned.clone();
+        closed.retain(|shard, _| {
+            let stays_open = gaps.large_keys.contains(*shard) && omitted.contains(*shard);
+            let has_rows = filled.contains(*shard) || self.shards.contains_key(shard);
+            gaps.all.contains(*shard) && has_rows && !stays_open
+        });
+        let change = MarkChange::Begin(closed.keys().copied().collect());
+        let write = Write::Marks(Arc::new(Gap::Closed.of(&self.view.table)), change);
+        Ok(commit(&self.engine, &closed, vec![write]).await?)
     }
 
     /// Commits a change of marks and stamps before the release of any of their shards.

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
 
+use super::gate::Gate;
 use super::omitted::OmittedKeys;
 use crate::backend::batch::Batch;
 use crate::backend::table::layout::Table;
@@ -29,6 +30,7 @@ pub(crate) struct Filling {
     pub(crate) table: Arc<Table>,
     pub(super) stamp: Option<Arc<Table>>,
     pub(super) omitted: OmittedKeys,
+    pub(super) gate: Gate,
     /// By stored key, with the value of the column `key`.
     listed: Mutex<BTreeMap<Arc<str>, (Value, Progress)>>,
     pub(crate) status: Mutex<FillStatus>,
@@ -49,6 +51,7 @@ impl Filling {
             stamp: table.stamp().map(Arc::new),
             table: Arc::new(table),
             omitted: OmittedKeys::default(),
+            gate: Gate::default(),
             listed: Mutex::default(),
             status: Mutex::default(),
         })

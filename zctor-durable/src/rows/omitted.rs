@@ -1,7 +1,8 @@
 //! [`OmittedKeys`]: the keys that a view lacks because they are too large for its column `key`.
 //!
-//! Their commands succeed, and void the marks of their shards instead of writing rows. Those shards stay
-//! unfilled for the life of this process, because only a start notices a wider column.
+//! Their commands succeed. Instead of writing rows, they void the marks of their shards and give them a gap, which
+//! fails the view's reads. Those shards stay unfilled for the life of this process, because only a start notices a
+//! wider column.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
@@ -13,6 +14,7 @@ use zctor_health::Problem;
 use crate::backend::batch::Batch;
 use crate::backend::records::{Address, Write};
 use crate::backend::roster::Shards;
+use crate::backend::table::gap::Gap;
 use crate::backend::table::layout::Table;
 use crate::backend::table::writes::MarkChange;
 use crate::format::json::shard_of;
@@ -38,18 +40,24 @@ impl OmittedKeys {
         *lock(&self.shards)
     }
 
-    /// Keeps a pass that has missed such a key from setting its mark. Also merges the keys' writes, because each
-    /// is a column of PostgreSQL's statement.
+    /// Opens the gaps, and keeps a pass that has missed such a key from closing one or from setting its mark. Also
+    /// merges the keys' writes, because each is a column of PostgreSQL's statement.
     pub(super) fn correct_marks(&self, view: &Arc<Table>, batch: &mut Batch) {
         let omitted = self.shards();
-        if omitted.is_empty() {
+        if omitted.is_empty() || batch.marks.is_empty() {
             return;
         }
+        let closed = Gap::Closed.of(view);
         let mut begun = Shards::default();
         batch.marks.retain_mut(|(table, change)| match change {
             MarkChange::Begin(shards) if Arc::ptr_eq(table, view) => {
                 shards.iter().for_each(|shard| begun.insert(*shard));
                 false
+            }
+            MarkChange::Begin(shards) if **table == closed => {
+                let lacking = shards.extract_if(.., |shard| omitted.contains(*shard));
+                lacking.for_each(|shard| begun.insert(shard));
+                true
             }
             MarkChange::Finish(shards) if Arc::ptr_eq(table, view) => {
                 shards.retain(|shard| !omitted.contains(*shard));
@@ -58,9 +66,12 @@ impl OmittedKeys {
             _ => true,
         });
         if !begun.is_empty() {
-            batch
-                .marks
-                .push((Arc::clone(view), MarkChange::Begin(begun.iter().collect())));
+            let lacking = begun.iter().filter(|shard| omitted.contains(*shard));
+            let gap = Arc::new(Gap::LargeKeys.of(view));
+            batch.marks.extend([
+                (Arc::clone(view), MarkChange::Begin(begun.iter().collect())),
+                (gap, MarkChange::Begin(lacking.collect())),
+            ]);
         }
     }
 

@@ -1,10 +1,12 @@
-//! [`Progress`]: the shards for which a view is filled, from its marks and its stamps.
+//! [`Progress`]: the shards for which a view is filled, from its marks and its stamps, and its [`Gaps`].
 
 use std::sync::Arc;
 
 use crate::backend::Backend;
 use crate::backend::roster::Shards;
+use crate::backend::table::gap::Gap;
 use crate::backend::table::layout::{KEY, Table};
+use crate::backend::table::stamp::STAMP_OF;
 use crate::backend::table::value::Type;
 use crate::base::error::StoreError;
 
@@ -20,8 +22,9 @@ impl Progress {
         backend: &dyn Backend,
         view: &Arc<Table>,
     ) -> Result<Progress, StoreError> {
+        let stamped = Arc::new(view.made_up(STAMP_OF, 0));
         // One commit changes a stamp and voids its mark, so the other order could see the old mark with the new stamp.
-        let mut stamps = backend.stamps(Arc::clone(view)).await?;
+        let mut stamps = backend.stamps(stamped).await?;
         let marked = backend.filled_shards(Arc::clone(view)).await?;
         let expected = if let Some(own) = view.stamp() {
             Some(own.signature())
@@ -41,6 +44,28 @@ impl Progress {
                 .filter(|shard| !others.contains(*shard))
                 .collect(),
             stamped: current.map(|stamp| stamp.shard).collect(),
+        })
+    }
+}
+
+/// The shards with each kind of [`Gap`]. An owner that runs zctor 0.1.7 fills a shard without closing its gap.
+pub(super) struct Gaps {
+    pub(super) large_keys: Shards,
+    pub(super) all: Shards,
+}
+
+impl Gaps {
+    pub(super) async fn read(backend: &dyn Backend, view: &Table) -> Result<Gaps, StoreError> {
+        let marks = backend.stamps(Arc::new(Gap::Closed.of(view))).await?;
+        let with = |gaps: &[Gap]| {
+            let signatures = Vec::from_iter(gaps.iter().map(|gap| gap.of(view).signature()));
+            let marks = marks.iter();
+            let found = marks.filter(|mark| signatures.contains(&mark.signature));
+            found.map(|mark| mark.shard).collect()
+        };
+        Ok(Gaps {
+            large_keys: with(&[Gap::LargeKeys]),
+            all: with(&[Gap::LargeKeys]),
         })
     }
 }

@@ -11,8 +11,10 @@ use zctor_keyed::{AsKey, KeyedActor};
 
 use super::convert::row::{Index, Row};
 use super::declared::{Appends, Views};
+use super::filling::Filling;
 use super::paging;
 use super::progress::Progress;
+use super::tables::Tables;
 use crate::backend::roster::Shards;
 use crate::backend::table::layout::{Cells, KEY, Table, seq_of};
 use crate::backend::table::selection::{Segment, Selection};
@@ -89,6 +91,8 @@ const MAX_PAGE: usize = 10_000;
 #[must_use = "it reads nothing without `.page(…)`"]
 pub struct Rows<P, R, C = Whole> {
     engine: Arc<Engine>,
+    /// None for appended rows.
+    view: Option<Arc<Filling>>,
     /// With one segment.
     selection: Selection,
     cursor: Option<String>,
@@ -165,10 +169,14 @@ pub trait Cursor: Into<Option<String>> {}
 impl<C: Into<Option<String>>> Cursor for C {}
 
 impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
-    pub(crate) fn new(engine: Arc<Engine>, table: Arc<Table>) -> Self {
-        let selection = Selection::new(table, None, Segment::default(), false, 0);
+    pub(crate) fn new(engine: Arc<Engine>, tables: &Tables) -> Self
+    where
+        R: Row,
+    {
+        let selection = Selection::new(tables.get::<R>(), None, Segment::default(), false, 0);
         Rows {
             engine,
+            view: tables.filling::<R>(),
             selection,
             cursor: None,
             error: None,
@@ -267,6 +275,9 @@ impl<P, R, C> Rows<P, R, C> {
     /// Fails as [`InvalidInput`](crate::ErrorKind::InvalidInput) if `limit` is 0 or above 10,000, or if the cursor or
     /// a condition is invalid, and as [`Unreadable`](crate::ErrorKind::Unreadable) if a row does not fit its type.
     ///
+    /// Fails as [`Configuration`](crate::ErrorKind::Configuration) if a view lacks
+    /// [keys that are too large](crate::guide::rows#large-keys) for its table.
+    ///
     /// Also fails if the store cannot be read. On PostgreSQL, a read waits for an exclusive lock on the table, as from
     /// `ALTER TABLE`, and fails once that lock has lasted about 1 s.
     pub fn page(self, limit: usize) -> Pending<Page<P::Key, R>>
@@ -274,6 +285,7 @@ impl<P, R, C> Rows<P, R, C> {
         P: KeyedActor<Key: DurableKey>,
         R: Row,
     {
+        let view = self.view.clone();
         self.run("reading", async move |engine, mut all, cursor| {
             if !(1..=MAX_PAGE).contains(&limit) {
                 return Err(StoreError::invalid_input(format_args!(
@@ -282,6 +294,9 @@ impl<P, R, C> Rows<P, R, C> {
                 )));
             }
             all.limit = limit;
+            if let Some(view) = view {
+                view.gate.pass(&engine, &view.table).await?;
+            }
             let (rows, next) = paging::page(&engine, &all, cursor.as_deref()).await?;
             let rows = rows
                 .iter()
@@ -344,6 +359,7 @@ impl<P, R, C> Rows<P, R, C> {
     fn cast<Next>(self) -> Rows<P, R, Next> {
         Rows {
             engine: self.engine,
+            view: self.view,
             selection: self.selection,
             cursor: self.cursor,
             error: self.error,

@@ -80,6 +80,12 @@ impl Tables {
         self.all().next().is_none()
     }
 
+    /// Returns None if the rows of `R` are appended.
+    pub(super) fn filling<R: Row>(&self) -> Option<Arc<Filling>> {
+        let mut fillings = self.views.iter().map(|view| &view.filling);
+        fillings.find(|view| view.table.name == R::TABLE).cloned()
+    }
+
     pub(crate) fn get<R: Row>(&self) -> Arc<Table> {
         let table = self.all().find(|table| table.name == R::TABLE);
         Arc::clone(table.expect("the compiler has checked that the enum declares it"))
@@ -95,7 +101,8 @@ async fn hosted(
     let mut widening = None;
     if table.columns[KEY].of == Type::Bigint {
         match backend.key_column(table.name.clone()).await? {
-            KeyColumn::Wide => table.columns[KEY].of = Type::Numeric,
+            KeyColumn::Missing if !table.has_u64_key => {}
+            KeyColumn::Missing | KeyColumn::Wide => table.columns[KEY].of = Type::Numeric,
             KeyColumn::Narrow(advice) => widening = Some(advice),
         }
     }

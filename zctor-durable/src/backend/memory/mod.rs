@@ -366,9 +366,9 @@ impl Backend for Memory {
         Box::pin(ready(prepared))
     }
 
-    /// There is no SQL to widen a key here.
-    fn key_column(&self, _: String) -> Answer<KeyColumn> {
-        Box::pin(ready(Ok(KeyColumn::Wide)))
+    /// This meets no fault either.
+    fn key_column(&self, table: String) -> Answer<KeyColumn> {
+        Box::pin(ready(Ok(lock(&self.tables).rows.tables.key_column(&table))))
     }
 
     fn select(&self, selection: Selection) -> Answer<Vec<Cells>> {

@@ -6,11 +6,11 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 use super::nodes::Nodes;
 use crate::backend::roster::Shards;
 use crate::backend::table::difference::{Existing, ExistingColumn, plan};
-use crate::backend::table::layout::{Cells, Column, KEY, SEQ, Table};
-use crate::backend::table::remedy::Dialect;
+use crate::backend::table::layout::{Cells, Column, KEY, KeyColumn, SEQ, Table};
+use crate::backend::table::remedy::{Dialect, widen_key};
 use crate::backend::table::rename::{self, Rename};
 use crate::backend::table::selection::{Segment, Selection};
-use crate::backend::table::stamp::{STAMP_OF, Stamp};
+use crate::backend::table::stamp::Stamp;
 use crate::backend::table::value::{Type, Value};
 use crate::backend::table::writes::{MarkChange, TableBatch};
 use crate::base::error::StoreError;
@@ -32,7 +32,8 @@ struct Stored {
     /// By the positions of their columns. The primary key is one of them.
     indexes: BTreeMap<Vec<usize>, BTreeSet<Vec<Value>>>,
     marks: HashMap<u8, ViewMark>,
-    stamps: HashMap<u8, ViewMark>,
+    /// The marks of the made-up views, by their names.
+    stamps: HashMap<String, HashMap<u8, ViewMark>>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -48,11 +49,6 @@ fn pick<T: Clone>(values: &[T], positions: &[usize]) -> Vec<T> {
 
 impl UserTables {
     pub(super) fn prepare(&mut self, table: &Table) -> Result<Vec<Rename>, StoreError> {
-        // Each `bigint` key is wide here. Errors name the type that the other stores begin with.
-        let table = &table.with_key(match table.columns[KEY].of {
-            Type::Numeric => Type::Bigint,
-            of => of,
-        });
         let stored = self.0.entry(table.name.clone()).or_insert_with(|| Stored {
             owner: (table.kind.clone(), table.view.is_some()),
             columns: table.columns.clone(),
@@ -78,6 +74,14 @@ impl UserTables {
             stored.indexes.insert(index, entries);
         }
         Ok(rename::of_this_start(table, &existing))
+    }
+
+    pub(super) fn key_column(&self, name: &str) -> KeyColumn {
+        match self.0.get(name).map(|stored| stored.columns[KEY].of) {
+            None => KeyColumn::Missing,
+            Some(Type::Numeric) => KeyColumn::Wide,
+            Some(_) => KeyColumn::Narrow(widen_key(name, &Dialect::Memory)),
+        }
     }
 
     /// Returns the stored position of each of a table's columns.
@@ -149,12 +153,13 @@ impl UserTables {
         view: &Table,
         change: &MarkChange,
     ) {
-        let marks = match view.name.strip_prefix(STAMP_OF) {
-            Some(name) => self.0.get_mut(name).map(|stored| &mut stored.stamps),
-            None => self.0.get_mut(&view.name).map(|stored| &mut stored.marks),
-        };
-        let Some(marks) = marks else {
+        let Some(stored) = self.0.get_mut(real_name(view)) else {
             return;
+        };
+        let marks = if view.name == real_name(view) {
+            &mut stored.marks
+        } else {
+            stored.stamps.entry(view.name.clone()).or_default()
         };
         let signature = view.signature();
         let mark = |epoch, is_filled| ViewMark {
@@ -191,9 +196,9 @@ impl UserTables {
     }
 
     pub(super) fn stamps(&self, nodes: &Nodes, view: &Table) -> Vec<Stamp> {
-        let stored = self.0.get(&view.name);
+        let stored = self.0.get(real_name(view));
         let stamps = nodes.shards_of(&view.kind).filter_map(|(shard, row)| {
-            let mark = stored?.stamps.get(&shard)?;
+            let mark = stored?.stamps.get(&view.name)?.get(&shard)?;
             Some(Stamp {
                 shard,
                 signature: mark.signature.clone(),
@@ -224,8 +229,11 @@ impl UserTables {
 
     pub(super) fn erase_marks(&mut self, kind: &str) -> usize {
         let own = self.0.values_mut().filter(|stored| stored.owner.0 == kind);
-        own.map(|stored| stored.marks.drain().chain(stored.stamps.drain()).count())
-            .sum()
+        own.map(|stored| {
+            let stamps = stored.stamps.drain().flat_map(|(_, marks)| marks);
+            stored.marks.drain().chain(stamps).count()
+        })
+        .sum()
     }
 
     pub(crate) fn rows(&self, name: &str) -> impl Iterator<Item = &Vec<Value>> {
@@ -266,6 +274,11 @@ impl Stored {
         }
         Some(row)
     }
+}
+
+/// Removes the prefix of a made-up view.
+fn real_name(view: &Table) -> &str {
+    view.name.rsplit(' ').next().unwrap_or_default()
 }
 
 fn missing(Table { name, kind, .. }: &Table) -> StoreError {

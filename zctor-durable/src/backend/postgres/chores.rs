@@ -20,6 +20,7 @@ use crate::backend::chores::{Chores, Deleted, Erasure, Loss, Part, STARTED, Swap
 use crate::backend::page::{PAGE_BYTES, Page, PagedState};
 use crate::backend::records::{Address, Lane, Message, MessageKey};
 use crate::backend::roster::{Roster, SHARDS};
+use crate::backend::table::gap::GAPS_OF;
 use crate::backend::table::stamp::STAMP_OF;
 use crate::base::ids::NodeId;
 use crate::base::time::WallTime;
@@ -239,7 +240,8 @@ fn erasure_script(shared: &Shared, erasure: &Erasure) -> String {
     let (table, condition, order) = match erasure.part {
         Part::Marks => (
             "zctor_view_marks",
-            "replace(name, {stamp}, '') IN (SELECT name FROM {schema}.zctor_tables WHERE kind = {kind})",
+            "replace(replace(name, {stamp}, ''), {gaps}, '')
+                IN (SELECT name FROM {schema}.zctor_tables WHERE kind = {kind})",
             "shard",
         ),
         Part::DeadLetters => ("zctor_dead_letters", "kind = {kind}", "id"),
@@ -259,6 +261,7 @@ fn erasure_script(shared: &Shared, erasure: &Erasure) -> String {
     }
     include_str!("sql/erase.sql")
         .replace("{rows}", &rows)
+        .replace("{gaps}", &literal(GAPS_OF))
         .replace("{stamp}", &literal(STAMP_OF))
         .replace("{table}", table)
         .replace("{order}", order)

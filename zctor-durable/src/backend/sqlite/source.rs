@@ -10,8 +10,9 @@ use super::file::{beside, check_version, explain, is_new};
 use super::file_lock::{FileLock, open_lock_file};
 use super::migrations;
 use super::mistakes::check_owner_of_log;
-use super::tables::schema;
+use super::tables::{marks, schema};
 use crate::backend::table::layout::Table;
+use crate::backend::table::stamp::Stamp;
 use crate::base::error::StoreError;
 
 /// One moment of a store. No service can open the file while this exists.
@@ -57,6 +58,11 @@ impl Source {
         tables.into_iter().collect::<Result<_, _>>().map_err(|name| {
             StoreError::configuration(format_args!("someone has altered the file's table {name:?}; give its columns plain lowercase names, beginning with `key` and `seq`"))
         })
+    }
+
+    /// Returns the marks of a made-up view.
+    pub(crate) fn stamps(&self, view: &Table) -> Result<Vec<Stamp>, StoreError> {
+        marks::stamps(&self.connection, view).map_err(|error| explain(&self.path, "read", error))
     }
 
     /// Calls `visit` for each row of a query, until it fails. This blocks.

@@ -43,6 +43,9 @@ pub(crate) struct Table {
     pub(crate) columns: Vec<Column>,
     /// The positions of the columns of each index. Each ends with `KEY` and `SEQ`, so its order is total.
     pub(crate) indexes: Vec<Vec<usize>>,
+    /// True if the Rust type of the key has values above `i64::MAX`, so that a new table gets the wide column.
+    #[serde(skip)]
+    pub(crate) has_u64_key: bool,
     /// None unless this process runs the enum.
     #[serde(skip)]
     pub(crate) host: Option<Host>,
@@ -58,7 +61,9 @@ pub(crate) struct Host {
 
 /// The column that a database has for a key whose Rust type gives `bigint`.
 pub(crate) enum KeyColumn {
-    /// With the advice for widening it. A new table has this.
+    /// The table does not exist.
+    Missing,
+    /// With the advice for widening it.
     Narrow(String),
     Wide,
 }
@@ -123,7 +128,20 @@ impl Table {
         table
     }
 
-    /// Returns the type of the values that a read may find in a column. Someone may have widened the key.
+    /// Returns a view without a table, whose marks store another fact about each shard of this view.
+    pub(crate) fn made_up(&self, prefix: &str, version: u32) -> Table {
+        Table {
+            name: format!("{prefix}{}", self.name),
+            kind: self.kind.clone(),
+            view: Some(version),
+            columns: self.columns[..FIRST_FIELD].into(),
+            indexes: Vec::new(),
+            has_u64_key: false,
+            host: None,
+        }
+    }
+
+    /// Returns the type of the values that a read may find in a column. A `bigint` key may be wide.
     pub(crate) fn read_type(&self, column: usize) -> Type {
         match (column, self.columns[column].of) {
             (KEY, Type::Bigint) => Type::Numeric,

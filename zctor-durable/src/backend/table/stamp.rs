@@ -3,11 +3,12 @@
 //! The first mark cannot have them, because clients compare its whole signature, and do not know the state's
 //! version. Both marks are a stored format.
 
-use super::layout::{KEY, SEQ, Table};
+use super::layout::{KEY, Table};
 
 /// Precedes the view's name in `zctor_view_marks`. No table has a space in its name.
 pub(crate) const STAMP_OF: &str = "stamp of ";
 
+/// A mark of a [made-up](Table::made_up) view.
 pub(crate) struct Stamp {
     pub(crate) shard: u8,
     pub(crate) signature: String,
@@ -16,21 +17,12 @@ pub(crate) struct Stamp {
 }
 
 impl Table {
-    pub(crate) fn stamp_name(&self) -> String {
-        format!("{STAMP_OF}{}", self.name)
-    }
-
     /// Returns the made-up view whose marks are the stamps, if this process fills this table.
     pub(crate) fn stamp(&self) -> Option<Table> {
         let host = self.view.and(self.host.as_ref())?;
-        Some(Table {
-            name: self.stamp_name(),
-            kind: self.kind.clone(),
-            view: Some(host.state_version),
-            // A signature lists only the fields, so the key is repeated as one.
-            columns: [KEY, SEQ, KEY].map(|at| self.columns[at].clone()).into(),
-            indexes: Vec::new(),
-            host: None,
-        })
+        let mut stamp = self.made_up(STAMP_OF, host.state_version);
+        // A signature lists only the fields, so the key is repeated as one.
+        stamp.columns.push(self.columns[KEY].clone());
+        Some(stamp)
     }
 }

@@ -13,7 +13,7 @@ pub(crate) enum Type {
     Smallint,
     Integer,
     Bigint,
-    /// A `bigint` key that was widened to hold each `u64` too.
+    /// A wide key, which holds each `i64` and each `u64`.
     Numeric,
     Real,
     Double,

@@ -20,6 +20,7 @@ pub(super) fn orders(fields: &[&str]) -> Arc<Table> {
     Arc::new(Table {
         name: "orders".to_owned(),
         kind: "K".to_owned(),
+        has_u64_key: false,
         host: None,
         view: Some(1),
         indexes: Vec::from_iter((FIRST_FIELD..columns.len()).map(|at| vec![at, KEY, SEQ])),

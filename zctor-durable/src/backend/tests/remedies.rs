@@ -29,6 +29,7 @@ fn entries(change: impl FnOnce(&mut Table)) -> Arc<Table> {
     let mut table = Table {
         name: "entries".to_owned(),
         kind: "Wallet".to_owned(),
+        has_u64_key: false,
         host: None,
         view: None,
         columns: vec![

@@ -70,6 +70,7 @@ pub(crate) fn all_types(view: Option<u32>) -> Arc<Table> {
     Arc::new(Table {
         name: "order".to_owned(),
         kind: "K'{".to_owned(),
+        has_u64_key: false,
         host: None,
         view,
         indexes: (2..columns.len() - 1)

@@ -62,8 +62,8 @@ pub struct Description {
 }
 
 impl Description {
-    pub(super) fn new(key: Type) -> Description {
-        let columns = vec![("key", key.into()), ("seq", Type::Bigint.into())];
+    pub(super) fn new(key: ProbedColumn) -> Description {
+        let columns = vec![("key", key), ("seq", Type::Bigint.into())];
         Description {
             columns,
             indexes: Vec::new(),
@@ -81,7 +81,7 @@ impl Description {
 
     #[cfg(feature = "test")]
     pub(crate) fn types(describe: DescribeRow) -> Vec<(&'static str, Repack)> {
-        let mut description = Description::new(Type::Text);
+        let mut description = Description::new(Type::Text.into());
         describe(&mut description);
         description.types
     }
@@ -111,6 +111,7 @@ impl Description {
                 ));
             }
         }
+        let has_u64_key = self.columns[KEY].1.is_u64;
         let columns = self.columns.into_iter().map(|(name, found)| Column {
             name: name.to_owned(),
             of: found.of,
@@ -122,6 +123,7 @@ impl Description {
             view,
             columns: columns.collect(),
             indexes: self.indexes,
+            has_u64_key,
             host: None,
         })
     }

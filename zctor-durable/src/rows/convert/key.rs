@@ -3,19 +3,17 @@
 use serde::de::DeserializeOwned;
 
 use super::fields::in_column;
-use super::probe::probe;
+use super::probe::{ProbedColumn, probe};
 use crate::backend::table::layout::{KEY, Table};
 use crate::backend::table::text::{format_uuid, parse_uuid};
 use crate::backend::table::value::{Type, Value};
 
 /// A time stays a text, because two keys may differ by less than a microsecond.
-pub(super) fn column_type<K: DeserializeOwned>() -> Type {
+pub(super) fn column<K: DeserializeOwned>() -> ProbedColumn {
     let found = probe::<K>();
     match found.of {
-        Type::Smallint | Type::Integer | Type::Bigint | Type::Uuid if !found.is_nullable => {
-            found.of
-        }
-        _ => Type::Text,
+        Type::Smallint | Type::Integer | Type::Bigint | Type::Uuid if !found.is_nullable => found,
+        _ => Type::Text.into(),
     }
 }
 

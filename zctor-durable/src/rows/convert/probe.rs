@@ -21,6 +21,7 @@ const ZONED: &str = "a time with its zone is stored as text, which does not sort
 pub(super) struct ProbedColumn {
     pub(super) of: Type,
     pub(super) is_nullable: bool,
+    pub(super) is_u64: bool,
     /// The reason why it cannot be in an index.
     pub(super) unordered: Option<&'static str>,
 }
@@ -30,6 +31,7 @@ impl From<Type> for ProbedColumn {
         ProbedColumn {
             of,
             is_nullable: false,
+            is_u64: false,
             unordered: (of == Type::Jsonb).then_some(JSON),
         }
     }
@@ -109,7 +111,8 @@ impl<'de> Deserializer<'de> for &mut Probe {
         deserialize_bool() => Type::Boolean,
         deserialize_i8() | deserialize_u8() | deserialize_i16() => Type::Smallint,
         deserialize_u16() | deserialize_i32() => Type::Integer,
-        deserialize_u32() | deserialize_i64() | deserialize_u64() => Type::Bigint,
+        deserialize_u32() | deserialize_i64() => Type::Bigint,
+        deserialize_u64() => ProbedColumn { is_u64: true, ..Type::Bigint.into() },
         deserialize_f32() => Type::Real,
         deserialize_f64() => Type::Double,
         deserialize_char() | deserialize_enum(&str, &[&str]) => Type::Text,

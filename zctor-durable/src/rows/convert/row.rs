@@ -70,13 +70,12 @@ const MAX_INDEXED_BYTES: usize = 2_000;
 ///
 /// # Large keys
 ///
-/// A `u64` key above `i64::MAX` needs a wider column than `bigint`. Until you
-/// [widen it](crate::guide::rows#large-keys) and restart the nodes, a view lacks that key and is incomplete, an append
-/// fails, and the inspector warns. A store in memory holds each `u64` key.
+/// A `u64` key exceeds `bigint`, so its column is wide. On PostgreSQL that is a `numeric(20,0)`, so select
+/// `key::bigint`, `key::text` or a decimal with sqlx. On SQLite, a key above `i64::MAX` is a string of 20 digits.
 ///
-/// On PostgreSQL, the wider column is a `numeric(20,0)`, so select `key::text` or a decimal with sqlx. If the
-/// service's role may not create functions, run the SQL of `postgres::tables_sql` again before the restart. On SQLite,
-/// the next start rebuilds the table, and large keys are strings of 20 digits.
+/// A table that was created for another type of key, or by zctor 0.1.7 or earlier, is narrow until you
+/// [widen it](crate::guide::rows#large-keys). If the service's role may not create functions, run the SQL of
+/// `postgres::tables_sql` again before you restart the nodes. On SQLite, the next start rebuilds the table.
 ///
 /// # Changing a table
 ///
@@ -156,7 +155,7 @@ impl Table {
         kind: &str,
         view: Option<u32>,
     ) -> Result<Table, String> {
-        let mut description = Description::new(key::column_type::<K>());
+        let mut description = Description::new(key::column::<K>());
         R::zctor_describe(&mut description);
         description.into_table(R::TABLE, kind, view)
     }

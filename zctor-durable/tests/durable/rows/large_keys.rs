@@ -4,10 +4,12 @@ use zctor_durable::prelude::*;
 
 use super::shelf::Edit::{Add, Dust, Log, Tell};
 use super::shelf::{
-    Shelf, ShelfState, WIDE_KEYS, assert_keys, edit, is_complete, items, notes, sql_in, start,
+    Narrow, Shelf, ShelfState, WIDE_KEYS, assert_keys, edit, is_complete, items, lacks_large_keys,
+    notes, sql_in, start,
 };
 use super::until_complete;
-use crate::rig::{fails_with, in_memory_once, on_file};
+use crate::nodes::fleet::on_fleet;
+use crate::rig::{Rig, fails_with, on_both, on_file};
 use crate::support::with_causes;
 use crate::{MINUTE, MS, SECOND};
 
@@ -19,9 +21,15 @@ async fn read_and_purge(shelves: &Durable<Shelf>) {
     assert_keys(shelves, &WIDE_KEYS[..6]).await;
 }
 
+async fn start_narrow(rig: &Rig) -> Durable<Shelf> {
+    start::<Narrow>(&rig.open().await).await;
+    rig.stop().await;
+    start(&rig.open().await).await
+}
+
 #[test]
-fn store_in_memory_holds_each_key() {
-    in_memory_once(async |rig| {
+fn new_tables_hold_each_key() {
+    on_both(async |rig| {
         let shelves = start(&rig.open().await).await;
         for key in WIDE_KEYS {
             edit(&shelves, key, &[Add(1), Log(1, None)]).await;
@@ -31,15 +39,55 @@ fn store_in_memory_holds_each_key() {
 }
 
 #[test]
+fn view_that_omits_a_key_fails_reads_until_that_key_is_purged() {
+    on_both(async |rig| {
+        let shelves = start_narrow(&rig).await;
+        edit(&shelves, 9, &[Add(1)]).await;
+        edit(&shelves, u64::MAX, &[Dust]).await;
+        assert_eq!(items(&shelves).await, [(9, 1)]);
+        edit(&shelves, u64::MAX, &[Add(1)]).await;
+        lacks_large_keys(&shelves).await;
+        rig.stop().await;
+
+        let shelves = start(&rig.open().await).await;
+        for _ in 0..20 {
+            lacks_large_keys(&shelves).await;
+            rig.sleep(5 * MS).await;
+        }
+        shelves.purge(u64::MAX).await.unwrap();
+        rig.stop().await;
+        let shelves = start(&rig.open().await).await;
+        until_complete(&rig, &shelves).await;
+        assert_eq!(items(&shelves).await, [(9, 1)]);
+    });
+}
+
+#[test]
+fn key_that_one_node_omits_fails_the_reads_of_a_client() {
+    on_fleet(async |fleet| {
+        start::<Narrow>(&fleet.join("old").await).await;
+        fleet.shut_down("old").await;
+        start::<Shelf>(&fleet.join("a").await).await;
+        let web = fleet.join("web").await;
+        let client = Shelf::durable_client(&web).await.unwrap();
+        edit(&client, 9, &[Add(1)]).await;
+        assert_eq!(items(&client).await, [(9, 1)]);
+        edit(&client, u64::MAX, &[Add(1)]).await;
+        lacks_large_keys(&client).await;
+    });
+}
+
+#[test]
 fn narrow_tables_name_the_sql_that_widens_them() {
     on_file(async |rig| {
         let (small, large) = WIDE_KEYS.split_at(4);
-        let shelves = start(&rig.open().await).await;
+        let shelves = start_narrow(&rig).await;
         for key in small {
             edit(&shelves, *key, &[Add(1), Log(1, None)]).await;
         }
         edit(&shelves, u64::MAX, &[Dust]).await;
         until_complete(&rig, &shelves).await;
+        assert_keys(&shelves, small).await;
         for key in large {
             edit(&shelves, *key, &[Add(1)]).await;
             assert!(!is_complete(&shelves).await);
@@ -51,16 +99,17 @@ fn narrow_tables_name_the_sql_that_widens_them() {
         rig.stop().await;
 
         let shelves = start(&rig.open().await).await;
-        let for_items = rig.report().await.problems.remove(0).1.detail;
+        let for_items = lacks_large_keys(&shelves).await;
         assert!(!is_complete(&shelves).await);
-        assert_keys(&shelves, small).await;
         rig.stop().await;
 
         let own = "CREATE INDEX own ON notes (text); CREATE VIEW report AS SELECT * FROM notes INDEXED BY own";
         for sql in [own, sql_in(&for_items), sql_in(&for_notes)] {
             rig.sql().execute_batch(sql).unwrap();
         }
-        until_complete(&rig, &start(&rig.open().await).await).await;
+        let shelves = start(&rig.open().await).await;
+        assert_eq!(items(&shelves).await.len(), WIDE_KEYS.len());
+        until_complete(&rig, &shelves).await;
         rig.stop().await;
         let shelves = start(&rig.open().await).await;
         assert!(is_complete(&shelves).await);
@@ -78,7 +127,7 @@ fn narrow_tables_name_the_sql_that_widens_them() {
 fn large_key_during_a_filling_keeps_the_view_incomplete_until_it_is_purged() {
     for delay in [0, 5, 15] {
         on_file(async |rig| {
-            let shelves = start(&rig.open().await).await;
+            let shelves = start_narrow(&rig).await;
             edit(&shelves, 9, &[Add(1)]).await;
             rig.stop().await;
             rig.sql()
@@ -89,6 +138,7 @@ fn large_key_during_a_filling_keeps_the_view_incomplete_until_it_is_purged() {
             edit(&shelves, u64::MAX, &[Add(1)]).await;
             assert_eq!(rig.problems().await, [OMITTED]);
             assert!(!is_complete(&shelves).await);
+            lacks_large_keys(&shelves).await;
             shelves.purge(u64::MAX).await.unwrap();
             rig.stop().await;
             let shelves = start(&rig.open().await).await;
@@ -107,7 +157,7 @@ fn check_and_waiting_tell_name_the_whole_widening() {
             let report = Store::check(&rig.node.system(), rig.path(), start).await;
             report.unwrap().to_string()
         };
-        let shelves = start(&rig.open().await).await;
+        let shelves = start_narrow(&rig).await;
         edit(&shelves, u64::MAX, &[Add(1)]).await;
         edit(&shelves, 9, &[Tell(u64::MAX, vec![Log(1, None)])]).await;
         rig.sleep(15 * SECOND).await;

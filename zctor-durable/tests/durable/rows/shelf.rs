@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
-use zctor_durable::Row;
 use zctor_durable::prelude::*;
+use zctor_durable::{ErrorKind, Row};
 
 /// The view panics at this item.
 pub const CURSED: u64 = 666_666;
@@ -106,6 +106,22 @@ release!(
     }
 );
 
+/// A release whose type of key gives both tables a narrow column.
+#[actor(durable, key = u32, appends(Note))]
+#[tag("Shelf")]
+pub enum Narrow {
+    #[view]
+    #[reply(Vec<Item>)]
+    Items,
+}
+
+#[handlers]
+impl NarrowActor for ShelfState {
+    fn items(&self) -> Vec<Item> {
+        Vec::new()
+    }
+}
+
 pub async fn start<P>(store: &Store) -> Durable<P>
 where
     P: zctor_durable::DurableActor + zctor::HandledBy<ShelfState>,
@@ -155,6 +171,14 @@ pub const WIDE_KEYS: [u64; 7] = [
     10_u64.pow(19),
     u64::MAX,
 ];
+
+/// Asserts that the view cannot be read because it lacks large keys, and returns the error's text.
+pub async fn lacks_large_keys(shelves: &Durable<Shelf>) -> String {
+    let error = shelves.rows::<Item>().page(1).await.unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Configuration, "{error}");
+    assert!(error.to_string().contains("`i64::MAX`"), "{error}");
+    error.to_string()
+}
 
 pub fn sql_in(advice: &str) -> &str {
     advice

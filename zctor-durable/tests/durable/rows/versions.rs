@@ -3,7 +3,7 @@
 use zctor_durable::prelude::*;
 
 use super::shelf::Edit::Add;
-use super::shelf::{Shelf, edit, is_complete, items, start, start_upgraded};
+use super::shelf::{Narrow, Shelf, edit, is_complete, items, start, start_upgraded};
 use super::until_complete;
 use crate::SECOND;
 use crate::health::sample;
@@ -45,13 +45,15 @@ fn stamp_keeps_its_stored_name_and_signature() {
         let read = "SELECT group_concat(DISTINCT name || ': ' || signature)
             FROM zctor_view_marks WHERE name <> 'items'";
         let stamps: String = rig.sql().query_row(read, [], |row| row.get(0)).unwrap();
-        assert_eq!(stamps, "stamp of items: version 1 of (key bigint)");
+        assert_eq!(stamps, "stamp of items: version 1 of (key numeric(20,0))");
     });
 }
 
 #[test]
 fn view_without_stamps_stays_complete_while_it_is_checked() {
     on_file(async |rig| {
+        start::<Narrow>(&rig.open().await).await;
+        rig.stop().await;
         store_one_key(&rig).await;
         let run = |sql| rig.sql().execute_batch(sql).unwrap();
         let unstamp = "DELETE FROM zctor_view_marks WHERE name <> 'items'";

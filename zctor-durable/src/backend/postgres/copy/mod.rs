@@ -26,7 +26,9 @@ use super::io_thread::IoThread;
 use super::tables::ddl::{self, Indexed};
 use super::{Target, hosts, schema, store_row};
 use crate::backend::sqlite::source::Source;
+use crate::backend::table::gap::Gap;
 use crate::backend::table::layout::{KEY, Table};
+use crate::backend::table::stamp::Stamp;
 use crate::backend::table::value::Type::Numeric;
 use crate::base::error::StoreError;
 
@@ -116,6 +118,12 @@ impl Transfer {
         }
         let mut total = None;
         for table in user_tables {
+            if table.view.is_some() {
+                let gaps = Gap::Closed.of(&table);
+                let marks = source.stamps(&gaps);
+                let marks = marks.map_err(|error| Fault::Unfit(error.to_string()))?;
+                self.replace_gaps(&gaps.name, &marks).await?;
+            }
             let table = self.match_keys(name, table).await?;
             let rows;
             (source, rows) = self.fill(table, source).await?;
@@ -134,6 +142,18 @@ impl Transfer {
         self.adopt_identity(&source.store_id, source.clock).await?;
         self.client.batch_execute("COMMIT").await?;
         Ok(counts)
+    }
+
+    /// The copy of a view lacks the same rows as the file's table, so reads must not treat it differently.
+    async fn replace_gaps(&self, name: &str, marks: &[Stamp]) -> Result<(), Fault> {
+        let table = format!("{}.zctor_view_marks", self.schema);
+        let mut sql = format!("DELETE FROM {table} WHERE name = '{name}';");
+        for mark in marks {
+            let (shard, signature) = (mark.shard, schema::literal(&mark.signature));
+            sql +=
+                &format!("INSERT INTO {table} VALUES ('{name}', {shard}, 0, {signature}, false);");
+        }
+        Ok(self.client.batch_execute(&sql).await?)
     }
 
     /// Widens the key on both sides if it is wide on one, because a binary `COPY` converts nothing.

@@ -2,7 +2,7 @@ IF NOT {has_table} THEN
     CREATE TABLE {table} ({definitions}, PRIMARY KEY (key, seq));
     DELETE FROM {schema}.zctor_tables WHERE name = '{name}';
     INSERT INTO {schema}.zctor_tables VALUES ('{name}', {kind}, {is_view});
-    created := created || '{name}'::name;
+    created := created || '{name}'::name;{gaps}
 ELSIF NOT EXISTS (SELECT FROM {schema}.zctor_tables WHERE name = '{name}')
     AND EXISTS (SELECT FROM pg_class t WHERE t.oid = to_regclass({table_text}) AND {is_table_of_rows})
 THEN

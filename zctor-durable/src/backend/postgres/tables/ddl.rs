@@ -5,6 +5,7 @@ use std::fmt::Write;
 use super::obstacles::{REPACK_REMEDY, is_repacking};
 use super::partitions::{has_index, is_partitioned};
 use crate::backend::postgres::schema::{Index, exists, fill_in, has, is_valid, literal, qualified};
+use crate::backend::table::gap::Gap;
 use crate::backend::table::layout::{Column, KEY, Table};
 use crate::backend::table::sql::list;
 use crate::backend::table::value::Type;
@@ -117,22 +118,40 @@ $tables$;\n"
 }
 
 fn table_sql(schema: &str, table: &Table, indexed: Indexed) -> String {
-    let writer = include_str!("../sql/user_writer.sql");
     let create = include_str!("../sql/user_table.sql")
-        .replace("{additions}", &additions(schema, table, indexed));
-    let mut sql = fill_in_table(&(create + writer), schema, table);
-    if table.columns[KEY].of == Type::Bigint {
+        .replace("{additions}", &additions(schema, table, indexed))
+        .replace("{gaps}", &reset_gaps(table));
+    let template = include_str!("../sql/user_writer.sql");
+    let writer = |key| fill_in_table(template, schema, &table.with_key(key));
+    let key = table.columns[KEY].of;
+    let writers = match key {
+        // A client does not know that the key is wide, and deletes the rows of small keys with the narrow function.
+        Type::Numeric => writer(Type::Bigint) + &writer(key),
         // An administrator runs this SQL for a role without rights, and it is made without a look at the table.
-        let writer = format!(
-            "IF {} THEN\n{writer}END IF;\n",
-            has_wide_key(schema, &table.name)
-        );
-        sql += &fill_in_table(&writer, schema, &table.with_key(Type::Numeric));
-    }
-    sql
+        Type::Bigint => format!(
+            "{}IF {} THEN\n{}END IF;\n",
+            writer(key),
+            has_wide_key(schema, &table.name),
+            writer(Type::Numeric)
+        ),
+        _ => writer(key),
+    };
+    // A host has already chosen the key's type, by a look at the database.
+    let is_wide = table.has_u64_key && table.host.is_none();
+    let created = table.with_key(if is_wide { Type::Numeric } else { key });
+    fill_in_table(&create, schema, &created) + &writers
 }
 
-/// Returns the condition that a table exists, and that its key was widened.
+/// Returns the statements that replace the gaps which a dropped view of this name has left.
+fn reset_gaps(table: &Table) -> String {
+    if table.view.is_none() {
+        return String::new();
+    }
+    let name = Gap::Closed.of(table).name;
+    format!("\n    DELETE FROM {{schema}}.zctor_view_marks WHERE name = '{name}';")
+}
+
+/// Returns the condition that a table exists, and that its key is wide.
 pub(crate) fn has_wide_key(schema: &str, name: &str) -> String {
     format!(
         "EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass({}) AND attname = 'key' AND atttypid = 'numeric'::regtype)",

@@ -99,8 +99,12 @@ pub(in crate::backend::postgres) async fn key_column(
     schema: &str,
     name: String,
 ) -> Result<KeyColumn, Fault> {
-    let select = Statement::new(format!("SELECT {}", ddl::has_wide_key(schema, &name)));
-    if connection.query_one(&select).await?.try_get(0)? {
+    let (exists, is_wide) = (exists(schema, &name), ddl::has_wide_key(schema, &name));
+    let select = Statement::new(format!("SELECT {exists}, {is_wide}"));
+    let row = connection.query_one(&select).await?;
+    if !row.try_get(0)? {
+        return Ok(KeyColumn::Missing);
+    } else if row.try_get(1)? {
         return Ok(KeyColumn::Wide);
     }
     let dialect = Dialect::Postgres(qualified(schema, &name));

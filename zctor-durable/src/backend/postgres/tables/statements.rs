@@ -339,12 +339,11 @@ pub(in crate::backend::postgres) async fn stamps(
             SELECT s.epoch FROM {schema}.zctor_shards s WHERE s.kind = $1[2] AND s.shard = m.shard
         ) FROM {schema}.zctor_view_marks m WHERE m.name = $1[1]"
     );
-    let name = view.stamp_name();
     let mut call = Statement::call(scope, "zctor_select_1")
         .returning("shard smallint, signature text, is_current boolean");
     call.bind("zctor_view_marks")
         .bind_array(Some(vec![&*query]))
-        .bind_array(Some(vec![&*name, &*view.kind]))
+        .bind_array(Some(vec![&*view.name, &*view.kind]))
         .bind(bigint(SHARDS));
     let rows = match connection.query(&call).await {
         Err(fault) if fault.is_missing_function_or_table() => Vec::new(),

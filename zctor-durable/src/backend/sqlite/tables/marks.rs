@@ -3,6 +3,7 @@
 use rusqlite::{Connection, Result};
 
 use crate::backend::roster::Shards;
+use crate::backend::table::gap::{GAPS_OF, Gap};
 use crate::backend::table::layout::Table;
 use crate::backend::table::stamp::{STAMP_OF, Stamp};
 use crate::backend::table::writes::MarkChange;
@@ -63,7 +64,7 @@ pub(crate) fn stamps(connection: &Connection, view: &Table) -> Result<Vec<Stamp>
         "SELECT shard, signature, is_filled AND epoch = (SELECT max(id) FROM zctor_nodes)
          FROM zctor_view_marks WHERE name = ?",
     )?;
-    let stamps = select.query_map([view.stamp_name()], |row| {
+    let stamps = select.query_map([&view.name], |row| {
         Ok(Stamp {
             shard: row.get(0)?,
             signature: row.get(1)?,
@@ -71,6 +72,14 @@ pub(crate) fn stamps(connection: &Connection, view: &Table) -> Result<Vec<Stamp>
         })
     })?;
     stamps.collect()
+}
+
+/// Replaces the gaps that a dropped table of this name has left.
+pub(super) fn reset_gaps(connection: &Connection, view: &Table) -> Result<()> {
+    let gaps = Gap::Closed.of(view);
+    connection
+        .execute("DELETE FROM zctor_view_marks WHERE name = ?", [&gaps.name])
+        .map(drop)
 }
 
 pub(super) fn has_catalogue(connection: &Connection) -> Result<bool> {
@@ -89,7 +98,8 @@ pub(crate) fn tables_of(connection: &Connection, kind: &str) -> Result<Vec<Strin
 
 pub(crate) fn erase(connection: &Connection, kind: &str) -> Result<usize> {
     connection.execute(
-        "DELETE FROM zctor_view_marks WHERE replace(name, ?, '') IN (SELECT name FROM zctor_tables WHERE kind = ?)",
-        [STAMP_OF, kind],
+        "DELETE FROM zctor_view_marks WHERE replace(replace(name, ?, ''), ?, '')
+            IN (SELECT name FROM zctor_tables WHERE kind = ?)",
+        [STAMP_OF, GAPS_OF, kind],
     )
 }

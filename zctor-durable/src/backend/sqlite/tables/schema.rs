@@ -25,12 +25,7 @@ pub(crate) fn prepare(
         &table.name,
     );
     file.execute_batch(include_str!("catalogue.sql"))?;
-    let is_new = strings(
-        &file,
-        "SELECT name FROM sqlite_schema WHERE name = ? COLLATE NOCASE",
-        name,
-    )?
-    .is_empty();
+    let is_new = !exists(&file, name)?;
     let mut known = layout(&file, name)?.filter(|_| !is_new);
     if known.is_none() && is_empty_copy(&file, name)? {
         known = Some(table.clone());
@@ -70,6 +65,9 @@ pub(crate) fn prepare(
             table.index_name(index)
         ))?;
     }
+    if is_new && table.view.is_some() {
+        marks::reset_gaps(&file, table)?;
+    }
     if is_new || !additions.columns.is_empty() {
         file.execute("DELETE FROM zctor_view_marks WHERE name = ?", [name])?;
     }
@@ -92,12 +90,11 @@ pub(crate) fn prepare(
 
 /// Returns what `prepare` would compare with the table, and changes nothing.
 pub(crate) fn find(file: &Connection, table: &Table) -> Result<Option<Existing>> {
-    let mut named = file.prepare("SELECT 1 FROM sqlite_schema WHERE name = ? COLLATE NOCASE")?;
-    if !named.exists([&table.name])? {
+    if !exists(file, &table.name)? {
         return Ok(None);
     }
     let mut known = None;
-    if named.exists(["zctor_tables"])? {
+    if exists(file, "zctor_tables")? {
         known = layout(file, &table.name)?;
     }
     if known.is_none() && is_empty_copy(file, &table.name)? {
@@ -107,6 +104,9 @@ pub(crate) fn find(file: &Connection, table: &Table) -> Result<Option<Existing>>
 }
 
 pub(crate) fn key_column(file: &Connection, name: &str) -> Result<KeyColumn> {
+    if !exists(file, name)? {
+        return Ok(KeyColumn::Missing);
+    }
     // A copy of the schema has the table without its entry.
     let wide = "SELECT name FROM pragma_table_info(?) WHERE name = 'key' AND type = 'ANY'";
     let is_wide = |known: Table| {
@@ -153,6 +153,11 @@ fn is_empty_copy(file: &Connection, name: &str) -> Result<bool> {
     };
     let rows = format!("SELECT 1 FROM \"{name}\"");
     Ok(sql.iter().any(is_ours) && !file.prepare(&rows)?.exists([])?)
+}
+
+fn exists(file: &Connection, name: &str) -> Result<bool> {
+    file.prepare("SELECT 1 FROM sqlite_schema WHERE name = ? COLLATE NOCASE")?
+        .exists([name])
 }
 
 fn strings(file: &Connection, query: &str, name: &str) -> Result<Vec<String>> {

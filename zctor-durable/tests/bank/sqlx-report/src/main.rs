@@ -13,7 +13,7 @@ async fn main() -> sqlx::Result<()> {
         INSERT INTO members VALUES ('ann@example.org', 'Ann'), ('cy@example.org', 'Cy')";
     database.execute(members).await?;
     let report = sqlx::query_as(
-        "SELECT m.name, o.key, o.seats, o.is_unpaid, o.placed, s.status, s.at
+        "SELECT m.name, o.key::bigint, o.seats, o.is_unpaid, o.placed, s.status, s.at
          FROM members m
          JOIN zctor.orders o ON o.customer = m.email
          JOIN zctor.order_steps s ON s.key = o.key
