@@ -1,4 +1,5 @@
-//! The task that fills a view for the keys of this node's shards, whenever their marks are not current.
+//! The task that fills a view for the keys of this node's shards, whenever their marks are not current, and once
+//! more if the sample finds a stale row.
 //!
 //! Each round chooses the shards, has `fill/pass.rs` write their rows, and then sets their marks.
 
@@ -60,6 +61,7 @@ pub(crate) fn spawn(
             shards: TenureByShard::new(),
             bad_keys: BTreeMap::new(),
             overflowed: HashSet::new(),
+            refilled: Shards::default(),
         };
         system.spawn(filler.run());
     }
@@ -92,26 +94,34 @@ struct Filler {
     bad_keys: BTreeMap<Arc<str>, String>,
     /// The shards with further bad keys. They get another pass when the known ones are mended.
     overflowed: HashSet<u8>,
+    /// The shards whose filling has begun since stale rows were found.
+    refilled: Shards,
 }
 
 impl Filler {
     async fn run(mut self) {
         let engine = Arc::clone(&self.engine);
         while !self.engine.is_stopping() {
-            let owned = self.owned();
-            match self.round(&owned).await {
+            let (owned, is_stale) = (self.owned(), self.view.has_stale_rows());
+            match self.round(&owned, is_stale).await {
                 Err(error) => self.back_off(&error).await,
                 Ok(true) => engine.system.sleep(TICK).await,
-                // In a store with one process, a filled view stays complete, so the task ends. Otherwise a
-                // simulation that skips years would have to run each of the task's ticks.
-                Ok(false) if !engine.is_shared() && self.shards.is_empty() => return,
+                // In a store with one process, only the sample can end a view's completeness. The task does not
+                // poll, because a simulation that skips years would have to run each of its ticks.
+                Ok(false) if !engine.is_shared() && self.shards.is_empty() => {
+                    if self.view.refills.take_all().await.is_empty() {
+                        return;
+                    }
+                }
                 Ok(false) => {
                     let claims = |shards: &TenureByShard| {
                         Vec::from_iter(shards.iter().map(|(at, tenure)| (*at, tenure.claim())))
                     };
                     for _ in 0..TICKS_PER_READ {
                         engine.system.sleep(TICK).await;
-                        if claims(&self.owned()) != claims(&owned) {
+                        if claims(&self.owned()) != claims(&owned)
+                            || self.view.has_stale_rows() != is_stale
+                        {
                             break;
                         }
                     }
@@ -142,9 +152,14 @@ impl Filler {
     }
 
     /// Fills the shards that need it. Returns true if another round should follow soon.
-    async fn round(&mut self, owned: &TenureByShard) -> Result<bool, StoreError> {
-        let Progress { filled, stamped } =
-            Progress::read(&*self.engine.backend, &self.view.table).await?;
+    async fn round(&mut self, owned: &TenureByShard, is_stale: bool) -> Result<bool, StoreError> {
+        let Progress {
+            mut filled,
+            stamped,
+        } = Progress::read(&*self.engine.backend, &self.view.table).await?;
+        if is_stale {
+            filled = Shards::from_iter(filled.iter().filter(|at| self.refilled.contains(*at)));
+        }
         let mut new = owned.clone();
         new.retain(|shard, _| !filled.contains(*shard) || !stamped.contains(*shard));
         lock(&self.view.status).shards = new.len();
@@ -159,6 +174,9 @@ impl Filler {
         if !new.is_empty() {
             // A shard that only lacks its stamp keeps its mark, so a view stays complete after an upgrade of zctor.
             self.mark(&new, filled, MarkChange::Begin).await?;
+            if is_stale {
+                new.keys().for_each(|shard| self.refilled.insert(*shard));
+            }
             self.shards.extend(new.clone());
             new.retain(|shard, _| !(filled.contains(*shard) && trusts_marks(&self.view.table)));
             self.pass(&new).await;

@@ -5,6 +5,8 @@
 //! committer drops the filling's rows of all other keys.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 
 use zctor::extend::guard::lock;
@@ -14,6 +16,7 @@ use super::omitted::OmittedKeys;
 use crate::backend::batch::Batch;
 use crate::backend::table::layout::Table;
 use crate::backend::table::value::Value;
+use crate::engine::queue::Queue;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Progress {
@@ -31,6 +34,9 @@ pub(crate) struct Filling {
     pub(super) stamp: Option<Arc<Table>>,
     pub(super) omitted: OmittedKeys,
     pub(super) gate: Gate,
+    has_stale_rows: AtomicBool,
+    /// Gets an item when stale rows are found, which wakes the task of a filled view.
+    pub(super) refills: Queue<()>,
     /// By stored key, with the value of the column `key`.
     listed: Mutex<BTreeMap<Arc<str>, (Value, Progress)>>,
     pub(crate) status: Mutex<FillStatus>,
@@ -52,9 +58,25 @@ impl Filling {
             table: Arc::new(table),
             omitted: OmittedKeys::default(),
             gate: Gate::default(),
+            has_stale_rows: AtomicBool::new(false),
+            refills: Queue::default(),
             listed: Mutex::default(),
             status: Mutex::default(),
         })
+    }
+
+    /// Has each shard that this process owns, now or later, filled once more. Only the first call does that and
+    /// returns true, so a view whose rows keep changing cannot keep the store busy.
+    pub(crate) fn refill(&self) -> bool {
+        let is_first = !self.has_stale_rows.swap(true, Relaxed);
+        if is_first {
+            self.refills.push(());
+        }
+        is_first
+    }
+
+    pub(super) fn has_stale_rows(&self) -> bool {
+        self.has_stale_rows.load(Relaxed)
     }
 
     /// Replaces the listed keys.

@@ -292,6 +292,13 @@ impl CommitHook for OpenTables {
         }
     }
 
+    fn closed(&self) {
+        let views = lock(&self.state).views.clone();
+        for view in views {
+            view.refills.close();
+        }
+    }
+
     fn blocked(&self, table: &Table, error: &StoreError) {
         if self.block(table, error.clone(), self.engine.system.now()) {
             let kind = &table.kind;

@@ -12,13 +12,14 @@ use zctor_durable::prelude::*;
 use zctor_durable::serde_json::json;
 
 use crate::errands::exits_in;
+use crate::health::sample;
 use crate::nodes::fleet::{Fleet, on_fleet_once, on_fleets};
 use crate::rig::{Rig, in_memory_once, on_both, on_file};
 use crate::rows::shelf::{self, Bare, CURSED, Edit, Next, Shelf, ShelfState, edit};
 use crate::{MINUTE, MS, SECOND, YEAR};
 
 const UNREADABLE: &str = "stored states of `Bare` cannot be read";
-const STALE: &str = "the view `items` of `Shelf` has stale rows";
+const FAILING: &str = "the view `items` of `Shelf` fails for stored states";
 
 async fn stock(store: &Store) -> Durable<Shelf> {
     let shelves = shelf::start(store).await;
@@ -67,6 +68,11 @@ async fn upgrade(
 async fn problems(rig: &Rig) -> Vec<String> {
     rig.sleep(10 * SECOND).await;
     rig.problems().await
+}
+
+async fn assert_items(shelves: &Durable<Shelf>, item: u64) {
+    let expected = Vec::from_iter((0..20).map(|key| (key, item)));
+    assert_eq!(shelf::items(shelves).await, expected);
 }
 
 fn problems_of(fleet: &Fleet, name: &str) -> Vec<String> {
@@ -176,31 +182,56 @@ fn one_key_of_another_shape_is_found_and_normalized_rows_are_no_problem() {
 }
 
 #[test]
-fn stale_rows_are_a_problem_for_years_until_their_keys_are_written() {
-    in_memory_once(async |rig| {
-        let store = refilled(&rig).await;
-        let shelves = upgrade(&store, || vec![3]).await;
-        rig.sleep(YEAR).await;
-        assert_eq!(rig.problems().await, [STALE]);
-        rig.sleep(YEAR).await;
-        for key in 0..20 {
-            edit(&shelves, key, &[Edit::Dust]).await;
-        }
+fn stale_rows_are_filled_again_without_a_higher_version() {
+    on_both(async |rig| {
+        let shelves = upgrade(&refilled(&rig).await, || vec![3]).await;
         assert!(problems(&rig).await.is_empty());
+        assert_items(&shelves, 3).await;
+        assert!(shelf::is_complete(&shelves).await);
+        let filled = sample(&rig.report().await, "zctor_durable_filled_keys_total");
+        assert_eq!(filled, 20.0);
     });
 }
 
 #[test]
-fn stale_rows_end_with_a_higher_version_of_the_view() {
+fn one_stale_row_has_its_view_filled_once() {
     on_file(async |rig| {
         let store = stocked(&rig).await;
         rig.sql()
             .execute("UPDATE items SET item = 9 WHERE key = 7", [])
             .unwrap();
-        let _shelves = shelf::start::<Shelf>(&store).await;
-        assert_eq!(problems(&rig).await, [STALE]);
-        rig.stop().await;
-        let _shelves = shelf::start::<Next>(&rig.open().await).await;
+        let shelves = shelf::start::<Shelf>(&store).await;
+        rig.sleep(MINUTE).await;
+        assert_eq!(shelf::items(&shelves).await[14..16], [(7, 1), (7, 2)]);
+        let filled = sample(&rig.report().await, "zctor_durable_filled_keys_total");
+        assert_eq!(filled, 20.0);
+    });
+}
+
+#[test]
+fn shards_that_a_node_gains_after_its_sample_are_filled_again_too() {
+    on_fleet_once(async |fleet| {
+        stock(&fleet.join("a").await).await;
+        refill(&fleet, "a").await;
+        let shelves = upgrade(&fleet.join("b").await, || vec![3]).await;
+        fleet.sleep(6 * MINUTE).await;
+        fleet.shut_down("a").await;
+        fleet.sleep(10 * SECOND).await;
+        assert_items(&shelves, 3).await;
+        assert_eq!(fleet.series("b", "filled_keys_total"), 20);
+    });
+}
+
+#[test]
+fn failing_view_is_a_problem_for_years_until_its_keys_are_mended() {
+    in_memory_once(async |rig| {
+        let shelves = upgrade(&refilled(&rig).await, || vec![CURSED]).await;
+        rig.sleep(YEAR).await;
+        assert_eq!(rig.problems().await, [FAILING]);
+        rig.sleep(YEAR).await;
+        for key in 0..20 {
+            edit(&shelves, key, &[Edit::RemoveFirst]).await;
+        }
         assert!(problems(&rig).await.is_empty());
     });
 }
@@ -213,10 +244,7 @@ fn failing_view_is_found_after_an_outage() {
         rig.sleep(5 * SECOND).await;
         rig.database.set_down(false);
         rig.sleep(MINUTE).await;
-        assert_eq!(
-            problems(&rig).await,
-            ["the view `items` of `Shelf` fails for stored states"]
-        );
+        assert_eq!(problems(&rig).await, [FAILING]);
     });
 }
 
@@ -231,6 +259,8 @@ fn rows_that_vary_are_no_problem() {
         let sim = rig.sim.clone();
         let _shelves = upgrade(&rig.open().await, move || vec![sim.elapsed().as_secs()]).await;
         assert!(problems(&rig).await.is_empty());
+        let filled = sample(&rig.report().await, "zctor_durable_filled_keys_total");
+        assert_eq!(filled, 0.0);
     });
 }
 
@@ -266,9 +296,9 @@ fn node_samples_after_clean_exits_and_beside_other_nodes() {
         refill(&fleet, "a").await;
         fleet.shut_down("a").await;
         for name in ["b", "c"] {
-            let _shelves = upgrade(&fleet.join(name).await, || vec![3]).await;
+            let _shelves = upgrade(&fleet.join(name).await, || vec![CURSED]).await;
             fleet.sleep(10 * SECOND).await;
-            assert_eq!(problems_of(&fleet, name), [STALE]);
+            assert_eq!(problems_of(&fleet, name), [FAILING]);
         }
     });
 }
@@ -278,11 +308,11 @@ fn repair_shows_while_the_sample_waits_for_other_shards() {
     on_fleet_once(async |fleet| {
         stock(&fleet.join("a").await).await;
         refill(&fleet, "a").await;
-        let shelves = upgrade(&fleet.join("b").await, || vec![3]).await;
+        let shelves = upgrade(&fleet.join("b").await, || vec![CURSED]).await;
         fleet.sleep(10 * SECOND).await;
-        assert_eq!(problems_of(&fleet, "b"), [STALE]);
+        assert_eq!(problems_of(&fleet, "b"), [FAILING]);
         for key in 0..20 {
-            edit(&shelves, key, &[Edit::Dust]).await;
+            edit(&shelves, key, &[Edit::RemoveFirst]).await;
         }
         fleet.sleep(5 * SECOND).await;
         assert_eq!(problems_of(&fleet, "b"), [""; 0]);
@@ -296,8 +326,8 @@ fn sample_is_taken_after_a_kill() {
         rig.sleep(10 * SECOND).await;
         rig.node.kill();
         rig.node.restart();
-        let _shelves = upgrade(&rig.open().await, || vec![3]).await;
-        assert_eq!(problems(&rig).await, [STALE]);
+        let _shelves = upgrade(&rig.open().await, || vec![CURSED]).await;
+        assert_eq!(problems(&rig).await, [FAILING]);
     });
 }
 
@@ -319,9 +349,9 @@ fn sample_is_taken_beside_a_frozen_node() {
         refill(&fleet, "a").await;
         let store = fleet.join("b").await;
         fleet.sim.node("a").freeze();
-        let _shelves = upgrade(&store, || vec![3]).await;
+        let _shelves = upgrade(&store, || vec![CURSED]).await;
         fleet.sleep(20 * SECOND).await;
-        assert_eq!(problems_of(&fleet, "b"), [STALE]);
+        assert_eq!(problems_of(&fleet, "b"), [FAILING]);
     });
 }
 

@@ -305,3 +305,18 @@ fn backup_and_copy_carry_the_rows_and_the_columns_of_other_versions() {
         node.stop();
     });
 }
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn stale_row_is_filled_again_after_a_start() {
+    let server = Server::start();
+    let node = Node::start(server.url());
+    edit(&start(&node).unwrap(), 1, &[Add(5)]);
+    assert_eq!(items(&server), "1:5");
+    node.stop();
+    server.sql("UPDATE zctor.items SET item = 9");
+    let node = Node::start(server.url());
+    start::<Shelf>(&node).unwrap();
+    eventually("the refilling", || items(&server) == "1:5");
+    node.stop();
+}

@@ -144,11 +144,13 @@ fn sample_refuses_a_strict_start_and_otherwise_reports() {
 
     let node = Node::start(server.url());
     build(release(), &node.store).wait().unwrap();
-    for problem in ["states of `Shelf` cannot be read", "has stale rows"] {
-        eventually(problem, || {
-            format!("{:?}", zctor_health::collect(&node.system).problems).contains(problem)
-        });
-    }
+    eventually("the stale row is replaced", || {
+        server.sql("SELECT count(*) FROM zctor.items WHERE item = 9") == "0"
+    });
+    eventually("the state is reported", || {
+        let problems = format!("{:?}", zctor_health::collect(&node.system).problems);
+        problems.contains("Shelf[3]") && problems.contains("cannot be read")
+    });
     node.stop();
 }
 

@@ -1,4 +1,5 @@
 //! The task that checks a sample of one enum's stored states, and later notices when a mismatch is repaired.
+//! A stale row is no finding, but has its view filled again.
 //!
 //! A check runs the user's code, which may end the process for some state, and would do so again after each start.
 //! So the first check of each key is an *errand*: it is recorded in the store before it runs, which lets a later
@@ -10,6 +11,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use zctor::System;
+use zctor::extend::LogEntry;
 use zctor::extend::guard::lock;
 
 use super::findings::{Sample, Samples};
@@ -56,6 +58,7 @@ pub(crate) fn spawn(
         engine: Arc::clone(engine),
         kind: Arc::clone(kind),
         sample: samples.add(name, tables),
+        tables: Arc::clone(tables),
         checker,
         errands: Arc::clone(errands),
         waiting: Vec::new(),
@@ -79,6 +82,7 @@ struct Sampler {
     engine: Arc<Engine>,
     kind: Arc<str>,
     sample: Arc<Sample>,
+    tables: Arc<Tables>,
     checker: Checker,
     errands: Arc<Errands>,
     /// The chosen keys that have no verdict yet.
@@ -211,14 +215,27 @@ impl Sampler {
     fn settle(&mut self, key: &Address, mismatches: Vec<Mismatch>) {
         self.waiting.retain(|other| *other != key.key);
         lock(&self.sample.unwritten).remove(key);
-        let mut results = lock(&self.sample.results);
-        results.checked += 1;
+        lock(&self.sample.results).checked += 1;
         for Mismatch { cause, error, .. } in mismatches {
-            results
-                .mismatches
-                .entry(cause)
-                .or_default()
-                .insert(key.clone(), error);
+            if let Cause::StaleView(table) = cause {
+                self.refill(&table);
+            } else {
+                let known = &mut lock(&self.sample.results).mismatches;
+                known.entry(cause).or_default().insert(key.clone(), error);
+            }
+        }
+    }
+
+    fn refill(&self, table: &str) {
+        let mut views = self.tables.views.iter().map(|view| &view.filling);
+        if views.any(|view| view.table.name == table && view.refill()) {
+            let name = self.sample.name;
+            self.engine.system.report(
+                LogEntry::info("durable"),
+                format_args!(
+                    "the view `{table}` of `{name}` has stale rows, so this node fills it again"
+                ),
+            );
         }
     }
 
