@@ -65,7 +65,7 @@ impl Gaps {
         };
         Ok(Gaps {
             large_keys: with(&[Gap::LargeKeys]),
-            all: with(&[Gap::LargeKeys]),
+            all: with(&[Gap::LargeKeys, Gap::Unfilled]),
         })
     }
 }

@@ -201,8 +201,9 @@ impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
 
     /// Returns true if the table has this version of the view for all stored states.
     ///
-    /// While a view is being filled, reads work, but may lack rows or have old ones. It is filled again when its
-    /// version, its columns or the [version of the state](crate::DurableBuilder::version) change, and after a node
+    /// Reads wait only for the first filling of a table. During a later one they work, but may lack rows or have
+    /// old ones. A view is filled again when its version, its columns or the
+    /// [version of the state](crate::DurableBuilder::version) change, when a start finds a stale row, and after a node
     /// without the view has had some keys. So a rollout can make this false again, and it is no readiness probe.
     ///
     /// In SQL, `zctor_views` has `is_complete` for the `name` of each table. That column ignores the state's
@@ -275,7 +276,9 @@ impl<P, R, C> Rows<P, R, C> {
     /// Fails as [`InvalidInput`](crate::ErrorKind::InvalidInput) if `limit` is 0 or above 10,000, or if the cursor or
     /// a condition is invalid, and as [`Unreadable`](crate::ErrorKind::Unreadable) if a row does not fit its type.
     ///
-    /// Fails as [`Configuration`](crate::ErrorKind::Configuration) if a view lacks
+    /// A read of a [new view](crate::guide::durable_changes#views) waits up to 10 s for its first filling, and then
+    /// fails as [`Unavailable`](crate::ErrorKind::Unavailable). It fails as
+    /// [`Configuration`](crate::ErrorKind::Configuration) if the view lacks
     /// [keys that are too large](crate::guide::rows#large-keys) for its table.
     ///
     /// Also fails if the store cannot be read. On PostgreSQL, a read waits for an exclusive lock on the table, as from

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use zctor_durable::postgres::{schema_sql, tables_sql};
 use zctor_durable::prelude::*;
-use zctor_durable::{DurableActor, StoreError};
+use zctor_durable::{DurableActor, ErrorKind, StoreError};
 
 use crate::postgres::{Bouncer, Folder, Server, url_as};
 use crate::rig::{Node, has, program, succeeds};
@@ -201,7 +201,7 @@ fn taken_altered_or_dropped_table_is_named_with_its_remedy() {
         });
         let error = shelves.rows::<Item>().page(1).wait().unwrap_err();
         has(&error.to_string(), &["`items` is missing"]);
-        assert_eq!(error.kind(), zctor_durable::ErrorKind::Configuration);
+        assert_eq!(error.kind(), ErrorKind::Configuration);
         assert_eq!(node.deposit("ann", 1), 1);
         start::<Shelf>(&other).unwrap();
         delayed.join().unwrap();
@@ -319,4 +319,29 @@ fn stale_row_is_filled_again_after_a_start() {
     start::<Shelf>(&node).unwrap();
     eventually("the refilling", || items(&server) == "1:5");
     node.stop();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn new_view_is_unavailable_until_the_nodes_without_it_have_left() {
+    let server = Server::start();
+    let old = Node::start(server.url());
+    let bare = start::<Bare>(&old).unwrap();
+    for key in 0..20 {
+        let call = bare.get(key).edit(vec![Add(key)]);
+        call.timeout(HANG).wait().unwrap();
+    }
+    let new = Node::start(server.url());
+    let shelves = start::<Shelf>(&new).unwrap();
+    let read = || shelves.rows::<Item>().page(100).wait();
+    let error = read().unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+    old.stop();
+    eventually("the filling", || {
+        read().is_ok_and(|page| {
+            assert_eq!(page.rows.len(), 20);
+            true
+        })
+    });
+    new.stop();
 }

@@ -356,8 +356,11 @@ impl Backend for Memory {
 
     /// This meets no fault, because simulations expect the start of an enum to succeed.
     fn prepare_table(&self, table: Arc<Table>, node: NodeId) -> Answer<Vec<Rename>> {
-        let Records { tables, nodes, .. } = &mut lock(&self.tables).rows;
-        let prepared = tables.prepare(&table);
+        let rows = &mut lock(&self.tables).rows;
+        let kind = table.kind.as_str().into();
+        let may_have_states = rows.nodes.is_shared() || !rows.keys(&kind, None, 1).is_empty();
+        let Records { tables, nodes, .. } = rows;
+        let prepared = tables.prepare(&table, may_have_states);
         if prepared.is_ok() && !nodes.is_shared() {
             for view in table.stamp().iter().chain([&*table]) {
                 tables.change_marks(nodes, node, view, &MarkChange::Carry);

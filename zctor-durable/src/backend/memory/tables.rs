@@ -6,6 +6,7 @@ use std::ops::Bound::{Excluded, Included, Unbounded};
 use super::nodes::Nodes;
 use crate::backend::roster::Shards;
 use crate::backend::table::difference::{Existing, ExistingColumn, plan};
+use crate::backend::table::gap::Gap;
 use crate::backend::table::layout::{Cells, Column, KEY, KeyColumn, SEQ, Table};
 use crate::backend::table::remedy::{Dialect, widen_key};
 use crate::backend::table::rename::{self, Rename};
@@ -48,14 +49,20 @@ fn pick<T: Clone>(values: &[T], positions: &[usize]) -> Vec<T> {
 }
 
 impl UserTables {
-    pub(super) fn prepare(&mut self, table: &Table) -> Result<Vec<Rename>, StoreError> {
+    pub(super) fn prepare(
+        &mut self,
+        table: &Table,
+        may_have_states: bool,
+    ) -> Result<Vec<Rename>, StoreError> {
         let stored = self.0.entry(table.name.clone()).or_insert_with(|| Stored {
             owner: (table.kind.clone(), table.view.is_some()),
             columns: table.columns.clone(),
             rows: BTreeMap::new(),
             indexes: [(vec![KEY, SEQ], BTreeSet::new())].into(),
             marks: HashMap::new(),
-            stamps: HashMap::new(),
+            stamps: HashMap::from_iter(
+                (table.view.is_some() && may_have_states).then(|| unfilled(table)),
+            ),
         });
         let existing = stored.existing();
         let additions = plan(table, &existing).map_err(StoreError::configuration)?;
@@ -274,6 +281,18 @@ impl Stored {
         }
         Some(row)
     }
+}
+
+/// Returns the name and the marks of the gaps of a new view.
+fn unfilled(view: &Table) -> (String, HashMap<u8, ViewMark>) {
+    let gaps = Gap::Unfilled.of(view);
+    let mark = ViewMark {
+        epoch: Epoch(0),
+        signature: gaps.signature(),
+        is_filled: false,
+    };
+    let marks = Shards::ALL.iter().map(|shard| (shard, mark.clone()));
+    (gaps.name, marks.collect())
 }
 
 /// Removes the prefix of a made-up view.

@@ -56,7 +56,7 @@ pub(crate) fn plan(table: &Table, existing: &Existing) -> Result<Additions, Stri
 /// Returns the advice to use another table, with its cost.
 fn another_table(table: &Table) -> String {
     let cost = if table.view.is_some() {
-        "That table is filled from the states, and reads lack rows until then. A rollback works"
+        "That table is filled from the states, and cannot be read until then. A rollback works"
     } else {
         "That table begins empty: the existing rows stay behind, and a rollback does not see the new ones"
     };

@@ -14,6 +14,8 @@ pub(crate) enum Gap {
     Closed = 0,
     /// The column `key` was too narrow for a key with rows.
     LargeKeys = 1,
+    /// The table is new, and no filling has passed over the shard's states yet.
+    Unfilled = 2,
 }
 
 impl Gap {

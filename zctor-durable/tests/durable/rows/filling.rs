@@ -1,9 +1,10 @@
 //! Views for the states that another release has written.
 
+use zctor_durable::ErrorKind;
 use zctor_durable::prelude::*;
 
 use super::shelf::Edit::{self, *};
-use super::shelf::{Bare, CURSED, Next, NextItem, Shelf, edit, is_complete, items, start};
+use super::shelf::{Bare, CURSED, Item, Next, NextItem, Shelf, edit, is_complete, items, start};
 use super::until_complete;
 use crate::health::sample;
 use crate::nodes::fleet::on_fleet;
@@ -42,6 +43,53 @@ fn new_view_is_filled_without_an_actor_and_stays_complete_across_a_restart() {
     };
     in_memory_once(test);
     on_file(test);
+}
+
+#[test]
+fn first_reads_of_a_new_view_wait_for_all_rows_except_those_of_a_failing_key() {
+    on_both(async |rig| {
+        let edits = (0..100).map(|key| (key, Add(key)));
+        after_bare(&rig, edits.chain([(100, Add(CURSED))])).await;
+        // The table exists now, and its filling has hardly begun.
+        rig.stop().await;
+        let shelves = start(&rig.open().await).await;
+        let reads = futures_util::future::join_all([(); 3].map(|()| items(&shelves)));
+        for rows in reads.await {
+            assert_eq!(rows.len(), 100);
+        }
+        assert!(!is_complete(&shelves).await);
+    });
+}
+
+#[test]
+fn new_view_is_unavailable_until_the_nodes_without_it_have_left() {
+    on_fleet(async |fleet| {
+        let bare = start::<Bare>(&fleet.join("old").await).await;
+        for key in 0..20 {
+            bare.get(key).edit(vec![Add(key)]).await.unwrap();
+        }
+        let shelves = start::<Shelf>(&fleet.join("new").await).await;
+        let web = fleet.join("web").await;
+        let client = Shelf::durable_client(&web).await.unwrap();
+        for reader in [&shelves, &client] {
+            let error = reader.rows::<Item>().page(100).await.unwrap_err();
+            assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
+            assert!(error.to_string().contains("`items` is still being filled"));
+        }
+        fleet.shut_down("old").await;
+        assert_eq!(items(&client).await.len(), 20);
+    });
+}
+
+#[test]
+fn reads_do_not_wait_for_a_later_filling() {
+    on_both(async |rig| {
+        let shelves = after_bare(&rig, [(1, Add(1))]).await;
+        until_complete(&rig, &shelves).await;
+        let shelves = after_bare(&rig, (2..200).map(|key| (key, Add(key)))).await;
+        assert_eq!(items(&shelves).await[0], (1, 1));
+        assert!(!is_complete(&shelves).await);
+    });
 }
 
 #[test]

@@ -142,13 +142,20 @@ fn table_sql(schema: &str, table: &Table, indexed: Indexed) -> String {
     fill_in_table(&create, schema, &created) + &writers
 }
 
-/// Returns the statements that replace the gaps which a dropped view of this name has left.
+/// Returns the statement that gives each shard of a new view a gap. Even a store without states needs that, because
+/// nodes without the view may be running.
 fn reset_gaps(table: &Table) -> String {
     if table.view.is_none() {
         return String::new();
     }
-    let name = Gap::Closed.of(table).name;
-    format!("\n    DELETE FROM {{schema}}.zctor_view_marks WHERE name = '{name}';")
+    let gaps = Gap::Unfilled.of(table);
+    format!(
+        "
+    INSERT INTO {{schema}}.zctor_view_marks SELECT '{}', shard, 0, '{}', false FROM generate_series(0, 255) shard
+    ON CONFLICT (name, shard) DO UPDATE SET signature = excluded.signature;",
+        gaps.name,
+        gaps.signature()
+    )
 }
 
 /// Returns the condition that a table exists, and that its key is wide.

@@ -74,12 +74,16 @@ pub(crate) fn stamps(connection: &Connection, view: &Table) -> Result<Vec<Stamp>
     stamps.collect()
 }
 
-/// Replaces the gaps that a dropped table of this name has left.
-pub(super) fn reset_gaps(connection: &Connection, view: &Table) -> Result<()> {
-    let gaps = Gap::Closed.of(view);
-    connection
-        .execute("DELETE FROM zctor_view_marks WHERE name = ?", [&gaps.name])
-        .map(drop)
+/// Gives each shard of a new table a gap, unless there is no state to fill it for.
+pub(super) fn reset_gaps(connection: &Connection, node: NodeId, view: &Table) -> Result<()> {
+    let gaps = Gap::Unfilled.of(view);
+    connection.execute("DELETE FROM zctor_view_marks WHERE name = ?", [&gaps.name])?;
+    let mut states = connection.prepare("SELECT 1 FROM zctor_states WHERE kind = ?")?;
+    if !states.exists([&view.kind])? {
+        return Ok(());
+    }
+    let all = MarkChange::Begin(Shards::ALL.iter().collect());
+    change(connection, node, &gaps, &all)
 }
 
 pub(super) fn has_catalogue(connection: &Connection) -> Result<bool> {

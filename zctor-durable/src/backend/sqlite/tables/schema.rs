@@ -66,7 +66,7 @@ pub(crate) fn prepare(
         ))?;
     }
     if is_new && table.view.is_some() {
-        marks::reset_gaps(&file, table)?;
+        marks::reset_gaps(&file, node, table)?;
     }
     if is_new || !additions.columns.is_empty() {
         file.execute("DELETE FROM zctor_view_marks WHERE name = ?", [name])?;
