@@ -9,6 +9,7 @@ use serde::Serialize;
 use zctor::extend::guard::{catch, plain};
 use zctor_keyed::{AsKey, KeyedActor};
 
+use super::convert::fields::{DescribeRow, Description};
 use super::convert::row::{Index, Row};
 use super::declared::{Appends, Views};
 use super::filling::Filling;
@@ -93,6 +94,7 @@ pub struct Rows<P, R, C = Whole> {
     engine: Arc<Engine>,
     /// None for appended rows.
     view: Option<Arc<Filling>>,
+    describe: DescribeRow,
     /// With one segment.
     selection: Selection,
     cursor: Option<String>,
@@ -177,6 +179,7 @@ impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
         Rows {
             engine,
             view: tables.filling::<R>(),
+            describe: R::zctor_describe,
             selection,
             cursor: None,
             error: None,
@@ -193,7 +196,7 @@ impl<P: KeyedActor<Key: DurableKey>, R> Rows<P, R> {
 
     /// Reads in the order of an index. `#[row(index = [customer, placed])]` has the constant
     /// `OrderRow::BY_CUSTOMER_PLACED`. `None` sorts first. PostgreSQL compares strings by its collation, and the
-    /// other stores by their bytes.
+    /// other stores by their bytes. Any other type in a `text` column, such as an enum, sorts by its text.
     pub fn by<C>(mut self, index: Index<R, C>) -> Rows<P, R, C> {
         self.selection.order = self.selection.table.indexes[index.0].clone();
         self.cast()
@@ -236,14 +239,22 @@ impl<P, R, First: Serialize, Rest> Rows<P, R, (First, Rest)> {
 
     /// Keeps the rows whose next column of the index is in a range, such as `..an_hour_ago`. As in SQL, `None`
     /// is in no range. `range` is any `RangeBounds` of the column's type.
+    ///
+    /// The read fails as [`InvalidInput`](crate::ErrorKind::InvalidInput) if the column does not sort like that type.
+    /// That is so for `Reverse`, and for each type that is stored as text, such as an enum, a decimal or an IP address,
+    /// except for strings, `char`, their newtypes and times of day. The database cannot follow a handwritten `Ord`.
     pub fn range(mut self, range: impl ColumnRange<First>) -> Rows<P, R, ()> {
+        let describe = self.describe;
         let mut convert = |bound: Bound<&First>| {
             bound.map(|value| {
-                self.convert(|table, column| match table.value(column, value)? {
-                    Value::Null => {
-                        Err("`None` cannot be the end of a range; use `equal(None)`".to_owned())
+                self.convert(|table, column| {
+                    Description::check_order(describe, table, column)?;
+                    match table.value(column, value)? {
+                        Value::Null => {
+                            Err("`None` cannot be the end of a range; use `equal(None)`".to_owned())
+                        }
+                        value => Ok(value),
                     }
-                    value => Ok(value),
                 })
             })
         };
@@ -363,6 +374,7 @@ impl<P, R, C> Rows<P, R, C> {
         Rows {
             engine: self.engine,
             view: self.view,
+            describe: self.describe,
             selection: self.selection,
             cursor: self.cursor,
             error: self.error,

@@ -4,7 +4,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::probe::{ProbedColumn, probe};
-use super::{decode, encode};
+use super::{decode, encode, order};
 use crate::backend::table::layout::{Column, FIRST_FIELD, KEY, SEQ, Table};
 use crate::backend::table::value::{Type, Value};
 #[cfg(feature = "test")]
@@ -28,6 +28,7 @@ impl<T: Serialize + DeserializeOwned> RowField for T {}
 #[derive(Debug)]
 pub struct Field<T> {
     probe: fn() -> ProbedColumn,
+    check_order: CheckOrder,
     encode: fn(&Column, &T) -> Result<Value, String>,
     decode: fn(&Column, &Value) -> Result<T, String>,
     #[cfg(feature = "test")]
@@ -38,6 +39,7 @@ pub struct Field<T> {
 pub fn field<T: RowField>() -> Field<T> {
     Field {
         probe: probe::<T>,
+        check_order: order::check::<T>,
         encode: encode::cell,
         decode: decode::cell,
         #[cfg(feature = "test")]
@@ -49,14 +51,16 @@ pub(super) fn in_column(column: &Column, reason: &str) -> String {
     format!("in the column `{}`, {reason}", column.name)
 }
 
-#[cfg(feature = "test")]
 pub(crate) type DescribeRow = fn(&mut Description);
+type CheckOrder = fn(&Column) -> Result<(), &'static str>;
 
 /// Collects the columns and the indexes of a table.
 #[derive(Debug)]
 pub struct Description {
     columns: Vec<(&'static str, ProbedColumn)>,
     indexes: Vec<Vec<usize>>,
+    /// For each field.
+    orders: Vec<CheckOrder>,
     #[cfg(feature = "test")]
     types: Vec<(&'static str, Repack)>,
 }
@@ -67,6 +71,7 @@ impl Description {
         Description {
             columns,
             indexes: Vec::new(),
+            orders: Vec::new(),
             #[cfg(feature = "test")]
             types: Vec::new(),
         }
@@ -75,6 +80,7 @@ impl Description {
     /// Adds the next column.
     pub fn column<T>(&mut self, field: Field<T>, name: &'static str) {
         self.columns.push((name, (field.probe)()));
+        self.orders.push(field.check_order);
         #[cfg(feature = "test")]
         self.types.push((name, field.repack));
     }
@@ -84,6 +90,18 @@ impl Description {
         let mut description = Description::new(Type::Text.into());
         describe(&mut description);
         description.types
+    }
+
+    /// Fails unless the column of a field sorts like the field's type.
+    pub(crate) fn check_order(
+        describe: DescribeRow,
+        table: &Table,
+        at: usize,
+    ) -> Result<(), String> {
+        let mut description = Description::new(Type::Text.into());
+        describe(&mut description);
+        let column = &table.columns[at];
+        description.orders[at - FIRST_FIELD](column).map_err(|reason| in_column(column, reason))
     }
 
     /// Adds an index on columns that were added before.

@@ -22,6 +22,8 @@ pub(super) struct ProbedColumn {
     pub(super) of: Type,
     pub(super) is_nullable: bool,
     pub(super) is_u64: bool,
+    /// The path of the type that is made from a string, or "".
+    pub(super) parsed: &'static str,
     /// The reason why it cannot be in an index.
     pub(super) unordered: Option<&'static str>,
 }
@@ -32,6 +34,7 @@ impl From<Type> for ProbedColumn {
             of,
             is_nullable: false,
             is_u64: false,
+            parsed: "",
             unordered: (of == Type::Jsonb).then_some(JSON),
         }
     }
@@ -47,9 +50,13 @@ pub(super) fn probe<T: DeserializeOwned>() -> ProbedColumn {
 }
 
 /// Ignores the modules in `path`, which are private to their crates.
-fn of_string(path: &str) -> ProbedColumn {
+pub(super) fn crate_and_name(path: &str) -> Option<(&str, &str)> {
     let path = path.split_once('<').map_or(path, |(path, _)| path);
-    let of = match path.split("::").next().zip(path.rsplit("::").next()) {
+    path.split("::").next().zip(path.rsplit("::").next())
+}
+
+fn of_string(path: &'static str) -> ProbedColumn {
+    let of = match crate_and_name(path) {
         Some(("uuid", "Uuid")) => Type::Uuid,
         Some(("chrono", "DateTime") | ("jiff", "Timestamp")) => Type::Timestamptz,
         Some(("chrono", "NaiveDateTime") | ("jiff", "DateTime")) => Type::Timestamp,
@@ -62,7 +69,10 @@ fn of_string(path: &str) -> ProbedColumn {
         }
         _ => Type::Text,
     };
-    of.into()
+    ProbedColumn {
+        parsed: path,
+        ..of.into()
+    }
 }
 
 fn of_sequence(path: &str) -> Type {

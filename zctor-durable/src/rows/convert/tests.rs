@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::fields::RowField;
 use super::probe::{ProbedColumn, probe};
-use super::{decode, encode};
+use super::{decode, encode, order};
 use crate::Row;
 use crate::backend::table::layout::{Column, KEY, SEQ, Table};
 use crate::backend::table::text::{DAY, format_time, parse_time};
@@ -321,6 +321,48 @@ fn index_without_an_order_is_refused() {
         "`posts` cannot have an index on `tags`",
     );
     assert_refused(Table::of::<Talk, u8>("K", None), "`Timestamp`");
+}
+
+#[test]
+fn range_is_refused_unless_the_column_sorts_like_its_type() {
+    /// Asks for a `String`, as a transparent newtype does.
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(try_from = "String", into = "String")]
+    struct Build(u32);
+
+    impl TryFrom<String> for Build {
+        type Error = std::num::ParseIntError;
+
+        fn try_from(text: String) -> Result<Build, Self::Error> {
+            text.parse().map(Build)
+        }
+    }
+
+    impl From<Build> for String {
+        fn from(build: Build) -> String {
+            build.0.to_string()
+        }
+    }
+
+    #[derive(Serialize, Deserialize)]
+    enum Level {
+        Info,
+        #[serde(other)]
+        Unknown,
+    }
+
+    macro_rules! pin {
+        ($is_ordered:literal: $($type:ty),*) => {$(
+            let result = order::check::<$type>(&column::<$type>());
+            assert_eq!(result.is_ok(), $is_ordered, stringify!($type));
+        )*};
+    }
+    pin!(true: bool, u64, f32, Vec<u8>, Uuid, SystemTime, NaiveDate, DateTime<FixedOffset>);
+    pin!(true: String, char, Box<str>, Option<Wrapped<String>>, Transparent<String>);
+    pin!(true: chrono::NaiveTime, Option<jiff::civil::Time>);
+    pin!(false: Status, Option<Wrapped<Status>>, Level, Result<u8, u8>, Build, Ipv4Addr);
+    pin!(false: std::path::PathBuf, chrono::Weekday, jiff::SignedDuration);
+    pin!(false: std::cmp::Reverse<u32>, Option<std::cmp::Reverse<String>>);
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! The typed read, beside the same filter and order in Rust.
 
+use serde::{Deserialize, Serialize};
+use zctor::prelude::*;
 use zctor_durable::prelude::*;
-use zctor_durable::{ErrorKind, Rows};
+use zctor_durable::{ErrorKind, Row, Rows};
 
 use super::shelf::Edit::Log;
 use super::shelf::{Note, Shelf, edit, notes, start};
@@ -180,4 +182,52 @@ fn delete_removes_only_the_rows_of_its_read() {
     };
     in_memory_once(test);
     on_file(test);
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
+enum Level {
+    Info,
+    Warning,
+    Error,
+}
+
+#[derive(Debug, Row)]
+#[row(table = "events", index = [host, level])]
+struct Event {
+    host: String,
+    level: Level,
+}
+
+#[actor(durable, key = u32, appends(Event))]
+enum Journal {
+    Record { level: Level },
+}
+
+#[derive(Serialize, Deserialize)]
+struct JournalState {}
+
+#[handlers]
+impl JournalActor for JournalState {
+    fn record(&mut self, level: Level, ctx: &mut Context<Journal>) {
+        let host = "web".to_owned();
+        ctx.append(Event { host, level });
+    }
+}
+
+#[test]
+fn range_of_an_enum_is_refused_and_deletes_nothing() {
+    on_both(async |rig| {
+        let store = rig.open().await;
+        let journals = Journal::durable(&store, |_| JournalState {}).await.unwrap();
+        for level in [Level::Info, Level::Warning, Level::Error] {
+            journals.get(1).record(level).await.unwrap();
+        }
+        let web = || journals.rows().by(Event::BY_HOST_LEVEL).equal("web");
+        let deleted = web().range(..Level::Warning).delete().await;
+        let error = fails_with(deleted, &["`events`", "`level`", "`equal`"]);
+        assert_eq!(error.kind(), ErrorKind::InvalidInput);
+        fails_with(web().range(Level::Warning..).page(9).await, &["`level`"]);
+        assert_eq!(web().range(..).page(9).await.unwrap().rows.len(), 3);
+        assert_eq!(web().equal(Level::Info).delete().await.unwrap(), 1);
+    });
 }
