@@ -60,7 +60,9 @@ impl Budget {
     /// Returns the stored error, or else the format's own.
     #[cold]
     pub(crate) fn restore(&self, error: impl de::Error) -> CodecError {
-        self.error.take().unwrap_or_else(|| CodecError::new(error))
+        self.error
+            .take()
+            .unwrap_or_else(|| de::Error::custom(error))
     }
 }
 

@@ -1,5 +1,7 @@
 //! The error of encoding and decoding.
 
+mod unquoted;
+
 use std::cell::Cell;
 use std::fmt::{self, Display};
 
@@ -15,6 +17,7 @@ thread_local! {
 /// The reason for which a value cannot be encoded or decoded.
 ///
 /// Its message is truncated to about 1,000 bytes and has no control characters, so you can log it.
+/// It has the kind of a value that does not fit, but not the value, unless your own `Deserialize` quotes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CodecError(Box<str>);
 
@@ -58,7 +61,7 @@ impl std::error::Error for CodecError {}
 
 impl serde::de::Error for CodecError {
     fn custom<T: Display>(text: T) -> Self {
-        Self::new(text)
+        Self::new(unquoted::without_values(&text.to_string()))
     }
 
     #[cold]
@@ -69,6 +72,6 @@ impl serde::de::Error for CodecError {
         {
             REFUSED_COPIES.set(REFUSED_COPIES.get() + 1);
         }
-        Self::new(format_args!("invalid type: {found}, expected {expected}"))
+        Self::custom(format_args!("invalid type: {found}, expected {expected}"))
     }
 }

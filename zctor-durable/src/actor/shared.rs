@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use zctor::extend::RouteError;
-use zctor::extend::guard::{catch, plain};
+use zctor::extend::guard::catch;
 
 use zctor::{Failure, System};
 
@@ -22,6 +22,7 @@ use crate::engine::shared::Engine;
 use crate::format::bounds::{DurableKey, DurableState};
 use crate::format::json::{self, Kept, Source, Unstorable};
 use crate::format::limits::{MAX_BYTES, check_size};
+use crate::format::redact;
 use crate::ops::parts::Parts;
 use crate::rows::tables::Tables;
 use crate::store::Store;
@@ -198,9 +199,8 @@ impl KindState {
         let decode = || match &self.settings.upgrade {
             _ if stored == known => load(&row.json, Source::Row),
             Some(upgrade) if stored < known => {
-                let change = |value| {
-                    catch(|| upgrade(stored, value).map_err(|error| plain(&error))).flatten()
-                };
+                let change =
+                    |value| catch(|| upgrade(stored, value).map_err(redact::error)).flatten();
                 let load = |json: &str| load(json, Source::Upgrade);
                 json::upgrade_text(&row.json, &change, load).map_err(|error| {
                     format!("its upgrade from version {stored} has failed: {error}")

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use zctor::extend::guard::{catch, lock, plain};
+use zctor::extend::guard::{catch, lock};
 use zctor::spawning::ActorLabel;
 use zctor::{Handle, System};
 use zctor_keyed::{AsKey, Keyed};
@@ -232,9 +232,9 @@ impl<P: DurableActor> Durable<P> {
             let keys = engine.backend.keys(P::KIND.into(), after, limit).await?;
             let decode = |key: &Arc<str>| {
                 catch(|| json::decode_key(key)).flatten().map_err(|error| {
-                    let (key, name) = (plain(key), P::NAME);
                     StoreError::unreadable(format_args!(
-                        "the stored key {key} of `{name}` cannot be decoded: {error}"
+                        "a stored key of `{}` cannot be decoded: {error}; `Store::check` names such keys",
+                        P::NAME
                     ))
                 })
             };

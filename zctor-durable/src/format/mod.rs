@@ -11,6 +11,7 @@ pub(crate) mod json;
 pub(crate) mod limits;
 pub(crate) mod messages;
 pub(crate) mod packed;
+pub(crate) mod redact;
 #[cfg(feature = "test")]
 pub(crate) mod repack;
 #[cfg(feature = "tracing")]

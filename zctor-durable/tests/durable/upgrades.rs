@@ -1,5 +1,7 @@
 //! Two versions of a program on one store.
 
+mod secrets;
+
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
 use zctor_durable::prelude::*;

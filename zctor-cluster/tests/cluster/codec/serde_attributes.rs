@@ -50,7 +50,7 @@ fn stored_variant_keeps_its_meaning_in_a_changed_enum() {
     );
     assert_fails(
         send::<Short<Later>>(Short::Put(Op::Add(1))),
-        "unknown variant `Add`",
+        "unknown variant, expected",
     );
 }
 

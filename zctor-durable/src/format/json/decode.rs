@@ -6,11 +6,12 @@ use std::io;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_path_to_error::Segment;
-use zctor::extend::guard::{catch, plain};
+use zctor::extend::guard::catch;
 
 use super::marks::is_droppable;
 use super::path::{PathStep, at};
 use super::written::AnyState;
+use crate::format::redact;
 
 pub(super) const UNKNOWN: &str = "this version of the program does not know the field, and would lose it; run \
     the newer version, keep the field, or remove it in an upgrade function \
@@ -152,7 +153,7 @@ fn decode_slowly<S: DeserializeOwned>(
     match serde_path_to_error::deserialize(watched) {
         Ok(state) => match format.end() {
             Ok(()) => Ok(state),
-            Err(error) => Err(Failure::Invalid(Vec::new(), plain(&error))),
+            Err(error) => Err(Failure::Invalid(Vec::new(), redact::error(error))),
         },
         Err(error) => Err(input.explain(&error)),
     }
@@ -186,7 +187,7 @@ impl Input<'_> {
         if self.is_stopped.get() {
             Failure::Unknown(steps.collect())
         } else {
-            Failure::Invalid(steps.collect(), plain(error.inner()))
+            Failure::Invalid(steps.collect(), redact::error(error.inner()))
         }
     }
 }

@@ -11,7 +11,6 @@ use super::decode::{Decoder, Failure};
 use super::entries::{Entry, ancestry, entries, without};
 use super::hash::{hash_name, join};
 use super::marks::unmarked;
-use super::path::at;
 use super::written::text_of;
 
 const MAX_PROBES: usize = 64;
@@ -54,7 +53,9 @@ fn find_named<'a>(
 ) -> Option<Vec<&'a Entry<'a>>> {
     let error_without =
         |fields: &[&Entry<'_>]| match decoder.read(&without(json, spans(fields)), &mut |_| {}) {
-            Err(Failure::Invalid(path, error)) => Some(at(&path, error.split(" at line ").next()?)),
+            Err(Failure::Invalid(path, error)) => {
+                Some(format!("{path:?}: {}", error.split(" at line ").next()?))
+            }
             _ => None,
         };
     let groups = groups(stored);

@@ -17,11 +17,17 @@ use zctor::extend::guard::{catch, plain};
 
 use super::shape::{self, KeySurvey};
 use super::state::decode_state;
+use crate::format::redact;
 
 pub(crate) const MAX_KEY_BYTES: usize = 512;
 /// A `HashSet` of two comes back in its order about every second time. After so many rounds, a key
 /// with a random order is always refused, and not spread over several rows.
 const SET_ROUNDS: usize = 100;
+
+const ANOTHER_KEY: &str = "its text would be loaded as another key; use a type that serde writes in full \
+    and with a tag for each variant";
+const ANOTHER_TEXT: &str = "the text changes when it is read and written; a key needs one text, so keep \
+    its type and the order of its fields, and replace a `HashSet` in it with a `BTreeSet`";
 
 /// Returns the text of a key, unless the key would not come back from it.
 pub(crate) fn encode_key<K: Serialize + DeserializeOwned + Eq>(
@@ -32,11 +38,7 @@ pub(crate) fn encode_key<K: Serialize + DeserializeOwned + Eq>(
     for _ in 0..rounds {
         let decoded = decode_key::<K>(&text);
         if decoded.map_err(|error| format!("it could not be loaded again: {error}"))? != *key {
-            return Err(format!(
-                "its text `{}` would be loaded as another key; use a type that serde writes in full \
-                 and with a tag for each variant",
-                plain(&text)
-            ));
+            return Err(ANOTHER_KEY.to_owned());
         }
     }
     Ok(text.into())
@@ -59,19 +61,14 @@ pub(crate) fn spelling<K: Serialize + 'static>() -> Option<fn(&K) -> Option<Stri
 
 /// Returns the key whose text is `text`. A text such as `42` is a string if `K` can be that string.
 pub(crate) fn decode_key<K: Serialize + DeserializeOwned>(text: &str) -> Result<K, String> {
-    let confirm = |key: K| match survey(&key)?.0 {
-        again if again == text => Ok(key),
-        again => Err(format!(
-            "the text `{}` becomes `{}` when it is read and written; a key needs one text, so keep \
-             its type unchanged, and replace a `HashSet` in it with a `BTreeSet`",
-            plain(text),
-            plain(&again)
-        )),
+    let confirm = |key: K| match survey(&key)?.0 == text {
+        true => Ok(key),
+        false => Err(ANOTHER_TEXT.to_owned()),
     };
     if text.starts_with('"') {
         return decode_state(text).and_then(confirm);
     }
-    let as_string = K::deserialize(Value::from(text)).map_err(|error| plain(&error));
+    let as_string = K::deserialize(Value::from(text)).map_err(redact::error);
     as_string.and_then(confirm).or_else(|error| {
         match serde_json::from_str::<serde::de::IgnoredAny>(text) {
             Ok(_) => decode_state(text).and_then(confirm),

@@ -5,6 +5,9 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use zctor::extend::guard::plain;
 
+use crate::format::redact;
+
+#[derive(Debug)]
 pub(super) enum PathStep {
     /// A field, a variant or the key of a map.
     Name(String),
@@ -17,8 +20,8 @@ pub(super) fn at(path: &[PathStep], reason: impl Display) -> String {
         return reason.to_string();
     }
     let path = String::from_iter(path.iter().enumerate().map(|(index, step)| match step {
-        PathStep::Name(name) if index == 0 => name.clone(),
-        PathStep::Name(name) => format!(".{name}"),
+        PathStep::Name(name) if index == 0 => redact::name(name).to_owned(),
+        PathStep::Name(name) => format!(".{}", redact::name(name)),
         PathStep::Index(index) => format!("[{index}]"),
     }));
     format!("field `{}`: {reason}", plain(&path))

@@ -83,7 +83,7 @@ fn usual_collections_come_back() {
 fn value_that_json_lacks_is_refused_with_path() {
     refused([0.0, f64::NAN], "field `value[1]`: JSON has no NaN");
     let prices = BTreeMap::from([("a\n".to_owned(), f32::INFINITY)]);
-    refused(prices, "field `value.a\\n`: JSON has no NaN");
+    refused(prices, "field `value.*`: JSON has no NaN");
     refused(Some(None::<u8>), "field `value`: `Some(None)`");
     refused(Some(Unit), "field `value`: `Some(None)`");
     refused(Some(Value::Null), "field `value`: `Some(None)`");
@@ -105,7 +105,7 @@ fn value_that_would_change_is_refused_with_path() {
         Some(5)
     }
     let map = HashMap::from([(Loose::Number(1), 0)]);
-    refused(map, "field `value.1`: it would be loaded as another");
+    refused(map, "field `value.*`: it would be loaded as another");
     let list = [Lossy { limit: Some(1) }, Lossy { limit: None }];
     refused(list, "field `value[1]`: it would be loaded as another");
 }
@@ -277,11 +277,11 @@ fn key_without_its_own_text_is_refused() {
     has_text(Loose::Text("1".into()), "1");
     fails(
         encode_key(&Loose::Number(1)),
-        "its text `1` would be loaded as another",
+        "its text would be loaded as another",
     );
     fails(encode_key(&BTreeMap::from([(1, 2)])), "equal maps");
     fails(encode_key(&[json!(0.0)]), "field `[0]`: equal floats");
-    fails(decode_key::<u8>(" 1"), "the text ` 1` becomes `1`");
+    fails(decode_key::<u8>(" 1"), "the text changes");
     fails(decode_key::<u8>("alice"), "invalid type");
 }
 

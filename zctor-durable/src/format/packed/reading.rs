@@ -8,6 +8,7 @@ use zctor::extend::guard::plain;
 use super::items::{read_field, read_item, read_name};
 use super::losses::{Losses, RECEIVER_BUDGET};
 use super::tree::{Detail, Edit, Frame, MARKS, ROOT, Rewrite, Tree, fingerprint_of};
+use crate::format::redact;
 
 /// The most errors of `deny_unknown_fields` that are answered in one message.
 const MAX_DENIALS: usize = 64;
@@ -140,7 +141,9 @@ fn describe(tree: &Tree<'_>, at: usize, cause: &str) -> String {
         .upwards(at)
         .map(|it| &tree.nodes[it])
         .filter(|it| it.is_named);
-    let mut path: Vec<_> = named.map(|it| String::from_utf8_lossy(it.key)).collect();
+    let mut path: Vec<_> = named
+        .map(|it| str::from_utf8(it.key).map_or("*", redact::name))
+        .collect();
     path.reverse();
     let variant = zctor_codec::tag_of(tree.nodes[ROOT].bytes).unwrap_or("?");
     format!(

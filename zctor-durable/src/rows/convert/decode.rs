@@ -3,11 +3,11 @@
 use serde::de::value::SeqDeserializer;
 use serde::de::{DeserializeOwned, Deserializer, IntoDeserializer, Visitor};
 use serde_json::{Deserializer as Json, Error};
-use zctor::extend::guard::plain;
 
 use crate::backend::table::layout::Column;
 use crate::backend::table::text::{SECOND, format_time, format_uuid};
 use crate::backend::table::value::{Type, Value};
+use crate::format::redact;
 
 pub(super) fn cell<T: DeserializeOwned>(column: &Column, cell: &Value) -> Result<T, String> {
     let Column {
@@ -20,7 +20,7 @@ pub(super) fn cell<T: DeserializeOwned>(column: &Column, cell: &Value) -> Result
         Value::Text(json) if of == Type::Jsonb && !is_nullable => serde_json::from_str(json),
         _ => T::deserialize(Decoder { of, cell }),
     };
-    field.map_err(|error| format!("the value cannot be read ({}); make the field's `Deserialize` accept it, for example with `#[serde(default)]` on a new field, or after a rename with `#[serde(rename = \"old\", alias = \"new\")]`, which reads both names and writes the one that a rollback can read", plain(&error)))
+    field.map_err(|error| format!("the value cannot be read ({}); make the field's `Deserialize` accept it, for example with `#[serde(default)]` on a new field, or after a rename with `#[serde(rename = \"old\", alias = \"new\")]`, which reads both names and writes the one that a rollback can read", redact::error(error)))
 }
 
 struct Decoder<'a> {

@@ -65,11 +65,12 @@ pub(super) fn name_after<'a>(error: &'a str, words: &str) -> Option<&'a str> {
 
 /// Returns the names that the error for an unknown field or variant offers instead.
 pub(super) fn offered(error: &str, words: &str) -> Option<Vec<Data>> {
-    let (quoted, _) = error.split_once(words)?.1.rsplit_once('`')?;
+    let (_, names) = error.split_once(words)?.1.split_once(", ")?;
+    let (quoted, _) = names.rsplit_once('`').unwrap_or_default();
     Some(
         quoted
             .split('`')
-            .skip(3)
+            .skip(1)
             .step_by(2)
             .map(Data::text)
             .collect(),

@@ -15,11 +15,11 @@ mod tree;
 mod writer;
 
 use serde_json::Value;
-use zctor::extend::guard::plain;
 
 use self::tokens::Tokens;
 use self::tree::JsonNode;
 use super::marks::unmarked;
+use crate::format::redact;
 
 /// The user's function, for the version of one row.
 type Change<'a> = &'a dyn Fn(Value) -> Result<Value, String>;
@@ -57,7 +57,7 @@ fn check_repeated_keys(root: &JsonNode<'_>, upgraded: &str) -> Result<(), String
         Some((key, _)) => Err(format!(
             "an object has the key `{}` several times, and the upgrade function sees only the last; \
              leave that entry unchanged, or convert it in the state's `Deserialize`",
-            plain(key)
+            redact::name(key)
         )),
         None => Ok(()),
     }

@@ -183,7 +183,8 @@ fn result_that_depends_on_rounded_digits_is_refused() {
             error.starts_with("field `units`: it was computed"),
             "{error}"
         );
-        assert!(error.contains(&format!("{BIG} only as a float")), "{error}");
+        assert!(error.contains("only as a float"), "{error}");
+        assert!(!error.contains(&BIG.to_string()), "{error}");
     }
     assert_eq!(
         compute(|units| json!((units / 1e18) as u64)).unwrap(),

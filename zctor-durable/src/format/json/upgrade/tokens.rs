@@ -9,7 +9,6 @@ use std::collections::{HashMap, HashSet};
 use std::f64::consts::PI;
 
 use serde_json::Value;
-use zctor::extend::guard::plain;
 
 use super::Change;
 use super::tree::{JsonContent, JsonNode};
@@ -84,14 +83,13 @@ impl<'a> Tokens<'a> {
 
     /// Adds the remedy to the error of an upgrade that has met a token.
     pub(super) fn explain(&self, error: String) -> String {
-        let Some(token) = self.all.first() else {
+        if self.all.is_empty() {
             return error;
-        };
+        }
         format!(
             "{error}; if the upgrade function reads a large number, that may be the cause: it gets \
-             {} only as a float, so keep, move or remove that value there, and convert it in the \
-             state's `Deserialize` or in a handler",
-            plain(token.text)
+             such a number only as a float, so keep, move or remove that value there, and convert it in the \
+             state's `Deserialize` or in a handler"
         )
     }
 
