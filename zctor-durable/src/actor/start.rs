@@ -8,9 +8,10 @@ use super::inbox::KeyedInbox;
 use super::mailbox::Mailboxes;
 use super::shared::{KindState, Settings};
 use crate::backend::Backend;
-use crate::backend::records::StateRow;
+use crate::backend::records::{StateRow, Write};
 use crate::base::error::StoreError;
 use crate::changes::check::program::{CheckMessage, Role};
+use crate::changes::identity::{self, Identity};
 use crate::changes::sample::record::{CheckKey, Checker};
 use crate::changes::sample::{strict, task};
 use crate::engine::call::route::Access;
@@ -24,14 +25,15 @@ use crate::work::delivery::dispatcher::Limits;
 /// Runs the user's decoder on a stored state.
 type OnRow<T> = fn(&KindState, &StateRow) -> Result<T, String>;
 
-/// Prepares the tables of an enum, and claims its stored name.
+/// Checks that an enum will find its states, prepares its tables, and claims its stored name. Also returns the
+/// argument of [`record`].
 pub(crate) async fn claim(
     store: &Store,
-    name: &str,
-    protocol: &'static str,
+    identity: Identity,
     settings: Settings,
     tables: fn() -> Result<Tables, StoreError>,
-) -> Result<Arc<KindState>, StoreError> {
+) -> Result<(Arc<KindState>, Option<Write>), StoreError> {
+    let (name, protocol) = (identity.kind, identity.name);
     // If the database is away, the enum starts, and its calls wait.
     if let Some(database) = store.engine.backend.diagnosis()
         && let Ok(Some(grants)) = database.missing_grants().await
@@ -40,6 +42,11 @@ pub(crate) async fn claim(
             "the store's role lacks rights that `{protocol}` needs; have an administrator run `{grants}`"
         )));
     }
+    // The check of a store reads all keys and names itself.
+    let record = match store.checked {
+        Some(_) => None,
+        None => identity.check(&store.parts).await?,
+    };
     // Only the real store knows whether a key column was widened.
     let backend: &dyn Backend = match &store.checked {
         Some(program) => &*program.pages,
@@ -51,7 +58,14 @@ pub(crate) async fn claim(
         .await?;
     let kind = KindState::claim(store, name, protocol, false, settings, tables)?;
     store.erasures.wait(&kind.name, &store.engine.system).await;
-    Ok(kind)
+    Ok((kind, record))
+}
+
+/// Records the enum in the store. This is the last step, so that a refused start leaves no record.
+pub(crate) async fn record(store: &Store, record: Option<Write>) {
+    if let Some(record) = record {
+        identity::store(&store.engine, record).await;
+    }
 }
 
 /// Returns what a rewrite needs to know about the enum's states.

@@ -23,6 +23,9 @@ pub trait DurableActor: KeyedActor<Key: DurableKey> + Remote {
     const KIND: &'static str;
 
     #[doc(hidden)]
+    const ZCTOR_HAS_TAG: bool = false;
+
+    #[doc(hidden)]
     const ZCTOR_KEEPS_UNKNOWN_FIELDS: bool = false;
 
     #[doc(hidden)]

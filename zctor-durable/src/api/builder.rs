@@ -20,6 +20,7 @@ use crate::actor::traits::{DurableActor, tables_of};
 use crate::actor::typed::{Factory, check_key, check_state, recode_state, view_computer};
 use crate::base::error::{Pending, StoreError};
 use crate::changes::check::program::{Role, check_message};
+use crate::changes::identity::Identity;
 use crate::engine::call::route::Access;
 use crate::format::bounds::DurableState;
 use crate::format::json;
@@ -43,6 +44,9 @@ pub trait SpawnDurable: Protocol {
     ///
     /// Fails if the store already has actors with this enum's stored name, or is closed. Also fails if one of
     /// the enum's [tables](trait@crate::Row#changing-a-table) cannot be created, or differs from its type.
+    ///
+    /// Also fails instead of starting each key empty: if the enum seems [renamed](crate::guide::durable_changes#renaming),
+    /// or if none of the sampled stored keys fits [its key type](crate::guide::durable_changes#keys).
     fn durable<S>(
         store: &Store,
         factory: impl Fn(<IfDurable<Self> as KeyedActor>::Key) -> S + Send + Sync + 'static,
@@ -397,7 +401,14 @@ impl<P: DurableActor> DurableBuilder<P> {
         settings.keeps_unknown_fields = P::ZCTOR_KEEPS_UNKNOWN_FIELDS;
         let (system, call) = (store.system.clone(), format!("starting `{}`", P::NAME));
         Pending::named(&system, call, async move {
-            let kind = start::claim(&store, P::KIND, P::NAME, settings, tables_of::<P>).await?;
+            let identity = Identity {
+                name: P::NAME,
+                kind: P::KIND,
+                has_tag: P::ZCTOR_HAS_TAG,
+                variants: zctor_codec::tags::<P>(),
+                check_key: check_key::<P::Key>,
+            };
+            let (kind, record) = start::claim(&store, identity, settings, tables_of::<P>).await?;
             let shared = Arc::clone(&kind);
             // The factory may own the store, which owns this reference.
             #[cfg(feature = "test")]
@@ -434,6 +445,7 @@ impl<P: DurableActor> DurableBuilder<P> {
                 })),
             };
             start::fill_views(&store, &kind, &computer);
+            start::record(&store, record).await;
             let form = Some(start::form(&kind, recode_state::<S>));
             Ok(Durable::new(store, Arc::clone(&kind.tables), handles, form))
         })

@@ -193,6 +193,10 @@ impl RunningOn {
     }
 }
 
+/// The key of the receipt that records an enum's variants. No actor's key has this text, because a text that begins
+/// with a quote is a whole JSON string.
+pub(crate) const ENUM_KEY: &str = "\"enum";
+
 /// The record of a call with an ID.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Receipt {

@@ -291,6 +291,9 @@ fn only_messages_from_before_an_unclean_end_cost_a_further_commit() {
     on_both(async |rig| {
         let commits = async || sample(&rig.report().await, "zctor_durable_commits_total");
         let pay = [Pay("bob".to_owned(), 1)];
+        // The first start of an enum has a commit for its record.
+        crate::rig::wallets(&rig.open().await).await;
+        rig.stop().await;
         for (is_killed, expected) in [(false, 1.0), (true, 2.0)] {
             run(&rig.start().await, "a", &pay).await;
             if is_killed {

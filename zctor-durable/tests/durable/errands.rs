@@ -110,7 +110,7 @@ fn pauses_grow_and_a_repaired_state_ends_them() {
 fn purge_erases_the_record_of_a_fatal_key() {
     on_file(async |rig| {
         let shelves = pause_one_key(&rig).await;
-        let count = "SELECT count(*) FROM zctor_receipts WHERE id NOT LIKE 'chunk %'";
+        let count = "SELECT count(*) FROM zctor_receipts WHERE kind LIKE '%/errands' AND id NOT LIKE 'chunk %'";
         let records = || rig.sql().query_row(count, [], |row| row.get::<_, i64>(0));
         assert_eq!(records(), Ok(1));
         shelves.purge(23).await.unwrap();
@@ -144,6 +144,8 @@ fn filling_is_recorded_only_after_a_kill_and_by_the_chunk() {
             rig.node.kill();
             rig.node.restart();
         }
+        // The first start has also recorded the enum's new variant.
+        commits[0] -= 1.0;
         assert!(
             commits[0] < commits[1] && commits[1] <= 3.0 * commits[0],
             "{commits:?}"

@@ -41,8 +41,9 @@ fn report_counts_commits_rows_tells_and_dead_letters() {
         .await;
         let report = rig.report().await;
         for (series, value) in [
-            ("commits_total", 3.0),
-            ("rows_total", 5.0),
+            // With the record of the enum.
+            ("commits_total", 4.0),
+            ("rows_total", 6.0),
             ("failures_total", 0.0),
             ("waiting_tells", 1.0),
             ("late_timers", 0.0),

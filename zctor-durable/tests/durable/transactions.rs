@@ -129,7 +129,9 @@ fn declared_error_commits() {
 #[test]
 fn query_creates_no_key_and_commits_nothing() {
     on_both(async |rig| {
-        let notebooks = rig.start().await;
+        // The first start records the enum.
+        rig.start().await;
+        let notebooks = rig.restart().await;
         assert_eq!(
             notebooks.get("a").lines().id("ignored").await.unwrap(),
             [0_u32; 0]

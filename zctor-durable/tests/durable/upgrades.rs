@@ -1,6 +1,7 @@
 //! Two versions of a program on one store.
 
 mod secrets;
+mod starts;
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;

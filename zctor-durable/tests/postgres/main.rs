@@ -43,6 +43,7 @@ mod servers;
 #[allow(dead_code)]
 #[path = "../durable/rows/shelf.rs"]
 mod shelf;
+mod starts;
 mod store_check;
 #[path = "../../../tests/support/mod.rs"]
 mod support;

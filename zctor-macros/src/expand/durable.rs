@@ -34,6 +34,7 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
     let (markers, tables) = (tables::markers(actor), tables::list(actor, key));
     let keeps = (remote.keeps_unknown_fields)
         .then(|| quote!(const ZCTOR_KEEPS_UNKNOWN_FIELDS: #zp::bool = true;));
+    let has_tag = (remote.has_tag).then(|| quote!(const ZCTOR_HAS_TAG: #zp::bool = true;));
     Some(quote! {
         #check
         #handle
@@ -47,6 +48,7 @@ pub(super) fn durable(actor: &Actor, remote: &Remote, clause: &TokenStream) -> O
         }
         impl #parameters #durable::DurableActor for #protocol #clause {
             const KIND: &'static #zp::str = #kind;
+            #has_tag
             #keeps
             #tables
         }

@@ -87,6 +87,8 @@ pub(crate) struct Remote {
     pub(crate) evolvable: bool,
     /// The name of the enum for other nodes, or in the store.
     pub(crate) tag: String,
+    /// True if the user has written that name in a `#[tag]`.
+    pub(crate) has_tag: bool,
     /// The type parameters, and associated types of them, that need serde.
     pub(crate) bounded: Vec<TokenStream>,
     /// True if a reference was reported. The compiler would report each use of its codec again.

@@ -96,6 +96,7 @@ pub(super) fn remote(
         raft,
         evolvable: options.evolvable.is_some(),
         tag: tag(options.tag.as_ref(), &names.text),
+        has_tag: options.tag.is_some(),
         bounded: parameters.found,
         has_references,
     })

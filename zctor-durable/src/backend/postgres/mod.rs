@@ -319,7 +319,12 @@ impl Backend for Postgres {
     }
 
     fn keys(&self, kind: Arc<str>, after: Option<Arc<str>>, limit: usize) -> Answer<Vec<Arc<str>>> {
-        self.query(ConnectionUse::Survey, move |connection, shared| {
+        // The start of an enum reads one key, and must not wait for the long scans of the enum before it.
+        let via = match limit {
+            1 => Via::Prompt,
+            _ => Via::Own(ConnectionUse::Survey),
+        };
+        self.query(via, move |connection, shared| {
             Box::pin(async move {
                 reads::keys(connection, shared.scope(), &kind, after.as_deref(), limit).await
             })

@@ -15,7 +15,7 @@ const FIRST_KEYS: usize = 64;
 const MAX_READS: usize = 192;
 
 /// Returns the most diverse keys first, because large states end a sample early.
-pub(super) async fn choose(
+pub(in crate::changes) async fn choose(
     backend: &dyn Backend,
     kind: &Arc<str>,
 ) -> Result<Vec<Arc<str>>, StoreError> {

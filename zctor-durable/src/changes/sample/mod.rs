@@ -6,7 +6,7 @@
 
 mod digest;
 pub(crate) mod findings;
-mod keys;
+pub(super) mod keys;
 pub(crate) mod record;
 pub(crate) mod strict;
 pub(crate) mod task;

@@ -25,6 +25,7 @@ use super::errors::{Fault, is_about_cancelled_wait};
 use super::io_thread::IoThread;
 use super::tables::ddl::{self, Indexed};
 use super::{Target, hosts, schema, store_row};
+use crate::backend::records::ENUM_KEY;
 use crate::backend::sqlite::source::Source;
 use crate::backend::table::gap::Gap;
 use crate::backend::table::layout::{KEY, Table};
@@ -217,6 +218,9 @@ impl Transfer {
 
     async fn check_empty(&self, store_id: &str, tables: Vec<&str>) -> Result<(), Fault> {
         let schema = &self.schema;
+        // A node that has only started has left these records, and the source has its own.
+        let forget = format!("DELETE FROM {schema}.zctor_receipts WHERE key = '{ENUM_KEY}'");
+        self.client.batch_execute(&forget).await?;
         for name in tables {
             let select = format!(
                 "SELECT id FROM {schema}.zctor_store WHERE EXISTS (SELECT FROM {schema}.\"{name}\")"
