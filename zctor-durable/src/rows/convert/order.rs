@@ -5,9 +5,10 @@
 
 use std::any::type_name;
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use zctor::extend::guard::catch;
 
-use super::fields::RowField;
 use super::probe::{crate_and_name, probe};
 use super::{decode, encode};
 use crate::backend::table::layout::Column;
@@ -20,7 +21,7 @@ const REVERSED: &str = "a `Reverse` is stored as its content, so a range would s
 const PARSED: &str = "the type is stored as text, which does not sort like its values; use `equal` for each value, or index a field with a number, a time or a `String`";
 
 /// Fails with the reason why a range of `T` could select other rows than it does in Rust.
-pub(super) fn check<T: RowField>(column: &Column) -> Result<(), &'static str> {
+pub(super) fn check<T: Serialize + DeserializeOwned>(column: &Column) -> Result<(), &'static str> {
     if type_name::<T>().contains("::cmp::Reverse<") {
         return Err(REVERSED);
     }
