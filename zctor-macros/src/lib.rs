@@ -165,7 +165,7 @@ use proc_macro::TokenStream;
 ///
 /// - **bounded**: use `lock_free(1024)` for a busy mailbox. It allocates nothing after the spawn,
 ///   because it allocates all slots up front, each the size of a message plus 8 bytes. If the slots
-///   would need more than 1 MiB, the queue grows on demand instead.
+///   would need more than 1 MiB, or the enum is `remote`, the queue grows on demand instead.
 /// - **unbounded**: use `lock_free` for senders that must not sleep on a lock. It is slower than the
 ///   default for a single sender, and allocates a segment for every 31 messages.
 ///

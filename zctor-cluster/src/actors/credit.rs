@@ -1,6 +1,6 @@
-//! Flow control for remote children: a relay asks for the free places of the remote mailbox.
+//! Flow control: a proxy or the relay of a remote child asks for the free slots of the remote mailbox.
 //!
-//! The request follows the relay's messages in the stream, so the answer allows for all of them.
+//! The request follows their messages in the stream, so the answer allows for all of them.
 
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
@@ -9,6 +9,9 @@ use zctor::extend::remote::RelayReply;
 
 use crate::actors::record::Record;
 use crate::actors::tables::{Answer, Export, Peer};
+
+/// The most requests of one node that wait for one mailbox. Each is of a proxy, a relay, or a node behind it.
+const MAX_WAITING: usize = 1024;
 
 impl Peer {
     /// Asks for the credit of an actor of the other node. The credit is 0 if the session ends.
@@ -32,31 +35,43 @@ impl Peer {
 
     pub(super) fn report_status(&self, request: u64, export: Option<Arc<Export>>) {
         let status = export.map_or(0, |export| export.target.status());
-        self.reply(request, &(status as u64).to_le_bytes(), &[]);
+        self.reply_number(request, status);
     }
 
     /// Answers when the mailbox has room. At most one task waits for each actor.
     pub(super) fn grant_credit(self: &Arc<Peer>, request: u64, export: Option<Arc<Export>>) {
-        let reply = move |peer: &Peer, credit: usize| {
-            peer.reply(request, &(credit as u64).to_le_bytes(), &[])
-        };
         let Some(export) = export else {
-            return reply(self, 0);
+            return self.reply_number(request, 0);
         };
-        let (actor, mut credit) = (export.key.actor, export.target.credit());
+        let actor = export.key.actor;
+        let waiting = self.with(|tables| {
+            let later = tables.full.get_mut(&actor)?;
+            Some((later.len() < MAX_WAITING).then(|| later.push(request)))
+        });
+        match waiting.flatten() {
+            Some(Some(())) => return,
+            Some(None) => return self.reply_number(request, 1),
+            None => {}
+        }
+        let mut credit = export.target.credit();
         let cx = &mut Context::from_waker(Waker::noop());
         if let Poll::Ready(credit) = credit.as_mut().poll(cx) {
-            return reply(self, credit);
+            return self.reply_number(request, credit);
         }
-        if self.with(|tables| tables.full.insert(actor)) != Some(true) {
-            // A second relay of one actor goes on a message at a time.
-            return reply(self, 1);
-        }
+        self.with(|tables| tables.full.insert(actor, Vec::new()));
         let peer = Arc::clone(self);
         self.host.system.spawn(async move {
             let credit = credit.await;
-            peer.with(|tables| tables.full.remove(&actor));
-            reply(&peer, credit);
+            let later = peer.with(|tables| tables.full.remove(&actor));
+            peer.reply_number(request, credit);
+            for request in later.flatten().unwrap_or_default() {
+                // The first request has got all free slots.
+                peer.reply_number(request, credit.min(1));
+            }
         });
+    }
+
+    fn reply_number(&self, request: u64, number: usize) {
+        self.reply(request, &(number as u64).to_le_bytes(), &[]);
     }
 }

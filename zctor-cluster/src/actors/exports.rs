@@ -195,7 +195,12 @@ impl Tables {
                 name: &export.name,
                 origin: remote.map(|remote| remote.origin.clone()),
             };
-            self.outbox.push(&record, &[]);
+            let capacity = export.target.waiting_capacity();
+            let body = capacity
+                .and_then(|it| u32::try_from(it).ok())
+                .map(u32::to_le_bytes);
+            self.outbox
+                .push(&record, body.as_ref().map_or(&[], |it| it));
         }
         let pushed = push(&mut self.outbox);
         for lent in handles {

@@ -14,8 +14,7 @@ use std::sync::{Arc, Mutex};
 
 use zctor::Handle;
 use zctor::extend::guard::{lock, plain};
-use zctor::extend::proxy;
-use zctor::extend::remote::Actor;
+use zctor::extend::remote::{Actor, waiting_proxy};
 use zctor_codec::{Remote, Schema, tags};
 
 use crate::actors::record::{Exited, Key, MAX_ENTRIES, Order, Origin, Record};
@@ -126,7 +125,7 @@ impl Loan {
         let (lender, actor) = (Arc::clone(&self.peer), self.key.actor);
         let give_back = move |_: Answer<'_>| lender.push(&Record::Release { actor, count: 1 });
         let handle = owner.with(|tables| {
-            let handle = tables.import(&owner, key, &self.name, None)?;
+            let handle = tables.import(&owner, key, self, None)?;
             let request = tables
                 .outbox
                 .request(|request| Record::Claim { request, key }, &[]);
@@ -143,7 +142,7 @@ impl Loan {
         if origin.is_some() {
             peer.host.has_indirect.store(true, Relaxed);
         }
-        let handle = peer.with(|tables| tables.import(peer, self.key, &self.name, origin))??;
+        let handle = peer.with(|tables| tables.import(peer, self.key, self, origin))??;
         self.is_counted = true;
         Some(handle)
     }
@@ -164,7 +163,7 @@ impl Tables {
         &mut self,
         peer: &Arc<Peer>,
         key: Key,
-        name: &str,
+        loan: &Loan,
         origin: Option<&Origin>,
     ) -> Option<Handle<P>> {
         if !self.imports.contains_key(&key.actor) {
@@ -191,7 +190,7 @@ impl Tables {
             return import.actor.handle();
         }
         let route = |proxy| RemoteActor::route::<P>(peer, key, origin, proxy);
-        let handle = proxy(&peer.host.system, name, route);
+        let handle = waiting_proxy(&peer.host.system, &loan.name, loan.capacity, route);
         imports.reserve_exact(1);
         imports.push(Import {
             actor: Actor::of(&handle),

@@ -1,6 +1,7 @@
 //! [`Reader`]: the driver's side of a session. It carries out the records that arrive, and never
 //! waits for an actor.
 
+use std::num::NonZeroUsize;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -192,6 +193,9 @@ impl Reader {
                 key,
                 name: plain(name),
                 origin,
+                capacity: body
+                    .first_chunk()
+                    .and_then(|it| NonZeroUsize::new(u32::from_le_bytes(*it) as usize)),
                 is_counted: false,
             }))),
             Record::Claim { request, key } => peer.grant(request, key),

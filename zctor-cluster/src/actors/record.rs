@@ -56,7 +56,8 @@ pub(crate) enum Record<'a> {
     },
     /// The body describes a protocol. Schemas are numbered in their order, from 0.
     Schema,
-    /// Lends a handle, for the body of the next tell, ask, reply or spawn.
+    /// Lends a handle, for the body of the next tell, ask, reply or spawn. If the actor's mailbox makes senders wait,
+    /// the body is its capacity, as a `u32` in little-endian order.
     Handle {
         key: Key,
         schema: usize,

@@ -55,6 +55,10 @@ impl<P: Remote> Target for Inlet<P> {
         Inlet::status(self)
     }
 
+    fn waiting_capacity(&self) -> Option<usize> {
+        Inlet::waiting_capacity(self)
+    }
+
     fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>> {
         Box::pin(Inlet::credit(self))
     }

@@ -2,8 +2,9 @@
 //! the other files add their functions, each for one concern.
 
 use std::any::TypeId;
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::hash::RandomState;
+use std::num::NonZeroUsize;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
@@ -91,8 +92,8 @@ pub(crate) struct Tables {
     pub(super) imports: BTreeMap<u64, Vec<Import>>,
     /// The imports that lead on to a third node, by their keys there.
     pub(super) indirect: BTreeMap<Key, u64>,
-    /// Our actors with a request for credit that waits for room.
-    pub(super) full: BTreeSet<u64>,
+    /// Our actors with a request for credit that waits for room, each with the requests that have come after it.
+    pub(super) full: BTreeMap<u64, Vec<u64>>,
     /// Our hosted actors whose progress is to be sent.
     pub(super) progressed: Vec<u64>,
     /// The number of new imports until unused ones are removed.
@@ -185,6 +186,8 @@ pub(crate) trait Target: Send + Sync {
     ) -> Result<bool, Unanswered>;
     fn credit(&self) -> Pin<Box<dyn Future<Output = usize> + Send>>;
     fn status(&self) -> usize;
+    /// Returns the capacity of a mailbox that makes its senders wait.
+    fn waiting_capacity(&self) -> Option<usize>;
 
     /// Makes the actor report its progress to `reader`. Returns false if it cannot.
     fn host(&self, reader: Waker) -> bool;
@@ -251,5 +254,7 @@ pub(crate) struct Loan {
     pub(super) schema: Arc<TheirSchema>,
     pub(super) name: String,
     pub(super) origin: Option<Origin>,
+    /// The capacity of a mailbox that makes its senders wait.
+    pub(super) capacity: Option<NonZeroUsize>,
     pub(super) is_counted: bool,
 }

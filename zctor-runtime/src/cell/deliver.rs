@@ -182,7 +182,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Applies the overflow policy to a message that a full mailbox has refused. A closed mailbox starts an actor that is
-    /// started on demand.
+    /// started on demand. A proxy without credit is considered full.
     #[cold]
     #[inline(never)]
     pub(super) fn apply_policy(
@@ -213,6 +213,10 @@ impl<P: Protocol> Cell<P> {
                 (Err(refused), Some(envelope)) => Err((refused, envelope)),
                 _ => Ok(()),
             };
+        }
+        #[cfg(feature = "extend")]
+        if self.lacks_credit() && lane_of::<P>(&refusal.1) == Lane::Ordinary {
+            refusal.0 = Refused::Full;
         }
         Err(refusal)
     }

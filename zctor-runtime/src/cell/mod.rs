@@ -123,7 +123,10 @@ impl<P: Protocol> Cell<P> {
         declared_errors::register::<P>();
         let cell = Arc::new(Cell {
             core: Core::new(system, name, Self::PROFILE, mailbox.overflow()),
-            mailbox: Mailbox::new(mailbox.capacity()),
+            mailbox: match const { P::ZCTOR_NUMBERED } {
+                true => Mailbox::growing(mailbox.capacity()),
+                false => Mailbox::new(mailbox.capacity()),
+            },
         });
         cell.at_start();
         if let Thread::Dedicated = P::THREAD {

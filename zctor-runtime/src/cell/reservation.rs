@@ -45,7 +45,7 @@ impl<P: Protocol> Cell<P> {
         value: T,
         make: impl FnOnce(T) -> P::Envelope,
     ) -> Result<(), (Refused, T)> {
-        match self.reserve() {
+        match self.reserve(self.slots()) {
             Ok(Some(reservation)) => reservation.fill(make(value)),
             Ok(None) => catch_panic::dispose(value),
             Err(refused) => return Err((refused, value)),
@@ -53,11 +53,26 @@ impl<P: Protocol> Cell<P> {
         Ok(())
     }
 
+    /// Queues a message in a full mailbox, unless that has `limit` messages.
+    #[cfg(feature = "extend")]
+    pub(crate) fn deliver_up_to(
+        &self,
+        limit: usize,
+        envelope: P::Envelope,
+    ) -> Result<(), (Refused, P::Envelope)> {
+        match self.reserve(Some(limit)) {
+            Ok(Some(reservation)) => reservation.fill(envelope),
+            Ok(None) => catch_panic::dispose(envelope),
+            Err(refused) => return Err((refused, envelope)),
+        }
+        Ok(())
+    }
+
     /// Returns None if the overflow policy drops the message, which is then counted.
-    fn reserve(&self) -> Result<Option<Reservation<'_, P>>, Refused> {
+    fn reserve(&self, slots: Option<usize>) -> Result<Option<Reservation<'_, P>>, Refused> {
         let mut retries = Retries::default();
         let (slot, was_idle) = loop {
-            let refused = match self.mailbox.state.enter(Lane::Ordinary, self.slots()) {
+            let refused = match self.mailbox.state.enter(Lane::Ordinary, slots) {
                 Ok(was_idle) => break (Slot::Mailbox, was_idle),
                 Err(Refused::Full) if self.make_room(&mut retries) => continue,
                 Err(Refused::Full) if self.overflow.drops() => {
@@ -76,7 +91,7 @@ impl<P: Protocol> Cell<P> {
                     retries.again();
                     continue;
                 }
-                self.reserve_parked(&mut state)?;
+                self.reserve_parked(&mut state, slots)?;
                 break (Slot::Parked(demand), false);
             }
             break (Slot::Remote(self.admit_remote(refused)?), false);

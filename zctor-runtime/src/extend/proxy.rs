@@ -2,10 +2,12 @@
 
 use std::any::Any;
 use std::marker::PhantomData;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::task::{Wake, Waker};
 
 use crate::cell::Cell;
+use crate::cell::remote::credit_window::CreditWindow;
 use crate::cell::remote::role::Role;
 use crate::cell::remote::route::{AnyRoute, Caller, Command, Proxy};
 use crate::extend::envelope::Envelope;
@@ -13,7 +15,7 @@ use crate::extend::remote::actor::WeakActor;
 use crate::extend::remote::kept::Kept;
 use crate::mailbox::route_error::RouteError;
 use crate::messaging::handle::Handle;
-use crate::protocol::Protocol;
+use crate::protocol::{Mailbox, Overflow, Protocol};
 use crate::system::System;
 
 /// The result of [`Route::send`]: the number by which an ask can be cancelled, or an error with
@@ -84,7 +86,21 @@ pub fn proxy<P: Protocol, R: Route<P>>(
     name: &str,
     route: impl FnOnce(WeakActor) -> R,
 ) -> Handle<P> {
-    let cell = Cell::<P>::supervising(Arc::clone(system.inner()), None, P::MAILBOX, None);
+    waiting_proxy(system, name, None, route)
+}
+
+/// Like [`proxy`], but with a `capacity` its senders wait for the mailbox of the actor. The route must then answer each
+/// [`Command::Credit`].
+#[doc(hidden)]
+pub fn waiting_proxy<P: Protocol, R: Route<P>>(
+    system: &System,
+    name: &str,
+    capacity: Option<NonZeroUsize>,
+    route: impl FnOnce(WeakActor) -> R,
+) -> Handle<P> {
+    let mailbox = capacity.map_or(P::MAILBOX, |it| Mailbox::bounded(it.get(), Overflow::Wait));
+    let cell = Cell::<P>::supervising(Arc::clone(system.inner()), None, mailbox, None);
+    let window = capacity.map(|it| CreditWindow::new(it.get(), Arc::<Cell<P>>::downgrade(&cell)));
     let route = route(WeakActor(Arc::<Cell<P>>::downgrade(&cell)));
     let route: Arc<dyn AnyRoute> = Arc::new(Adapter::<P, R>(route, PhantomData));
     // Senders look for a route only after a refusal, so local messages pass no additional branch.
@@ -92,7 +108,7 @@ pub fn proxy<P: Protocol, R: Route<P>>(
     cell.set_waker(Waker::from(Arc::new(Released(Arc::clone(&route)))));
     // The cell is new, so it has no name yet.
     let _ = cell.rare().name.set(name.into());
-    cell.set_role(Role::Proxy(Proxy::new(route)));
+    cell.set_role(Role::Proxy(Proxy::new(route, window)));
     cell.stage.set_started();
     Handle::first(cell)
 }

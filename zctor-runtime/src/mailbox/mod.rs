@@ -70,6 +70,16 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
+    /// Like `new`, but the queue can take more messages than the capacity, as those from other nodes need.
+    pub(crate) fn growing(capacity: Option<usize>) -> Mailbox<T, Q> {
+        let room = capacity.and_then(SendWaiters::new).map(Box::new);
+        Mailbox {
+            state: MailboxState::new(room.is_some()),
+            room,
+            ..Mailbox::new(None)
+        }
+    }
+
     /// Counts out a message that was counted in, and is not pushed after all.
     pub(crate) fn withdraw(&self) {
         self.count_out(Lane::Ordinary);

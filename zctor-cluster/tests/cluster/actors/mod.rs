@@ -1,6 +1,7 @@
 //! The guarantees of docs/clusters/cluster.md: in simulation, and in `threads` with real threads and sockets.
 
 mod backlog;
+mod backpressure;
 mod bad_input;
 mod children;
 mod credit;

@@ -10,6 +10,7 @@ use zctor::prelude::*;
 use zctor_cluster::link::Direct;
 use zctor_cluster::{Cluster, Config};
 
+use super::backpressure::{Sink, SinkState};
 use super::store::{end, share, shared, store};
 use crate::executors;
 
@@ -86,6 +87,24 @@ fn asks_end_and_tells_are_accounted_for_when_a_node_leaves_under_load() {
         );
         assert!(handled <= told && told <= handled + remote.dropped());
     }
+}
+
+#[test]
+fn small_mailbox_loses_no_tell_of_threads_on_two_nodes() {
+    let (system, a) = node("a", None);
+    let ((_b, b), (_c, c)) = (node("b", Some(&a)), node("c", Some(&a)));
+    let real = Sink::spawn(&system, SinkState::default());
+    a.register("sink", &real).unwrap();
+    thread::scope(|scope| {
+        for node in [&b, &c].repeat(4) {
+            scope.spawn(move || {
+                let sink = node.wait_for::<Sink>("sink").wait().unwrap();
+                (0..250).for_each(|item| sink.put(item).wait().unwrap());
+                sink.store(0).timeout(LIMIT).wait().unwrap();
+            });
+        }
+    });
+    assert_eq!(real.count().wait().unwrap(), 8 * 251);
 }
 
 #[test]

@@ -52,7 +52,7 @@ impl<P: Protocol> Cell<P> {
     ) -> Result<(), (Refused, P::Envelope)> {
         // Each message to a proxy passes here. A simulation neither loses nor delays it.
         if self.mailbox.is_closed() && !self.is_on_demand() {
-            return Err((Refused::Closed, envelope));
+            return self.apply_policy((Refused::Closed, envelope));
         }
         let message = self.addressed(&envelope);
         let Some(envelope) = self.observe_sent(&message, envelope) else {

@@ -161,7 +161,9 @@ impl<P: Protocol> Cell<P> {
             }
         };
         let mut oldest = None;
-        if lane_of::<P>(&envelope) == Lane::Ordinary && !self.has_room_beside(queue) {
+        if lane_of::<P>(&envelope) == Lane::Ordinary
+            && !self.has_room_beside(queue, self.mailbox.capacity())
+        {
             // Messages in the mailbox are older, and `make_room` drops those.
             if self.overflow.evicts() && self.mailbox.state.ordinary() == 0 {
                 oldest = queue.take_oldest();
@@ -180,18 +182,21 @@ impl<P: Protocol> Cell<P> {
 
     /// Parked and queued messages share the capacity, because a crash can leave both to the next
     /// activation. The mailbox is closed, so its count only falls.
-    fn has_room_beside(&self, queue: &Queue<P>) -> bool {
-        let capacity = self.mailbox.capacity();
+    fn has_room_beside(&self, queue: &Queue<P>, capacity: Option<usize>) -> bool {
         capacity.is_none_or(|capacity| self.mailbox.state.ordinary() + queue.ordinary < capacity)
     }
 
     /// Reserves a slot among the parked messages. A mailbox that drops messages refuses none, and so needs none.
-    pub(crate) fn reserve_parked(&self, state: &mut State) -> Result<(), Refused> {
+    pub(crate) fn reserve_parked(
+        &self,
+        state: &mut State,
+        slots: Option<usize>,
+    ) -> Result<(), Refused> {
         if self.overflow.drops() {
             return Ok(());
         }
         let queue = Queue::<P>::of(state);
-        if !self.has_room_beside(queue) {
+        if !self.has_room_beside(queue, slots) {
             return Err(Refused::Full);
         }
         queue.ordinary += 1;

@@ -182,8 +182,7 @@ impl<P: Protocol> Cell<P> {
         }
         // The relay's own mailbox applies the capacity to the senders. It may have accepted a window of messages
         // before it learns that `ready` holds a mailbox full of them, and one of those may release the others.
-        let may_grow = !self.overflow.drops() && !P::MAILBOX.is_lock_free();
-        let capacity = self.mailbox.capacity().filter(|_| may_grow);
+        let capacity = self.mailbox.capacity().filter(|_| !self.overflow.drops());
         let is_in_process = matches!(relay, Relay::SameSystem | Relay::SameProcess);
         let hosted = Hosted {
             actor: Arc::<Self>::downgrade(self),

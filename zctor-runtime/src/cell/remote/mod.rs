@@ -3,6 +3,8 @@
 //! Without the feature `extend` there are none, and the files `*_off.rs` let the kernel compile unchanged.
 
 #[cfg(feature = "extend")]
+pub(crate) mod credit_window;
+#[cfg(feature = "extend")]
 mod exit_report;
 #[cfg(feature = "extend")]
 pub(crate) mod feed;

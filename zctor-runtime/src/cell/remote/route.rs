@@ -9,8 +9,10 @@ use std::task::{Poll, Waker, ready};
 
 use crate::cell::Core;
 use crate::cell::ends::MessageEnd;
+use crate::cell::remote::credit_window::CreditWindow;
 use crate::cell::remote::feed::Feed;
 use crate::cell::remote::role::Role;
+use crate::cell::remote::route_calls::RelayReply;
 pub(crate) use crate::cell::remote::route_calls::{Caller, Command};
 use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
@@ -54,6 +56,8 @@ pub(crate) struct Proxy {
     /// The supervised child that passes its mail to this proxy, and counts its losses.
     pub(crate) relay: OnceLock<Weak<dyn AnyActor>>,
     pub(crate) feed: Feed,
+    /// None unless the senders wait for the mailbox of the actor.
+    pub(crate) window: Option<Arc<CreditWindow>>,
 }
 
 /// An ask that a route has taken. Its drop cancels the ask, unless that is answered.
@@ -69,13 +73,14 @@ impl Drop for Outstanding {
 }
 
 impl Proxy {
-    pub(crate) fn new(route: Arc<dyn AnyRoute>) -> Proxy {
+    pub(crate) fn new(route: Arc<dyn AnyRoute>, window: Option<Arc<CreditWindow>>) -> Proxy {
         Proxy {
             route,
             lost: Mutex::default(),
             has_lost: AtomicBool::new(false),
             relay: OnceLock::new(),
             feed: Feed::default(),
+            window,
         }
     }
 
@@ -118,6 +123,28 @@ impl Core {
         proxy.map(|it| it.route.command(command)).is_some()
     }
 
+    /// Sends a command that has an answer. Returns None if the route gives none.
+    pub(crate) async fn ask_route(
+        &self,
+        command: fn(RelayReply) -> Command<'static>,
+    ) -> Option<usize> {
+        let (sender, answer) = oneshot::async_channel();
+        self.command_remote(command(RelayReply::new(|it| drop(sender.send(it)))));
+        answer.await.ok()
+    }
+
+    /// Returns true if this is a proxy whose senders must wait for the mailbox of its actor.
+    pub(crate) fn lacks_credit(&self) -> bool {
+        let window = self.proxy().and_then(|proxy| proxy.window.as_ref());
+        window.is_some_and(|window| window.is_full()) && !self.is_ending()
+    }
+
+    fn spend_credit(&self) {
+        if let Some(window) = self.proxy().and_then(|proxy| proxy.window.as_ref()) {
+            window.spend();
+        }
+    }
+
     /// Sends a message that the mailbox has `refused` if this is a proxy, and else returns the
     /// refusal. Pending only with a `waker`, for a sender that may wait for room.
     pub(crate) fn send_remote(
@@ -129,6 +156,7 @@ impl Core {
     ) -> Poll<Result<Option<Outstanding>, Refused>> {
         let route = ready!(self.open_route(refused, caller, waker))?;
         let ask = route.send(slot, caller)?;
+        self.spend_credit();
         let ask = ask.filter(|_| matches!(caller, Caller::Asks(_)));
         let outstanding = |ask| Outstanding {
             route: Arc::clone(route),
@@ -171,6 +199,9 @@ impl Core {
     /// Checks that a tell that is not made yet can be sent, although the mailbox has `refused` it.
     pub(crate) fn admit_remote(&self, refused: Refused) -> Result<&Proxy, Refused> {
         let proxy = self.proxy().ok_or(refused)?;
+        if self.lacks_credit() {
+            return Err(Refused::Full);
+        }
         proxy.admit(self, Caller::Tells, None)?;
         Ok(proxy)
     }
@@ -182,6 +213,7 @@ impl Core {
             let kind = problem.failure_kind();
             self.command_remote(Command::Lost(message, kind, &problem.to_string()));
         }
+        self.spend_credit();
     }
 
     /// Lets the next tell to this proxy fail, because earlier ones were lost. The senders of a relay get no error.

@@ -1,5 +1,6 @@
 //! The values that a proxy passes to its route.
 
+use std::fmt;
 use std::time::Duration;
 
 use crate::exit::Exit;
@@ -72,13 +73,22 @@ pub enum Recall<'a> {
 }
 
 /// The reply channel of [`Command::Credit`] and [`Command::Status`].
-#[derive(Debug)]
-pub struct RelayReply(pub(crate) oneshot::Sender<usize>);
+pub struct RelayReply(Box<dyn FnOnce(usize) + Send + Sync>);
 
 impl RelayReply {
+    pub(crate) fn new(take: impl FnOnce(usize) + Send + Sync + 'static) -> RelayReply {
+        RelayReply(Box::new(take))
+    }
+
     /// Answers the relay. Does nothing if the relay has exited.
     pub fn send(self, answer: usize) {
-        let _ = self.0.send(answer);
+        (self.0)(answer);
+    }
+}
+
+impl fmt::Debug for RelayReply {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RelayReply").finish_non_exhaustive()
     }
 }
 

@@ -7,7 +7,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::cell::remote::route_calls::{Command, RelayReply};
+use crate::cell::remote::route_calls::Command;
 use crate::executor::deadline::Deadline;
 use crate::extend::remote::inlet::{CLOSED, Inlet, STALLED};
 use crate::messaging::handle::Handle;
@@ -105,12 +105,7 @@ impl Credit {
 
 /// Waits for room in the mailbox of `target`. Returns 0 if that is closed.
 async fn credit_of<P: Protocol>(target: Handle<P>) -> usize {
-    let (answer, credit) = oneshot::async_channel();
-    let cell = target.cell();
-    match cell.command_remote(Command::Credit(RelayReply(answer))) {
-        true => credit.await.unwrap_or(usize::MAX),
-        false => Inlet::of(&target).credit().await,
-    }
+    Inlet::of(&target).credit().await
 }
 
 /// Waits for a status of the mailbox of `target`.
@@ -121,9 +116,8 @@ fn until<P: Protocol>(target: Handle<P>, is_awaited: fn(usize) -> bool) -> Wait<
         // The deadlines of a terminated executor pass at once.
         while !executor.is_terminated() {
             Deadline::after(executor, INTERVAL).await;
-            let (answer, status) = oneshot::async_channel();
-            let status = match cell.command_remote(Command::Status(RelayReply(answer))) {
-                true => status.await.unwrap_or(CLOSED),
+            let status = match cell.is_proxy() {
+                true => cell.ask_route(Command::Status).await.unwrap_or(CLOSED),
                 false => Inlet::of(&target).status(),
             };
             if is_awaited(status) {

@@ -9,16 +9,18 @@ use std::time::Duration;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::flags::SHUTDOWN;
+use crate::cell::remote::credit_window::OVERSHOOT;
 use crate::cell::remote::hosted::Relay;
 use crate::cell::remote::route::{Caller, Command};
 use crate::cell::remote::route_calls::{Marks, Progress, Recall};
 use crate::extend::envelope::Envelope;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
+use crate::mailbox::state::MOST;
 use crate::messaging::handle::Handle;
-use crate::protocol::Protocol;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
+use crate::protocol::{Overflow, Protocol};
 use crate::util::catch_panic;
 use crate::util::platform::Instant;
 
@@ -42,7 +44,8 @@ impl<P: Protocol> Inlet<P> {
     /// # Errors
     ///
     /// Fails if the mailbox is full or closed. The message is then dropped, and the caller of an
-    /// ask gets the same error.
+    /// ask gets the same error. The mailbox of a remote enum with `overflow = wait` is full only at 1,000 times its capacity, because
+    /// its senders cannot wait here.
     pub fn deliver(
         &self,
         mut envelope: Envelope<P>,
@@ -51,7 +54,8 @@ impl<P: Protocol> Inlet<P> {
         if let Some(field) = P::deadline(&mut envelope) {
             *field = deadline;
         }
-        let Err((refused, envelope)) = self.0.deliver(envelope) else {
+        let delivered = self.0.deliver(envelope);
+        let Err((refused, envelope)) = delivered.or_else(|refusal| self.overshoot(refusal)) else {
             return Ok(());
         };
         let (mut slot, caller) = (Some(envelope), Caller::Relays(deadline));
@@ -64,17 +68,43 @@ impl<P: Protocol> Inlet<P> {
         Err(why)
     }
 
+    /// Accepts a message whose sender has had credit, although the mailbox is full by now.
+    #[cold]
+    fn overshoot(&self, refusal: (Refused, Envelope<P>)) -> Result<(), (Refused, Envelope<P>)> {
+        match (refusal, self.waiting_capacity()) {
+            // The closed mailbox of a proxy leads to its route.
+            ((Refused::Full, envelope), _) if self.0.is_proxy() => Err((Refused::Closed, envelope)),
+            ((Refused::Full, envelope), Some(capacity)) => {
+                let limit = capacity.saturating_mul(OVERSHOOT).min(MOST);
+                self.0.deliver_up_to(limit, envelope)
+            }
+            (refusal, _) => Err(refusal),
+        }
+    }
+
+    /// Returns the capacity of a mailbox that makes its senders wait, for [`waiting_proxy`](super::waiting_proxy).
+    #[doc(hidden)]
+    pub fn waiting_capacity(&self) -> Option<usize> {
+        let waits = match self.0.proxy() {
+            Some(proxy) => proxy.window.is_some(),
+            // Only the queue of a remote enum can grow past the capacity.
+            None => P::ZCTOR_NUMBERED && self.0.overflow == Overflow::Wait,
+        };
+        self.0.mailbox.capacity().filter(|_| waits)
+    }
+
     /// Waits until the mailbox has a free slot, and returns how many messages the mailbox can then
     /// accept: `usize::MAX` if it never refuses a message, and 0 if it is closed.
     pub fn credit(&self) -> impl Future<Output = usize> + Send + use<P> {
         let cell = Arc::clone(&self.0);
         async move {
-            if cell.proxy().is_none() && cell.refuses_mail() {
+            if cell.is_proxy() {
+                return cell.ask_route(Command::Credit).await.unwrap_or(usize::MAX);
+            }
+            if cell.refuses_mail() {
                 return 0;
             }
-            let (Some(room), None, false) =
-                (&cell.mailbox.room, cell.proxy(), cell.overflow.drops())
-            else {
+            let (Some(room), false) = (&cell.mailbox.room, cell.overflow.drops()) else {
                 return usize::MAX;
             };
             let mut ticket = scopeguard::guard(None, |ticket| {

@@ -38,7 +38,7 @@ pub use crate::protocol::exit_report::{ExitOrigin, ExitReport};
 #[doc(hidden)]
 pub use crate::cell::remote::route_calls::{Intake, Mark, Marks, Progress, Recall, Run};
 #[doc(hidden)]
-pub use crate::extend::proxy::RoutedAndKept;
+pub use crate::extend::proxy::{RoutedAndKept, waiting_proxy};
 #[doc(hidden)]
 pub use crate::extend::remote::kept::{Kept, KeptAsk, caller_waits};
 #[doc(hidden)]
