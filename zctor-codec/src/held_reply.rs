@@ -1,11 +1,12 @@
 //! [`HeldReply`]: the reply to an ask that has arrived as bytes.
 
-use std::any::Any;
+use std::any::{Any, type_name};
 use std::task::{Context, Poll, Waker};
 
+use zctor::Variant;
 use zctor::extend::guard::catch;
 use zctor::extend::remote::Actor;
-use zctor::extend::{Envelope, PendingReply, TypedPort, no_caller};
+use zctor::extend::{Envelope, PendingReply, TypedPort, error_text, no_caller};
 
 use crate::error::CodecError;
 use crate::remote::{PortSource, Remote};
@@ -47,6 +48,12 @@ impl HeldReply {
         self.0.encode(out)
     }
 
+    /// Takes the reply in place of [`encode`](HeldReply::encode). If it is the declared error of `variant`,
+    /// returns the text that a caller would see.
+    pub fn take_error(&mut self, variant: &Variant) -> Option<String> {
+        self.0.take_error(variant)
+    }
+
     /// Decodes the output of [`encode`](HeldReply::encode), and appends the decoded value to `out`.
     /// The result shows which value the caller would get.
     ///
@@ -65,6 +72,7 @@ impl HeldReply {
 
 trait AnyReply: Send {
     fn pending(&mut self) -> &mut dyn Any;
+    fn take_error(&mut self, variant: &Variant) -> Option<String>;
     fn encode(&mut self, out: &mut Vec<u8>) -> Result<(), CodecError>;
     fn reencode(&self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), CodecError>;
 }
@@ -77,6 +85,15 @@ struct TypedReply<T: TypedPort> {
 impl<T: TypedPort> AnyReply for TypedReply<T> {
     fn pending(&mut self) -> &mut dyn Any {
         &mut self.pending
+    }
+
+    fn take_error(&mut self, variant: &Variant) -> Option<String> {
+        match self.pending.poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(Ok(Err(error))) => {
+                Some(error_text(variant, &error, type_name::<T::Error>()))
+            }
+            _ => None,
+        }
     }
 
     fn encode(&mut self, out: &mut Vec<u8>) -> Result<(), CodecError> {

@@ -78,8 +78,8 @@ impl WalletActor for WalletState {
         self.cents
     }
 
-    // No caller waits for a tell or a timer, so a declared error would be discarded, and the money
-    // with it. After an undeclared error the message is tried again, and then kept as a dead letter.
+    // No caller waits for a tell or a timer, and a declared error would make it a dead letter
+    // immediately. After an undeclared error it is first tried again, and the balance may fall meanwhile.
     fn credit(&mut self, cents: u64, ctx: &mut Context<Wallet>) -> zctor::Result<()> {
         self.receive(cents, ctx)
             .map_err(|Overflow| "the balance would overflow")?;

@@ -4,9 +4,12 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use zctor::Variant;
 use zctor::extend::guard::plain;
+use zctor_codec::HeldReply;
 
 use super::staged::{Origin, Staged};
+use super::unawaited;
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Dead, Failure, Message, RunningOn, Write};
 use crate::base::backoff::Backoff;
@@ -16,7 +19,7 @@ use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
 use crate::format::body::{Body, marker};
 use crate::format::limits::check_size;
-use crate::format::messages::TakeReply;
+use crate::format::messages::take_readable;
 use crate::ops::parts::Parts;
 use crate::work::delivery::retries::{Retries, Setback};
 use crate::work::delivery::turn::{Disposition, Ticket};
@@ -58,7 +61,7 @@ pub(crate) struct StoredAttempt<'a> {
     has_row: bool,
 }
 
-/// The replacement for a message that has given up: an answer to its asker, or a dead letter. With both, an
+/// The replacement for a message that is gone: an answer to its asker, or a dead letter. With both, an
 /// operator could retry the letter after the asker's workflow has undone that step.
 pub(crate) enum Remains {
     Answer(Arc<[u8]>),
@@ -142,23 +145,27 @@ impl<'a> StoredAttempt<'a> {
         self.body.header.deadline.is_some_and(|end| end <= now)
     }
 
-    /// Returns the answer with the handler's reply, if the message wants one.
+    /// Returns the answer with the handler's reply if the message wants one, and otherwise the letter of a refusal.
     pub(crate) fn answer(
         &self,
-        take_reply: Option<TakeReply>,
-    ) -> Result<Option<Arc<[u8]>>, String> {
+        variant: &Variant,
+        reply: Option<HeldReply>,
+    ) -> Result<Option<Remains>, String> {
         if self.body.header.asker.is_none() {
-            return Ok(None);
+            let letter = |text: String| unawaited::letter(self.message, &text, self.engine.now());
+            return Ok(unawaited::refusal(variant, reply)
+                .map(letter)
+                .map(Remains::Letter));
         }
         // If the variant has become `#[internal]` since the request was stored, it has no reply port, so the reply
         // is `()`.
-        let reply = take_reply.map_or_else(|| Ok(UNIT_REPLY.to_vec()), |take| take())?;
+        let reply = reply.map_or_else(|| Ok(UNIT_REPLY.to_vec()), |it| take_readable(it)())?;
         let filled = self
             .body
             .fill(Ok(&reply))
             .ok_or("its continuation is damaged")?;
         check_size("the message with its outcome", filled.len())?;
-        Ok(Some(self.wrap(filled)))
+        Ok(Some(Remains::Answer(self.wrap(filled))))
     }
 
     fn wrap(&self, mut filled: Vec<u8>) -> Arc<[u8]> {
@@ -193,9 +200,18 @@ impl<'a> StoredAttempt<'a> {
             .failed(self.message, variant, &setback, self.engine.uptime());
     }
 
-    /// Stores the answer. No `max_backlog` refuses it, because its asker has limited the open asks.
-    pub(crate) fn send(&self, staged: &mut Staged, answer: Option<Arc<[u8]>>) {
-        if let Some(tell) = answer.and_then(|body| self.to_asker(body)) {
+    /// Stores the result of [`answer`](Self::answer).
+    pub(crate) fn send(&self, staged: &mut Staged, remains: Option<Remains>) {
+        match remains {
+            Some(Remains::Answer(answer)) => self.send_answer(staged, answer),
+            Some(Remains::Letter(letter)) => staged.keep_refusal(letter),
+            None => {}
+        }
+    }
+
+    /// No `max_backlog` refuses an answer, because its asker has limited the open asks.
+    fn send_answer(&self, staged: &mut Staged, answer: Arc<[u8]>) {
+        if let Some(tell) = self.to_asker(answer) {
             // The answer bypasses the size limit of `Staged::write`, as a receipt does. The transaction has been
             // checked already, so a refusal here would lose the answer unnoticed.
             staged
@@ -368,7 +384,7 @@ impl<'a> StoredAttempt<'a> {
     fn give_up(&self, staged: &mut Staged, attempts: u32, error: String) -> FailedAttempt {
         let (remains, failure) = self.conclude(attempts, error);
         match remains {
-            Remains::Answer(answer) => self.send(staged, Some(answer)),
+            Remains::Answer(answer) => self.send_answer(staged, answer),
             Remains::Letter(letter) => {
                 staged.note_dead_letter(&self.message.lane);
                 staged.write(Write::Dead(self.message.id, Some(letter)));
@@ -399,7 +415,7 @@ impl<'a> StoredAttempt<'a> {
             if self.body.header.deadline.is_some() {
                 // The dead letter has no deadline, because an operator's retry would otherwise miss the deadline
                 // again.
-                message.body = self.body.without_deadline();
+                message.body = self.body.for_retry();
             }
             let (error, at) = (error.clone(), self.engine.now());
             (

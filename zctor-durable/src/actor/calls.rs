@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use zctor::Variant;
 use zctor::extend::{NO_HANDLER, RouteError};
+use zctor_codec::HeldReply;
 
 use super::entity::{Entity, Loaded};
 use super::receipts::MAX_AHEAD;
@@ -12,13 +13,14 @@ use super::route;
 use super::shared::KindState;
 use super::staged::{Origin, Refusal};
 use super::typed::Typed;
+use super::unawaited;
 use crate::backend::records::{Receipt, Write};
 use crate::base::error::ErrorKind;
 use crate::base::time::millis;
 use crate::engine::call::route::{Access, Attempt, CallId, Miss, Replier};
 use crate::engine::transaction::Lost;
 use crate::format::limits::check_name;
-use crate::format::messages::TakeReply;
+use crate::format::messages::take_later;
 use crate::format::packed::repeats;
 
 /// The life of a receipt with an automatic ID. Only the handle that has made the ID repeats it.
@@ -65,7 +67,7 @@ impl Entity {
             Ok((body, decoded?))
         });
         match decoded {
-            Ok((body, take_reply)) => {
+            Ok((body, held)) => {
                 let attempt = Attempt {
                     tenure,
                     id: id.map(CallId::Given),
@@ -73,7 +75,7 @@ impl Entity {
                     body: body.into(),
                     caller,
                 };
-                self.handle_call(attempt, take_reply, typed).await;
+                self.handle_call(attempt, held, typed).await;
             }
             Err(error) => {
                 let miss = Miss::of(RouteError::MessageEncoding(error));
@@ -85,7 +87,7 @@ impl Entity {
     pub(super) async fn handle_call(
         &mut self,
         mut attempt: Attempt,
-        take_reply: Option<TakeReply>,
+        held: Option<HeldReply>,
         typed: &mut dyn Typed,
     ) {
         let variant = typed.variant();
@@ -96,7 +98,7 @@ impl Entity {
                 return self.refuse(variant, attempt.caller, Miss::Retryable(reason), typed);
             }
         };
-        let result = match self.answer(variant, &mut attempt, take_reply, typed).await {
+        let result = match self.answer(variant, &mut attempt, held, typed).await {
             Ok(()) => Ok(()),
             // A handler's failure may follow from changes that are not stored yet. Other errors do not.
             Err(Miss::Final(error @ RouteError::Rejected(_), kind)) => {
@@ -145,7 +147,7 @@ impl Entity {
         &mut self,
         variant: &Variant,
         attempt: &mut Attempt,
-        take_reply: Option<TakeReply>,
+        held: Option<HeldReply>,
         typed: &mut dyn Typed,
     ) -> Result<(), Miss> {
         let invalid = |error| Miss::of(RouteError::MessageEncoding(error));
@@ -184,13 +186,19 @@ impl Entity {
             return Err(Miss::Retryable("its caller has gone".to_owned()));
         }
         typed.staged().origin = id.as_ref().map(|id| Origin::Request(Arc::clone(id.text())));
-        let caller = attempt.caller.as_deref_mut();
-        let reply = self.transact(typed, || hold_reply(take_reply, caller));
-        let mut reply = reply.await.map_err(|refusal| match refusal {
+        let caller = attempt.caller.as_deref_mut().filter(|it| !it.is_tell());
+        let handled = self.transact(typed, || match caller {
+            Some(caller) => Ok((hold_reply(held, caller)?, None)),
+            None => Ok((Vec::new(), unawaited::refusal(variant, held))),
+        });
+        let (mut reply, refusal) = handled.await.map_err(|refusal| match refusal {
             Refusal::Invalid(error) | Refusal::NeedsNewer(error) => Miss::rejected(&error),
             Refusal::Unavailable(reason) => Miss::Retryable(reason),
             Refusal::Backlog(reason) => Miss::of(RouteError::Unavailable(reason)),
         })?;
+        if let Some(refusal) = refusal {
+            typed.staged().keep_refused_tell(&attempt.body, &refusal);
+        }
         #[cfg(feature = "test")]
         self.kind
             .parts
@@ -253,14 +261,11 @@ fn check_id(id: &str) -> Result<(), String> {
 
 /// Encodes the handler's reply, and decodes it for the caller. So the caller gets the same value as
 /// one that repeats the request, and a reply that cannot be stored fails before the commit.
-fn hold_reply(
-    take_reply: Option<TakeReply>,
-    caller: Option<&mut (dyn Replier + 'static)>,
-) -> Result<Vec<u8>, String> {
-    let (Some(take_reply), Some(caller)) = (take_reply, caller) else {
+fn hold_reply(reply: Option<HeldReply>, caller: &mut dyn Replier) -> Result<Vec<u8>, String> {
+    let Some(reply) = reply else {
         return Ok(Vec::new());
     };
-    let bytes = take_reply()?;
+    let bytes = take_later(reply)()?;
     let held = caller.hold(&bytes);
     held.map_err(|error| format!("its reply cannot be decoded: {error}"))?;
     Ok(bytes)

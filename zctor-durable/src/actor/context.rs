@@ -66,7 +66,8 @@ use crate::backend::records::Address;
 pub trait DurableContext<P: Protocol> {
     /// Stores a message to the actor with this key, which may be of another durable enum in the
     /// same store. The message is committed with this handler's changes, and is handled exactly
-    /// once. The tells from one key to another are handled in order. A reply is discarded.
+    /// once. The tells from one key to another are handled in order. A reply is discarded, but a
+    /// declared error makes the message a [dead letter](crate::DeadLetter).
     ///
     /// If the key or the message cannot be encoded and decoded, or if the receiver has reached its
     /// [`max_backlog`](crate::DurableBuilder::max_backlog), this handler's transaction fails when

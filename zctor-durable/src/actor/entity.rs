@@ -85,14 +85,14 @@ impl Entity {
         self.is_in_use |= !matches!(input, Input::Watched(..));
         match input {
             Input::Direct(id) => self.handle_direct(id, typed).await,
-            Input::Routed(attempt, take_reply, queued) => {
+            Input::Routed(attempt, reply, queued) => {
                 drop(queued);
-                self.handle_call(attempt, take_reply, typed).await;
+                self.handle_call(attempt, reply, typed).await;
             }
-            Input::Stored(ticket, take_reply) => {
-                self.handle_stored(ticket, take_reply, typed).await
+            Input::Stored(ticket, reply) => self.handle_stored(ticket, reply, typed).await,
+            Input::Step(outcome, handoff, reply) => {
+                self.handle_step(outcome, handoff, reply, typed).await
             }
-            Input::Step(outcome, handoff) => self.handle_step(outcome, handoff, typed).await,
             Input::Watched(run, take_reply) => self.handle_watched(run, take_reply, typed).await,
         }
         self.clearance.iter().for_each(Clearance::leave);

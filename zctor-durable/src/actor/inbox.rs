@@ -67,10 +67,9 @@ impl KeyedInbox {
             let bytes = Arc::clone(&ticket.message.body);
             let is_timer = ticket.message.lane.is_timer;
             let body = Body::parse(&bytes);
-            let actor = body.header.asker.is_some().then(|| mailbox.actor());
-            match mailbox.decode(body.message, actor, true) {
+            match mailbox.decode(body.message, Some(mailbox.actor()), true) {
                 Ok(reply) => {
-                    let input = Input::Stored(ticket, reply.map(messages::take_readable));
+                    let input = Input::Stored(ticket, reply);
                     let deliver = || mailbox.deliver(input);
                     // A message that is refused is dropped here, which is the user's code.
                     if !self.receive(body.message, is_timer, deliver) {
@@ -113,12 +112,12 @@ impl Askers for KeyedInbox {
         let message = Body::parse(&bytes).message;
         let cx = &mut Context::from_waker(Waker::noop());
         if mailbox.capacity().as_mut().poll(cx).is_ready()
-            && mailbox.decode(message, None, true).is_ok()
+            && let Ok(reply) = mailbox.decode(message, Some(mailbox.actor()), true)
             // An async handler acts on the world, so it must see no outcome that may be taken back.
             && !mailbox.variant().is_some_and(self.is_async)
         {
             self.receive(message, false, || {
-                mailbox.deliver(Input::Step(outcome, handoff))
+                mailbox.deliver(Input::Step(outcome, handoff, reply))
             });
         }
     }
@@ -133,7 +132,7 @@ impl Inbox for KeyedInbox {
             }
             // Only a call from another node has a limit on its memory.
             let reply = mailbox.decode(&attempt.body, Some(target), receiver.is_none())?;
-            Ok((mailbox, reply.map(messages::take_later)))
+            Ok((mailbox, reply))
         });
         match decoded {
             // The actor would refuse it too, but only after an activation or a handler that runs.
@@ -143,13 +142,13 @@ impl Inbox for KeyedInbox {
                     caller.settle(Err(Miss::Retryable(MOVING.to_owned())));
                 }
             }
-            Ok((mut mailbox, take_reply)) => {
+            Ok((mut mailbox, reply)) => {
                 let queued = match &attempt.id {
                     Some(CallId::Given(id)) => Some(self.kind.queued.add(key, id)),
                     _ => None,
                 };
                 let body = Arc::clone(&attempt.body);
-                let input = Input::Routed(attempt, take_reply, queued);
+                let input = Input::Routed(attempt, reply, queued);
                 // If the message is refused, the drop of the attempt tells its caller.
                 let deliver = || mailbox.deliver(input);
                 self.receive(&body, false, deliver);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use zctor::extend::{self, Envelope};
 use zctor::protocol_info::Protocol;
+use zctor_codec::HeldReply;
 
 use super::queued::Queued;
 use crate::backend::records::Message;
@@ -17,11 +18,11 @@ pub(crate) enum Input {
     /// A call as a handle has sent it, with the caller's port and the value of `.id(…)`.
     Direct(Option<Arc<str>>),
     /// One attempt of a call through the router. The message's port holds the reply back.
-    Routed(Attempt, Option<TakeReply>, Option<Queued>),
-    /// The port of a stored ask holds its reply back too.
-    Stored(Ticket, Option<TakeReply>),
+    Routed(Attempt, Option<HeldReply>, Option<Queued>),
+    /// The port of a stored message holds its reply back too, even if only a refusal will be kept.
+    Stored(Ticket, Option<HeldReply>),
     /// The outcome of a job that is not stored.
-    Step(Message, Handoff),
+    Step(Message, Handoff, Option<HeldReply>),
     Watched(Run, TakeReply),
 }
 

@@ -32,5 +32,6 @@ mod step;
 mod stored;
 pub(crate) mod traits;
 pub(crate) mod typed;
+pub(crate) mod unawaited;
 pub(crate) mod undecoded;
 mod watched;

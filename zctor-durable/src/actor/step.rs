@@ -5,6 +5,8 @@
 
 use std::sync::Arc;
 
+use zctor_codec::HeldReply;
+
 use super::attempts::StoredAttempt;
 use super::entity::Entity;
 use super::staged::Refusal;
@@ -18,6 +20,7 @@ impl Entity {
         &mut self,
         outcome: Message,
         handoff: Handoff,
+        reply: Option<HeldReply>,
         typed: &mut dyn Typed,
     ) {
         let (parts, tenure) = (Arc::clone(&self.kind.parts), Arc::clone(&handoff.tenure));
@@ -37,7 +40,10 @@ impl Entity {
         let attempt = StoredAttempt::of_step(&outcome, &tenure, &parts);
         typed.staged().origin = Some(attempt.origin());
         typed.staged().put_timer(marker, None);
-        let handled = self.transact(typed, || Ok(())).await;
+        let handled = self
+            .transact(typed, || attempt.answer(variant, reply))
+            .await;
+        let handled = handled.map(|remains| attempt.send(typed.staged(), remains));
 
         let writes = &mut typed.staged().changes.writes;
         // `cancel_job` has found this job in the store, but a job that has finished keeps its outcome.

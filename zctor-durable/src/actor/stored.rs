@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use zctor::Variant;
+use zctor_codec::HeldReply;
 
 use super::attempts::{FailedAttempt, StoredAttempt};
 use super::entity::Entity;
@@ -11,7 +12,6 @@ use super::typed::Typed;
 use crate::backend::records::StateRow;
 use crate::engine::call::route::Miss;
 use crate::format::body::marker;
-use crate::format::messages::TakeReply;
 use crate::ops::admin::letters::retried_timer;
 use crate::work::delivery::turn::{Disposition, Ticket, UncountedFailure};
 
@@ -20,7 +20,7 @@ impl Entity {
     pub(super) async fn handle_stored(
         &mut self,
         ticket: Ticket,
-        take_reply: Option<TakeReply>,
+        reply: Option<HeldReply>,
         typed: &mut dyn Typed,
     ) {
         let variant = typed.variant();
@@ -80,7 +80,7 @@ impl Entity {
                 if let Some(request) = attempt.body.header.answers {
                     typed.staged().put_timer(marker(request), None);
                 }
-                let answer = || attempt.answer(take_reply);
+                let answer = || attempt.answer(variant, reply);
                 match self.transact(typed, answer).await {
                     Ok(answer) => {
                         attempt.send(typed.staged(), answer);

@@ -19,7 +19,6 @@ use super::traits::DurableActor;
 use crate::backend::records::{Address, StateRow};
 use crate::format::bounds::{DurableKey, DurableState};
 use crate::format::json::{self, Kept, Unstorable};
-use crate::format::messages::{self, TakeReply};
 use crate::rows::fill::{self, Compute};
 use crate::rows::view;
 
@@ -55,7 +54,7 @@ pub(super) trait Typed: Send {
     fn is_async(&self) -> bool;
     fn message(&mut self) -> &mut dyn AnyMessage;
     /// Replaces the message with one whose port holds the reply back.
-    fn decode_message(&mut self, body: &[u8]) -> Result<Option<TakeReply>, String>;
+    fn decode_message(&mut self, body: &[u8]) -> Result<Option<HeldReply>, String>;
     /// Consumes the message.
     fn call_handler(&mut self) -> Handling<'_>;
 }
@@ -139,11 +138,11 @@ where
         &mut self.message
     }
 
-    fn decode_message(&mut self, body: &[u8]) -> Result<Option<TakeReply>, String> {
+    fn decode_message(&mut self, body: &[u8]) -> Result<Option<HeldReply>, String> {
         let actor = Actor::of(&self.ctx.handle());
         let (envelope, reply) = HeldReply::decode_message::<P>(body, Some(actor), true)?;
         self.message = TypedMessage::new(envelope);
-        Ok(reply.map(messages::take_later))
+        Ok(reply)
     }
 
     fn call_handler(&mut self) -> Handling<'_> {

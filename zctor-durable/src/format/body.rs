@@ -95,8 +95,9 @@ impl<'a> Body<'a> {
         bytes.into()
     }
 
-    /// Returns the bytes of its dead letter. A job keeps its name, so it can be cancelled after a retry.
-    pub(crate) fn without_deadline(&self) -> Arc<[u8]> {
+    /// Returns the bytes of a dead letter without a deadline or a request. A job keeps its name, so it can be
+    /// cancelled after a retry.
+    pub(crate) fn for_retry(&self) -> Arc<[u8]> {
         if self.header.name.is_none() {
             return self.message.into();
         }
@@ -177,7 +178,7 @@ mod tests {
         let mut job = Body::parse(b"job");
         job.header.deadline = Some(WallTime(7));
         job.header.name = Some("a".to_owned());
-        let bytes = job.without_deadline();
+        let bytes = job.for_retry();
         let letter = Body::parse(&bytes);
         assert!(letter.header.deadline.is_none());
         assert_eq!(letter.header.name, job.header.name);

@@ -8,7 +8,6 @@ use zctor::extend::remote::Actor;
 use zctor::extend::{self, Envelope};
 use zctor_codec::{CodecError, HeldReply, Remote, TypeNames, record_type_names};
 
-use super::body::Body;
 use super::limits::check_size;
 use super::packed::{self, Frame, Source};
 
@@ -204,16 +203,6 @@ pub(crate) fn decode<P: Remote>(
 ) -> Result<(Envelope<P>, Option<TakeReply>), String> {
     let (envelope, reply) = receive::<P>(bytes, actor, true)?;
     Ok((envelope, reply.map(take_later)))
-}
-
-/// Decodes a stored message. If it wants an answer, its reply is held back for `actor`.
-pub(crate) fn decode_stored<P: Remote>(
-    body: &Body<'_>,
-    actor: impl FnOnce() -> Actor,
-) -> Result<(Envelope<P>, Option<TakeReply>), String> {
-    let actor = body.header.asker.is_some().then(actor);
-    let (envelope, reply) = receive::<P>(body.message, actor, true)?;
-    Ok((envelope, reply.map(take_readable)))
 }
 
 /// Takes the reply to a stored ask. It gets marks, because it becomes a part of a message.

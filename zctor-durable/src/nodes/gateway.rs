@@ -66,6 +66,7 @@ impl GatewayActor for GatewayState {
             caller: Some(Box::new(Forwarded {
                 node: Arc::clone(&self.0),
                 bytes,
+                is_tell: request.is_tell,
                 reply: Some(reply),
                 held: Bytes::new(),
             })),
@@ -190,6 +191,7 @@ impl Drop for WatchReply {
 struct Forwarded {
     node: Arc<Node>,
     bytes: usize,
+    is_tell: bool,
     reply: Option<Reply<Answer>>,
     held: Bytes,
 }
@@ -197,6 +199,10 @@ struct Forwarded {
 impl Replier for Forwarded {
     fn is_withdrawn(&self) -> bool {
         !self.reply.as_ref().is_some_and(Reply::is_awaited)
+    }
+
+    fn is_tell(&self) -> bool {
+        self.is_tell
     }
 
     fn hold(&mut self, reply: &[u8]) -> Result<(), String> {

@@ -200,6 +200,7 @@ impl Router {
         let request = Request {
             is_id_automatic: matches!(id, Some(CallId::Automatic(_))),
             id: id.map(|id| id.text().to_string()),
+            is_tell: open.call.caller.is_none(),
             doubt: open.doubt().map(|age| millis(age).unsigned_abs()),
             ..Request::new(to, (owner.node, epoch), body)
         };
@@ -281,6 +282,10 @@ impl Here {
 impl Replier for Here {
     fn is_withdrawn(&self) -> bool {
         self.1.as_ref().is_none_or(OpenCall::is_withdrawn)
+    }
+
+    fn is_tell(&self) -> bool {
+        self.1.as_ref().is_some_and(|it| it.call.caller.is_none())
     }
 
     fn waits_for(&self, actor: &Actor) {

@@ -199,6 +199,9 @@ pub(super) struct Request {
     pub(super) body: Bytes,
     /// Always true. It asks for `RejectedAs` and `UnavailableAs`, which a receiver need not send without it.
     pub(super) knows_codes: bool,
+    /// True if no caller gets the reply, so that the owner must keep a refusal.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_tell: bool,
 }
 
 impl Request {
@@ -214,6 +217,7 @@ impl Request {
             doubt: None,
             body,
             knows_codes: true,
+            is_tell: false,
         }
     }
 }

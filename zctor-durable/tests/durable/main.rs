@@ -42,6 +42,7 @@ mod support;
 mod tells;
 mod timers;
 mod transactions;
+mod unawaited;
 mod unknown_fields;
 mod upgrades;
 mod values;

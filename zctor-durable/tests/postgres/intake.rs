@@ -67,6 +67,13 @@ fn line((sql, parameter): (&str, Vec<u8>)) -> String {
     format!("{sql}\t{hex}")
 }
 
+/// Returns the statement of a message, with its parameter as a literal.
+fn insert<P>(message: Enqueue<P>) -> String {
+    let line = line(message.to_sql().unwrap());
+    let (sql, hex) = line.split_once('\t').unwrap();
+    sql.replace("$1", &format!("'\\x{hex}'")) + ";"
+}
+
 fn printing(url: &str, printer: &PrinterState) -> Node {
     let node = Node::start(url);
     Printer::worker(&node.store, printer.clone())
@@ -286,9 +293,7 @@ fn missing_right_on_the_intake_is_reported_and_loses_no_job() {
     print(&node, 1).wait().unwrap();
     print(&node, 2).id(2).wait().unwrap();
     server.sql("REVOKE DELETE ON zctor.zctor_intake FROM service");
-    let insert = line(print(&node, 3).to_sql().unwrap());
-    let (sql, hex) = insert.split_once('\t').unwrap();
-    server.sql(&sql.replace("$1", &format!("'\\x{hex}'")));
+    server.sql(&insert(print(&node, 3)));
     wait_until("the problem is reported", || {
         // Other commits do not fail with the table.
         node.deposit("a", 1);
@@ -455,4 +460,31 @@ fn locked_receipt_or_refused_message_delays_only_its_own_key() {
     wait_until_all_is_handled(&server);
     assert_eq!(lines("locked"), Vec::from_iter(0..12));
     assert_eq!(lines("refused"), later);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn refusal_that_nobody_awaits_is_a_dead_letter() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let node = printing(&server.url(), &PrinterState::in_folder(&folder));
+    let transfer = || Wallet::Transfer {
+        to: "b".to_owned(),
+        cents: 1,
+    };
+    server.sql(&insert(node.store.tell("a", transfer())));
+    server.sql(&insert(node.store.job::<Printer>().decline()));
+    node.wallets.get("a").tell(transfer()).unwrap();
+    let letters = || node.store.dead_letters(None, 9).wait().unwrap();
+    wait_until("all are letters", || letters().len() == 3);
+    node.deposit("a", 2);
+    for letter in letters() {
+        let is_job = letter.kind == "Printer";
+        has(
+            &letter.error,
+            &[if is_job { "no paper" } else { "Overdrawn" }],
+        );
+        assert!(node.store.retry_dead_letter(letter.id).wait().unwrap());
+    }
+    wait_until_all_is_handled(&server);
+    assert_eq!((node.balance("b"), letters().len()), (2, 1));
 }

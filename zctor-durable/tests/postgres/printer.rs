@@ -14,6 +14,8 @@ pub enum Printer {
     Print(u32),
     /// Prints, and then blocks a thread while the `gate` is locked.
     Jam(u32),
+    #[reply((), error = String)]
+    Decline,
 }
 
 #[derive(Clone)]
@@ -56,6 +58,10 @@ impl PrinterState {
 impl PrinterActor for PrinterState {
     fn print(&self, number: u32, ctx: &mut Context<Printer>) {
         self.note(number, ctx);
+    }
+
+    fn decline(&self) -> Result<(), String> {
+        Err("no paper".to_owned())
     }
 
     async fn jam(&self, number: u32, ctx: &mut Context<Printer>) {

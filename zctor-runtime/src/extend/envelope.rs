@@ -1,6 +1,10 @@
 //! Messages as they are queued.
 
+use std::any::Any;
+
+use crate::exit::poll_errors::{AnyError, Declared};
 use crate::messaging::ask::Ask;
+use crate::messaging::ask_error::name::name_of_any;
 use crate::messaging::handle::{Handle, tell};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::{Attachment, Kind, Protocol, Variant, declared_errors};
@@ -22,6 +26,18 @@ pub fn envelope<P: Protocol>(message: P) -> Envelope<P> {
 #[doc(hidden)]
 pub fn register_errors<P: Protocol>() {
     declared_errors::register::<P>();
+}
+
+/// Returns the text that a caller would see for this declared error of `variant`, whose type has this name.
+#[doc(hidden)]
+#[must_use]
+pub fn error_text(variant: &Variant, error: &dyn Any, type_name: &str) -> String {
+    let text_of = variant.error_text();
+    match text_of.and_then(|text_of| text_of(AnyError::Declared(error))) {
+        Some(Declared::Debug(error)) => name_of_any(Some(error), type_name),
+        Some(error) => error.to_string(),
+        None => name_of_any(None, type_name),
+    }
 }
 
 /// Queues an envelope like [`Handle::tell`]. Returns false if it was refused, and is dropped.

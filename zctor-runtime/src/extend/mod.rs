@@ -135,7 +135,7 @@ pub use crate::executor::blocking_work::BlockingWork;
 pub use crate::extend::applier::Applier;
 pub use crate::extend::context::{data, direct_call, effects, set_effects};
 pub use crate::extend::envelope::{
-    Envelope, attachment, deliver, envelope, register_errors, unsent, variant,
+    Envelope, attachment, deliver, envelope, error_text, register_errors, unsent, variant,
 };
 pub use crate::extend::handler::{Handler, call_handler, inspect, is_async};
 pub use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};

@@ -361,8 +361,8 @@ impl<P: Protocol, T, E> Job<'_, P, T, E> {
         self.0.then(continuation);
     }
 
-    /// Stores the job with this handler's changes, and discards its reply or declared error. If it gives
-    /// up, it becomes a [dead letter](crate::Store::dead_letters), whose retry has no deadline.
+    /// Stores the job with this handler's changes, and discards its reply. If it gives up or returns its declared
+    /// error, it becomes a [dead letter](crate::Store::dead_letters), whose retry has no deadline.
     pub fn detach(self) {
         let Request(asker, outgoing) = self.0;
         (asker.send)(asker.ctx, outgoing);

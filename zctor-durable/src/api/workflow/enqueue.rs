@@ -25,8 +25,8 @@ impl Store {
     /// Begins a job for a worker. Call the method of a message on the result, and await the [`Enqueue`] that it
     /// returns: `store.job::<Mail>().deliver(to).await?`.
     ///
-    /// This node need not run the worker. The job is detached: its reply or declared error is discarded, and if it
-    /// gives up, it becomes a [dead letter](Store::dead_letters). In a durable handler use
+    /// This node need not run the worker. The job is detached: its reply is discarded, and if it gives up or returns
+    /// its declared error, it becomes a [dead letter](Store::dead_letters). In a durable handler use
     /// [`ctx.job`](crate::WorkflowContext::job), which is committed with the handler's changes.
     #[doc(alias = "enqueue")]
     #[doc(alias = "perform_later")]
@@ -35,7 +35,8 @@ impl Store {
     }
 
     /// Begins a stored tell to the durable actor with this key. Await the result, or put it
-    /// [into your own transaction](Enqueue::to_sql). The tell is handled exactly once, and a reply is discarded.
+    /// [into your own transaction](Enqueue::to_sql). The tell is handled exactly once. A reply is discarded, but a
+    /// declared error makes the tell a [dead letter](Store::dead_letters).
     ///
     /// The tells that one process awaits one after another reach a key in order. So do the tells of one transaction,
     /// and of transactions that do not overlap, unless the server's clock is set back between them. Only an awaited

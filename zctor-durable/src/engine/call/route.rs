@@ -163,6 +163,11 @@ pub(crate) fn answer(caller: WaitingCaller, result: Result<(), Miss>) {
 pub(crate) trait Replier: Send {
     fn is_withdrawn(&self) -> bool;
 
+    /// Returns true if the call is an untyped tell, so that no caller gets its reply.
+    fn is_tell(&self) -> bool {
+        false
+    }
+
     /// Shows the deadlock detector the actor to which the attempt goes. The default is for a caller
     /// on another node, or one that has asked the actor itself.
     fn waits_for(&self, _actor: &Actor) {}

@@ -1,4 +1,4 @@
-//! Stored messages whose handlers have failed too often.
+//! Messages whose handlers have failed too often, or have refused them.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
@@ -15,9 +15,11 @@ use crate::engine::transaction::{Lost, Transaction};
 use crate::format::body::{Body, marker};
 use crate::work::intake::rows::TABLE;
 
-/// A stored tell, timer, outcome or detached job that is not tried any more, because its handler has failed
-/// [`max_attempts`](crate::DurableBuilder::max_attempts) times, or keeps ending the process. See
-/// [`Store::dead_letters`](crate::Store::dead_letters).
+/// A tell, timer, outcome or detached job that is not tried any more, because its handler has failed
+/// [`max_attempts`](crate::DurableBuilder::max_attempts) times, keeps ending the process, or has refused it with its
+/// declared error. See [`Store::dead_letters`](crate::Store::dead_letters).
+///
+/// The changes of a handler that has refused are committed, and a retry runs that handler again.
 ///
 /// # Examples
 ///
@@ -74,7 +76,7 @@ pub struct DeadLetter {
     /// The sender of a tell as `kind/key`, or `None` for a timer. A message from outside of a handler has a name
     /// without a `/`, such as `store.job`.
     pub sender: Option<String>,
-    /// The number of failed attempts.
+    /// The number of attempts that have failed or were refused.
     pub attempts: u32,
     /// The error of the last attempt.
     pub error: String,

@@ -3,7 +3,7 @@
 mod conversions;
 pub(super) mod count;
 pub(super) mod details;
-mod name;
+pub(crate) mod name;
 pub(crate) mod passing_on;
 #[cfg(feature = "extend")]
 mod routed;

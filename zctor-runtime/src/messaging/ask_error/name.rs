@@ -5,8 +5,14 @@ use std::fmt::Debug;
 
 /// Returns the name of the variant or struct with which the `Debug` of `error` begins, or else the name of its type.
 pub(super) fn name_of<E: Debug>(error: &E) -> String {
-    leading_name(&format!("{error:?}"))
-        .unwrap_or_else(|| short(type_name::<E>()))
+    name_of_any(Some(error), type_name::<E>())
+}
+
+/// Like [`name_of`], for an error that may have no `Debug`.
+pub(crate) fn name_of_any(error: Option<&dyn Debug>, type_name: &str) -> String {
+    let debug = error.map(|error| format!("{error:?}"));
+    (debug.as_deref().and_then(leading_name))
+        .unwrap_or_else(|| short(type_name))
         .to_owned()
 }
 

@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::ending;
-use crate::actor::attempts::{FailedAttempt, StoredAttempt, stored_error};
+use crate::actor::attempts::{FailedAttempt, Remains, StoredAttempt, stored_error};
 use crate::actor::shared::KindState;
 use crate::actor::staged::Staged;
+use crate::actor::unawaited;
 use crate::backend::jobs::NodeSet;
 use crate::backend::jobs::change::Action;
 use crate::backend::lookup::{Listed, Lookup};
@@ -162,14 +163,17 @@ impl<'a> JobAttempt<'a> {
         Action::Record(Some(self.claim.released(due)))
     }
 
-    pub(super) fn succeed(&mut self, answer: Option<Arc<[u8]>>) -> Action {
+    pub(super) fn succeed(&mut self, remains: Option<Remains>) -> Action {
         self.has_succeeded = true;
         self.claim.note_attempt(true);
         self.report(None);
-        Action::Finish {
-            answer: answer.and_then(|body| self.stored.to_asker(body)),
-            dead: None,
+        if let (Some(Remains::Letter(letter)), Some(job)) = (&remains, self.variant) {
+            let (kind, error) = (&self.policy.kind, &letter.error);
+            let name = kind.traffic.protocol;
+            let text = format!("worker {name} has made the job `{job}` a dead letter: {error}");
+            unawaited::report(&kind.engine, &text);
         }
+        ending::finish(&self.stored, remains)
     }
 
     pub(super) fn fail(

@@ -24,11 +24,17 @@ pub(super) fn conclude(
         tenure.doubt_up_to(job.message.id);
     }
     let (remains, failure) = stored.conclude(attempts, error);
+    (finish(stored, Some(remains)), failure)
+}
+
+/// Returns the write that replaces a job with its remains.
+pub(super) fn finish(stored: &StoredAttempt<'_>, remains: Option<Remains>) -> Action {
     let (answer, dead) = match remains {
-        Remains::Answer(body) => (stored.to_asker(body), None),
-        Remains::Letter(letter) => (None, Some(Box::new(letter))),
+        Some(Remains::Answer(body)) => (stored.to_asker(body), None),
+        Some(Remains::Letter(letter)) => (None, Some(Box::new(letter))),
+        None => (None, None),
     };
-    (Action::Finish { answer, dead }, failure)
+    Action::Finish { answer, dead }
 }
 
 /// Notes a result for the health report, and logs a failure. `variant` is None if it is not known.

@@ -85,25 +85,25 @@ where
             return action;
         }
         let mut applier = Applier::<W>::new(&self.system, W::NAME);
-        let (job, take_reply) =
-            match messages::decode_stored::<W>(&attempt.stored.body, || applier.actor()) {
-                Ok(decoded) => decoded,
-                Err(error) => return attempt.set_aside(&error),
-            };
-        let variant = extend::variant::<W>(&job).name();
+        let message = attempt.stored.body.message;
+        let (job, reply) = match messages::receive::<W>(message, Some(applier.actor()), true) {
+            Ok(decoded) => decoded,
+            Err(error) => return attempt.set_aside(&error),
+        };
+        let variant = extend::variant::<W>(&job);
         let mut job = Unhandled(Some(job));
-        if let Some(action) = attempt.check_start(variant) {
+        if let Some(action) = attempt.check_start(variant.name()) {
             return action;
         }
-        let (mut metered, staged) = (attempt.meter(variant), attempt.staged());
+        let (mut metered, staged) = (attempt.meter(variant.name()), attempt.staged());
         let handler = async { self.call(job.take(), &mut applier, staged).await };
         let Some(handled) = attempt.claim.run(handler).await else {
             return attempt.release();
         };
-        match handled.and_then(|()| Ok(attempt.stored.answer(take_reply)?)) {
-            Ok(answer) => {
+        match handled.and_then(|()| Ok(attempt.stored.answer(variant, reply)?)) {
+            Ok(remains) => {
                 metered.end(false);
-                attempt.succeed(answer)
+                attempt.succeed(remains)
             }
             // The actors that it calls may have stopped already.
             Err(Failed { delay: None, .. }) if self.system.is_shutting_down() => {
