@@ -120,7 +120,10 @@ impl Batch {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.rows() == 0 && self.changes.is_empty() && self.marks.is_empty()
+        self.rows() == 0
+            && self.admissions.is_empty()
+            && self.changes.is_empty()
+            && self.marks.is_empty()
     }
 
     /// Returns the tells and timers that it adds or changes, including those that the database may skip.

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 
 use super::Answer;
 use super::records::{Address, Dead, KEYS_OF_A_ROW, Message, Receipt};
@@ -57,11 +59,11 @@ pub(crate) struct IntakePage {
 
 #[derive(Debug, Default)]
 pub(crate) struct Admission {
-    /// The rows of the [`IntakeTable`] that this deletes. If one is gone or locked, the batch skips all of its
-    /// admissions that have rows.
+    /// The rows of the [`IntakeTable`] that this deletes. If one is gone or locked, or if the receipt of one of the
+    /// `messages` exists, the batch skips all of its admissions that have rows.
     pub(crate) rows: Vec<Vec<u8>>,
     pub(crate) messages: Vec<Admitted>,
-    /// The letters of rows that are no entries.
+    /// The letters of rows that are no entries, or whose IDs were used for other messages.
     pub(crate) dead: Vec<Dead>,
 }
 
@@ -78,15 +80,29 @@ pub(crate) struct Once {
     pub(crate) of: Address,
     pub(crate) id: Arc<str>,
     pub(crate) expires: WallTime,
+    /// Identifies the message: see `work/intake/ids.rs`.
+    pub(crate) fingerprint: Arc<[u8]>,
+    pub(crate) is_new: AtomicBool,
 }
 
 impl Once {
-    pub(super) fn receipt(&self, message: &Message) -> Receipt {
+    pub(crate) fn receipt(&self, message: &Message) -> Receipt {
         Receipt {
             digest: message.id.0,
-            reply: Arc::default(),
+            reply: Arc::clone(&self.fingerprint),
             expires: self.expires,
         }
+    }
+
+    /// Notes whether an attempt of the commit has stored this receipt.
+    pub(super) fn set_verdict(&self, is_new: bool) {
+        self.is_new.store(is_new, SeqCst);
+    }
+
+    /// Returns true if the commit of an awaited message, which has landed, is known to have stored this receipt. That
+    /// is not known if its answer was lost.
+    pub(crate) fn is_known_new(&self) -> bool {
+        self.is_new.load(SeqCst)
     }
 }
 

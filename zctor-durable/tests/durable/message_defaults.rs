@@ -222,3 +222,20 @@ fn id_repeated_by_another_release_gets_the_first_reply_only_for_the_default() {
         fails_with(till.pay(with_tip(7)).id("old").await, &reused);
     });
 }
+
+#[test]
+fn job_that_another_release_repeats_is_no_reuse_of_its_id() {
+    on_file(async |rig| {
+        let store = rig.open().await;
+        let old = |id| store.job::<old::Mirror>().echo(OLD).id(id);
+        let new = |id, tip| store.job::<new::Mirror>().echo(with_tip(tip)).id(id);
+        for id in ["old first", "new first"] {
+            if id == "old first" {
+                old(id).await.unwrap();
+            }
+            new(id, 0).await.unwrap();
+            old(id).await.unwrap();
+            fails_with(new(id, 7).await, &["used for another message"]);
+        }
+    });
+}

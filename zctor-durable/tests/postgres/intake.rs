@@ -6,8 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
-use zctor_durable::Enqueue;
 use zctor_durable::prelude::*;
+use zctor_durable::{Enqueue, ErrorKind};
 use zctor_rig::{Bouncer, Folder, Server, sqlx_program, url_as, wait_until};
 
 use crate::notebook::{Notebook, NotebookState, World};
@@ -110,12 +110,12 @@ fn job_runs_only_if_its_transaction_commits_and_however_late() {
     let serializable = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
     late.run(serializable)
         .add(print(&node, 1))
-        .add(print(&node, 2).id("same"));
+        .add(print(&node, 4).id("same"));
     other.add(print(&node, 3).id("free")).run("rollback");
     other
         .run(serializable)
         .add(print(&node, 4).id("same"))
-        .add(print(&node, 5).id("same"));
+        .add(print(&node, 4).id("same"));
     other
         .add(print(&node, 6).id("free").after(Duration::from_secs(2)))
         .run("commit");
@@ -124,7 +124,7 @@ fn job_runs_only_if_its_transaction_commits_and_however_late() {
     assert_eq!(printer.numbers(), [4, 6]);
 
     late.run("commit");
-    print(&node, 7).id("same").wait().unwrap();
+    print(&node, 4).id("same").wait().unwrap();
     wait_until_all_is_handled(&server);
     assert_eq!(printer.numbers(), [1, 4, 6]);
 
@@ -487,4 +487,77 @@ fn refusal_that_nobody_awaits_is_a_dead_letter() {
     }
     wait_until_all_is_handled(&server);
     assert_eq!((node.balance("b"), letters().len()), (2, 1));
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn other_message_with_a_used_id_is_an_error_or_from_a_transaction_a_dead_letter() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let printer = PrinterState::in_folder(&folder);
+    let node = printing(&server.url(), &printer);
+    let job = |number, id| print(&node, number).id(id);
+    let deposit = |cents| node.store.tell("k", Wallet::Deposit { cents }).id("a");
+    job(1, "a").wait().unwrap();
+    job(1, "a").wait().unwrap();
+    assert_eq!(job(2, "a").wait().unwrap_err().kind(), ErrorKind::ReusedId);
+    // A page that has only a repetition.
+    server.sql(&insert(job(1, "a")));
+    wait_until_all_is_handled(&server);
+
+    let later = job(3, "a").after(Duration::from_secs(9_999));
+    let jobs = [later, job(4, "b"), job(4, "b"), job(5, "b")].map(insert);
+    server.sql(&(jobs.concat() + &[10, 10, 20].map(deposit).map(insert).concat()));
+    wait_until_all_is_handled(&server);
+    assert_eq!((printer.numbers(), node.balance("k")), (vec![1, 4], 10));
+    assert_eq!(job(5, "b").wait().unwrap_err().kind(), ErrorKind::ReusedId);
+    let letters = node.store.dead_letters(None, 9).wait().unwrap();
+    assert_eq!(letters.len(), 3);
+    for letter in letters {
+        has(&letter.error, &["used for another message"]);
+        assert!(node.store.retry_dead_letter(letter.id).wait().unwrap());
+    }
+    wait_until_all_is_handled(&server);
+    assert_eq!(
+        (printer.numbers(), node.balance("k")),
+        (vec![1, 3, 4, 5], 30)
+    );
+
+    // Release 0.1.7 replaces an expired receipt in this way, and leaves its fingerprint.
+    server.sql("UPDATE zctor.zctor_receipts SET digest = digest + 1");
+    job(6, "a").wait().unwrap();
+    server.sql(&insert(job(7, "b")));
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [1, 3, 4, 5]);
+    assert_eq!(node.store.dead_letters(None, 9).wait().unwrap(), []);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn id_that_is_used_between_the_read_and_the_commit_of_a_page_gives_a_dead_letter() {
+    let (server, folder) = (Server::start(), Folder::new());
+    let printer = PrinterState::in_folder(&folder);
+    let node = printing(&server.url(), &printer);
+    print(&node, 1).id("a").wait().unwrap();
+    server.sql("CREATE TABLE away AS TABLE zctor.zctor_receipts; DELETE FROM zctor.zctor_receipts");
+    // The receipt returns in a transaction that ends when the commit of the page waits for it.
+    let other_node = "DO $$ BEGIN INSERT INTO zctor.zctor_receipts TABLE away;
+        WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND locktype = 'transactionid') LOOP
+            ASSERT clock_timestamp() < now() + interval '100 s', 'nothing has waited for the receipt';
+            PERFORM pg_sleep(0.01);
+        END LOOP;
+    END $$";
+    let sleepers = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+    let jobs = [
+        print(&node, 2).id("a"),
+        print(&node, 3).id("b"),
+        print(&node, 4),
+    ];
+    std::thread::scope(|scope| {
+        scope.spawn(|| server.sql(other_node));
+        wait_until("the receipt is inserted", || server.sql(sleepers) == "1");
+        server.sql(&jobs.map(insert).concat());
+    });
+    wait_until_all_is_handled(&server);
+    assert_eq!(printer.numbers(), [1, 3, 4]);
+    assert_eq!(node.store.dead_letters(None, 9).wait().unwrap().len(), 1);
 }

@@ -83,6 +83,7 @@ impl JobStore {
 /// | kind | cause |
 /// |---|---|
 /// | [`InvalidInput`](crate::ErrorKind::InvalidInput) | The ID, the key or the message cannot be stored. |
+/// | [`ReusedId`](crate::ErrorKind::ReusedId) | The [`id`](Enqueue::id) was used for another message. This one is not stored. |
 /// | [`Unavailable`](crate::ErrorKind::Unavailable) | The database is down, the store is closed, the [timeout](Enqueue::timeout) has expired, or the receiver of a tell has reached its `max_backlog`. The message may be stored all the same, so repeat the call with the same [`id`](Enqueue::id). |
 /// | [`Configuration`](crate::ErrorKind::Configuration) | The store lacks a migration, or the role lacks a right. |
 ///
@@ -112,9 +113,12 @@ impl<P> Enqueue<P> {
 
     /// Gives the message an ID, so that it is stored only once, from whichever node or transaction it comes.
     ///
-    /// A repetition succeeds and stores nothing, even if its fields differ, or the first message has become a dead
-    /// letter. If the first is from a transaction, and no node has taken it yet, one of the two
-    /// runs. The ID is remembered for [24 hours](Enqueue::keep_receipt). It is a string of 1 to 255 bytes without a
+    /// A repetition succeeds and stores nothing, even if its start time differs, or the first message has become a dead
+    /// letter. Another variant, or other fields, fail with [`ReusedId`](crate::ErrorKind::ReusedId). From
+    /// [`to_sql`](Enqueue::to_sql), such a message becomes a [dead letter](Store::dead_letters) instead. A message from
+    /// a transaction uses its ID only when a node takes it, so an awaited one can overtake it.
+    ///
+    /// The ID is remembered for [24 hours](Enqueue::keep_receipt). It is a string of 1 to 255 bytes without a
     /// NUL. All variants of a worker share their IDs, as do all tells to one key. They are separate from
     /// [the IDs of calls](crate::DurableAsk::id), and from [`ctx.message_id()`](crate::DurableContext::message_id).
     #[doc(alias = "idempotency_key")]

@@ -139,7 +139,9 @@ impl Records {
     fn admit(&mut self, Admitted { message, once }: &Admitted, now: WallTime) {
         if let Some(once) = once {
             let key = (once.of.clone(), Arc::clone(&once.id));
-            if self.receipts.get(&key).is_some_and(|it| it.expires > now) {
+            let is_known = self.receipts.get(&key).is_some_and(|it| it.expires > now);
+            once.set_verdict(!is_known);
+            if is_known {
                 return;
             }
             self.put_receipt(&key, &once.receipt(message));

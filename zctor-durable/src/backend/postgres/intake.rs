@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
+use tokio_postgres::{Error, Row};
 use zctor::extend::guard::lock;
 
 use super::calls::Via;
@@ -13,7 +14,7 @@ use super::statement::{Scope, Statement, bigint, escape};
 use super::{Postgres, schema};
 use crate::backend::batch::Batch;
 use crate::backend::delivery::READ_BYTES;
-use crate::backend::intake::{Choice, Head, IntakePage, IntakeTable, PAGE, Served};
+use crate::backend::intake::{Admitted, Choice, Head, IntakePage, IntakeTable, PAGE, Served};
 use crate::backend::{Answer, FenceMove};
 use crate::format::json::shard_of;
 
@@ -127,11 +128,36 @@ pub(super) fn precede<'a>(
         .sparse(&new, |it| Some(&*it.once.as_ref()?.of.key))
         .sparse(&new, |it| Some(escape(&it.once.as_ref()?.id)))
         .sparse(&new, |it| Some(it.once.as_ref()?.expires))
+        .sparse(&new, |it| Some(&*it.once.as_ref()?.fingerprint))
         .column(&dead, |it| it.message.id)
         .column(&dead, |it| &*it.message.lane.to.kind)
         .column(&dead, |it| &*it.message.lane.to.key)
         .column(&dead, |it| escape(&it.message.lane.name))
         .column(&dead, |it| escape(&it.error))
         .column(&dead, |it| &*it.message.body)
-        .check_with(scope, "zctor_admit_1");
+        .check_with(scope, "zctor_admit_2");
+}
+
+/// Adds the column for [`set_verdicts`] to a commit that admissions precede.
+pub(super) fn with_verdicts<'a>(call: Statement<'a>, batch: &Batch) -> Statement<'a> {
+    if batch.admissions.is_empty() {
+        return call;
+    }
+    let ids = "string_to_array(current_setting('zctor.admitted', true), ',')::bigint[]";
+    call.with(ids, "admitted")
+}
+
+/// Takes the result of a commit that was applied and acknowledged.
+pub(super) fn set_verdicts(batch: &Batch, row: &Row) -> Result<(), Error> {
+    if batch.admissions.is_empty() {
+        return Ok(());
+    }
+    let new: Option<Vec<i64>> = row.try_get("admitted")?;
+    let new = BTreeSet::from_iter(new.into_iter().flatten());
+    for Admitted { message, once } in batch.admitted() {
+        if let Some(once) = once {
+            once.set_verdict(new.contains(&message.id.0));
+        }
+    }
+    Ok(())
 }

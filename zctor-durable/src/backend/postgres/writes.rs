@@ -111,6 +111,7 @@ async fn attempt(
     lock(cursors).purge.note(purge);
     if commit == Commit::Applied {
         jobs.set_verdicts(&row)?;
+        intake::set_verdicts(batch, &row)?;
     }
     Ok((commit, Heads::new()))
 }
@@ -162,7 +163,8 @@ fn full_call<'a>(
     jobs: &JobCalls<'a>,
     purge: Purge,
 ) -> Statement<'a> {
-    let mut call = Statement::call(scope, "zctor_commit_1").frequent();
+    let call = Statement::call(scope, "zctor_commit_1").frequent();
+    let mut call = intake::with_verdicts(call, batch);
     if step.slack > 0 || !batch.failures.is_empty() {
         call.bind(step.node).bind(step.from).bind(step.slack);
         failures(&mut call, batch);

@@ -158,7 +158,9 @@ fn admit(
 ) -> Result<()> {
     if let Some(once) = once {
         let known = read(connection, &Read::Receipt(once.of.clone(), once.id.clone()))?;
-        if matches!(known, Found::Receipt(Some(it)) if it.expires > now) {
+        let is_known = matches!(known, Found::Receipt(Some(it)) if it.expires > now);
+        once.set_verdict(!is_known);
+        if is_known {
             return Ok(());
         }
         receipts(connection, [(&once.of, &*once.id, &once.receipt(message))])?;

@@ -46,7 +46,7 @@ pub enum ErrorKind {
     Declared = 1,
     /// A key, an ID, a message, a cursor or another argument is invalid or too large.
     InvalidInput = 2,
-    /// The ID of the request was used for another message to the same key.
+    /// The ID of the call, job or tell was used for another message to the same key or worker.
     ReusedId = 3,
     /// The handler has made a state, reply, row, tell or timer that cannot be stored, for example
     /// because it is too large, or because a constraint in the database refuses it.

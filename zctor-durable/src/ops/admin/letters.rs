@@ -19,7 +19,8 @@ use crate::work::intake::rows::TABLE;
 /// [`max_attempts`](crate::DurableBuilder::max_attempts) times, keeps ending the process, or has refused it with its
 /// declared error. See [`Store::dead_letters`](crate::Store::dead_letters).
 ///
-/// The changes of a handler that has refused are committed, and a retry runs that handler again.
+/// The changes of a handler that has refused are committed, and a retry runs that handler again. A message from
+/// [`to_sql`](crate::Enqueue::to_sql) whose ID was used for another message is a dead letter too.
 ///
 /// # Examples
 ///

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use zctor::extend::guard::plain;
 
-use super::rows::{TABLE, admitted, letter};
+use super::ids::{check_repetition, receipts};
+use super::rows::{TABLE, admitted, letter, reused};
 use crate::backend::intake::{Admission, IntakePage};
 use crate::backend::records::Write;
 use crate::base::error::StoreError;
@@ -38,7 +39,8 @@ struct Retry {
     error: StoreError,
 }
 
-/// A commit that has landed. The database has skipped its rows if one was gone or locked.
+/// A commit that has landed. The database has skipped its rows if one was gone or locked, or if an ID
+/// was used meanwhile.
 pub(super) struct Landed {
     pub(super) first_row: Vec<u8>,
     /// The error of a row that becomes a dead letter.
@@ -99,13 +101,10 @@ impl Pages {
         let chosen = rows
             .iter()
             .filter(|row| groups.binary_search(&row.group).is_ok());
-        let admission = admission(engine, chosen);
-        let bad_row = admission.dead.first().map(|dead| dead.error.clone());
-        let writes = vec![Write::Admit(Arc::new(admission))];
-        let Err(lost) = engine.commit(Some(&Chain::of(term)), writes).await else {
-            return Some(Landed { first_row, bad_row });
+        let error = match commit(engine, term, admission(engine, chosen)).await {
+            Ok(bad_row) => return Some(Landed { first_row, bad_row }),
+            Err(error) => error,
         };
-        let error = StoreError::from(lost);
         let due = engine.uptime() + if groups.len() == 1 { PAUSE } else { 0 };
         let halves = groups.chunks(groups.len().div_ceil(2));
         self.retries.extend(halves.map(|half| Retry {
@@ -144,4 +143,39 @@ fn admission<'a>(engine: &Engine, rows: impl Iterator<Item = &'a Row>) -> Admiss
         }
     }
     admission
+}
+
+/// Returns the error of the first row that becomes a dead letter.
+async fn commit(
+    engine: &Engine,
+    term: &Arc<Term>,
+    mut admission: Admission,
+) -> Result<Option<String>, StoreError> {
+    remove_used_ids(engine, &mut admission).await?;
+    let bad_row = admission.dead.first().map(|dead| dead.error.clone());
+    let writes = vec![Write::Admit(Arc::new(admission))];
+    engine.commit(Some(&Chain::of(term)), writes).await?;
+    Ok(bad_row)
+}
+
+/// Drops the repetitions, and makes dead letters of the other messages whose IDs are used.
+async fn remove_used_ids(engine: &Engine, admission: &mut Admission) -> Result<(), StoreError> {
+    let ids = admission.messages.iter().filter_map(|it| it.once.as_ref());
+    let mut stored = receipts(engine, Vec::from_iter(ids)).await?.into_iter();
+    let (mut in_page, now) = (HashMap::new(), engine.now());
+    for new in std::mem::take(&mut admission.messages) {
+        if let Some(once) = &new.once {
+            let id = (once.of.clone(), Arc::clone(&once.id));
+            let stored = stored.next().flatten().filter(|it| it.expires > now);
+            if let Some(first) = stored.as_ref().or(in_page.get(&id)) {
+                if let Err(error) = check_repetition(first, once, &new.message.body) {
+                    admission.dead.push(reused(new.message, &error, now));
+                }
+                continue;
+            }
+            in_page.insert(id, once.receipt(&new.message));
+        }
+        admission.messages.push(new);
+    }
+    Ok(())
 }

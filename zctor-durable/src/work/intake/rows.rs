@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use super::ids::{PREFIX, fingerprint};
 use crate::backend::intake::{Admitted, Once};
 use crate::backend::records::{Address, Dead, Lane, Message};
+use crate::base::error::StoreError;
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
 use crate::format::body::{NEVER, job_key};
@@ -38,12 +40,24 @@ pub(super) fn admitted(entry: &Entry, tell_sender: &str, id: MessageId, now: Wal
             due: start.unwrap_or(WallTime::IMMEDIATELY),
             ..Message::new(lane, id, Arc::clone(&entry.message))
         },
-        once: entry.id.as_ref().map(|id| Once {
+        once: entry.id.as_ref().map(|given| Once {
             of,
-            // No call's ID has a NUL, so a key never takes this receipt for the reply to a call.
-            id: format!("\0{id}").into(),
+            id: format!("{PREFIX}{given}").into(),
+            fingerprint: fingerprint(id, &entry.message),
+            is_new: false.into(),
             expires: start.unwrap_or(now).saturating_add(entry.keep.max(1)),
         }),
+    }
+}
+
+/// Returns the dead letter of a row whose ID was used for another message. A letter has no start time.
+pub(super) fn reused(mut message: Message, error: &StoreError, now: WallTime) -> Dead {
+    (message.lane.is_timer, message.due) = (false, WallTime::IMMEDIATELY);
+    let error = format!("a row of `{TABLE}` has not run: {error}; a retry runs it immediately");
+    Dead {
+        message,
+        error,
+        at: now,
     }
 }
 

@@ -3,11 +3,13 @@
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use futures_util::TryFutureExt;
 use zctor::extend::guard::lock;
 use zctor_health::Problem;
 
+use super::ids::{check_repetition, receipts};
 use super::rows::{admitted, node_sender};
 use crate::backend::intake::Admission;
 use crate::backend::records::Write;
@@ -61,9 +63,35 @@ impl Intake {
         entry: &Entry,
         patience: Duration,
     ) -> Result<(), Lost> {
-        let (engine, begun, mut pause) = (&self.engine, self.engine.system.now(), None);
+        let (engine, begun) = (&self.engine, self.engine.system.now());
+        let attempt = || self.attempt(access, entry);
+        let admission = self.insist(begun, patience, attempt).await?;
+        let once = admission
+            .as_ref()
+            .and_then(|it| it.messages.first()?.once.as_ref());
+        let Some(once) = once.filter(|it| !it.is_known_new()) else {
+            return Ok(());
+        };
+        let read = || receipts(engine, vec![once]).map_err(Lost::Aborted);
+        let found = self.insist(begun, patience, read).await;
+        let first = found
+            .map_err(|lost| Lost::Unknown(lost.into()))?
+            .pop()
+            .flatten();
+        let checked = first.map(|first| check_repetition(&first, once, &entry.message));
+        checked.unwrap_or(Ok(())).map_err(Lost::Refused)
+    }
+
+    /// Repeats an attempt that was aborted, on a shared store.
+    async fn insist<T, F: Future<Output = Result<T, Lost>>>(
+        &self,
+        begun: Instant,
+        patience: Duration,
+        attempt: impl Fn() -> F,
+    ) -> Result<T, Lost> {
+        let (engine, mut pause) = (&self.engine, None);
         loop {
-            let result = self.attempt(access, entry).await;
+            let result = attempt().await;
             let pause = *pause.insert(BACKOFF.after(pause));
             let may_repeat = engine.is_shared()
                 && !engine.is_stopping()
@@ -75,7 +103,12 @@ impl Intake {
         }
     }
 
-    async fn attempt(self: &Arc<Self>, access: &Access, entry: &Entry) -> Result<(), Lost> {
+    /// Returns the admission that it has committed, if the entry needs one.
+    async fn attempt(
+        self: &Arc<Self>,
+        access: &Access,
+        entry: &Entry,
+    ) -> Result<Option<Arc<Admission>>, Lost> {
         let engine = &self.engine;
         // A plain write lets the same commit claim a job. But a lane must not mix both kinds of writes, and
         // tells share their lanes.
@@ -106,9 +139,13 @@ impl Intake {
                     ..Admission::default()
                 })),
             };
+            let admission = match &write {
+                Write::Admit(admission) => Some(Arc::clone(admission)),
+                _ => None,
+            };
             engine.submit(Transaction::new(Some(&chain), vec![write], move |stored| {
                 intake.open_bytes.fetch_sub(bytes, Relaxed);
-                drop(done.send(stored));
+                drop(done.send(stored.map(|()| admission)));
             }));
         }
         outcome.await.map_err(|_| Lost::Unknown(engine.end()))?

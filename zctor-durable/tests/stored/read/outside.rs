@@ -2,6 +2,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use zctor::prelude::*;
+use zctor_durable::ErrorKind;
 use zctor_durable::prelude::*;
 
 use super::actors::Diary;
@@ -51,11 +52,15 @@ pub fn check(store: &Store, has_intake: bool) {
     let cart = state(store, "Cart", "null");
     assert_eq!(cart, r#"{"items":3,"coupon":"C-1"}"#);
 
-    // The writer has used both IDs, so the messages with the number 0 are dropped.
-    store.job::<Mailer>().deliver(0).id("mail").wait().unwrap();
+    // The writer has used both IDs, so these repetitions are dropped.
+    store.job::<Mailer>().deliver(6).id("mail").wait().unwrap();
     becomes("[5]", || state(store, "Diary", "9"));
     let write = |line| store.tell(9, Diary::Write { line });
-    write(0).id("line").wait().unwrap();
+    write(5).id("line").wait().unwrap();
+    // Another message is dropped too, without an error if the receipt has no fingerprint.
+    if let Err(error) = write(0).id("line").wait() {
+        assert_eq!(error.kind(), ErrorKind::ReusedId);
+    }
     write(8).wait().unwrap();
     becomes("[5,8]", || state(store, "Diary", "9"));
     if has_intake {

@@ -18,6 +18,7 @@ pub(in crate::backend) const MIGRATIONS: &[Migration] = &[
     migration!("0012_intake_order"),
     migration!("0013_releases"),
     migration!("0014_flushed_commits"),
+    migration!("0015_reused_ids"),
 ];
 
 /// Only workers use the index of this migration, so an existing store gets it when the first one starts.

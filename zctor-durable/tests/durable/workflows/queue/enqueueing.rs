@@ -73,14 +73,72 @@ fn id_is_stored_once_until_its_receipt_expires() {
                     .keep_receipt(60 * SECOND)
                     .into_future()
             };
-            assert!(join_all((0..3).map(job)).await.iter().all(Result::is_ok));
-            work(store, 10 + tag).id("for a day").await.unwrap();
+            for result in join_all((0..3).map(job)).await {
+                assert_eq!(
+                    result.err().map(|it| it.kind()),
+                    (tag == 2).then_some(ErrorKind::ReusedId)
+                );
+            }
+            work(store, 11).id("for a day").await.unwrap();
             rig.sleep(pause).await;
             rig.stop().await;
         }
         let mut tags = site.tags();
         tags.sort_unstable();
         assert_eq!(tags, [1, 3, 11]);
+    });
+}
+
+#[test]
+fn other_job_with_a_used_id_is_refused_even_in_the_same_commit() {
+    on_both(async |rig| {
+        let office = rig.office().await;
+        let store = &office.store;
+        let jobs = [
+            work(store, 1),
+            work(store, 2),
+            work(store, 1),
+            store.job::<Workshop>().remind(),
+        ];
+        let results = join_all(jobs.map(|job| job.id("a").into_future())).await;
+        let [first, other_field, same, other_variant] = results.try_into().unwrap();
+        first.and(same).unwrap();
+        for (result, job) in [(other_field, "`Work`"), (other_variant, "`Remind`")] {
+            let words = [
+                job,
+                "for Workshop was not stored",
+                "used for another message",
+            ];
+            assert_eq!(fails_with(result, &words).kind(), ErrorKind::ReusedId);
+        }
+        rig.sleep(SECOND).await;
+        assert_eq!(office.site.tags(), [1]);
+        assert_eq!(office.dead_letters().await, []);
+    });
+}
+
+#[test]
+fn of_two_jobs_with_one_id_under_faults_only_the_accepted_one_runs() {
+    on_fleets(20, async |fleet| {
+        let crew = Crew::of_three(&fleet, |it| it).await;
+        let stores = [fleet.join("web-1").await, fleet.join("web-2").await];
+        let mut accepted = BTreeSet::new();
+        fleet.database.set_fault_rate(0.05);
+        for id in 0..20 {
+            let insist = async |(store, tag)| loop {
+                match work(store, tag).id(id).await {
+                    Ok(()) => return Some(tag),
+                    Err(error) if error.kind() == ErrorKind::ReusedId => return None,
+                    Err(_) => fleet.sleep(100 * MS).await,
+                }
+            };
+            let results = join_all(stores.iter().zip(2 * id..).map(insist)).await;
+            assert_eq!(results.iter().flatten().count(), 1);
+            accepted.extend(results.into_iter().flatten());
+        }
+        fleet.database.set_fault_rate(0.0);
+        fleet.sleep(60 * SECOND).await;
+        assert_eq!(BTreeSet::from_iter(crew.site.tags()), accepted);
     });
 }
 
@@ -99,7 +157,7 @@ fn job_with_a_start_time_starts_then_and_is_no_backlog() {
         work(store, 20).after(20 * SECOND).await.unwrap();
         work(store, 0).at(UNIX_EPOCH - HOUR).await.unwrap();
         rig.sleep(70 * SECOND).await;
-        work(store, 1).id("a").await.unwrap();
+        work(store, 90).id("a").await.unwrap();
         assert_eq!(rig.problems().await, [""; 0]);
         rig.stop().await;
         rig.office_with(&office.site, |it| it).await;
@@ -144,7 +202,9 @@ fn tells_keep_their_order_and_their_ids_are_apart_from_calls_and_go_with_a_purge
         let append = |key: &str, line| store.tell(key, Notebook::Append { line });
         append("a", 1).id("x").await.unwrap();
         append("a", 2).await.unwrap();
-        append("a", 3).id("x").await.unwrap();
+        append("a", 1).id("x").await.unwrap();
+        let reused = append("a", 3).id("x").await.unwrap_err();
+        assert_eq!(reused.kind(), ErrorKind::ReusedId);
         append("b", 4).id("x").await.unwrap();
         rig.sleep(SECOND).await;
         notebooks.get("a").append(5).id("x").await.unwrap();
