@@ -15,9 +15,9 @@ use crate::packed::items::hash;
 #[derive(Debug, Default)]
 pub struct TypeNames {
     /// The name of each struct and enum.
-    pub types: Vec<&'static str>,
+    types: Vec<&'static str>,
     /// The hash of each variant's name, and of each string, because an internal tag is a string.
-    pub tags: Vec<u64>,
+    tags: Vec<u64>,
     /// For each map of the output, in order, the name of its struct or variant if its keys are fields.
     pub maps: Vec<Option<&'static str>>,
     /// True if the value has a handle, which only the receiver of its message can decode.

@@ -1,7 +1,6 @@
 //! Messages as bytes, and replies that are held back until their commit.
 
 use std::any::{Any, TypeId};
-use std::collections::BTreeMap;
 
 use zctor::extend::guard::{catch, dispose};
 use zctor::extend::remote::Actor;
@@ -65,7 +64,7 @@ fn write_message(
     let what = "the message";
     let (bytes, names) = write(what, encode)?;
     let mut rewritten = Ok(None);
-    if is_stored || !is_flat(&names) {
+    if is_stored || !names.is_flat() {
         reopen(&bytes, true, &mut |again| {
             rewritten = check_types(what, &names, again)
         })
@@ -108,42 +107,16 @@ fn check_types(
     before: &TypeNames,
     encode: Encode<'_>,
 ) -> Result<Option<Vec<u8>>, String> {
-    if is_flat(before) {
+    if before.is_flat() {
         return Ok(None);
     }
     // A value that cannot be written a second time is no obstacle for its receiver.
     let Ok((bytes, after)) = write(what, encode) else {
         return Ok(None);
     };
-    if after.types == before.types {
-        return Ok(Some(bytes));
-    }
-    // A mix-up of untagged variants keeps the tags, so a replaced tag shows an intended conversion.
-    match replaced(&before.types, &after.types) {
-        Some((lost, gained)) if replaced(&before.tags, &after.tags).is_none() => Err(format!(
-            "{what} would change: a `{lost}` in it would be decoded as a `{gained}`; give its \
-             untagged enum a tag, or if that is intended, give both types one \
-             `#[serde(rename = \"…\")]`"
-        )),
-        _ => Ok(Some(bytes)),
-    }
-}
-
-/// A struct with a flattened field is written as a map, without its name.
-fn is_flat(names: &TypeNames) -> bool {
-    names.types.is_empty() && !names.has_literals()
-}
-
-/// Returns an item that has become rarer and one that has become more frequent, if there are both.
-fn replaced<T: Copy + Ord>(before: &[T], after: &[T]) -> Option<(T, T)> {
-    let mut surplus = BTreeMap::<_, isize>::new();
-    for (items, step) in [(before, -1), (after, 1)] {
-        for &item in items {
-            *surplus.entry(item).or_default() += step;
-        }
-    }
-    let with_sign = |sign| surplus.iter().find(|(_, count)| count.signum() == sign);
-    Some((*with_sign(-1)?.0, *with_sign(1)?.0))
+    let checked = before.check_decoded(&after);
+    checked.map_err(|error| format!("{what} would change: {error}"))?;
+    Ok(Some(bytes))
 }
 
 /// Like [`HeldReply::decode_message`], for a message that another release may have written. Drops the unknown
