@@ -85,14 +85,16 @@ fn shared(home: &Cluster, other: &Cluster) -> zctor::Result<SinkHandle> {
     Ok(other.wait_for::<Sink>(home.name()).wait()?)
 }
 
-/// Blocks the sink for `time`, and sends to it until a tell would wait. Returns the number of those tells.
+/// Blocks the sink for `time`, and sends to it until a tell that cannot wait is refused. Returns the number of those tells.
 fn fill(net: &Net, sink: &SinkHandle, time: Duration) -> usize {
     sink.sleep(time).wait().unwrap();
-    let accepted = |_: &_| {
+    let burst = |_| {
         net.pass(MOMENT);
-        sink.put(0).try_now().is_ok()
+        (0..1_000)
+            .take_while(|_| sink.put(0).try_now().is_ok())
+            .count()
     };
-    (0..100).take_while(accepted).count()
+    (0..3).map(burst).sum()
 }
 
 #[test]
@@ -141,7 +143,7 @@ fn sender_that_cannot_wait_gets_its_message_back() {
     simulate(|net, a, b| {
         let sink = shared(b, a)?;
         let accepted = fill(net, &sink, SECOND * 5);
-        assert!((CAPACITY..=3 * CAPACITY).contains(&accepted), "{accepted}");
+        assert!((256..=256 + 2 * CAPACITY).contains(&accepted), "{accepted}");
         let error = sink.tell(Sink::Put(7)).unwrap_err();
         assert_eq!(error.reason(), Undelivered::Full);
         assert!(matches!(error.into_message(), Sink::Put(7)));
@@ -152,14 +154,27 @@ fn sender_that_cannot_wait_gets_its_message_back() {
 }
 
 #[test]
-fn idle_actor_accepts_its_capacity_without_a_wait() {
+fn steady_sender_that_cannot_wait_loses_nothing_to_the_latency() {
     simulate(|net, a, b| {
-        let sink = shared(b, a)?;
-        for earlier in 0..3 * CAPACITY {
-            (0..earlier).try_for_each(|_| sink.put(0).wait())?;
-            net.pass(SECOND);
-            (0..CAPACITY).try_for_each(|_| sink.put(1).try_now())?;
+        b.register("fast", &Sink::spawn(b.system(), SinkState::default()))?;
+        let sink = a.wait_for::<Sink>("fast").wait()?;
+        net.slow_down(a, b, WORK * 2);
+        for item in 0..1_000 {
+            sink.put(item).try_now()?;
+            net.pass(WORK / 10);
         }
+        assert_eq!(sink.summary().wait()?.0.len(), 1_000);
+        Ok(())
+    });
+}
+
+#[test]
+fn asks_that_are_sent_before_they_are_awaited_all_arrive() {
+    simulate(|_, a, b| {
+        let sink = shared(b, a)?;
+        let asks = Vec::from_iter((0..100).map(|item| sink.store(item).send()));
+        asks.into_iter().try_for_each(|ask| ask.wait())?;
+        assert_eq!(sink.summary().wait()?.0, Vec::from_iter(0..100));
         Ok(())
     });
 }
@@ -170,7 +185,8 @@ fn builder_sets_the_capacity_for_other_nodes_too() {
         let real = Sink::builder(slow()).mailbox(50).spawn(b.system())?;
         b.register("wide", &real)?;
         let sink = a.wait_for::<Sink>("wide").wait()?;
-        (0..50).try_for_each(|item| sink.put(item).try_now())?;
+        assert_eq!(sink.capacity(), Some(50));
+        (0..50).try_for_each(|item| sink.put(item).wait())?;
         net.pass(SECOND);
         assert_eq!(real.count().wait()?, 50);
         Ok(())

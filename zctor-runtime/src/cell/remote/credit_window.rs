@@ -7,12 +7,22 @@
 use std::sync::{Arc, Mutex, Weak};
 
 use crate::cell::remote::route_calls::{Command, RelayReply};
+use crate::mailbox::state::MOST;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 
-/// A mailbox that makes senders wait accepts this multiple of its capacity from other nodes. Each of them overshoots
-/// it by up to two capacities.
-pub(crate) const OVERSHOOT: usize = 1_000;
+/// A sender that cannot wait is refused only when the proxy is twice this far ahead, even if the capacity is less.
+/// Otherwise a steady sender would lose messages to an idle actor, because of the latency alone.
+const LEAST_WITHOUT_WAIT: usize = 128;
+
+/// Returns how many messages a mailbox that makes senders wait accepts from other nodes. Each of them overshoots it by
+/// its window.
+pub(crate) fn overshoot_limit(capacity: usize) -> usize {
+    capacity
+        .max(LEAST_WITHOUT_WAIT)
+        .saturating_mul(1_000)
+        .min(MOST)
+}
 
 pub(crate) struct CreditWindow {
     capacity: usize,
@@ -39,6 +49,11 @@ impl CreditWindow {
     /// Reserves nothing, so concurrent senders can exceed the window by one message each.
     pub(super) fn is_full(&self) -> bool {
         lock(&self.state).ahead / 2 >= self.capacity
+    }
+
+    /// Like [`is_full`](CreditWindow::is_full), for a sender that cannot wait.
+    pub(super) fn refuses(&self) -> bool {
+        lock(&self.state).ahead / 2 >= self.capacity.max(LEAST_WITHOUT_WAIT)
     }
 
     /// Counts a message that the route has taken.

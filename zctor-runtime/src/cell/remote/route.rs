@@ -135,12 +135,19 @@ impl Core {
 
     /// Returns true if this is a proxy whose senders must wait for the mailbox of its actor.
     pub(crate) fn lacks_credit(&self) -> bool {
-        let window = self.proxy().and_then(|proxy| proxy.window.as_ref());
-        window.is_some_and(|window| window.is_full()) && !self.is_ending()
+        self.window().is_some_and(|window| window.is_full()) && !self.is_ending()
+    }
+
+    fn has_overdrawn(&self) -> bool {
+        self.window().is_some_and(|window| window.refuses()) && !self.is_ending()
+    }
+
+    fn window(&self) -> Option<&Arc<CreditWindow>> {
+        self.proxy()?.window.as_ref()
     }
 
     fn spend_credit(&self) {
-        if let Some(window) = self.proxy().and_then(|proxy| proxy.window.as_ref()) {
+        if let Some(window) = self.window() {
             window.spend();
         }
     }
@@ -172,8 +179,13 @@ impl Core {
         caller: Caller,
         waker: Option<&Waker>,
     ) -> Poll<Result<&Arc<dyn AnyRoute>, Refused>> {
-        let (Refused::Closed, Some(proxy)) = (&refused, self.proxy()) else {
-            return Poll::Ready(Err(refused));
+        let proxy = match (&refused, self.proxy()) {
+            (Refused::Closed, Some(proxy)) => proxy,
+            // The window is full, and this sender cannot wait.
+            (Refused::Full, Some(proxy)) if proxy.window.is_some() && !self.has_overdrawn() => {
+                proxy
+            }
+            _ => return Poll::Ready(Err(refused)),
         };
         let may_wait = self.overflow == Overflow::Wait || matches!(caller, Caller::Relays(_));
         let waker = waker.filter(|_| may_wait);
@@ -199,7 +211,7 @@ impl Core {
     /// Checks that a tell that is not made yet can be sent, although the mailbox has `refused` it.
     pub(crate) fn admit_remote(&self, refused: Refused) -> Result<&Proxy, Refused> {
         let proxy = self.proxy().ok_or(refused)?;
-        if self.lacks_credit() {
+        if self.has_overdrawn() {
             return Err(Refused::Full);
         }
         proxy.admit(self, Caller::Tells, None)?;

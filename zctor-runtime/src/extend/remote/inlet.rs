@@ -9,14 +9,13 @@ use std::time::Duration;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::flags::SHUTDOWN;
-use crate::cell::remote::credit_window::OVERSHOOT;
+use crate::cell::remote::credit_window::overshoot_limit;
 use crate::cell::remote::hosted::Relay;
 use crate::cell::remote::route::{Caller, Command};
 use crate::cell::remote::route_calls::{Marks, Progress, Recall};
 use crate::extend::envelope::Envelope;
 use crate::mailbox::batch_settings::BatchPlan;
 use crate::mailbox::refused::Refused;
-use crate::mailbox::state::MOST;
 use crate::messaging::handle::Handle;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
@@ -44,7 +43,7 @@ impl<P: Protocol> Inlet<P> {
     /// # Errors
     ///
     /// Fails if the mailbox is full or closed. The message is then dropped, and the caller of an
-    /// ask gets the same error. The mailbox of a remote enum with `overflow = wait` is full only at 1,000 times its capacity, because
+    /// ask gets the same error. The mailbox of a remote enum with `overflow = wait` is full only far beyond its capacity, because
     /// its senders cannot wait here.
     pub fn deliver(
         &self,
@@ -75,8 +74,7 @@ impl<P: Protocol> Inlet<P> {
             // The closed mailbox of a proxy leads to its route.
             ((Refused::Full, envelope), _) if self.0.is_proxy() => Err((Refused::Closed, envelope)),
             ((Refused::Full, envelope), Some(capacity)) => {
-                let limit = capacity.saturating_mul(OVERSHOOT).min(MOST);
-                self.0.deliver_up_to(limit, envelope)
+                self.0.deliver_up_to(overshoot_limit(capacity), envelope)
             }
             (refusal, _) => Err(refusal),
         }
