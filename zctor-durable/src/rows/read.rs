@@ -242,7 +242,7 @@ impl<P, R, First: Serialize, Rest> Rows<P, R, (First, Rest)> {
     ///
     /// The read fails as [`InvalidInput`](crate::ErrorKind::InvalidInput) if the column does not sort like that type.
     /// That is so for `Reverse`, and for each type that is stored as text, such as an enum, a decimal or an IP address,
-    /// except for strings, `char`, their newtypes and times of day. The database cannot follow a handwritten `Ord`.
+    /// except for strings, `char`, newtypes of them that accept any string, `Ulid`, `Url` and times of day. The database cannot follow a handwritten `Ord`.
     pub fn range(mut self, range: impl ColumnRange<First>) -> Rows<P, R, ()> {
         let describe = self.describe;
         let mut convert = |bound: Bound<&First>| {

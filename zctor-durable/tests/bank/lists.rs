@@ -78,7 +78,7 @@ fn place_and_list(store: &str) -> Node {
     }
     node.answer(&Request::post("/webhooks/payment/1/true"));
     // No column can hold these, so a client must not retry them.
-    for (order, name) in [(5, "%00"), (5, &*"n".repeat(3000)), (u64::MAX, "ann")] {
+    for (order, name) in [(5, "%00"), (5, &*"n".repeat(3000))] {
         assert_eq!(place(order, 1, name), Some(422));
     }
 

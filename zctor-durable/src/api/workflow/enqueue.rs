@@ -117,6 +117,7 @@ impl<P> Enqueue<P> {
     /// letter. Another variant, or other fields, fail with [`ReusedId`](crate::ErrorKind::ReusedId). From
     /// [`to_sql`](Enqueue::to_sql), such a message becomes a [dead letter](Store::dead_letters) instead. A message from
     /// a transaction uses its ID only when a node takes it, so an awaited one can overtake it.
+    /// The order of a set's elements is compared too, so give such a message a `BTreeSet`.
     ///
     /// The ID is remembered for [24 hours](Enqueue::keep_receipt). It is a string of 1 to 255 bytes without a
     /// NUL. All variants of a worker share their IDs, as do all tells to one key. They are separate from

@@ -230,12 +230,19 @@ impl Sampler {
         let mut views = self.tables.views.iter().map(|view| &view.filling);
         if views.any(|view| view.table.name == table && view.refill()) {
             let name = self.sample.name;
-            self.engine.system.report(
-                LogEntry::info("durable"),
-                format_args!(
-                    "the view `{table}` of `{name}` has stale rows, so this node fills it again"
-                ),
+            let text = format!(
+                "the view `{table}` of `{name}` has stale rows, so this node fills it again"
             );
+            match self.engine.is_shared() {
+                // Each node samples and fills only its own shards.
+                true => self.engine.warn(format_args!(
+                    "{text}; another node may miss its stale rows, so raise the view's version"
+                )),
+                false => self
+                    .engine
+                    .system
+                    .report(LogEntry::info("durable"), format_args!("{text}")),
+            }
         }
     }
 

@@ -17,6 +17,9 @@ use crate::backend::table::value::{Type, Value};
 /// A type that keeps each of these is a string or a `char`. Any other type parses its text.
 const SAMPLES: [&str; 4] = ["0", "A", "a", "~"];
 
+/// These types refuse the samples, and still sort like their text.
+const CHECKED_STRINGS: [&str; 2] = ["ulid::Ulid", "url::Url"];
+
 const REVERSED: &str = "a `Reverse` is stored as its content, so a range would select the opposite rows; give the field the content's type, and use `descending()`";
 const PARSED: &str = "the type is stored as text, which does not sort like its values; use `equal` for each value, or index a field with a number, a time or a `String`";
 
@@ -24,6 +27,12 @@ const PARSED: &str = "the type is stored as text, which does not sort like its v
 pub(super) fn check<T: Serialize + DeserializeOwned>(column: &Column) -> Result<(), &'static str> {
     if type_name::<T>().contains("::cmp::Reverse<") {
         return Err(REVERSED);
+    }
+    if CHECKED_STRINGS
+        .iter()
+        .any(|name| type_name::<T>().contains(name))
+    {
+        return Ok(());
     }
     let keeps = |sample: &&str| {
         let cell = Value::Text((*sample).to_owned());

@@ -351,6 +351,23 @@ fn range_is_refused_unless_the_column_sorts_like_its_type() {
         Unknown,
     }
 
+    /// Has the path of the real type, and refuses short strings as that does.
+    mod ulid {
+        #[derive(serde::Serialize, serde::Deserialize)]
+        #[serde(try_from = "String")]
+        pub(super) struct Ulid(String);
+
+        impl TryFrom<String> for Ulid {
+            type Error = &'static str;
+
+            fn try_from(text: String) -> Result<Ulid, Self::Error> {
+                (text.len() == 26)
+                    .then_some(Ulid(text))
+                    .ok_or("invalid length")
+            }
+        }
+    }
+
     macro_rules! pin {
         ($is_ordered:literal: $($type:ty),*) => {$(
             let result = order::check::<$type>(&column::<$type>());
@@ -359,7 +376,7 @@ fn range_is_refused_unless_the_column_sorts_like_its_type() {
     }
     pin!(true: bool, u64, f32, Vec<u8>, Uuid, SystemTime, NaiveDate, DateTime<FixedOffset>);
     pin!(true: String, char, Box<str>, Option<Wrapped<String>>, Transparent<String>);
-    pin!(true: chrono::NaiveTime, Option<jiff::civil::Time>);
+    pin!(true: chrono::NaiveTime, Option<jiff::civil::Time>, Option<ulid::Ulid>);
     pin!(false: Status, Option<Wrapped<Status>>, Level, Result<u8, u8>, Build, Ipv4Addr);
     pin!(false: std::path::PathBuf, chrono::Weekday, jiff::SignedDuration);
     pin!(false: std::cmp::Reverse<u32>, Option<std::cmp::Reverse<String>>);

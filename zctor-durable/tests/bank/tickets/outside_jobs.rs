@@ -39,7 +39,9 @@ fn last_release_runs_jobs_from_outside_of_handlers() {
 
     mail("plain").wait().unwrap();
     mail("first").id(1).wait().unwrap();
-    mail("repeated").id(1).wait().unwrap();
+    mail("first").id(1).wait().unwrap();
+    let reused = mail("repeated").id(1).wait().unwrap_err();
+    assert_eq!(reused.kind(), zctor_durable::ErrorKind::ReusedId);
     mail("delayed")
         .after(Duration::from_secs(1))
         .wait()
