@@ -237,6 +237,30 @@ fn waiting_senders_fail_when_the_actor_or_its_node_is_gone() {
 }
 
 #[test]
+fn stop_refuses_the_waiting_senders_and_loses_at_most_one_window() {
+    simulate(|net, a, b| {
+        let real = Sink::spawn(b.system(), slow());
+        b.register("sink", &real)?;
+        let sink = a.wait_for::<Sink>("sink").wait()?;
+        real.sleep(SECOND * 2).wait()?;
+        let (ends, ended) = mpsc::channel();
+        for item in 0..64 {
+            let (sink, ends) = (sink.clone(), ends.clone());
+            a.system().spawn(async move {
+                while sink.put(item).await.is_ok() {}
+                ends.send(()).unwrap();
+            });
+        }
+        net.pass(SECOND / 2);
+        real.stop();
+        net.pass(SECOND / 2);
+        assert_eq!(ended.try_iter().count(), 64);
+        assert!(sink.dropped() <= 2 * CAPACITY as u64, "{}", sink.dropped());
+        Ok(())
+    });
+}
+
+#[test]
 fn sender_behind_a_middle_node_waits_too() {
     simulate(|net, a, b| {
         let c = net.node("c");

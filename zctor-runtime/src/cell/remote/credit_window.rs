@@ -4,7 +4,7 @@
 //! mailbox has a free slot again. Meanwhile another `capacity` messages may leave, so a sender need not wait for each
 //! round trip, and an idle actor always accepts as many messages as it would locally.
 
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 
 use crate::cell::remote::route_calls::{Command, RelayReply};
 use crate::mailbox::state::MOST;
@@ -35,6 +35,8 @@ struct State {
     /// The messages that were sent after the last request that has its answer.
     ahead: usize,
     is_asking: bool,
+    /// The last answer was that the mailbox is closed.
+    is_closed: bool,
 }
 
 impl CreditWindow {
@@ -56,6 +58,16 @@ impl CreditWindow {
         lock(&self.state).ahead / 2 >= self.capacity.max(LEAST_WITHOUT_WAIT)
     }
 
+    /// Returns true if the mailbox was closed at the last answer. Then it asks again, because a supervisor may reopen it.
+    pub(super) fn is_closed(self: &Arc<Self>) -> bool {
+        let state = lock(&self.state);
+        let is_closed = state.is_closed;
+        if is_closed {
+            self.ask(state);
+        }
+        is_closed
+    }
+
     /// Counts a message that the route has taken.
     pub(super) fn spend(self: &Arc<Self>) {
         self.update(|state| state.ahead += 1);
@@ -65,24 +77,30 @@ impl CreditWindow {
     fn update(self: &Arc<Self>, change: impl FnOnce(&mut State)) {
         let mut state = lock(&self.state);
         change(&mut state);
-        if state.is_asking || state.ahead < self.capacity {
+        if state.ahead >= self.capacity {
+            self.ask(state);
+        }
+    }
+
+    /// Sends a request, unless one is on its way.
+    fn ask(self: &Arc<Self>, mut state: MutexGuard<'_, State>) {
+        if std::mem::replace(&mut state.is_asking, true) {
             return;
         }
-        state.is_asking = true;
         let (covered, window) = (state.ahead, Arc::clone(self));
         // A route whose node has left answers immediately.
         drop(state);
         if let Some(proxy) = self.proxy.upgrade() {
-            // A closed mailbox answers too. The senders then continue, and get the actor's refusal.
-            let answer = RelayReply::new(move |_slots| window.granted(covered));
+            let answer = RelayReply::new(move |slots| window.answered(covered, slots));
             proxy.command_remote(Command::Credit(answer));
         }
     }
 
-    fn granted(self: &Arc<Self>, covered: usize) {
+    fn answered(self: &Arc<Self>, covered: usize, slots: usize) {
         self.update(|state| {
             state.ahead -= covered;
             state.is_asking = false;
+            state.is_closed = slots == 0;
         });
         let proxy = self.proxy.upgrade();
         if let Some(room) = proxy.as_ref().and_then(|proxy| proxy.room()) {

@@ -91,7 +91,12 @@ impl Proxy {
     /// Checks that a message can be sent now.
     fn admit(&self, core: &Core, caller: Caller, waker: Option<&Waker>) -> Result<(), Refused> {
         let room = self.route.has_room(waker)?;
-        if core.is_ending() {
+        // A relay has its own view of the mailbox, and considers a proxy's refusal final.
+        let window = self
+            .window
+            .as_ref()
+            .filter(|_| !matches!(caller, Caller::Relays(_)));
+        if core.is_ending() || window.is_some_and(CreditWindow::is_closed) {
             return Err(Refused::Closed);
         }
         if caller == Caller::Tells && self.has_lost.load(Acquire) {
