@@ -91,14 +91,19 @@ impl Described {
     /// `untagged` and `flatten`. The decoder then sees each field, and never guesses a variant.
     #[inline]
     pub(crate) fn is_plain(self) -> bool {
-        self.check_of([0; 3]).has_passed() || self.look_up_plain()
+        self.check_of_plain(true).has_passed()
+            || !self.check_of_plain(false).has_passed() && self.look_up_plain()
     }
 
+    #[inline]
+    fn check_of_plain(self, is_plain: bool) -> Check {
+        self.check_of([0, 0, usize::from(is_plain)])
+    }
+
+    #[cold]
     fn look_up_plain(self) -> bool {
         let is_plain = self.description().is_plain;
-        if is_plain {
-            self.check_of([0; 3]).pass();
-        }
+        self.check_of_plain(is_plain).pass();
         is_plain
     }
 

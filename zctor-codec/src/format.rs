@@ -15,7 +15,7 @@ use crate::fingerprint::fingerprint;
 use crate::lossless::{Checks, Lossless};
 use crate::msgpack::{pack, unpack};
 use crate::probe::{Shape, shape_at};
-use crate::read_back::{Unchecked, is_sealing, unpack_sealed};
+use crate::read_back::{ReadBack, Unchecked, unpack_sealed};
 
 /// An encoding of serde's values.
 pub trait Format {
@@ -138,7 +138,7 @@ impl Format for Evolvable {
         if reader.is_plain() {
             return pack(value, Some(reader), out);
         }
-        let unchecked = Unchecked::new(value, Some(reader))?;
+        let unchecked = Unchecked::new(value, reader)?;
         out.extend_from_slice(unchecked.bytes());
         unchecked.check().map(drop)
     }
@@ -168,15 +168,17 @@ impl Format for Logged {
         value: &T,
         out: &mut Vec<u8>,
     ) -> Result<(), CodecError> {
-        let reader = Described::of::<T, true>();
+        let (reader, read_back) = (Described::of::<T, true>(), ReadBack::current());
         // zctor-durable reads back whole messages, and has its own marks.
-        if !is_sealing() || reader.is_plain() {
+        if read_back == ReadBack::Off || reader.is_plain() {
             return pack(value, Some(reader), out);
         }
-        let unchecked = Unchecked::new(value, Some(reader))?;
+        let unchecked = Unchecked::new(value, reader)?;
         out.extend_from_slice(unchecked.bytes());
-        out.extend(unchecked.seal()?);
-        Ok(())
+        match read_back {
+            ReadBack::Seal => unchecked.seal().map(|seal| out.extend(seal)),
+            _ => unchecked.check().map(drop),
+        }
     }
 
     fn read<T: Serialize + DeserializeOwned>(

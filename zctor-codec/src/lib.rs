@@ -94,7 +94,7 @@ pub use message::skipping_unknown_fields;
 #[cfg(feature = "tracing")]
 pub use propagator::TracePropagator;
 #[doc(hidden)]
-pub use read_back::{Unchecked, sealing};
+pub use read_back::{Unchecked, checking, sealing};
 pub use remote::{PortSink, PortSource, Remote, tags};
 pub use schema::Schema;
 #[doc(hidden)]

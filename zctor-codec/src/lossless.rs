@@ -138,9 +138,9 @@ impl<'a, T, const EVOLVABLE: bool> Lossless<'a, T, EVOLVABLE> {
     }
 
     #[inline]
-    fn note_tag(&self, tag: &str) {
+    fn note_variant(&self, variant: Name) {
         if EVOLVABLE {
-            type_names::note_tag(tag);
+            type_names::note_variant(variant);
         }
     }
 
@@ -199,7 +199,7 @@ macro_rules! variant_with_fields {
         #[inline]
         fn $method(self, name: Name, index: u32, variant: Name, length: usize) -> Result<Self::$parts, S::Error> {
             self.note(name);
-            self.note_tag(variant);
+            self.note_variant(variant);
             self.note_map(None);
             if $is_struct {
                 self.note_map(Some(variant));
@@ -250,7 +250,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         variant: Name,
     ) -> Result<S::Ok, S::Error> {
         self.note(name);
-        self.note_tag(variant);
+        self.note_variant(variant);
         self.check_variant::<S::Error>(name, variant, Some(0))?;
         match EVOLVABLE {
             true => self.inner.serialize_unit_variant(name, index, variant),
@@ -260,7 +260,9 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
 
     #[inline]
     fn serialize_str(self, value: &str) -> Result<S::Ok, S::Error> {
-        self.note_tag(value);
+        if EVOLVABLE {
+            type_names::note_text(value);
+        }
         self.inner.serialize_str(value)
     }
 
@@ -303,7 +305,7 @@ impl<'a, S: Serializer, const EVOLVABLE: bool> Serializer for Lossless<'a, S, EV
         value: &T,
     ) -> Result<S::Ok, S::Error> {
         self.note(name);
-        self.note_tag(variant);
+        self.note_variant(variant);
         self.note_map(None);
         self.check_variant::<S::Error>(name, variant, None)?;
         let value = self.wrap(value, false);

@@ -17,13 +17,18 @@ use crate::error::{CodecError, REFUSED_COPIES};
 use crate::lossless::{Checks, Lossless};
 use crate::read_back::unpack_sealed;
 
-/// Like [`encode_value`](crate::encode_value), but writes the bytes as they are encoded.
+/// Like [`encode_value`](crate::encode_value), but writes the bytes as they are encoded, and
+/// refuses a tuple whose fields `T` would misplace.
 ///
 /// # Errors
 ///
 /// Returns an error of `out` unchanged. After an error, `out` may have a part of the value.
-pub fn write_stored<T: Serialize + ?Sized>(value: &T, out: &mut dyn Write) -> io::Result<()> {
-    let (checks, mut out) = (Checks::new(None), BufWriter::new(out));
+pub fn write_stored<T: Serialize + DeserializeOwned>(
+    value: &T,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    let checks = Checks::new(Some(Described::of::<T, true>()));
+    let mut out = BufWriter::new(out);
     let checked = Lossless::<_, true>::new(value, &checks);
     match rmp_serde::encode::write_named(&mut out, &checked) {
         Ok(()) => out.into_inner().map(drop).map_err(io::Error::from),

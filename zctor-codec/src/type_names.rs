@@ -14,17 +14,23 @@ use crate::packed::items::hash;
 #[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct TypeNames {
-    /// The name of each struct and enum.
-    types: Vec<&'static str>,
-    /// The hash of each variant's name, and of each string, because an internal tag is a string.
-    tags: Vec<u64>,
+    /// The names of structs and enums.
+    types: Counts<&'static str>,
+    /// The hashes of the names of variants, and of [literals](Self::is_literal), such as internal tags.
+    tags: Counts<u64>,
     /// For each map of the output, in order, the name of its struct or variant if its keys are fields.
     pub maps: Vec<Option<&'static str>>,
+    /// True if `maps` stays empty.
+    only_counts: bool,
+    pub(crate) has_map: bool,
     /// True if the value has a handle, which only the receiver of its message can decode.
     pub(crate) has_handle: bool,
     literals: Vec<Box<str>>,
     expects_literal: bool,
 }
+
+/// How often each item was written.
+type Counts<T> = BTreeMap<T, usize>;
 
 /// Bounds the search, because a handwritten `Serialize` may pass its data as literals.
 const MAX_LITERALS: usize = 256;
@@ -52,12 +58,19 @@ impl TypeNames {
         self.types.is_empty() && !self.has_literals()
     }
 
+    fn add_tag(&mut self, tag: &str) {
+        *self.tags.entry(hash(0, tag.as_bytes())).or_default() += 1;
+        if std::mem::take(&mut self.expects_literal)
+            && self.literals.len() < MAX_LITERALS
+            && !self.is_literal(tag.as_bytes())
+        {
+            self.literals.push(tag.into());
+        }
+    }
+
     /// Fails if decoding has replaced one type with another. The decoded value may have fewer or
     /// more parts, because a `Deserialize` may tidy up.
     pub fn check_decoded(&self, decoded: &TypeNames) -> Result<(), CodecError> {
-        if decoded.types == self.types {
-            return Ok(());
-        }
         // A mix-up of untagged variants keeps the tags, so a replaced tag shows an intended conversion.
         match replaced(&self.types, &decoded.types) {
             Some((lost, gained)) if replaced(&self.tags, &decoded.tags).is_none() => {
@@ -74,15 +87,14 @@ impl TypeNames {
 }
 
 /// Returns an item that has become rarer and one that has become more frequent, if there are both.
-fn replaced<T: Copy + Ord>(before: &[T], after: &[T]) -> Option<(T, T)> {
-    let mut surplus = BTreeMap::<_, isize>::new();
-    for (items, step) in [(before, -1), (after, 1)] {
-        for &item in items {
-            *surplus.entry(item).or_default() += step;
-        }
-    }
-    let with_sign = |sign| surplus.iter().find(|(_, count)| count.signum() == sign);
-    Some((*with_sign(-1)?.0, *with_sign(1)?.0))
+fn replaced<T: Copy + Ord>(before: &Counts<T>, after: &Counts<T>) -> Option<(T, T)> {
+    let surplus = |more: &Counts<T>, fewer: &Counts<T>| {
+        let found = more
+            .iter()
+            .find(|&(item, count)| fewer.get(item) < Some(count));
+        found.map(|(item, _)| *item)
+    };
+    Some((surplus(before, after)?, surplus(after, before)?))
 }
 
 thread_local! {
@@ -92,6 +104,19 @@ thread_local! {
 /// Calls `encode`, and returns the names that it has written.
 #[doc(hidden)]
 pub fn record_type_names<R>(encode: impl FnOnce() -> R) -> (R, TypeNames) {
+    record(TypeNames::default(), encode)
+}
+
+/// Like [`record_type_names`], but does not list the maps, so the record of a large state is small.
+pub(crate) fn count_type_names<R>(encode: impl FnOnce() -> R) -> (R, TypeNames) {
+    let empty = TypeNames {
+        only_counts: true,
+        ..TypeNames::default()
+    };
+    record(empty, encode)
+}
+
+fn record<R>(empty: TypeNames, encode: impl FnOnce() -> R) -> (R, TypeNames) {
     /// Puts the outer record back, even after a panic.
     struct Outer(Option<TypeNames>);
 
@@ -102,24 +127,26 @@ pub fn record_type_names<R>(encode: impl FnOnce() -> R) -> (R, TypeNames) {
     }
 
     let replace = |names| RECORD.try_with(|record| record.replace(names)).ok()?;
-    let _outer = Outer(replace(Some(TypeNames::default())));
+    let _outer = Outer(replace(Some(empty)));
     (encode(), replace(None).unwrap_or_default())
 }
 
 #[inline]
 pub(crate) fn note(name: &'static str) {
-    with_record(|names| names.types.push(name));
+    with_record(|names| *names.types.entry(name).or_default() += 1);
 }
 
 #[inline]
-pub(crate) fn note_tag(tag: &str) {
+pub(crate) fn note_variant(name: &str) {
+    with_record(|names| names.add_tag(name));
+}
+
+/// Data is no tag, because a decoder may change it, or fill it in with a default.
+#[inline]
+pub(crate) fn note_text(text: &str) {
     with_record(|names| {
-        names.tags.push(hash(0, tag.as_bytes()));
-        if std::mem::take(&mut names.expects_literal)
-            && names.literals.len() < MAX_LITERALS
-            && !names.is_literal(tag.as_bytes())
-        {
-            names.literals.push(tag.into());
+        if names.expects_literal {
+            names.add_tag(text);
         }
     });
 }
@@ -130,7 +157,12 @@ pub fn note_handle() {
 }
 
 pub(crate) fn note_map(name: Option<&'static str>) {
-    with_record(|names| names.maps.push(name));
+    with_record(|names| {
+        names.has_map = true;
+        if !names.only_counts {
+            names.maps.push(name);
+        }
+    });
 }
 
 pub(crate) fn expect_literal() {

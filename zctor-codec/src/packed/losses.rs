@@ -71,6 +71,42 @@ impl Losses {
     }
 }
 
+/// Returns true if the decoder does not know one of the `lost` fields, which must be sorted.
+///
+/// A field that is read and not written has no effect either, if its type accepts any value. Nor
+/// has anything inside of such a field.
+pub(crate) fn has_unknown(
+    tree: &Tree<'_>,
+    lost: &[usize],
+    rewritten: &[u8],
+    rewrite: Rewrite<'_>,
+) -> bool {
+    let Some(result) = Tree::parse(tree.frame, rewritten) else {
+        return false;
+    };
+    let search = Search::new(tree, &result, rewrite, RECEIVER_BUDGET);
+    let name = |at: usize| hash(0, tree.nodes[at].key);
+    let holders: BTreeSet<_> = lost
+        .iter()
+        .flat_map(|&at| tree.upwards(at).skip(1))
+        .filter(|&at| tree.nodes[at].is_named && search.is_missing(search.locations[at].path))
+        .collect();
+    // A holder with an alias is missing too, but its removal has an effect.
+    let mut unwritten = BTreeSet::new();
+    for mut part in group(holders.into_iter(), &name) {
+        part.retain(|&at| !is_inside(tree, at, &unwritten));
+        let found = search.select(&part, &|it| search.ignores(it, Edit::Remove));
+        unwritten.extend(found.unwrap_or_default());
+    }
+    search.budget.set(RECEIVER_BUDGET);
+    let rest = lost.iter().filter(|&&at| !is_inside(tree, at, &unwritten));
+    // A derived struct refuses a repeated field only if it knows that field.
+    group(rest.copied(), &name).iter().any(|part| {
+        let unknown = search.select(part, &|it| search.ignores(it, Edit::Repeat));
+        unknown.is_none_or(|it| !it.is_empty())
+    })
+}
+
 fn is_inside(tree: &Tree<'_>, at: usize, fields: &BTreeSet<usize>) -> bool {
     tree.upwards(at).any(|it| fields.contains(&it))
 }

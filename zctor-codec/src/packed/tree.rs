@@ -5,7 +5,7 @@
 //! plain decoder reads both as if they were not there, and neither changes the digest.
 //! Each message with a string or a map has that field, if need be with only the first byte.
 
-use std::iter::successors;
+use std::iter::{repeat_n, successors};
 use std::ops::Range;
 
 use super::items::{
@@ -106,6 +106,8 @@ impl<'a> Node<'a> {
 pub enum Edit {
     Keep,
     Remove,
+    /// Writes a nested entry twice.
+    Repeat,
     Value(&'static [u8]),
     /// Replaces the key of a nested entry.
     Key(&'static [u8]),
@@ -333,7 +335,12 @@ impl<'a> Tree<'a> {
             (_, Kind::Map(_)) => [0x80, 0xde],
             _ => return out.extend_from_slice(self.nodes[at].bytes),
         };
-        let children = self.children(at).filter(|&at| edit(at) != Edit::Remove);
+        let copies = |at| match edit(at) {
+            Edit::Remove => 0,
+            Edit::Repeat => 2,
+            _ => 1,
+        };
+        let children = self.children(at).flat_map(|at| repeat_n(at, copies(at)));
         write_length(markers, children.clone().count(), out);
         for child in children {
             match edit(child) {

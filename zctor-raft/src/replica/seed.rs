@@ -129,6 +129,14 @@ impl Member {
             return Ok(store.set_snapshot(&meta, &data).await?);
         }
         self.state.applied.lock().await.meta = meta;
+        self.write_seed().await?;
+        // The others get only what the snapshot holds, for example no field with `#[serde(skip)]`.
+        let (meta, data) = store.snapshot().ok_or(ReplicaError::Stopped)?;
+        self.state.load(meta, &data).await
+    }
+
+    /// Waits while the disk is full.
+    async fn write_seed(&self) -> Result<(), ReplicaError> {
         loop {
             let written = self.write_snapshot().await;
             let Err(ReplicaError::Storage(full @ StorageError::Full { .. })) = written else {

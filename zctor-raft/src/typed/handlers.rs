@@ -9,7 +9,7 @@ use zctor::extend::remote::Actor;
 use zctor::protocol_info::Kind;
 use zctor::{HandledBy, System};
 use zctor_cluster::Remote;
-use zctor_codec::{HeldReply, Unchecked, sealing};
+use zctor_codec::{HeldReply, Unchecked, checking};
 
 use super::snapshot::Snapshot;
 use super::spool::Spool;
@@ -246,7 +246,7 @@ impl<P: Remote> Decoded<P> {
 fn encode_reply(mut reply: HeldReply) -> Outcome {
     let encode = move || {
         let mut bytes = Vec::new();
-        let encoded = sealing(|| reply.encode(&mut bytes));
+        let encoded = checking(|| reply.encode(&mut bytes));
         encoded.map(|()| bytes).map_err(|error| error.to_string())
     };
     let problem = match catch(encode).flatten() {

@@ -1,6 +1,6 @@
 //! Values that serde reads from its own buffer: `untagged`, `tag` and `flatten`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::io::{self, Read, Write};
 
 use serde::de::DeserializeOwned;
@@ -195,7 +195,7 @@ enum Untagged<T> {
     Card(T),
 }
 
-const UNKNOWN: &str = "a field that this version does not know: `blocked_for`";
+const UNKNOWN: &str = "a field that this version does not know";
 
 fn assert_rollback_is_refused<Old, New>(wrap: fn(NewCard) -> New)
 where
@@ -251,6 +251,119 @@ fn renamed_and_retired_fields_are_no_loss() {
         let all = world.load::<Tagged<Later>>();
         assert!(matches!(all[..], [Tagged::Card(Later { id: 1, .. })]));
     }
+}
+
+/// Accepts any value, like `serde_json::Value`.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Json {
+    #[default]
+    Null,
+    Bool(bool),
+    Number(u8),
+    Text(String),
+    List(Vec<Json>),
+    Object(BTreeMap<String, Json>),
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Kept<T> {
+    id: u8,
+    meta: T,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Retired<T: Default> {
+    id: u8,
+    #[serde(rename = "meta", default, skip_serializing)]
+    _meta: T,
+}
+
+fn assert_opens<Old: Value + Default, New: Value + Default>(value: Old) {
+    for takes_snapshot in [false, true] {
+        let world = World::new();
+        world.store(&vec![value.clone(); 20], takes_snapshot);
+        assert_eq!(world.load::<New>().len(), 20);
+    }
+}
+
+fn assert_can_be_retired<T: Value + Default>(meta: T) {
+    let kept = Kept { id: 1, meta };
+    assert_opens::<_, Retired<T>>(kept.clone());
+    assert_opens::<_, Tagged<Retired<T>>>(Tagged::Card(kept.clone()));
+    assert_opens::<_, Untagged<Retired<T>>>(Untagged::Card(kept.clone()));
+    assert_opens::<_, Flat<Retired<T>>>(Flat { card: kept });
+}
+
+#[test]
+fn retired_field_is_no_loss_even_if_it_accepts_any_value() {
+    let object = BTreeMap::from([("color".to_owned(), Json::Number(1))]);
+    assert_can_be_retired(Json::Object(object.clone()));
+    assert_can_be_retired(object);
+}
+
+#[test]
+fn retired_or_renamed_field_hides_no_other_loss() {
+    #[derive(Clone, Default, Serialize, Deserialize)]
+    struct Renamed {
+        id: u8,
+        #[serde(default, alias = "meta")]
+        card: Flat<OldCard>,
+    }
+    let card = Flat {
+        card: card(Some("theft")),
+    };
+    let world = World::new();
+    world.store(
+        &[Kept {
+            id: 1,
+            meta: card.clone(),
+        }],
+        true,
+    );
+    assert_says(&world.refusal::<Renamed>(), UNKNOWN);
+    assert_says(&world.refusal::<Kept<Flat<OldCard>>>(), UNKNOWN);
+    let world = World::new();
+    world.store(
+        &[(
+            Kept {
+                id: 1,
+                meta: Json::Number(1),
+            },
+            card,
+        )],
+        true,
+    );
+    assert_says(&world.refusal::<(Retired<Json>, Flat<OldCard>)>(), UNKNOWN);
+}
+
+#[test]
+fn refusal_quotes_no_key_of_a_flattened_map() {
+    let card = BTreeMap::from([("number".to_owned(), 1_u8), ("4111".to_owned(), 2)]);
+    let world = World::new();
+    let meta = Flat { card };
+    world.store(&[Kept { id: 1, meta }], true);
+    let error = world.refusal::<Kept<Flat<OldCard>>>();
+    assert_says(&error, UNKNOWN);
+    assert!(!error.to_string().contains("4111"));
+}
+
+#[test]
+fn state_with_a_tuple_that_would_shift_takes_no_snapshot() {
+    #[derive(Clone, Default, Serialize, Deserialize)]
+    struct Bounds(
+        #[serde(default, skip_serializing_if = "Option::is_none")] Option<u8>,
+        #[serde(default)] u8,
+    );
+    fn assert_is_refused<T: Value + Default>() {
+        let world = World::new();
+        let replica = world.shelf::<T>().unwrap();
+        world.run(replica.handle().make()).unwrap();
+        let error = world.run(replica.snapshot()).unwrap_err();
+        assert_says(&error, "`Bounds` writes other fields");
+    }
+    assert_is_refused::<Bounds>();
+    assert_is_refused::<(Bounds, Json)>();
 }
 
 #[test]

@@ -71,6 +71,17 @@ impl StepperActor for Forgetful {
 }
 
 #[test]
+fn no_first_voter_keeps_a_field_that_is_not_saved() {
+    for leader in 0..3 {
+        let world = World::new();
+        let start = |node| world.start((node, 3), Stepper::replicate, Forgetful { steps: 100 });
+        let replicas = [0, 1, 2].map(|node| start(node).unwrap());
+        world.lead(&replicas[leader]);
+        assert_eq!(world.run(replicas[leader].handle().step()).unwrap(), 1);
+    }
+}
+
+#[test]
 fn checked_replica_finds_a_field_that_is_not_saved() {
     let world = World::new();
     let replica = world
