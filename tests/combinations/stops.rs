@@ -409,7 +409,9 @@ fn work_that_hangs_is_reported_and_causes_no_kill() {
         parent.stop();
         parent.stopped().await;
         assert_eq!(log.take(), [0, STOPPED]);
-        assert_eq!(system.now() - began, 5 * SECOND);
+        // The child's timeout begins again if its queue shrinks after the stop.
+        let took = system.now() - began;
+        assert!([4_200 * MS, 5 * SECOND].contains(&took), "{took:?}");
         assert_reports(&["the futures that its handlers have started are dropped: 1"]);
     });
 }

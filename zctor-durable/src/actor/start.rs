@@ -45,7 +45,10 @@ pub(crate) async fn claim(
     // The check of a store reads all keys and names itself.
     let record = match store.checked {
         Some(_) => None,
-        None => identity.check(&store.parts).await?,
+        None => {
+            let runs_here = |kind: &str| store.parts.surveyor.kinds.runs_here(kind);
+            identity.check(&store.parts.engine, &runs_here).await?
+        }
     };
     // Only the real store knows whether a key column was widened.
     let backend: &dyn Backend = match &store.checked {

@@ -19,7 +19,9 @@ use crate::base::error::StoreError;
 use crate::base::time::WallTime;
 use crate::engine::shared::Engine;
 use crate::format::json::fnv;
-use crate::ops::parts::Parts;
+
+/// Returns true if this process runs the enum with that stored name.
+type RunsHere<'a> = &'a (dyn Fn(&str) -> bool + Sync);
 
 const RECORD_ID: &str = "variants";
 
@@ -54,21 +56,29 @@ impl Identity {
     /// differs from the stored one.
     ///
     /// If the database stays away, the enum starts unchecked and unrecorded, and its calls wait.
-    pub(crate) async fn check(self, parts: &Parts) -> Result<Option<Write>, StoreError> {
+    pub(crate) async fn check(
+        self,
+        engine: &Arc<Engine>,
+        runs_here: RunsHere<'_>,
+    ) -> Result<Option<Write>, StoreError> {
         for attempt in 0..ATTEMPTS {
-            match self.judge(parts).await {
+            match self.judge(engine, runs_here).await {
                 Ok(Verdict::Recorded) => break,
                 Ok(Verdict::Unrecorded) => return Ok(Some(self.record())),
                 Ok(Verdict::Refused(error)) => return Err(error),
-                Err(_) if parts.engine.is_stopping() => break,
-                Err(_) => parts.engine.system.sleep(BACKOFF.nth(attempt)).await,
+                Err(_) if engine.is_stopping() => break,
+                Err(_) => engine.system.sleep(BACKOFF.nth(attempt)).await,
             }
         }
         Ok(None)
     }
 
-    async fn judge(self, parts: &Parts) -> Result<Verdict, StoreError> {
-        let (engine, kind) = (&parts.engine, Arc::from(self.kind));
+    async fn judge(
+        self,
+        engine: &Arc<Engine>,
+        runs_here: RunsHere<'_>,
+    ) -> Result<Verdict, StoreError> {
+        let kind = Arc::from(self.kind);
         let first_key = first_key(engine, &kind).await?;
         if let Some(key) = &first_key
             && let Err(error) = self.fits(key)
@@ -86,7 +96,7 @@ impl Identity {
         let is_new = recorded.is_none() && first_key.is_none();
         if is_new
             && !self.has_tag
-            && let Some(former) = self.former_name(parts).await?
+            && let Some(former) = self.former_name(engine, runs_here).await?
         {
             return Ok(Verdict::Refused(self.renamed(&former)));
         }
@@ -98,11 +108,14 @@ impl Identity {
     }
 
     /// Returns the stored name of an enum that has states and the same variants.
-    async fn former_name(self, parts: &Parts) -> Result<Option<Arc<str>>, StoreError> {
-        let engine = &parts.engine;
+    async fn former_name(
+        self,
+        engine: &Arc<Engine>,
+        runs_here: RunsHere<'_>,
+    ) -> Result<Option<Arc<str>>, StoreError> {
         let stored = engine.backend.summary(Address::new(self.kind, "")).await?;
         for other in stored.kinds {
-            if !parts.surveyor.kinds.runs_here(&other)
+            if !runs_here(&other)
                 && recorded(engine, &other).await? == Some(self.digest())
                 && first_key(engine, &other).await?.is_some()
             {

@@ -132,7 +132,8 @@ async fn retry_until_it_passes(rig: &Rig, store: &Store, gates: &Durable<Gate>) 
 
 #[test]
 fn refused_tell_timer_or_outcome_is_a_letter_beside_its_changes() {
-    let cases: [(u32, fn() -> Way, &str); 5] = [
+    type Case = (u32, fn() -> Way, &'static str);
+    let cases: [Case; 5] = [
         (0, || Way::Tell, "Pass"),
         (1, || Way::ToSelf, "Pass"),
         (1, || Way::Timer, "Pass"),

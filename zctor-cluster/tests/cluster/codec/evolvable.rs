@@ -147,7 +147,10 @@ fn renamed_variant_arrives_by_its_tag() {
 
 #[test]
 fn number_too_wide_for_the_old_version_is_an_error() {
-    assert_fails(send::<Old>(New::Increase { by: 256 }), "`256`, expected u8");
+    assert_fails(
+        send::<Old>(New::Increase { by: 256 }),
+        "integer, expected u8",
+    );
 }
 
 #[test]

@@ -5,7 +5,6 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
-use futures_util::TryFutureExt;
 use zctor::extend::guard::lock;
 use zctor_health::Problem;
 
@@ -72,7 +71,7 @@ impl Intake {
         let Some(once) = once.filter(|it| !it.is_known_new()) else {
             return Ok(());
         };
-        let read = || receipts(engine, vec![once]).map_err(Lost::Aborted);
+        let read = || async move { receipts(engine, vec![once]).await.map_err(Lost::Aborted) };
         let found = self.insist(begun, patience, read).await;
         let first = found
             .map_err(|lost| Lost::Unknown(lost.into()))?
