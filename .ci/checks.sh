@@ -132,7 +132,7 @@ install() { # PROGRAM:DEBIAN-PACKAGE...
 
 python_is_checked() { # FILE...
   local tools=$target/python
-  python3 -m venv "$tools" && "$tools/bin/pip" install -q 'ruff==0.14.*' 'mypy==1.18.*' &&
+  python3 -m venv "$tools" && "$tools/bin/pip" install -q 'ruff==0.17.*' 'mypy==2.5.*' &&
     "$tools/bin/ruff" check --no-cache "$@" &&
     "$tools/bin/mypy" --strict --scripts-are-modules --cache-dir "$tools/cache" "$@"
 }

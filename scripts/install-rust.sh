@@ -1,15 +1,17 @@
-# Installs other compilers than rustup's with micromamba, in ~/.cache/zctor. The caller sets `target`.
+# Installs a Rust with the standard library of another target, with micromamba, in ~/.cache/zctor. The caller sets `target`.
+#
+# The version is the latest that our channel has. It is older than the manifests require, so cargo needs
+# `--ignore-rust-version`.
 
-host=$(rustc -vV | sed -n 's/^host: //p')
-newer=1.96
-
-install_rust() { # VERSION [TARGET]
-  local folder=${XDG_CACHE_HOME:-$HOME/.cache}/zctor/rust-$1 system=${2:-$host} command=create
+install_rust() { # TARGET
+  local version=1.96 host folder command=create
+  host=$(rustc -vV | sed -n 's/^host: //p')
+  folder=${XDG_CACHE_HOME:-$HOME/.cache}/zctor/rust-$version
   [ ! -d "$folder/conda-meta" ] || command=install
   # Its dependencies are a C compiler and a C library, which the machine has.
-  [ -d "$folder/lib/rustlib/$system/lib" ] ||
+  [ -d "$folder/lib/rustlib/$1/lib" ] ||
     micromamba "$command" -qy -p "$folder" --override-channels -c conda-forge --no-deps \
-      "rust=$1.0" "rust-std-$host=$1.0" "rust-std-$system=$1.0"
-  export PATH=$folder/bin:$PATH CARGO_TARGET_DIR=$target/rust-$1
-  rustc --version | grep -F "rustc $1."
+      "rust=$version.0" "rust-std-$host=$version.0" "rust-std-$1=$version.0"
+  export PATH=$folder/bin:$PATH CARGO_TARGET_DIR=$target/rust-$version
+  rustc --version | grep -F "rustc $version."
 }

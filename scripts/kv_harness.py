@@ -269,9 +269,13 @@ def check_journal(nodes: list[Node], load: Load) -> None:
 
 
 def check_history(program: str, node: Node, load: Load, folder: Path) -> None:
+
+    def is_read(key: str) -> bool:
+        return load.record(node, "GET", key).status < 500
+
     # Last reads, for which the writes to earlier keys must have survived all later faults.
     for key in {line.split("\t")[2] for line in load.history}:
-        wait_until(f"{key} is read", lambda: load.record(node, "GET", key).status < 500)
+        wait_until(f"{key} is read", partial(is_read, key))
     history = "\n".join(load.history)
     (folder / "history").write_text(history)
     check = partial(subprocess.run, [program, "check"], text=True, timeout=PATIENCE)

@@ -14,7 +14,7 @@ RELEASE = (ROOT / ".ci/last-release").read_text().strip()
 
 def require_release() -> None:
     command = ["git", "cat-file", "-e", f"{RELEASE}^{{commit}}"]
-    if not shutil.which("git") or subprocess.run(command, cwd=ROOT, capture_output=True).returncode:
+    if not shutil.which("git") or subprocess.run(command, cwd=ROOT, capture_output=True, check=False).returncode:
         sys.exit(
             f"nothing was tested: the commit {RELEASE} is not in the Git history of {ROOT}. "
             "Use a clone with the whole history: `git fetch --unshallow` completes a shallow one."

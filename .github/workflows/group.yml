@@ -19,9 +19,9 @@ jobs:
     runs-on: ubuntu-24.04
     name: ${{ inputs.group }}
     timeout-minutes: ${{ inputs.minutes }}
-    # .ci/run installs Debian's packages as root. This image also has Node.js 20, Python 3.11 and a C compiler.
+    # .ci/run installs Debian's packages as root. This image also has Node.js 26, Python 3.11 and a C compiler.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # The tests of a full disk, of pods and of partitions need more than Docker allows by default:
       # - SYS_ADMIN, and no AppArmor, to mount a tmpfs and to create namespaces;
       # - NET_ADMIN for the bridges, routes and packet filters in them;
@@ -48,7 +48,7 @@ jobs:
           curl --proto '=https' --tlsv1.2 -fsS https://sh.rustup.rs -o /tmp/rustup.sh
           sh /tmp/rustup.sh -y --profile minimal --default-toolchain "$version" --component clippy,rustfmt
           echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
-      - name: Install micromamba, which installs mdBook, cargo-deny, other compilers and PostgreSQL 18
+      - name: Install micromamba, which installs mdBook, cargo-deny, Rust for other targets and PostgreSQL 18
         run: |
           curl -fsSL https://github.com/mamba-org/micromamba-releases/releases/latest/download/micromamba-linux-64 \
             -o /usr/local/bin/micromamba

@@ -1,8 +1,9 @@
 //! A file in the pipeline.
 
-use std::fs::Metadata;
 use std::io;
 use std::path::{Path, PathBuf};
+
+use walkdir::Metadata;
 
 /// A file that was found.
 #[derive(Debug)]
@@ -21,7 +22,7 @@ impl Identity {
     /// Device and inode.
     #[cfg(unix)]
     pub(crate) fn of(_: &Path, metadata: &Metadata) -> io::Result<Identity> {
-        use std::os::unix::fs::MetadataExt;
+        use walkdir::os::unix::MetadataExt;
         Ok(Identity((metadata.dev(), metadata.ino())))
     }
 

@@ -5,7 +5,7 @@ use std::collections::hash_map::Entry;
 use std::path::{Path, PathBuf};
 use std::{error, fmt, fs, io, mem};
 
-use walkdir::{DirEntry, WalkDir};
+use walkdir::{DirEntry, Metadata, WalkDir};
 use zctor::prelude::*;
 
 use crate::console::ConsoleHandle;
@@ -88,7 +88,7 @@ impl WalkerActor for WalkerState {
 }
 
 impl WalkerState {
-    async fn found(&mut self, entry: DirEntry, metadata: &fs::Metadata) -> Result<(), Failure> {
+    async fn found(&mut self, entry: DirEntry, metadata: &Metadata) -> Result<(), Failure> {
         let path = entry.into_path();
         let size = metadata.len();
         if size == 0 {
@@ -125,7 +125,7 @@ impl WalkerState {
     }
 }
 
-fn described(entry: DirEntry) -> walkdir::Result<(DirEntry, fs::Metadata)> {
+fn described(entry: DirEntry) -> Result<(DirEntry, Metadata), walkdir::Error> {
     let metadata = entry.metadata()?;
     Ok((entry, metadata))
 }

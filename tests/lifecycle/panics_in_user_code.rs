@@ -79,6 +79,7 @@ impl Wake for PanickingWaker {
 /// Calls back into zctor when it is dropped.
 struct CallingWaker(PlainHandle);
 
+#[expect(clippy::manual_noop_waker, reason = "its drop has the effect")]
 impl Wake for CallingWaker {
     fn wake(self: Arc<Self>) {}
 }

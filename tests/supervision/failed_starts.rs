@@ -46,7 +46,7 @@ struct Fragile(Arc<AtomicU32>);
 impl Clone for Fragile {
     fn clone(&self) -> Fragile {
         let less = |left: u32| left.checked_sub(1);
-        assert!(self.0.fetch_update(SeqCst, SeqCst, less).is_err(), "torn");
+        assert!(self.0.try_update(SeqCst, SeqCst, less).is_err(), "torn");
         Fragile(Arc::clone(&self.0))
     }
 }

@@ -377,7 +377,7 @@ impl DormChildren for House {
         let less = |left: u64| left.checked_sub(1);
         let bed = move |index| Bed {
             index,
-            hangs: index == 2 && hanging.fetch_update(SeqCst, SeqCst, less).is_ok(),
+            hangs: index == 2 && hanging.try_update(SeqCst, SeqCst, less).is_ok(),
         };
         let limit = Duration::from_millis(20);
         Sleeper::pool_builder(bed).size(2).shutdown(limit).child()

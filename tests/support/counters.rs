@@ -54,7 +54,7 @@ impl Drop for Tally {
 impl CounterActor for Tally {
     fn on_start(&mut self) -> Result<(), Failure> {
         let less = |left: u64| left.checked_sub(1);
-        match self.books.failures.fetch_update(SeqCst, SeqCst, less) {
+        match self.books.failures.try_update(SeqCst, SeqCst, less) {
             Ok(_) => Err(Failure::msg("not today")),
             Err(_) => Ok(()),
         }

@@ -23,9 +23,10 @@ struct Service {
 
 impl Service {
     fn start(timeout: u64) -> Service {
-        let program = env::current_exe()
-            .unwrap()
-            .with_file_name("../examples/tcp_service");
+        // The test is in `build/zctor/HASH/out` of the profile's folder.
+        let test = env::current_exe().unwrap();
+        let profile = test.ancestors().nth(5).unwrap();
+        let program = profile.join("examples/tcp_service");
         let mut process = Command::new(program)
             .args(["127.0.0.1:0", &timeout.to_string()])
             .stdout(Stdio::piped())

@@ -18,7 +18,6 @@ extern crate self as zctor_cluster;
 #[path = "private.rs"]
 pub mod __private;
 mod actors;
-mod backports;
 mod children;
 mod cluster;
 mod config;

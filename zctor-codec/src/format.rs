@@ -1,9 +1,10 @@
 //! The two formats of values: postcard, and MessagePack with the names of fields.
 
+use std::convert::Infallible;
 use std::io;
 use std::marker::PhantomData;
 
-use postcard::ser_flavors::Flavor;
+use postcard::{DecodeError, DeserializerError, SerializerError, UnexpectedEnd};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -59,10 +60,10 @@ impl Format for Compact {
     ) -> Result<(), CodecError> {
         let checks = Checks::new(Some(Described::of::<T, false>()));
         let checked = Lossless::<_, false>::new(value, &checks);
-        let written = postcard::serialize_with_flavor(&checked, Append(out));
+        let written = postcard::serialize_with_flavor(&checked, out);
         written.map_err(|error| match (checks.refusal.take(), &error) {
             (Some(reason), _) => reason,
-            (_, postcard::Error::SerializeSeqLengthUnknown) => needs_names(),
+            (_, SerializerError::SeqLengthUnknown) => needs_names(),
             // postcard drops the text of the user's error. The other format keeps it.
             _ => match rmp_serde::encode::write_named(&mut io::sink(), value) {
                 Err(with_text) => CodecError::new(with_text),
@@ -88,40 +89,37 @@ impl Format for Compact {
     }
 }
 
+/// Words the errors of postcard, which displays only the names of its variants.
 #[cold]
 fn explain(error: CodecError) -> CodecError {
-    match error == CodecError::new(postcard::Error::WontImplement) {
-        true => needs_names(),
-        false => error,
+    use DeserializerError::*;
+
+    let is = |known: DeserializerError<UnexpectedEnd, Infallible>| error == CodecError::new(known);
+    let needing_names = [
+        UnsupportedDeserAny,
+        UnsupportedDeserIdent,
+        UnsupportedDeserIgnoredAny,
+    ];
+    let malformed = [
+        (DecodeError::BadVarint, "an integer"),
+        (DecodeError::BadBool, "a bool"),
+        (DecodeError::BadOption, "an option"),
+        (DecodeError::BadUtf8, "a string"),
+        (DecodeError::BadChar, "a character"),
+    ];
+    if needing_names.into_iter().any(is) {
+        needs_names()
+    } else if is(Decode(DecodeError::Pop(UnexpectedEnd))) {
+        CodecError::truncated()
+    } else if let Some((_, kind)) = malformed.into_iter().find(|it| is(Decode(it.0))) {
+        CodecError::new(format_args!("the data is not {kind}"))
+    } else {
+        error
     }
 }
 
 fn needs_names() -> CodecError {
     CodecError::new("the type needs a self-describing format; write `#[actor(remote, evolvable)]`")
-}
-
-/// The output of postcard, at the end of a borrowed buffer.
-struct Append<'a>(&'a mut Vec<u8>);
-
-impl Flavor for Append<'_> {
-    type Output = ();
-
-    #[inline]
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
-        self.0.push(byte);
-        Ok(())
-    }
-
-    #[inline]
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
-        self.0.extend_from_slice(bytes);
-        Ok(())
-    }
-
-    #[inline]
-    fn finalize(self) -> postcard::Result<()> {
-        Ok(())
-    }
 }
 
 /// The format of `#[actor(remote, evolvable)]`: MessagePack, with structs as maps.

@@ -121,7 +121,7 @@ impl Schema {
     /// Encodes the schema.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
-        postcard::to_stdvec(self).expect("postcard encodes all strings, numbers and maps")
+        postcard::to_vec(self).expect("postcard encodes all strings, numbers and maps")
     }
 
     /// Decodes the output of [`to_bytes`](Self::to_bytes), which may come from another process.

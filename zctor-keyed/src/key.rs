@@ -5,6 +5,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
+use unicode_ident::{is_xid_continue, is_xid_start};
 use zctor::Handle;
 use zctor::extend::guard::plain;
 use zctor::protocol_info::Protocol;
@@ -152,8 +153,9 @@ fn with_marks(escaped: &str) -> String {
         let mark = after.strip_prefix("u{").and_then(|after| {
             let (digits, after) = after.split_once('}')?;
             let mark = char::from_u32(u32::from_str_radix(digits, 16).ok()?)?;
-            // `escape_debug` leaves a printable mark alone if a letter is before it.
-            (format!("a{mark}").escape_debug().count() == 2).then_some((mark, after))
+            // A mark can continue an identifier, but not begin one. So can the two invisible joiners.
+            let is_joiner = matches!(mark, '\u{200c}' | '\u{200d}');
+            (is_xid_continue(mark) && !is_xid_start(mark) && !is_joiner).then_some((mark, after))
         });
         let (letter, after) = mark.unwrap_or(('\\', after));
         text.push(letter);
@@ -171,10 +173,7 @@ struct Cut(String);
 
 impl Write for Cut {
     fn write_str(&mut self, more: &str) -> fmt::Result {
-        let mut fits = more.len().min(MAX_TEXT - self.0.len());
-        while !more.is_char_boundary(fits) {
-            fits -= 1;
-        }
+        let fits = more.floor_char_boundary(MAX_TEXT - self.0.len());
         self.0.push_str(&more[..fits]);
         if fits < more.len() {
             return Err(fmt::Error);
@@ -191,6 +190,7 @@ mod tests {
     fn marks_are_shown_and_invisible_characters_are_not() {
         assert_eq!(text(&"हिन्दी"), "\"हिन्दी\"");
         assert_eq!(text(&"a\u{202e}\n"), r#""a\u{202e}\n""#);
+        assert_eq!(text(&"a\u{200d}"), r#""a\u{200d}""#);
         assert_eq!(text(&r"\u{94d}"), r#""\\u{94d}""#);
     }
 }

@@ -92,7 +92,7 @@ impl Request {
     /// Counts a crash. Returns true if it is free.
     pub(crate) fn count_crash(&self) -> bool {
         let take_one = |free: &Arc<AtomicU32>| {
-            free.fetch_update(Relaxed, Relaxed, |it| it.checked_sub(1))
+            free.try_update(Relaxed, Relaxed, |it| it.checked_sub(1))
                 .is_ok()
         };
         if self

@@ -27,6 +27,7 @@ pub fn fragile_waker() -> Waker {
 
 pub struct FragileWaker(#[allow(dead_code)] Fragile);
 
+#[expect(clippy::manual_noop_waker, reason = "its drop has the effect")]
 impl Wake for FragileWaker {
     fn wake(self: Arc<Self>) {}
 }

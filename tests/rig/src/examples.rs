@@ -130,10 +130,10 @@ fn repository() -> PathBuf {
     root.unwrap().to_owned()
 }
 
-/// Returns a folder such as `target/debug`, which has the running test in `deps`.
+/// Returns a folder such as `target/debug`, which has the running test in `build/PACKAGE/HASH/out`.
 fn profile_folder() -> PathBuf {
     let test = env::current_exe().unwrap();
-    test.ancestors().nth(2).unwrap().to_owned()
+    test.ancestors().nth(5).unwrap().to_owned()
 }
 
 fn built(example: &str) -> PathBuf {

@@ -19,7 +19,6 @@ use crate::actors::outbox::Outbox;
 use crate::actors::record::{Exited, Key, Record};
 use crate::actors::route::RemoteActor;
 use crate::actors::tables::{Export, Exports, Host, Lease, Lent, Peer, Tables};
-use crate::backports::take_range;
 
 /// The number of ends that are remembered, for claims that cross them.
 const RECENT_ENDS: usize = 1024;
@@ -233,7 +232,7 @@ impl Tables {
 
     pub(super) fn unlink_all(&mut self, actor: u64) {
         let links = (actor, 0)..=(actor, u64::MAX);
-        take_range(&mut self.links, links);
+        self.links.extract_if(links, |_, _| true).for_each(drop);
     }
 }
 

@@ -41,13 +41,13 @@ fn record(actor: u64, (progress, marks): (Progress, Marks)) -> (Record<'static>,
         .iter()
         .map(|it| (it.mark as u8, it.first, it.count));
     let form: MarksForm = (marks.arrived, marks.is_sealed, runs.collect());
-    let body = postcard::to_extend(&form, Vec::new()).expect("postcard can write numbers");
+    let body = postcard::to_vec(&form).expect("postcard can write numbers");
     (Record::Progress { actor, report }, body)
 }
 
 fn read_marks(body: &[u8]) -> Result<Marks, String> {
     let (arrived, is_sealed, runs) = postcard::from_bytes::<MarksForm>(body)
-        .map_err(|error| format!("a report of progress cannot be read: {error}"))?;
+        .map_err(|error| format!("a report of progress cannot be read: {error:?}"))?;
     let run = |(mark, first, count): (u8, u64, u64)| {
         let mark = *Mark::ALL.get(usize::from(mark))?;
         Some(Run { mark, first, count })

@@ -216,15 +216,15 @@ impl From<&zctor::Exit> for Exited {
 
 impl<'a> Record<'a> {
     pub(crate) fn write(&self, body: &[u8], out: &mut Vec<u8>) {
-        let written = postcard::to_extend(&(self, body.len()), std::mem::take(out));
-        *out = written.expect("postcard can write each type in a record");
+        postcard::to_extend(&(self, body.len()), out)
+            .expect("postcard can write each type in a record");
         out.extend_from_slice(body);
     }
 
     /// Takes a record and its body from the front of `bytes`.
     pub(crate) fn read(bytes: &mut &'a [u8]) -> Result<(Record<'a>, &'a [u8]), String> {
         let ((record, length), rest) = postcard::take_from_bytes::<(Record<'a>, usize)>(bytes)
-            .map_err(|error| format!("a record cannot be read: {error}"))?;
+            .map_err(|error| format!("a record cannot be read: {error:?}"))?;
         let (body, rest) = rest
             .split_at_checked(length)
             .ok_or("a record is cut short")?;

@@ -13,7 +13,6 @@ use zctor::extend::guard::{dispose, lock, plain};
 use crate::actors::peer::wake_all;
 use crate::actors::record::{MAX_ENTRIES, MAX_HANDLES, MAX_NAME, Record};
 use crate::actors::tables::{Host, Lent, Limits, Offer, Peer};
-use crate::backports::take_range;
 use crate::error::ClusterError;
 
 /// The future that calls the user's function, and waits for the start of the actor.
@@ -99,7 +98,7 @@ impl Lists {
 
     pub(super) fn wake(&mut self, name: &str, later: &mut Later) {
         let range = (name.to_owned(), 0)..=(name.to_owned(), u64::MAX);
-        let waiters = take_range(&mut self.waiters, range).into_iter();
+        let waiters = self.waiters.extract_if(range, |_, _| true);
         later.waiters.extend(waiters.map(|(_, waiter)| waiter));
     }
 }
@@ -178,7 +177,7 @@ impl Directory {
                 return false;
             };
             let actors = actor.unwrap_or(0)..=actor.unwrap_or(u64::MAX);
-            for (actor, lent) in take_range(members, actors) {
+            for (actor, lent) in members.extract_if(actors, |_, _| true) {
                 later.handles.push(lent);
                 if let Some(titles) = lists.titles.get_mut(&actor) {
                     titles.remove(title);

@@ -13,7 +13,6 @@ use super::unawaited;
 use crate::backend::lookup::Listed;
 use crate::backend::records::{Address, Dead, Failure, Message, RunningOn, Write};
 use crate::base::backoff::Backoff;
-use crate::base::backports::prefix;
 use crate::base::time::{Millis, WallTime, millis};
 use crate::engine::shared::Engine;
 use crate::engine::tenure::Tenure;
@@ -41,7 +40,7 @@ const MAX_ERROR: usize = 2_000;
 pub(crate) fn stored_error(error: &str) -> &str {
     match error.is_empty() {
         true => "an error without a message",
-        false => prefix(error, MAX_ERROR),
+        false => &error[..error.floor_char_boundary(MAX_ERROR)],
     }
 }
 

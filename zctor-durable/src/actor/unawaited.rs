@@ -11,7 +11,6 @@ use zctor_codec::HeldReply;
 
 use super::staged::Staged;
 use crate::backend::records::{Dead, Lane, Message, Write};
-use crate::base::backports::prefix;
 use crate::base::time::WallTime;
 use crate::engine::shared::Engine;
 use crate::format::body::Body;
@@ -39,7 +38,7 @@ pub(super) fn letter(message: &Message, refusal: &str, at: WallTime) -> Dead {
     };
     let error = format!(
         "its handler has refused it: {}; what the handler has done stays, and a retry runs it again",
-        prefix(refusal, MAX_ERROR)
+        &refusal[..refusal.floor_char_boundary(MAX_ERROR)]
     );
     Dead { message, error, at }
 }

@@ -1,7 +1,6 @@
 //! The small types that all other modules use: errors, IDs, times and backoff.
 
 pub(crate) mod backoff;
-pub(crate) mod backports;
 pub(crate) mod error;
 pub(crate) mod ids;
 pub(crate) mod time;

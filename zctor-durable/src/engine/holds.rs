@@ -149,7 +149,7 @@ impl Clearance {
     /// Keeps repairs out until [`leave`](Clearance::leave). Returns false if the clearance is revoked.
     pub(crate) fn enter(&self) -> bool {
         let enter = |bits| (bits & REVOKED == 0).then_some(IN_USE);
-        self.usage.flags.fetch_update(SeqCst, SeqCst, enter).is_ok()
+        self.usage.flags.try_update(SeqCst, SeqCst, enter).is_ok()
     }
 
     pub(crate) fn leave(&self) {

@@ -119,7 +119,7 @@ impl Tenure {
             return Err(error.to_string());
         }
         let admit = |handlers| (handlers & CLOSED == 0).then_some(handlers + 1);
-        match self.handlers.fetch_update(AcqRel, Acquire, admit) {
+        match self.handlers.try_update(AcqRel, Acquire, admit) {
             Ok(_) => Ok(Permit(self)),
             Err(_) => Err(MOVING.to_owned()),
         }
@@ -128,7 +128,7 @@ impl Tenure {
     /// Like [`enter`](Tenure::enter), but it also admits to a closed shard that others still keep.
     pub(crate) fn pin(self: &Arc<Self>) -> Option<Pin> {
         let admit = |handlers| (handlers != CLOSED).then_some(handlers + 1);
-        self.handlers.fetch_update(AcqRel, Acquire, admit).ok()?;
+        self.handlers.try_update(AcqRel, Acquire, admit).ok()?;
         Some(Pin(Arc::clone(self)))
     }
 

@@ -66,7 +66,7 @@ fn token_is_fetched_in_the_runtime_of_the_caller_and_again_after_failures() {
         let left = Arc::clone(&troubles);
         let url = format!("{}?connect_timeout=5", url_of_bank(&server));
         let builder = Store::builder(url).password(move || {
-            let trouble = left.fetch_update(SeqCst, SeqCst, |left| left.checked_sub(1));
+            let trouble = left.try_update(SeqCst, SeqCst, |left| left.checked_sub(1));
             async move {
                 assert_eq!(tokio::runtime::Handle::current().id(), id);
                 tokio::time::sleep(Duration::from_millis(1)).await;

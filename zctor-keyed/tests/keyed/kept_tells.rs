@@ -349,7 +349,8 @@ fn failed_load_in_a_shutdown_is_a_loss_only_for_an_ask_whose_caller_has_left() {
         simulate(move |system| async move {
             let (rooms, database) = built(Room::keyed_builder().start_timeout(SECOND), &system);
             database.fail(Fault::Hang, 1);
-            let _waiting = Some(rooms.get("a").history().send()).filter(|_| !has_left);
+            let asked = rooms.get("a").history().send();
+            let _waiting = (!has_left).then_some(asked);
             assert_eq!(system.shutdown().await.is_err(), has_left);
         });
     }

@@ -162,7 +162,8 @@ pub(crate) fn fit(response: Bytes, request: &[u8], own_limit: usize) -> Bytes {
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_extend(value, vec![VERSION]).expect("postcard encodes all types of this format")
+    postcard::serialize_with_flavor(value, vec![VERSION])
+        .expect("postcard encodes all types of this format")
 }
 
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {

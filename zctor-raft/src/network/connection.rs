@@ -13,8 +13,8 @@ use futures_util::stream::{self, BoxStream, Stream, StreamExt};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::SnapshotOf;
 use openraft::{RaftNetworkFactory, RaftNetworkV2};
@@ -22,6 +22,7 @@ use openraft::{RaftNetworkFactory, RaftNetworkV2};
 use super::pipeline::{Answer, Pipeline};
 use super::wire::{Append, Request, Response, Rpc};
 use super::{Controls, Peers};
+use crate::runtime::sleep;
 use crate::storage::StoredSnapshot;
 use crate::types::{MemberId, Types, Vote};
 
@@ -36,6 +37,8 @@ pub(crate) struct Network {
     pub(crate) backoff: Duration,
     /// The time without an answer after which a stream of appends is given up.
     pub(crate) stall_limit: Duration,
+    /// The time after which a heartbeat is given up. It is short, because openraft sends no other meanwhile.
+    pub(crate) heartbeat_limit: Duration,
     pub(crate) controls: Arc<Controls>,
     /// Called with a node that lacks entries which it has acknowledged.
     pub(crate) on_loss: Arc<dyn Fn(&str) + Send + Sync>,
@@ -86,6 +89,14 @@ fn unanswered() -> Unreachable<Types> {
     Unreachable::from_string("the member is away, or has refused the request")
 }
 
+/// Gives a request up at its deadline, which openraft leaves to the network.
+async fn in_time(option: &RPCOption, response: impl Future<Output = Response>) -> Response {
+    match select(pin!(response), sleep(option.hard_ttl())).await {
+        Either::Left((response, _)) => response,
+        Either::Right(_) => Response::Refused,
+    }
+}
+
 impl Connection {
     fn send(&self, rpc: Rpc) -> impl Future<Output = Response> + Send + use<> {
         let (group, member) = (self.network.group, self.member);
@@ -106,7 +117,7 @@ impl Connection {
         // openraft 0.10.0-alpha.37 can pair the vote of an old stream with a later term's commit.
         let term = request.vote.leader_id.term;
         let committed = request.leader_commit.filter(|it| it.leader_id.term <= term);
-        let can_conflict = request.prev_log_id.is_some();
+        let previous = request.prev_log_id;
         let progress = Arc::clone(&self.progress);
         let was_acknowledged = request
             .prev_log_id
@@ -136,15 +147,15 @@ impl Connection {
                     progress
                         .next
                         .fetch_max(last.map_or(0, |it| it.index + 1), Relaxed);
-                    Ok(AppendEntriesResponse::Success)
+                    Ok(Ok(last))
                 }
-                Response::Conflict if can_conflict => {
+                Response::Conflict if let Some(log_id) = previous => {
                     if was_acknowledged {
                         (progress.on_loss)();
                     }
-                    Ok(AppendEntriesResponse::Conflict)
+                    Ok(Err(AppendError::Conflict { log_id, hint: None }))
                 }
-                Response::Vote(vote) => Ok(AppendEntriesResponse::HigherVote(vote.into())),
+                Response::Vote(vote) => Ok(Err(AppendError::HigherVote(vote.into()))),
                 _ => Err(unanswered().into()),
             }
         })
@@ -154,18 +165,21 @@ impl Connection {
         &self,
         request: VoteRequest<Types>,
         is_pre_vote: bool,
+        option: RPCOption,
     ) -> RpcResult<VoteResponse<Types>> {
         let response = self.send(Rpc::Vote {
             vote: request.vote.into(),
             last: request.last_log_id.map(Into::into),
             is_pre_vote,
-            is_transfer: request.leadership_transfer,
+            is_transfer: request
+                .leadership_transfer_from
+                .is_some_and(|from| from.leader_id.term + 1 == request.vote.leader_id.term),
         });
         let Response::Ballot {
             vote,
             is_granted,
             last,
-        } = response.await
+        } = in_time(&option, response).await
         else {
             return Err(unanswered().into());
         };
@@ -228,7 +242,7 @@ impl RaftNetworkV2<Types> for Connection {
         &mut self,
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
-    ) -> RpcResult<AppendEntriesResponse<Types>> {
+    ) -> RpcResult<AppendResult<Types>> {
         self.append(request).await
     }
 
@@ -236,11 +250,14 @@ impl RaftNetworkV2<Types> for Connection {
         &'s mut self,
         input: S,
         _: RPCOption,
-    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<StreamAppendResult<Types>>>>>
+    ) -> BoxFuture<'s, RpcResult<BoxStream<'s, RpcResult<AppendResult<Types>>>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
     {
-        let limit = self.network.stall_limit;
+        let limit = match self.sends_entries {
+            true => self.network.stall_limit,
+            false => self.network.heartbeat_limit,
+        };
         let this = &*self;
         let mut pipeline = Pipeline::new(input.boxed(), Box::new(|it| this.append(it)), limit);
         let lacks = |index| this.progress.next.load(Relaxed) <= index;
@@ -258,17 +275,17 @@ impl RaftNetworkV2<Types> for Connection {
     async fn vote(
         &mut self,
         request: VoteRequest<Types>,
-        _: RPCOption,
+        option: RPCOption,
     ) -> RpcResult<VoteResponse<Types>> {
-        self.ask_for_vote(request, false).await
+        self.ask_for_vote(request, false, option).await
     }
 
     async fn pre_vote(
         &mut self,
         request: VoteRequest<Types>,
-        _: RPCOption,
+        option: RPCOption,
     ) -> RpcResult<VoteResponse<Types>> {
-        self.ask_for_vote(request, true).await
+        self.ask_for_vote(request, true, option).await
     }
 
     async fn full_snapshot(
@@ -287,14 +304,14 @@ impl RaftNetworkV2<Types> for Connection {
     async fn transfer_leader(
         &mut self,
         request: TransferLeaderRequest<Types>,
-        _: RPCOption,
+        option: RPCOption,
     ) -> RpcResult<TransferLeaderResponse<Types>> {
         let response = self.send(Rpc::Transfer {
             from: (*request.from_leader()).into(),
             to: *request.to_node_id(),
             last: request.last_log_id().copied().map(Into::into),
         });
-        match response.await {
+        match in_time(&option, response).await {
             Response::Done => Ok(Ok(())),
             _ => Err(unanswered().into()),
         }

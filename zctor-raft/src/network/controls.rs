@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, Weak};
 
-use openraft_rt::{WatchReceiver, WatchSender};
+use openraft::rt::{WatchReceiver, WatchSender};
 use zctor::extend::guard::lock;
 
 use crate::runtime::watch;

@@ -16,7 +16,7 @@ use std::time::Duration;
 use futures_util::future::{BoxFuture, FutureExt};
 use futures_util::stream::{BoxStream, Fuse, Stream, StreamExt};
 use openraft::errors::{RPCError, Unreachable};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 
 use crate::runtime::{Sleep, sleep};
 use crate::types::{LogId, Types};
@@ -26,7 +26,7 @@ const LINGER: Duration = Duration::from_millis(3);
 
 type Append = AppendEntriesRequest<Types>;
 type Sender<'a> = Box<dyn FnMut(Append) -> Answer + Send + 'a>;
-pub(super) type Answer = BoxFuture<'static, Result<AppendEntriesResponse<Types>, RPCError<Types>>>;
+pub(super) type Answer = BoxFuture<'static, Result<AppendResult<Types>, RPCError<Types>>>;
 
 pub(super) struct Pipeline<'a> {
     input: Fuse<BoxStream<'static, Append>>,
@@ -111,9 +111,9 @@ impl<'a> Pipeline<'a> {
                 ..
             } = self.in_flight.pop_front()?;
             self.has_progressed = true;
-            self.has_failed = !matches!(answer, Ok(AppendEntriesResponse::Success));
+            self.has_failed = !matches!(answer, Ok(Ok(_)));
             if self.has_failed || !is_masked {
-                return Some(answer.map(|it| it.into_stream_result(previous, last)));
+                return Some(answer);
             }
             if previous < last {
                 return Some(Ok(Ok(previous)));
@@ -137,7 +137,7 @@ impl<'a> Pipeline<'a> {
 }
 
 impl Stream for Pipeline<'_> {
-    type Item = Result<StreamAppendResult<Types>, RPCError<Types>>;
+    type Item = Result<AppendResult<Types>, RPCError<Types>>;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         if self.has_failed {
@@ -192,12 +192,13 @@ mod tests {
     fn run(requests: Vec<Append>, answered: usize) -> (usize, Vec<Option<u64>>) {
         let sim = zctor::sim::Sim::new(0);
         let mut sent = 0;
-        let send = Box::new(|_| -> Answer {
+        let send = Box::new(|request: Append| -> Answer {
             sent += 1;
             if sent > answered {
                 return Box::pin(future::pending());
             }
-            Box::pin(future::ok(AppendEntriesResponse::Success))
+            let last = request.entries.last().map(|it| it.log_id);
+            Box::pin(future::ok(Ok(last.or(request.prev_log_id))))
         });
         let results = sim.block_on(scoped(sim.system(), async {
             let pipeline = Pipeline::new(stream::iter(requests).boxed(), send, LINGER * 100);

@@ -20,7 +20,7 @@ pub(crate) enum RaftEndpoint {
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Bytes {
-    let bytes = postcard::to_extend(value, Vec::with_capacity(128));
+    let bytes = postcard::serialize_with_flavor(value, Vec::with_capacity(128));
     bytes.expect("all lengths are known").into()
 }
 

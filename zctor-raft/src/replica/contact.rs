@@ -7,14 +7,13 @@
 //! pause shorter than the election timeout, and would reassure the followers half of the time.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use openraft::ServerState;
 use zctor::extend::guard::lock;
 
-use super::member::{Member, Raft, Topic};
+use super::member::{Member, Topic};
 use super::status::{Metrics, is_majority, names};
 use crate::runtime::sleep;
 use crate::types::{MemberId, StoredMembership};
@@ -161,24 +160,6 @@ impl Member {
                 false => warning(leads, is_lost, &names(members, silent)),
             };
             self.warn(Topic::Contact, warning);
-        }
-    }
-
-    /// Stops openraft's ticks while its core is blocked, as by a vote that waits for the disk.
-    ///
-    /// In 0.10.0-alpha.37 they would fill a channel that only the core reads, and to which the core
-    /// writes when it goes on.
-    pub(super) async fn pause_ticks_while_blocked(self: Arc<Self>, raft: Raft) {
-        // There are up to nine ticks for each heartbeat, and the channel has 65,536 places.
-        let interval = self.config.heartbeat.saturating_mul(100);
-        loop {
-            sleep(interval).await;
-            let mut answer = pin!(raft.with_raft_state(|_| ()));
-            if self.system().timeout(interval, &mut answer).await.is_err() {
-                raft.runtime_config().tick(false);
-                answer.await.ok();
-                raft.runtime_config().tick(true);
-            }
         }
     }
 }

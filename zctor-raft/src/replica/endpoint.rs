@@ -8,9 +8,7 @@ use bytes::Bytes;
 use futures_util::future::{Either, select};
 use openraft::ReadPolicy;
 use openraft::errors::{ClientWriteError, RaftError};
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest,
-};
+use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest};
 use zctor::extend::guard::lock;
 use zctor::{Reply, handlers};
 
@@ -254,10 +252,17 @@ impl Member {
                 is_pre_vote,
                 is_transfer,
             } => {
+                let vote = Vote::from(vote);
+                // The leader that hands over is that of the term before. A later leader keeps its lease.
+                let leader = match is_transfer {
+                    true => Some(raft.with_raft_state(|state| *state.vote_ref()).await.ok()?),
+                    false => None,
+                };
                 let request = VoteRequest {
-                    vote: vote.into(),
+                    vote,
                     last_log_id: last.map(Into::into),
-                    leadership_transfer: is_transfer,
+                    leadership_transfer_from: leader
+                        .filter(|it| it.leader_id.term + 1 == vote.leader_id.term),
                 };
                 let ballot = if is_pre_vote {
                     raft.pre_vote(request).await.ok()?
@@ -332,10 +337,9 @@ async fn append(raft: &Raft, request: Append) -> Option<Response> {
         leader_commit: request.committed.map(Into::into),
     };
     match raft.append_entries(request).await.ok()? {
-        AppendEntriesResponse::Success => Some(Response::Done),
-        AppendEntriesResponse::Conflict => Some(Response::Conflict),
-        AppendEntriesResponse::HigherVote(vote) => Some(Response::Vote(vote.into())),
-        AppendEntriesResponse::PartialSuccess(_) => None,
+        Ok(_) => Some(Response::Done),
+        Err(AppendError::Conflict { .. }) => Some(Response::Conflict),
+        Err(AppendError::HigherVote(vote)) => Some(Response::Vote(vote.into())),
     }
 }
 

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use futures_util::future::{Either, select};
-use openraft_rt::WatchReceiver;
+use openraft::rt::WatchReceiver;
 use tokio::sync::oneshot;
 use zctor_cluster::Cluster;
 

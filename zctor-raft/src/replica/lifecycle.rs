@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use futures_util::future::{Either, select};
-use openraft_rt::WatchReceiver;
+use openraft::rt::WatchReceiver;
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore, mpsc};
 use zctor::extend::spawn_service;
 use zctor_cluster::ClusterError;
@@ -261,6 +261,7 @@ impl Member {
             snapshot_part: self.config.snapshot_part.min(self.peers.max_bytes()),
             backoff: self.config.heartbeat,
             stall_limit: self.config.election_timeout * 5,
+            heartbeat_limit: self.config.election_timeout / 4,
         };
         let config = self.config.for_openraft(&self.name).validate();
         let config = Arc::new(config.map_err(|it| ReplicaError::Config(it.to_string()))?);
@@ -273,7 +274,6 @@ impl Member {
         );
         let raft = raft.await.map_err(|it| self.cause(it))?;
         let (scope, member) = (&self.scope, || Arc::clone(self));
-        scope.spawn(member().pause_ticks_while_blocked(raft.clone()));
         // The first metrics are out when the first request is answered.
         raft.is_initialized().await.map_err(|it| self.cause(it))?;
         self.raft.set(raft.clone()).ok();

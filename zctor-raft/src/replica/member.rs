@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Instant;
 
-use openraft_rt::WatchReceiver;
+use openraft::rt::WatchReceiver;
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore};
 use zctor::System;
 use zctor::extend::LogEntry;

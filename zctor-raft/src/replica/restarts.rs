@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use openraft_rt::WatchSender;
+use openraft::rt::WatchSender;
 use tokio::sync::{Notify, oneshot};
 use zctor::System;
 use zctor::extend::{LogEntry, ShutdownHook, ShutdownPhase};

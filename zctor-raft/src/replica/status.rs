@@ -118,7 +118,7 @@ impl Status {
             term: metrics.current_term,
             leader: metrics.current_leader.and_then(name),
             voters: sorted(members.voter_ids().filter_map(name).collect()),
-            learners: sorted(members.learner_ids().filter_map(name).collect()),
+            learners: sorted(members.non_write_voter_ids().filter_map(name).collect()),
             last_index: metrics.last_log_index.unwrap_or(0),
             committed: index_of(metrics.local_committed),
             applied: index_of(metrics.last_applied),

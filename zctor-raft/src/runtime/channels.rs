@@ -1,9 +1,11 @@
 //! tokio's channels and mutex, which need no tokio runtime, behind the traits of openraft.
 
-use openraft_rt::{
+use std::ops::RangeInclusive;
+
+use openraft::rt::{
     Mpsc, MpscReceiver, MpscSender, MpscWeakSender, Oneshot, OneshotSender, SendError, TryRecvError,
 };
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Semaphore, mpsc, oneshot};
 
 pub(crate) struct Channels;
 
@@ -19,6 +21,10 @@ impl Mpsc for Channels {
     fn channel<T: Send>(capacity: usize) -> (Self::Sender<T>, Self::Receiver<T>) {
         let (sender, receiver) = mpsc::channel(capacity);
         (End(sender), End(receiver))
+    }
+
+    fn buffer_size_range() -> RangeInclusive<usize> {
+        1..=Semaphore::MAX_PERMITS
     }
 }
 
@@ -75,7 +81,7 @@ impl<T: Send> OneshotSender<T> for End<oneshot::Sender<T>> {
 
 pub(crate) struct Mutex<T>(tokio::sync::Mutex<T>);
 
-impl<T: Send + 'static> openraft_rt::Mutex<T> for Mutex<T> {
+impl<T: Send + 'static> openraft::rt::Mutex<T> for Mutex<T> {
     type Guard<'a> = tokio::sync::MutexGuard<'a, T>;
 
     fn new(value: T) -> Self {

@@ -12,7 +12,7 @@ use std::convert::Infallible;
 use std::io;
 use std::time::Duration;
 
-use openraft_rt::{AsyncRuntime, Instant as _};
+use openraft::rt::{AsyncRuntime, Instant as _};
 use tokio::sync::oneshot;
 use zctor::System;
 
@@ -131,6 +131,6 @@ mod tests {
     #[test]
     fn runtime_passes_the_suite_of_openraft() {
         let sim = zctor::sim::Sim::new(0);
-        openraft_rt::testing::Suite::test_all_on(&mut Runtime(sim.system().unowned()));
+        openraft::rt::testing::Suite::test_all_on(&mut Runtime(sim.system().unowned()));
     }
 }

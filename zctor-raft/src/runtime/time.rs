@@ -11,9 +11,17 @@ use super::Scope;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Instant(std::time::Instant);
 
-impl openraft_rt::Instant for Instant {
+impl openraft::rt::Instant for Instant {
     fn now() -> Instant {
         Instant(Scope::with(|scope| scope.system().now()))
+    }
+
+    fn checked_add(&self, duration: Duration) -> Option<Instant> {
+        self.0.checked_add(duration).map(Instant)
+    }
+
+    fn checked_sub(&self, duration: Duration) -> Option<Instant> {
+        self.0.checked_sub(duration).map(Instant)
     }
 }
 

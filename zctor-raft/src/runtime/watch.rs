@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
-use openraft_rt::watch::{RecvError, SendError, WatchReceiver, WatchSender};
+use openraft::rt::watch::{RecvError, SendError, WatchReceiver, WatchSender};
 use tokio::sync::Notify;
 
 pub(crate) struct Watch;
@@ -38,7 +38,7 @@ pub(crate) fn channel<T>(value: T) -> (Sender<T>, Receiver<T>) {
     (sender, Receiver { shared, seen: 0 })
 }
 
-impl openraft_rt::Watch for Watch {
+impl openraft::rt::Watch for Watch {
     type Sender<T: Send + Sync> = Sender<T>;
     type Receiver<T: Send + Sync> = Receiver<T>;
     type Ref<'a, T: Send + 'a> = RwLockReadGuard<'a, T>;

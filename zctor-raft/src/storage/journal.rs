@@ -92,7 +92,12 @@ impl Journal {
     /// offsets of the sectors of an unfinished commit.
     pub(super) fn replay(&mut self, state: &mut State) -> Result<Vec<u64>> {
         let bytes = self.file.head(MAX_LEN).at(&self.path)?;
-        let sectors: Vec<_> = bytes.chunks_exact(SECTOR).map(parse).collect();
+        let sectors: Vec<_> = bytes
+            .as_chunks::<SECTOR>()
+            .0
+            .iter()
+            .map(|it| parse(it))
+            .collect();
         loop {
             let rest = sectors.iter().skip(self.end as usize / SECTOR);
             let parts: Vec<_> = rest

@@ -127,7 +127,7 @@ impl EntryRecord {
 
 /// Encodes a record, and appends its checksum.
 pub(super) fn seal(record: &impl Serialize) -> Vec<u8> {
-    let mut bytes = postcard::to_stdvec(record).expect("postcard encodes all stored types");
+    let mut bytes = postcard::to_vec(record).expect("postcard encodes all stored types");
     bytes.extend(crc32fast::hash(&bytes).to_le_bytes());
     bytes
 }

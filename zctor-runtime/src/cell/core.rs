@@ -32,8 +32,7 @@ use crate::system::inner::SystemInner;
 
 /// The constants of a protocol that an actor needs at run time.
 pub(crate) struct Profile {
-    /// A function, because `TypeId::of` is `const` only since Rust 1.91.
-    pub(super) type_id: fn() -> TypeId,
+    pub(super) type_id: TypeId,
     pub(crate) name: &'static str,
     pub(crate) variants: &'static [Variant],
     pub(super) is_durable: bool,
@@ -43,7 +42,7 @@ pub(crate) struct Profile {
 
 impl Profile {
     pub(crate) fn id(&self) -> TypeId {
-        (self.type_id)()
+        self.type_id
     }
 }
 
@@ -323,7 +322,7 @@ impl Core {
     /// Adds a holder, unless there is none left.
     pub(crate) fn add_holder_if_any(&self) -> bool {
         let added = |holders: usize| (holders > 0).then_some(holders + 1);
-        self.holders.fetch_update(AcqRel, Acquire, added).is_ok()
+        self.holders.try_update(AcqRel, Acquire, added).is_ok()
     }
 
     /// Removes a holder. The last one wakes the actor, which ends.

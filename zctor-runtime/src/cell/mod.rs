@@ -72,7 +72,7 @@ impl<P: Protocol> Deref for Cell<P> {
 
 impl<P: Protocol> Cell<P> {
     const PROFILE: &'static Profile = &Profile {
-        type_id: TypeId::of::<P>,
+        type_id: TypeId::of::<P>(),
         name: P::NAME,
         variants: P::VARIANTS,
         is_durable: P::ZCTOR_DURABLE,

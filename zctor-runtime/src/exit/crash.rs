@@ -14,7 +14,6 @@ use std::sync::Arc;
 use crate::exit::is_refusal;
 use crate::failure::{Failure, RefusedByStop, WithCauses};
 use crate::id::ActorLabel;
-use crate::util::backports::floor_char_boundary;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::in_full::in_full;
 
@@ -403,8 +402,8 @@ pub(crate) fn truncate(error: &dyn fmt::Display) -> String {
     if text.len() <= MAX_TEXT {
         return text;
     }
-    let head = floor_char_boundary(&text, MAX_TEXT / 4);
-    let tail = floor_char_boundary(&text, text.len() - MAX_TEXT / 2);
+    let head = text.floor_char_boundary(MAX_TEXT / 4);
+    let tail = text.floor_char_boundary(text.len() - MAX_TEXT / 2);
     format!("{} … {}", &text[..head], &text[tail..])
 }
 

@@ -9,11 +9,6 @@
 //! A thread that is interrupted in the middle of a push delays the receiver, although no thread sleeps meanwhile.
 //! (This is not the state "counted, not yet pushed" of the mailbox: the message is partly in the queue.)
 
-#![allow(
-    unreachable_pub,
-    reason = "Rust 1.88 overlooks the bound of `Protocol::Queue`"
-)]
-
 use std::{fmt, iter};
 
 use crate::mailbox::queue::{Drains, MailQueue};

@@ -7,11 +7,6 @@
 //! over with its memory. The channel is unbounded, and only `try_send`, `try_recv` and `drain`
 //! are used: its other functions wait, which is for the mailbox and the executor.
 
-#![allow(
-    unreachable_pub,
-    reason = "Rust 1.88 overlooks the bound of `Protocol::Queue`"
-)]
-
 use std::collections::VecDeque;
 use std::fmt;
 use std::sync::atomic::AtomicUsize;

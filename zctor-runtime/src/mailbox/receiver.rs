@@ -1,11 +1,12 @@
 //! The receiving end of a mailbox.
 
+use std::hint::cold_path;
+
 use crate::mailbox::queue::{MailQueue, fill};
 use crate::mailbox::stash::Position;
 use crate::mailbox::state::View;
 use crate::mailbox::taken::Taken;
 use crate::mailbox::{Lane, Mailbox};
-use crate::util::backports::cold_path;
 use crate::util::shrink;
 
 /// The length from which on a queue is taken at once, although it may still be growing.

@@ -53,11 +53,11 @@
 //!   compares the count with more of them than there are. The sender then counts
 //!   its own message in, and schedules the actor if that is idle.
 
+use std::hint::cold_path;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, SeqCst};
 
 use crate::mailbox::refused::Refused;
-use crate::util::backports::cold_path;
 
 const CLOSED: u64 = 1 << 62;
 /// Only in a bounded mailbox.
@@ -190,14 +190,14 @@ impl MailboxState {
     pub(crate) fn close_if_empty(&self, is_bounded: bool) -> bool {
         let ignored = if is_bounded { 0 } else { EPOCH };
         let close = |word| (word & !ignored == 0).then_some(word | CLOSED);
-        self.0.fetch_update(SeqCst, SeqCst, close).is_ok()
+        self.0.try_update(SeqCst, SeqCst, close).is_ok()
     }
 
     /// Like [`close_if_empty`](MailboxState::close_if_empty), for an actor that is not idle.
     #[cfg(feature = "extend")]
     pub(crate) fn close_if_drained(&self) -> bool {
         let close = |word| (word & COUNT == 0).then_some(word | CLOSED);
-        self.0.fetch_update(SeqCst, SeqCst, close).is_ok()
+        self.0.try_update(SeqCst, SeqCst, close).is_ok()
     }
 
     /// Counts an ordinary message out of a bounded mailbox. Returns how many there were.

@@ -155,7 +155,7 @@ impl Outcomes {
     pub(crate) fn wants_text(&self, kind: Option<FailureKind>, now: u64) -> bool {
         let next = &self.next_text[kind.map_or(KINDS, |kind| kind as usize)];
         let advance = |due| (due <= now).then_some(now.saturating_add(TEXT_INTERVAL));
-        next.fetch_update(Relaxed, Relaxed, advance).is_ok()
+        next.try_update(Relaxed, Relaxed, advance).is_ok()
     }
 
     pub(crate) fn keep(&self, error: LastError) {

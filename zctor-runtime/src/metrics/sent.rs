@@ -37,7 +37,7 @@ struct Claim;
 impl Claim {
     fn new() -> Claim {
         let with_first_free = |claimed: u32| Some(claimed | claimed.checked_add(1)?);
-        if let Ok(claimed) = CLAIMED.fetch_update(Acquire, Relaxed, with_first_free) {
+        if let Ok(claimed) = CLAIMED.try_update(Acquire, Relaxed, with_first_free) {
             ROW.set(claimed.trailing_ones() as usize);
         }
         Claim

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use crate::executor::coarse_clock::nanos;
 use crate::executor::load::worker_index;
-use crate::util::backports::duration_from_nanos;
 use crate::util::lock::{SpinMutex, spin_lock};
+use crate::util::nanos::duration_from_nanos;
 
 /// The number of bits after the leading one that decide the bucket.
 const PRECISION: u32 = 4;

@@ -330,10 +330,6 @@ impl<P> Every<P> {
 /// It is generic over the protocol and not over its messages: else the compiler would report each
 /// message that is not `Send` once more.
 #[doc(hidden)]
-#[allow(
-    unreachable_pub,
-    reason = "Rust 1.88 overlooks the bound of `Protocol::Queue`"
-)]
 pub trait QueueKind: 'static {
     type Of<P: Protocol>: MailQueue<P::Envelope>;
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::util::backports::duration_from_nanos;
+use crate::util::nanos::duration_from_nanos;
 
 /// The delay before a restart: `min` before the first, twice as long before each further one, and at
 /// most `max`.

@@ -159,11 +159,9 @@ impl<G: Configurable> Group<G> {
         let mut state = lock(&self.state);
         state.settings = settings;
         let apply = |guard: &G| guard.apply(settings).then(|| guard.clone());
-        let mut changed = state.members.pick(|it| {
-            Some(&it.guard)
-                .filter(|_| !it.has_own_settings)
-                .and_then(apply)
-        });
+        let mut changed = state
+            .members
+            .pick(|it| (!it.has_own_settings).then_some(&it.guard).and_then(apply));
         changed.extend(self.shared.as_ref().and_then(apply));
         drop(state);
         changed.iter().for_each(G::resume);

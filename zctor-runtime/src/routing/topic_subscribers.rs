@@ -25,7 +25,6 @@ use crate::mailbox::refused::Refused;
 use crate::messaging::recipient::{Recipient, WeakRecipient};
 use crate::routing::publish_report::Outcome;
 use crate::system::topic_names::Name;
-use crate::util::backports::LazyText;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
@@ -251,9 +250,9 @@ impl<T: 'static> Subscriber<T> {
 
     fn topic_in_report(&self) -> impl fmt::Display + use<T> {
         let name = self.topic.upgrade().and_then(|topic| topic.name().cloned());
-        LazyText(move || match &name {
-            Some(name) => format!("the topic {name:?}"),
-            None => format!("a topic of `{}`", type_name::<T>()),
+        fmt::from_fn(move |f| match &name {
+            Some(name) => write!(f, "the topic {name:?}"),
+            None => write!(f, "a topic of `{}`", type_name::<T>()),
         })
     }
 

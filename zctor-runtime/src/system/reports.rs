@@ -10,7 +10,6 @@ use crate::failure::Failure;
 use crate::id::ActorLabel;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
-use crate::util::backports::LazyText;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
@@ -180,11 +179,18 @@ impl SystemInner {
     /// Reports a child that was killed, or did not start or stop.
     #[cold]
     pub(crate) fn report_child(&self, line: impl Fn() -> String) {
-        self.log.report(LogEntry::warn("child"), &LazyText(line));
+        let line = fmt::from_fn(|f| f.write_str(&line()));
+        self.log.report(LogEntry::warn("child"), &line);
     }
 }
 
 /// Displays `value`, or `instead` if that panics: `Display` of an error is the user's code.
 fn or_else(value: &impl fmt::Display, instead: &str) -> impl fmt::Display {
-    LazyText(move || catch_panic::catch(|| value.to_string()).unwrap_or_else(|| instead.into()))
+    fmt::from_fn(move |f| {
+        f.write_str(
+            catch_panic::catch(|| value.to_string())
+                .as_deref()
+                .unwrap_or(instead),
+        )
+    })
 }

@@ -67,7 +67,7 @@ impl Shared {
     fn next_pause(&self, pace: Pace) -> Duration {
         let counted = self
             .burst
-            .fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1));
+            .try_update(Relaxed, Relaxed, |left| left.checked_sub(1));
         if counted.is_ok() {
             pace.pause
         } else {

@@ -141,7 +141,7 @@ fn panic_in_serde_fails_only_its_message() {
 #[test]
 fn handle_outside_a_message_is_an_error() {
     simulate_once(|_, a, _| {
-        assert!(postcard::to_stdvec(&store(a)).is_err());
+        assert!(postcard::to_vec(&store(a)).is_err());
         assert!(postcard::from_bytes::<StoreHandle>(&[0]).is_err());
         Ok(())
     });

@@ -59,7 +59,7 @@ pub fn slow_proxy(server: &Server) -> (String, Arc<AtomicUsize>) {
 }
 
 async fn flood(lane: &mut Box<dyn Lane>) {
-    for number in 0.. {
+    for number in 0..usize::MAX {
         send(lane, &frame(number, PART)).await.unwrap();
     }
 }

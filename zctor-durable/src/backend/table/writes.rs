@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use super::layout::{Cells, KEY, Table, seq_of};
 use super::value::Value;
-use crate::base::backports::take_range;
 
 #[derive(Clone, Debug)]
 pub(crate) enum TableWrite {
@@ -76,7 +75,7 @@ impl TableBatch {
                 if may_shrink {
                     let length = rows.len() as i64;
                     let surplus = (key.clone(), length)..=(key.clone(), i64::MAX);
-                    take_range(&mut self.put, surplus);
+                    self.put.extract_if(surplus, |_, _| true).for_each(drop);
                     self.lengths.insert(key, length);
                 }
                 rows.into_iter().for_each(|cells| self.put(cells));

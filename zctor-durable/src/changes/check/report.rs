@@ -116,7 +116,6 @@ impl CheckReport {
     }
 
     /// Returns success if the report [`is_ok`](CheckReport::is_ok), and failure otherwise.
-    #[must_use]
     pub fn exit_code(&self) -> ExitCode {
         if self.is_ok() {
             ExitCode::SUCCESS

@@ -8,7 +8,6 @@ use std::task::{Context, Poll, Waker};
 
 use zctor::extend::guard::{catch, lock};
 
-use crate::base::backports::take_range;
 use crate::watch::protocol::{Content, Query};
 
 /// The memory of a feed without its query and reply, roughly.
@@ -137,7 +136,7 @@ impl Feed {
         if answers_read && state.requested > state.served {
             let first = state.served + 1..=state.requested;
             state.served = state.requested;
-            let wakers = take_range(&mut state.waiting, first);
+            let wakers = Vec::from_iter(state.waiting.extract_if(first, |_, _| true));
             drop(state);
             wake(wakers);
         }

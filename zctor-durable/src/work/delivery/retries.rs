@@ -11,7 +11,6 @@ use zctor::extend::guard::{lock, plain};
 use zctor_health::Problem;
 
 use crate::backend::records::{Address, Message};
-use crate::base::backports::prefix;
 use crate::base::ids::MessageId;
 use crate::base::time::{Millis, Uptime};
 use crate::engine::tenure::Tenure;
@@ -205,5 +204,5 @@ impl Failing {
 pub(crate) fn excerpt(error: &str) -> &str {
     // Enough for the error about a large key with its remedy, and below the 1,000 bytes that the inspector shows.
     const MAX_BYTES: usize = 850;
-    prefix(error, MAX_BYTES)
+    &error[..error.floor_char_boundary(MAX_BYTES)]
 }

@@ -133,7 +133,7 @@ impl JobQueue {
         let mut state = self.state();
         state.slots.confirm();
         if let Some(taken) = state.taken.get_mut(&choice.job.message.id) {
-            taken.stop = Some(stop).filter(|_| !taken.is_stopped);
+            taken.stop = (!taken.is_stopped).then_some(stop);
         }
         drop(state);
         if self.is_limited() {

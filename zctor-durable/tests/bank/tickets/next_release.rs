@@ -101,9 +101,12 @@ fn add_libraries(rustc: &mut Command) {
         let name = artifact["target"]["name"].as_str().unwrap_or_default();
         let file = artifact["filenames"][0].as_str().unwrap_or_default();
         if LIBRARIES.contains(&name) && file.ends_with(".rlib") {
-            let dependencies = Path::new(file).parent().unwrap();
             rustc.arg(format!("--extern={name}={file}"));
-            rustc.arg(format!("-Ldependency={}", dependencies.display()));
+        }
+        // Each library has its own folder.
+        for file in artifact["filenames"].as_array().into_iter().flatten() {
+            let folder = Path::new(file.as_str().unwrap()).parent().unwrap();
+            rustc.arg(format!("-Ldependency={}", folder.display()));
         }
     }
 }

@@ -66,7 +66,7 @@ fn reads_during_random_changes_match_a_list() {
                 assert!(rest.starts_with(&some) && some.is_empty() == rest.is_empty());
                 let records: Vec<super::super::records::EntryRecord> =
                     some.into_iter().map(Into::into).collect();
-                assert!(records.len() == 1 || postcard::to_stdvec(&records).unwrap().len() <= 1000);
+                assert!(records.len() == 1 || postcard::to_vec(&records).unwrap().len() <= 1000);
             }
             let expected = contents(&mut store).await.unwrap();
             store.close().await;

@@ -189,7 +189,7 @@ fn slow_follower_is_left_behind_when_the_log_has_grown() {
     });
 }
 
-/// With these settings, openraft's ticks would fill its channel in 66 s.
+/// A tick for each heartbeat would fill openraft's channel in 66 s.
 #[test]
 fn vote_that_waits_long_for_the_disk_does_not_end_the_replica() {
     let mut world = World::new(0);

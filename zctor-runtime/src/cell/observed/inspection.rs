@@ -10,7 +10,6 @@ use crate::cell::core::Core;
 use crate::cell::flags::INSPECTED;
 use crate::executor::block_on::WaitInHandler;
 use crate::exit::Cause;
-use crate::util::backports::floor_char_boundary;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
@@ -150,7 +149,7 @@ impl Write for Limited {
     fn write_str(&mut self, more: &str) -> fmt::Result {
         let StateText { text, cut } = &mut self.0;
         if !*cut {
-            let fits = floor_char_boundary(more, MAX_STATE - text.len());
+            let fits = more.floor_char_boundary(MAX_STATE - text.len());
             text.push_str(&more[..fits]);
             *cut = fits < more.len();
         }

@@ -158,7 +158,7 @@ impl Workers {
     /// start.
     pub(crate) fn take_surplus(&self) -> bool {
         let less = |surplus: usize| surplus.checked_sub(1);
-        self.surplus.load(SeqCst) > 0 && self.surplus.fetch_update(SeqCst, SeqCst, less).is_ok()
+        self.surplus.load(SeqCst) > 0 && self.surplus.try_update(SeqCst, SeqCst, less).is_ok()
     }
 }
 

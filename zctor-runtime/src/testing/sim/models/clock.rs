@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use crate::executor::virtual_time;
-use crate::util::backports::duration_from_nanos;
+use crate::util::nanos::duration_from_nanos;
 
 /// The rate of a clock without drift.
 const EXACT: u128 = 1_000_000_000;
