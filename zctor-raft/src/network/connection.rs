@@ -17,12 +17,12 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::SnapshotOf;
-use openraft::{RaftNetworkFactory, RaftNetworkV2};
+use openraft::{AsyncRuntime, RaftNetworkFactory, RaftNetworkV2};
 
 use super::pipeline::{Answer, Pipeline};
 use super::wire::{Append, Request, Response, Rpc};
 use super::{Controls, Peers};
-use crate::runtime::sleep;
+use crate::runtime::Runtime;
 use crate::storage::StoredSnapshot;
 use crate::types::{MemberId, Types, Vote};
 
@@ -35,9 +35,9 @@ pub(crate) struct Network {
     pub(crate) snapshot_part: usize,
     /// The pause before another attempt to reach a member.
     pub(crate) backoff: Duration,
-    /// The time without an answer after which a stream of appends is given up.
+    /// A stream of appends is given up after one to two such times without an answer.
     pub(crate) stall_limit: Duration,
-    /// The time after which a heartbeat is given up. It is short, because openraft sends no other meanwhile.
+    /// A heartbeat is given up after twice this time. It is short, because openraft sends no other meanwhile.
     pub(crate) heartbeat_limit: Duration,
     pub(crate) controls: Arc<Controls>,
     /// Called with a node that lacks entries which it has acknowledged.
@@ -90,11 +90,9 @@ fn unanswered() -> Unreachable<Types> {
 }
 
 /// Gives a request up at its deadline, which openraft leaves to the network.
-async fn in_time(option: &RPCOption, response: impl Future<Output = Response>) -> Response {
-    match select(pin!(response), sleep(option.hard_ttl())).await {
-        Either::Left((response, _)) => response,
-        Either::Right(_) => Response::Refused,
-    }
+async fn in_time(option: &RPCOption, response: impl Future<Output = Response> + Send) -> Response {
+    let response = Runtime::timeout(option.hard_ttl(), response).await;
+    response.unwrap_or(Response::Refused)
 }
 
 impl Connection {
@@ -114,9 +112,7 @@ impl Connection {
     }
 
     fn append(&self, request: AppendEntriesRequest<Types>) -> Answer {
-        // openraft 0.10.0-alpha.37 can pair the vote of an old stream with a later term's commit.
         let term = request.vote.leader_id.term;
-        let committed = request.leader_commit.filter(|it| it.leader_id.term <= term);
         let previous = request.prev_log_id;
         let progress = Arc::clone(&self.progress);
         let was_acknowledged = request
@@ -137,7 +133,7 @@ impl Connection {
             rpc(Append {
                 vote: request.vote.into(),
                 previous: request.prev_log_id.map(Into::into),
-                committed: committed.map(Into::into),
+                committed: request.leader_commit.map(Into::into),
                 entries: request.entries.into_iter().map(Into::into).collect(),
             }),
         );

@@ -1,12 +1,7 @@
 //! [`Pipeline`]: appends to one follower, several of them in flight.
 //!
-//! After each commit openraft makes an append without entries, which needs care in two ways:
-//!
-//! - It doubles the messages. So it lingers, and is dropped if another append follows.
-//! - openraft 0.10.0-alpha.37 matches answers to requests by their last log id, and so takes the
-//!   answer to the append *before* an empty one as a confirmation of its leadership at the time of
-//!   the empty one. A deposed leader could then serve a read. Such an answer is *masked*: it
-//!   acknowledges only the entries before its request.
+//! After each commit openraft makes an append without entries, which would double the messages. So it
+//! lingers, and is dropped if another append follows.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -19,7 +14,7 @@ use openraft::errors::{RPCError, Unreachable};
 use openraft::raft::{AppendEntriesRequest, AppendResult};
 
 use crate::runtime::{Sleep, sleep};
-use crate::types::{LogId, Types};
+use crate::types::Types;
 
 const MAX_IN_FLIGHT: usize = 8;
 const LINGER: Duration = Duration::from_millis(3);
@@ -31,19 +26,12 @@ pub(super) type Answer = BoxFuture<'static, Result<AppendResult<Types>, RPCError
 pub(super) struct Pipeline<'a> {
     input: Fuse<BoxStream<'static, Append>>,
     send: Sender<'a>,
-    in_flight: VecDeque<Flight>,
+    in_flight: VecDeque<Answer>,
     lingering: Option<(Append, Sleep)>,
     stall_limit: Duration,
     stall_check: Sleep,
     has_progressed: bool,
     has_failed: bool,
-}
-
-struct Flight {
-    answer: Answer,
-    previous: Option<LogId>,
-    last: Option<LogId>,
-    is_masked: bool,
 }
 
 impl<'a> Pipeline<'a> {
@@ -71,9 +59,6 @@ impl<'a> Pipeline<'a> {
         {
             self.lingering = None;
             let is_empty = request.entries.is_empty();
-            if is_empty && let Some(before) = self.in_flight.back_mut() {
-                before.is_masked = true;
-            }
             // No commit waits for the answer to a request that lingers.
             if is_empty && request.leader_commit >= request.prev_log_id {
                 self.lingering = Some((request, sleep(LINGER)));
@@ -91,37 +76,19 @@ impl<'a> Pipeline<'a> {
     }
 
     fn launch(&mut self, request: Append) {
-        let previous = request.prev_log_id;
         self.has_progressed |= self.in_flight.is_empty();
-        self.in_flight.push_back(Flight {
-            previous,
-            last: request.entries.last().map(|it| it.log_id).or(previous),
-            is_masked: false,
-            answer: (self.send)(request),
-        });
+        self.in_flight.push_back((self.send)(request));
     }
 
-    /// Returns the next answer that has arrived and acknowledges or refuses something.
+    /// Returns the next answer, if it has arrived.
     fn next_answer(&mut self, cx: &mut Context<'_>) -> Option<<Self as Stream>::Item> {
-        while let Poll::Ready(answer) = self.in_flight.front_mut()?.answer.poll_unpin(cx) {
-            let Flight {
-                previous,
-                last,
-                is_masked,
-                ..
-            } = self.in_flight.pop_front()?;
-            self.has_progressed = true;
-            self.has_failed = !matches!(answer, Ok(Ok(_)));
-            if self.has_failed || !is_masked {
-                return Some(answer);
-            }
-            if previous < last {
-                return Some(Ok(Ok(previous)));
-            }
-            // The window has room again.
-            cx.waker().wake_by_ref();
-        }
-        None
+        let Poll::Ready(answer) = self.in_flight.front_mut()?.poll_unpin(cx) else {
+            return None;
+        };
+        self.in_flight.pop_front();
+        self.has_progressed = true;
+        self.has_failed = !matches!(answer, Ok(Ok(_)));
+        Some(answer)
     }
 
     /// Returns whether the follower answers no more. openraft cuts no entries that are in flight.
@@ -143,7 +110,7 @@ impl Stream for Pipeline<'_> {
         if self.has_failed {
             return Poll::Ready(None);
         }
-        // Answers first, before a new request can mask them.
+        // Answers first, because they make room in the window.
         if let Some(answer) = self.next_answer(cx) {
             return Poll::Ready(Some(answer));
         }
@@ -171,7 +138,7 @@ mod tests {
 
     use super::*;
     use crate::runtime::scoped;
-    use crate::types::{Entry, Vote};
+    use crate::types::{Entry, LogId, Vote};
 
     fn append(previous: u64, last: u64, committed: u64) -> Append {
         let id = |index| LogId::new(CommittedLeaderId::new(1), index);
@@ -208,13 +175,6 @@ mod tests {
                 .await
         }));
         (sent, results.unwrap())
-    }
-
-    #[test]
-    fn answer_before_an_empty_append_does_not_confirm_it() {
-        let requests = || vec![append(4, 6, 3), append(6, 6, 4)];
-        assert_eq!(run(requests(), 1), (2, vec![Some(4), None]));
-        assert_eq!(run(requests(), 2), (2, vec![Some(4), Some(6)]));
     }
 
     #[test]

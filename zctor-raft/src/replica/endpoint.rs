@@ -253,7 +253,7 @@ impl Member {
                 is_transfer,
             } => {
                 let vote = Vote::from(vote);
-                // The leader that hands over is that of the term before. A later leader keeps its lease.
+                // The leader that hands over leads the previous term. A later leader keeps its lease.
                 let leader = match is_transfer {
                     true => Some(raft.with_raft_state(|state| *state.vote_ref()).await.ok()?),
                     false => None,
@@ -306,18 +306,6 @@ impl Member {
                 let last = snapshot.meta.last_log_id?;
                 if last.leader_id.term > Vote::from(vote).leader_id.term {
                     return None;
-                }
-                // openraft 0.10.0-alpha.37 moves its I/O progress back if a snapshot ends inside
-                // the log. After this commit it ignores such a snapshot.
-                let commit = Append {
-                    vote,
-                    previous: None,
-                    committed: Some(last.into()),
-                    entries: Vec::new(),
-                };
-                match Box::pin(append(raft, commit)).await? {
-                    Response::Done => {}
-                    refusal => return Some(refusal),
                 }
                 let installed = Box::pin(raft.install_full_snapshot(vote.into(), snapshot)).await;
                 // openraft answers at once if this log has committed the snapshot's entries. They

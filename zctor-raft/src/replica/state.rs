@@ -1,6 +1,8 @@
 //! openraft's state machine: the user's state, and the position in the log that it has reached.
 
+use std::future::ready;
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -136,12 +138,33 @@ impl RaftStateMachine<Types> for State {
         Ok((meta.last_log_id, meta.last_membership.clone()))
     }
 
-    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
+    async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
         S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + Send,
     {
-        while let Some((entry, responder)) = entries.try_next().await? {
-            let index = entry.log_id.index;
+        // openraft has them in memory, but `Store::entries_stream` has left their payloads in the log.
+        let entries: Vec<_> = entries.try_collect().await?;
+        let is_empty =
+            |it: &Entry| matches!(&it.payload, EntryPayload::Normal(it) if it.0.is_empty());
+        let mut emptied = entries
+            .iter()
+            .filter(|it| is_empty(&it.0))
+            .map(|it| it.0.log_id.index);
+        let range = emptied.next().map_or(0..0, |first| {
+            first..emptied.next_back().unwrap_or(first) + 1
+        });
+        let mut stored = pin!(self.store.read_in_parts(range));
+        for (mut entry, responder) in entries {
+            let (id, index) = (entry.log_id, entry.log_id.index);
+            if is_empty(&entry) {
+                let mut found = stored.as_mut().try_filter(|it| ready(it.log_id == id));
+                let missing = || {
+                    io::Error::other(format!(
+                        "entry {index} is missing from the log, and is not applied yet"
+                    ))
+                };
+                entry = found.try_next().await?.ok_or_else(missing)?;
+            }
             let reply = self.applied.lock().await.apply(entry);
             let reply = reply.map_err(|error| self.fail(error))?;
             if let Some(responder) = responder {

@@ -42,8 +42,8 @@ pub(crate) fn scoped<F: Future>(
 }
 
 impl Scope {
-    /// `min_timeout` extends shorter time limits of openraft. It gives a heartbeat one interval to
-    /// be answered, so a longer round trip would stop all reads and writes.
+    /// `min_timeout` extends shorter time limits of openraft. It gives a vote a third of the election
+    /// timeout, which a round trip and a sync together may exceed.
     pub(crate) fn new(system: &System, min_timeout: Duration) -> Scope {
         Scope(Arc::new(Shared {
             system: system.unowned(),

@@ -6,12 +6,13 @@ use std::ops::{Bound, Range, RangeBounds};
 use std::sync::atomic::Ordering;
 
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use openraft::EntryPayload;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 
 use super::error::is_corrupt;
 use super::records::after;
 use super::store::Store;
-use crate::types::{Entry, LogId, Types, Vote};
+use crate::types::{Entry, LogId, Payload, Types, Vote};
 
 fn indexes(range: impl RangeBounds<u64>) -> Range<u64> {
     let start = match range.start_bound() {
@@ -27,20 +28,13 @@ fn indexes(range: impl RangeBounds<u64>) -> Range<u64> {
     start..end
 }
 
-impl RaftLogReader<Types> for Store {
-    async fn try_get_log_entries<R>(&mut self, range: R) -> io::Result<Vec<Entry>>
-    where
-        R: RangeBounds<u64> + Clone + Debug + Send,
-    {
-        Ok(self.read(indexes(range), u64::MAX).await?)
-    }
-
+impl Store {
     /// Reads in parts, since a replica may have more entries to apply than fit in memory.
-    async fn entries_stream<R>(&mut self, range: R) -> impl Stream<Item = io::Result<Entry>> + Send
-    where
-        R: RangeBounds<u64> + Clone + Debug + Send,
-    {
-        let Range { start, end } = indexes(range);
+    pub(crate) fn read_in_parts(
+        &self,
+        range: Range<u64>,
+    ) -> impl Stream<Item = io::Result<Entry>> + Send {
+        let Range { start, end } = range;
         let parts = stream::try_unfold((self, None), move |(store, next)| async move {
             let from = next.unwrap_or(start);
             if from >= end {
@@ -61,6 +55,29 @@ impl RaftLogReader<Types> for Store {
             Ok(Some((stream::iter(part).map(Ok), (store, next))))
         });
         parts.try_flatten()
+    }
+}
+
+impl RaftLogReader<Types> for Store {
+    async fn try_get_log_entries<R>(&mut self, range: R) -> io::Result<Vec<Entry>>
+    where
+        R: RangeBounds<u64> + Clone + Debug + Send,
+    {
+        Ok(self.read(indexes(range), u64::MAX).await?)
+    }
+
+    /// Returns the entries to apply, with empty payloads. openraft holds them all in memory, and bounds only their
+    /// number. So the state machine reads the payloads itself.
+    async fn entries_stream<R>(&mut self, range: R) -> impl Stream<Item = io::Result<Entry>> + Send
+    where
+        R: RangeBounds<u64> + Clone + Debug + Send,
+    {
+        self.read_in_parts(indexes(range)).map_ok(|mut entry| {
+            if let EntryPayload::Normal(payload) = &mut entry.payload {
+                *payload = Payload::default();
+            }
+            entry
+        })
     }
 
     /// Only for other members. An error would stop the leader, whose own state is intact: it waits

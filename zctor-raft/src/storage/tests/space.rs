@@ -138,13 +138,17 @@ fn entries_to_apply_are_read_in_parts() {
         let all = entries(1, 0..20, 80);
         append(&mut store, all.clone()).await.unwrap();
         let mut reader = store.clone();
+        let found: Vec<_> = reader.read_in_parts(3..20).try_collect().await.unwrap();
+        assert_eq!(found, all[3..]);
+
+        // openraft collects this stream.
         let found: Vec<_> = reader
             .entries_stream(3..)
             .await
             .try_collect()
             .await
             .unwrap();
-        assert_eq!(found, all[3..]);
+        assert_eq!(found, entries(1, 3..20, 0));
 
         // The stream has not read the entries that are purged here, and must not skip them.
         let mut stream = std::pin::pin!(reader.entries_stream(..).await);

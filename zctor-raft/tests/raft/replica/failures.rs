@@ -72,6 +72,23 @@ fn round_trip_longer_than_a_heartbeat_stops_nothing() {
 }
 
 #[test]
+fn leader_is_elected_over_round_trips_of_almost_half_the_election_timeout() {
+    simulate(|world| {
+        let leader = world.found();
+        let followers = Vec::from_iter(others(&leader));
+        let (one, other) = (world.machine(followers[0]), world.machine(followers[1]));
+        for route in [one.route_to(&other), other.route_to(&one)] {
+            route.set_delay(SECOND / 5..=SECOND / 5);
+        }
+        world.crash(&leader);
+        world.sim.advance(SECOND * 60);
+        assert_ne!(world.leader(), leader);
+        assert_eq!(world.write(), 1);
+        Ok(())
+    });
+}
+
+#[test]
 fn full_disks_stop_writes_and_not_reads() {
     simulate(|world| {
         let leader = world.found_with(|machine| Config::new(ABC, Storage::simulated(machine)));
