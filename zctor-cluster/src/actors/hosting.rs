@@ -47,7 +47,7 @@ fn record(actor: u64, (progress, marks): (Progress, Marks)) -> (Record<'static>,
 
 fn read_marks(body: &[u8]) -> Result<Marks, String> {
     let (arrived, is_sealed, runs) = postcard::from_bytes::<MarksForm>(body)
-        .map_err(|error| format!("a report of progress cannot be read: {error:?}"))?;
+        .map_err(|_| "a report of progress is malformed or cut short")?;
     let run = |(mark, first, count): (u8, u64, u64)| {
         let mark = *Mark::ALL.get(usize::from(mark))?;
         Some(Run { mark, first, count })

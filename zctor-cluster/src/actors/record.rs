@@ -224,7 +224,7 @@ impl<'a> Record<'a> {
     /// Takes a record and its body from the front of `bytes`.
     pub(crate) fn read(bytes: &mut &'a [u8]) -> Result<(Record<'a>, &'a [u8]), String> {
         let ((record, length), rest) = postcard::take_from_bytes::<(Record<'a>, usize)>(bytes)
-            .map_err(|error| format!("a record cannot be read: {error:?}"))?;
+            .map_err(|_| "a record is malformed or cut short")?;
         let (body, rest) = rest
             .split_at_checked(length)
             .ok_or("a record is cut short")?;

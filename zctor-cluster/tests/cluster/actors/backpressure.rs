@@ -236,6 +236,43 @@ fn waiting_senders_fail_when_the_actor_or_its_node_is_gone() {
     });
 }
 
+#[supervisor]
+enum Basin {
+    #[child]
+    Sink(Sink),
+}
+
+struct BasinState;
+
+impl BasinChildren for BasinState {
+    fn sink(&mut self, _: &BasinHandle) -> Child<Sink> {
+        Sink::child(slow())
+    }
+}
+
+#[test]
+fn first_tell_after_a_restart_is_accepted_although_senders_were_refused() {
+    simulate(|net, a, b| {
+        let basin = Basin::start(b.system(), BasinState).wait()?;
+        b.register("sink", &basin.sink())?;
+        let sink = a.wait_for::<Sink>("sink").wait()?;
+        basin.sink().sleep(SECOND * 2).wait()?;
+        let (sender, (ends, ended)) = (sink.clone(), mpsc::channel());
+        a.system().spawn(async move {
+            while sender.put(1).await.is_ok() {}
+            ends.send(()).unwrap();
+        });
+        net.pass(SECOND / 2);
+        basin.sink().stop();
+        net.pass(SECOND / 2);
+        assert_eq!(ended.try_iter().count(), 1);
+        net.pass(SECOND * 5);
+        sink.put(2).wait()?;
+        assert_eq!(sink.summary().wait()?.0, [2]);
+        Ok(())
+    });
+}
+
 #[test]
 fn stop_refuses_the_waiting_senders_and_loses_at_most_one_window() {
     simulate(|net, a, b| {

@@ -5,8 +5,10 @@
 //! round trip, and an idle actor always accepts as many messages as it would locally.
 
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
+use std::time::Duration;
 
 use crate::cell::remote::route_calls::{Command, RelayReply};
+use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::mailbox::state::MOST;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
@@ -14,6 +16,9 @@ use crate::util::lock::lock;
 /// A sender that cannot wait is refused only when the proxy is twice this far ahead, even if the capacity is less.
 /// Otherwise a steady sender would lose messages to an idle actor, because of the latency alone.
 const LEAST_WITHOUT_WAIT: usize = 128;
+
+/// The pause between two requests to a closed mailbox, which a supervisor may open again.
+const ASK_AGAIN_AFTER: Duration = Duration::from_millis(20);
 
 /// Returns how many messages a mailbox that makes senders wait accepts from other nodes. Each of them overshoots it by
 /// its window.
@@ -58,14 +63,9 @@ impl CreditWindow {
         lock(&self.state).ahead / 2 >= self.capacity.max(LEAST_WITHOUT_WAIT)
     }
 
-    /// Returns true if the mailbox was closed at the last answer. Then it asks again, because a supervisor may reopen it.
-    pub(super) fn is_closed(self: &Arc<Self>) -> bool {
-        let state = lock(&self.state);
-        let is_closed = state.is_closed;
-        if is_closed {
-            self.ask(state);
-        }
-        is_closed
+    /// Returns true if the mailbox was closed at the last answer.
+    pub(super) fn is_closed(&self) -> bool {
+        lock(&self.state).is_closed
     }
 
     /// Counts a message that the route has taken.
@@ -102,10 +102,26 @@ impl CreditWindow {
             state.is_asking = false;
             state.is_closed = slots == 0;
         });
-        let proxy = self.proxy.upgrade();
-        if let Some(room) = proxy.as_ref().and_then(|proxy| proxy.room()) {
+        let Some(proxy) = self.proxy.upgrade() else {
+            return;
+        };
+        if let Some(room) = proxy.room() {
             // Each sender that leaves wakes the next.
             room.offer();
         }
+        let (core, executor) = (proxy.core(), proxy.core().executor());
+        // The timers of a terminated executor fire at once.
+        if slots == 0 && !core.is_ending() && !executor.is_terminated() {
+            let ask_again = TimerAction::Notify(Arc::new(AskAgain(Arc::clone(self))));
+            executor.set_timer(executor.now() + ASK_AGAIN_AFTER, ask_again);
+        }
+    }
+}
+
+struct AskAgain(Arc<CreditWindow>);
+
+impl TimerTarget for AskAgain {
+    fn timer_fired(&self, _: TimerId) {
+        self.0.ask(lock(&self.0.state));
     }
 }

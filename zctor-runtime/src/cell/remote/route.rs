@@ -96,7 +96,7 @@ impl Proxy {
             .window
             .as_ref()
             .filter(|_| !matches!(caller, Caller::Relays(_)));
-        if core.is_ending() || window.is_some_and(CreditWindow::is_closed) {
+        if core.is_ending() || window.is_some_and(|it| it.is_closed()) {
             return Err(Refused::Closed);
         }
         if caller == Caller::Tells && self.has_lost.load(Acquire) {
