@@ -145,7 +145,7 @@ pub fn text(key: &impl Debug) -> String {
 }
 
 /// Restores the combining marks that `Debug` escapes. Without them, keys in Hindi or Thai could be
-/// neither read nor searched for. Invisible characters stay escaped.
+/// neither read nor searched for. Other characters that it escapes stay escaped.
 fn with_marks(escaped: &str) -> String {
     let (mut text, mut rest) = (String::new(), escaped);
     while let Some((before, after)) = rest.split_once('\\') {
