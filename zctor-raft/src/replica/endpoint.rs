@@ -307,6 +307,17 @@ impl Member {
                 if last.leader_id.term > Vote::from(vote).leader_id.term {
                     return None;
                 }
+                // If the snapshot ends inside the log, this commits it there, so that it need not be loaded.
+                let commit = Append {
+                    vote,
+                    previous: None,
+                    committed: Some(last.into()),
+                    entries: Vec::new(),
+                };
+                match Box::pin(append(raft, commit)).await? {
+                    Response::Done => {}
+                    refusal => return Some(refusal),
+                }
                 let installed = Box::pin(raft.install_full_snapshot(vote.into(), snapshot)).await;
                 // openraft answers at once if this log has committed the snapshot's entries. They
                 // may not be synced yet, and the leader counts them as stored.
