@@ -2,7 +2,7 @@
 //!
 //! A line is `commit`, `rollback`, or a statement. A statement may end with a tab and its parameter in hexadecimal.
 
-use sqlx::{Connection, PgConnection};
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> sqlx::Result<()> {
@@ -18,8 +18,8 @@ async fn main() -> sqlx::Result<()> {
             let query = match line.split_once('\t') {
                 None if line == "commit" => break transaction.commit().await,
                 None if line == "rollback" => break transaction.rollback().await,
-                None => sqlx::query(&line),
-                Some((sql, hex)) => sqlx::query(sql).bind(bytes(hex)),
+                None => sqlx::query(AssertSqlSafe(line.as_str())),
+                Some((sql, hex)) => sqlx::query(AssertSqlSafe(sql)).bind(bytes(hex)),
             };
             answer(query.execute(&mut *transaction).await.map(drop));
         };
