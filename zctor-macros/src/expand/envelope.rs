@@ -35,8 +35,10 @@ pub(super) fn envelope(actor: &Actor) -> TokenStream {
         let variant = Ident::new(super::locals::GENERICS, Span::call_site());
         quote!(#variant #fields)
     });
+    let allow_empty = super::locals::allow_empty(actor);
     quote! {
         #[doc(hidden)]
+        #allow_empty
         #vis enum #name #parameters #clause {
             #variants
             #phantom

@@ -24,13 +24,14 @@ pub(super) fn kind(actor: &Actor) -> TokenStream {
         });
         quote!(#cfg #docs #doc #deprecated #ident,)
     });
-    let allow = &actor.allows;
+    let (allow, allow_empty) = (&actor.allows, super::locals::allow_empty(actor));
     let non_exhaustive = &actor.non_exhaustive;
     quote! {
         #[doc = #doc]
         #cfg
         #non_exhaustive
         #allow
+        #allow_empty
         #[derive(#zp::Clone, #zp::Copy, #zp::PartialEq, #zp::Eq, #zp::Hash)]
         #vis enum #name {
             #variants

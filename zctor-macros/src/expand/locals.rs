@@ -147,6 +147,14 @@ pub(crate) fn allow_many(parameters: usize) -> Option<TokenStream> {
     (parameters > 7).then(|| quote!(#[allow(clippy::too_many_arguments)]))
 }
 
+/// Allows an enum with one variant for each message to be empty, as for a supervisor without messages.
+pub(super) fn allow_empty(actor: &Actor) -> Option<TokenStream> {
+    actor
+        .variants
+        .is_empty()
+        .then(|| quote!(#[allow(clippy::empty_enums)]))
+}
+
 /// Returns the user's variant as an expression, made from the bindings of its fields.
 pub(super) fn message(actor: &Actor, variant: &Variant) -> TokenStream {
     let (name, ident) = (&actor.names.actor, &variant.ident);

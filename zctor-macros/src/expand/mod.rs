@@ -47,7 +47,7 @@ use crate::model::actor::Actor;
 
 /// Returns the enum and all items that are generated from it.
 pub(crate) fn actor(actor: &Actor) -> TokenStream {
-    let item = &actor.item;
+    let (item, allow_empty) = (&actor.item, locals::allow_empty(actor));
     // A supervisor without messages needs no handlers.
     let handled = actor.supervisor.is_none() || !actor.variants.is_empty();
     let interface = handled.then(|| interface::interface(actor));
@@ -80,6 +80,7 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
     let documented = rustdoc::is_expanding().then(|| quote!(#[#zp::documented]));
     let (allow, library) = (&actor.allows, locals::library());
     quote! {
+        #allow_empty
         #item
         #probes
         #interface
