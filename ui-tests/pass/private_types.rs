@@ -1,4 +1,5 @@
-//! A public enum of a private module, with types that are not public.
+//! A public enum of a private module, with fields whose types are not public. A reply is in the bounds of an
+//! `impl Future`, where Rust allows no private type.
 #![deny(warnings)]
 
 use zctor::prelude::*;
@@ -7,7 +8,7 @@ use zctor::prelude::*;
 struct Load(u8);
 
 #[derive(Debug)]
-struct Oops;
+pub struct Oops;
 
 impl std::fmt::Display for Oops {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -24,7 +25,7 @@ mod inner {
     pub enum Hidden<T: Clone> {
         #[latest(by = load)]
         Put { load: Load, more: T },
-        #[reply(Load, error = Oops)]
+        #[reply(u8, error = Oops)]
         #[idempotent]
         Get(Option<Load>),
         Count(u8, String),
@@ -40,8 +41,8 @@ impl HiddenActor<Load> for State {
     fn put(&mut self, load: Load, more: Load) {
         self.0 = Load(load.0 + more.0);
     }
-    fn get(&self, value: Option<Load>) -> Result<Load, Oops> {
-        value.map(|_| self.0.clone()).ok_or(Oops)
+    fn get(&self, value: Option<Load>) -> Result<u8, Oops> {
+        value.map(|_| self.0.0).ok_or(Oops)
     }
     fn count(&mut self, _: u8, _: String) {}
 }
@@ -52,6 +53,6 @@ fn main() -> zctor::Result<()> {
     hidden.put(Load(1), Load(2))?;
     hidden.count(1, String::new())?;
     assert!(hidden.get(None).wait().is_err());
-    assert_eq!(hidden.get(Some(Load(0))).wait()?.0, 3);
+    assert_eq!(hidden.get(Some(Load(0))).wait()?, 3);
     system.shutdown().wait()
 }
