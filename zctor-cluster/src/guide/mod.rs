@@ -1,5 +1,10 @@
 //! The manual, with one topic on each page.
 
+#![allow(
+    rustdoc::redundant_explicit_links,
+    reason = "the book needs the target of a link whose text names a page"
+)]
+
 // The pages are symbolic links into `docs/`, and `cargo package` copies their contents. `links.md` goes
 // before each page, because the first definition of a reference wins and the page's own lead to files.
 

@@ -1,5 +1,10 @@
 //! The pages of the manual about durable actors.
 
+#![allow(
+    rustdoc::redundant_explicit_links,
+    reason = "the book needs the target of a link whose text names a page"
+)]
+
 // The pages are symbolic links into `docs/`, and `cargo package` copies their contents. `links.md`
 // goes before each, because the first definition of a reference wins and a page's own lead to files.
 

@@ -9,7 +9,7 @@ use crate::protocol::any_reply::WithoutCaller;
 use crate::protocol::terms::Terms;
 
 impl<T, E> Port<T, E> {
-    /// Returns false, and counts a skipped message, if the ask is [withdrawn](Terms::is_withdrawn).
+    /// Returns false, and counts a skipped message, if the ask is withdrawn.
     #[must_use]
     pub fn claim(&self, counters: Counters<'_>) -> bool {
         match self.terms() {
