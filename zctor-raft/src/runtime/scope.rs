@@ -42,7 +42,7 @@ pub(crate) fn scoped<F: Future>(
 }
 
 impl Scope {
-    /// `min_timeout` extends shorter time limits of openraft. It gives a vote a third of the election
+    /// `min_timeout` extends openraft's shorter timeouts. openraft gives a vote a third of the election
     /// timeout, which a round trip and a sync together may exceed.
     pub(crate) fn new(system: &System, min_timeout: Duration) -> Scope {
         Scope(Arc::new(Shared {
