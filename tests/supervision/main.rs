@@ -29,6 +29,7 @@ mod pool_resize;
 mod pool_supervision;
 mod pools;
 mod restart_cleanup;
+mod restart_under_backpressure;
 mod restarts;
 mod stderr_reports;
 mod strategies;

@@ -164,7 +164,12 @@ impl ActorTask {
                 if core.kills_below() {
                     stopping.children.kill_all(cx);
                 }
-                ready!(stopping.children.poll(cx));
+                if stopping.children.poll(cx).is_pending() {
+                    if let Some(table) = core.child_table() {
+                        *lock(&table.last_stopped) = stopping.children.awaited();
+                    }
+                    return Poll::Pending;
+                }
                 if let Some(work) = &mut stopping.work {
                     ready!(work.poll(core, cx));
                     stopping.work = None;

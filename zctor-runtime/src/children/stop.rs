@@ -5,12 +5,13 @@
 //! of a pool has a longer one, because its handlers are jobs, whereas another child may await a socket forever.
 
 use std::iter::Peekable;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use crate::children::options::Patience;
 use crate::children::spec::LIMIT;
+use crate::children::wait_node::plan_key;
 use crate::deadlock::Waiter;
 use crate::executor::Executor;
 use crate::executor::deadline::Deadline;
@@ -122,17 +123,25 @@ impl StopChildren {
     }
 
     /// Returns some of the children that are stopping and may wait in a handler. The first is the
-    /// one whose end is waited for.
+    /// one whose end is waited for. A supervisor is replaced by the child that it stops.
     pub(crate) fn waiters(&self) -> Vec<Arc<dyn Waiter>> {
         let mut waiters = Vec::new();
         for stopping in self.stopping.iter().rev().take(FEW) {
-            let child = &stopping.entry.child;
+            let mut child = Arc::clone(&stopping.entry.child);
+            while let Some(below) = stopped_child(&*child) {
+                child = below;
+            }
             // A handler that waits may delay the end of a supervised child.
             if child.parent_link().is_some() && child.has_waited() && !child.is_settled() {
-                waiters.push(Arc::clone(child) as Arc<dyn Waiter>);
+                waiters.push(child as Arc<dyn Waiter>);
             }
         }
         waiters
+    }
+
+    /// Returns the child whose end is waited for.
+    pub(crate) fn awaited(&self) -> Option<Weak<dyn AnyActor>> {
+        Some(Arc::downgrade(&self.stopping.last()?.entry.child))
     }
 
     /// Called while the stop is pending. Returns true if only a shutdown's next turn may continue it.
@@ -277,6 +286,14 @@ impl StopChildren {
             self.deadline = Deadline::new(Arc::clone(&self.executor), limit);
         }
     }
+}
+
+/// Returns the supervised child for whose end a stopping supervisor waits.
+fn stopped_child(supervisor: &dyn AnyActor) -> Option<Arc<dyn AnyActor>> {
+    let table = supervisor.child_table()?;
+    let child = lock(&table.last_stopped).as_ref()?.upgrade()?;
+    let is_stopping = child.core().is_stopped_by(plan_key(&table.supervisor));
+    is_stopping.then_some(child)
 }
 
 /// Returns the spawned child for whose exit a stopping actor waits.

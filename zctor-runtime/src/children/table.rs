@@ -36,6 +36,8 @@ pub(crate) struct ChildTable {
     pub(crate) restart_times: Mutex<RestartTimes>,
     /// The engine of the supervisor, between two polls. It is never dropped under this lock.
     pub(crate) engine: Mutex<Option<Box<dyn AnyEngine>>>,
+    /// The child that the supervisor has last waited for while it stopped itself, for the deadlock search.
+    pub(crate) last_stopped: Mutex<Option<Weak<dyn AnyActor>>>,
     /// The supervisor starts all children before it stops: see
     /// [`set_starts_before_stop`](ChildTable::set_starts_before_stop).
     pub(crate) starts_before_stop: AtomicBool,
@@ -127,6 +129,7 @@ impl ChildTable {
             records: Mutex::default(),
             restart_times: Mutex::default(),
             engine: Mutex::new(None),
+            last_stopped: Mutex::new(None),
             starts_before_stop: AtomicBool::new(false),
             changes: AtomicU64::new(1),
             past: Mutex::new(Stats::NONE),

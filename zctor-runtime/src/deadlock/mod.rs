@@ -50,7 +50,8 @@
 //!
 //! **Grace.** A timeout of another runtime, which zctor cannot see, may still end a confirmed cycle. So a cycle must
 //! stand for a second (`grace.rs`). There is no grace for an actor that waits for itself, or for a cycle through a
-//! supervisor's plan on which no wait has a timeout.
+//! supervisor's plan on which no wait has a timeout. Timeouts are ignored on a cycle that delays a restart, where an
+//! actor that is being stopped waits for a child that starts only after that stop.
 //!
 //! **Verdict.** If waits on the cycle have timeouts, only the one that expires first ends with the error, because its
 //! handler expects one. Otherwise the wait that closed the cycle does, or the next one that can: a

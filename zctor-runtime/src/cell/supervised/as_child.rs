@@ -51,11 +51,15 @@ impl Core {
         Some(PlanNode::of(table.supervisor.clone()))
     }
 
-    /// Returns true if the supervisor whose plan has this key stops the actor, which has not ended.
+    /// Returns true if the supervisor whose plan has this key stops the actor, which has not ended. It may do so by
+    /// stopping the actor's own supervisor.
     pub(crate) fn is_stopped_by(&self, plan: u64) -> bool {
         let told = self.is_final() || self.is_suspended();
         let link = self.parent_link().filter(|_| told && !self.is_settled());
-        link.is_some_and(|link| plan_key(&link.supervisor) == plan)
+        link.is_some_and(|link| {
+            let is_stopped = |supervisor: Arc<dyn AnyActor>| supervisor.core().is_stopped_by(plan);
+            plan_key(&link.supervisor) == plan || link.supervisor.upgrade().is_some_and(is_stopped)
+        })
     }
 
     /// Returns true if the actor waits for its supervisor to give it a state.
