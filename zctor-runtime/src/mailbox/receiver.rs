@@ -16,10 +16,13 @@ const MANY: usize = 512;
 /// messages for each other would otherwise wait at each of them, and an ask would wait for a trickle.
 const FEW: usize = 4;
 
-/// The number of times in a row that an actor yields while its queue is between [`FEW`] and
-/// [`MANY`] and growing. Actor and sender would otherwise contend for the lock every
-/// few messages, which costs both of them several times the messages themselves.
+/// The number of times in a row that an actor spins while its queue is between [`FEW`] and [`MANY`] and growing. Actor
+/// and sender would otherwise contend for the lock every few messages, which costs both of them several times the
+/// messages themselves. A yield instead would last a round of all other tasks, in which a steady trickle is growth too.
 const PATIENCE: u8 = 16;
+
+/// The spins of one such wait, which take about a microsecond.
+const SPINS: u32 = 64;
 
 /// The length from which on a queue is taken with its memory, under one lock instead of one for each message.
 const WORTH_DRAINING: usize = 16;
@@ -39,10 +42,8 @@ pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
     /// Unbounded: how many of the messages that were counted at the last look are to
     /// be received before the next; [`SIGHT`] at most.
     in_sight: u8,
-    /// Unbounded: how long the queue was at the last look, and how many more times the actor may
-    /// yield to let it grow.
+    /// Unbounded: how long the queue was at the last look.
     seen: u16,
-    patience: u8,
     /// Bounded: the greatest length of the queue since its memory was last freed.
     longest: usize,
 }
@@ -53,8 +54,7 @@ pub(crate) enum Next<T> {
     Item(T),
     /// No message waits. The next sender schedules the actor, unless [`Inbox::rest`] returns false.
     Nothing,
-    /// A sender has counted a message and not pushed it yet, or the queue should grow: the actor
-    /// yields, and looks again.
+    /// A sender has counted a message and not pushed it yet: the actor yields, and looks again.
     Behind,
     /// The mailbox is closed and empty.
     Closed,
@@ -72,6 +72,12 @@ impl<T> Next<T> {
     }
 }
 
+/// Returns true if a queue that had `known` messages is worth waiting for.
+#[inline]
+fn is_growing(view: View, known: usize) -> bool {
+    !view.closed && (known + FEW..MANY).contains(&view.counted)
+}
+
 impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     pub(crate) fn new(mailbox: &'a Mailbox<T, Q>, taken: &'a Taken) -> Inbox<'a, T, Q> {
         let longest = match mailbox.room {
@@ -83,7 +89,6 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             drained: None,
             taken,
             seen: 0,
-            patience: PATIENCE,
             in_sight: 0,
             longest,
         }
@@ -126,14 +131,16 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         }
         let handled = self.taken.count();
         if handled >= u16::from(self.in_sight) {
-            let view = self.look();
+            let mut view = self.look();
             if view.counted == 0 {
                 return nothing(view);
             }
-            let mut in_sight = view.counted;
-            if self.lets_grow(view, handled) {
-                return Next::Behind;
+            // A queue to which the actor wakes shows no sender that is still at work, and a caller may be waiting in it.
+            if handled > 0 && is_growing(view, self.seen.saturating_sub(handled).into()) {
+                view = self.let_grow(view);
             }
+            self.seen = view.counted.min(u16::MAX.into()) as u16;
+            let mut in_sight = view.counted;
             if view.counted >= WORTH_DRAINING || shrink::is_large::<T>(view.counted) {
                 match self.mailbox.drain() {
                     Some(drained) => return self.receive_all(drained, slot),
@@ -223,17 +230,17 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         self.taken.settle(&self.mailbox.state)
     }
 
-    /// Returns true if the actor should yield before it takes the queue, because that has grown while the
-    /// actor `handled` messages or yielded. A queue to which the actor wakes shows no sender that is still
-    /// at work, and a caller may be waiting in it.
-    fn lets_grow(&mut self, view: View, handled: u16) -> bool {
-        let has_waited = handled > 0 || self.patience < PATIENCE;
-        let known = usize::from(self.seen.saturating_sub(handled));
-        let grows = has_waited && (known + FEW..MANY).contains(&view.counted);
-        let yields = grows && self.patience > 0 && !view.closed;
-        self.seen = view.counted.min(u16::MAX.into()) as u16;
-        self.patience = if yields { self.patience - 1 } else { PATIENCE };
-        yields
+    /// Waits while a sender on another thread lengthens the queue quickly. Returns the last look.
+    #[cold]
+    fn let_grow(&mut self, mut view: View) -> View {
+        for _ in 0..PATIENCE {
+            (0..SPINS).for_each(|_| std::hint::spin_loop());
+            let before = std::mem::replace(&mut view, self.look());
+            if !is_growing(view, before.counted) {
+                break;
+            }
+        }
+        view
     }
 
     fn receive_all(&mut self, drained: Q::Drained<'a>, slot: &mut Option<T>) -> Next<()> {

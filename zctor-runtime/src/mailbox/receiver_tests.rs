@@ -23,8 +23,7 @@ macro_rules! with_both_queues {
     };
 }
 with_both_queues! {
-    actor_yields_while_the_queue_grows,
-    queue_is_taken_immediately_after_a_rest_or_a_trickle,
+    steadily_growing_queue_is_taken_without_a_yield,
     long_queue_shows_each_taken_message,
     withdrawn_message_is_not_waited_for,
     drained_messages_go_back_in_order,
@@ -60,25 +59,16 @@ fn take<Q: MailQueue<usize>>(inbox: &mut Inbox<'_, usize, Q>) -> Option<usize> {
     }
 }
 
-fn actor_yields_while_the_queue_grows<Q: MailQueue<usize>>() {
+fn steadily_growing_queue_is_taken_without_a_yield<Q: MailQueue<usize>>() {
     let mailbox = Mailbox::<_, Q>::new(None);
     let taken = Taken::default();
     let mut inbox = Inbox::new(&mailbox, &taken);
-    let mut left_alone = 0;
-    let _ = mailbox.push(0);
-    assert!(matches!(inbox.next(), Next::Item(0)));
-    let first = loop {
-        (0..FEW).for_each(|_| drop(mailbox.push(left_alone)));
-        match inbox.next() {
-            Next::Item(item) => break item,
-            _ => left_alone += 1,
-        }
-    };
-    assert_eq!((first, left_alone), (0, usize::from(PATIENCE)));
-    assert!(
-        matches!(inbox.next(), Next::Item(0)),
-        "and then taken as it is"
-    );
+    let mut sent = 0..;
+    for expected in 0..1_000 {
+        let burst = sent.by_ref().take(2 * FEW);
+        burst.for_each(|n| drop(mailbox.push(n)));
+        assert!(matches!(inbox.next(), Next::Item(item) if item == expected));
+    }
 }
 
 /// One that is handled is counted out with the others that were seen.
@@ -125,20 +115,6 @@ fn lock_free_messages_may_be_evicted_after_the_look() {
     mailbox.clear(&mut drop);
     assert!(matches!(inbox.next(), Next::Behind));
     assert!(matches!(inbox.next(), Next::Closed));
-}
-
-fn queue_is_taken_immediately_after_a_rest_or_a_trickle<Q: MailQueue<usize>>() {
-    let mailbox = Mailbox::<_, Q>::new(None);
-    let taken = Taken::default();
-    let mut inbox = Inbox::new(&mailbox, &taken);
-    for length in [2 * FEW, FEW - 1] {
-        (0..length).for_each(|n| drop(mailbox.push(n)));
-        assert!((0..length).all(|_| matches!(inbox.next(), Next::Item(_))));
-    }
-    (0..FEW).for_each(|n| drop(mailbox.push(n)));
-    assert!(matches!(inbox.next(), Next::Behind));
-    let _ = mailbox.push(FEW);
-    assert!(matches!(inbox.next(), Next::Item(0)));
 }
 
 fn single_message_is_counted_out_by_its_rest<Q: MailQueue<usize>>() {

@@ -59,8 +59,6 @@ impl Taken {
     #[inline]
     pub(super) fn settle_one(&self, state: &MailboxState) -> bool {
         let epoch = self.0.load(Relaxed) & EPOCH != 0;
-        // Keep the branch. Rust 1.95 miscompiles a store of a negated bool before that bool is returned:
-        // https://github.com/rust-lang/rust/issues/158206
         if !state.settle_one(epoch) {
             return false;
         }
