@@ -1,12 +1,16 @@
 //! Runs each measurement in a process of its own, with the libraries in turn.
 
 use std::io::{self, Write};
+use std::path::PathBuf;
 use std::process::{Command, ExitCode, Stdio};
 
 use crate::arguments::{Measure, Plan};
 use crate::rows::{Figures, Row};
 use crate::work::{Trial, Unit};
 use crate::{machine, table, valgrind};
+
+/// The column of the first library in another build of this program, which `OTHER_BUILD` names.
+const OTHER_BUILD: &str = "other build";
 
 pub fn run(plan: &Plan) -> ExitCode {
     match print_tables(plan) {
@@ -60,20 +64,24 @@ fn build_heap() -> Result<(), String> {
 
 fn measure(plan: &Plan, row: &'static Row, workers: usize) -> Result<Figures, String> {
     let trial = plan.trial(row, workers);
-    let mut of: Vec<_> = plan
-        .libraries
-        .iter()
-        .map(|library| (library.name, Vec::new()))
-        .collect();
+    let this_build = std::env::current_exe().map_err(|error| error.to_string())?;
+    let other_build = std::env::var_os("OTHER_BUILD").map(PathBuf::from);
+    let names = plan.libraries.iter().map(|library| library.name);
+    let names = names.chain(other_build.as_ref().map(|_| OTHER_BUILD));
+    let mut of: Vec<_> = names.map(|name| (name, Vec::new())).collect();
     for round in 1..=plan.rounds {
         for (name, figures) in &mut of {
+            let (program, library) = match &other_build {
+                Some(program) if *name == OTHER_BUILD => (program, plan.libraries[0].name),
+                _ => (&this_build, *name),
+            };
             eprint!(
-                "\r{:<14} round {round} of {}, {name:<9}",
+                "\r{:<14} round {round} of {}, {name:<11}",
                 row.name, plan.rounds
             );
             let _ = io::stderr().flush();
-            let command = |times| command(name, row, &Trial { times, ..trial });
-            let once = || command(trial.times).and_then(alone);
+            let command = |times| command(program.clone(), library, row, &Trial { times, ..trial });
+            let once = || alone(command(trial.times));
             let figure = match (plan.measure, &plan.cache_line) {
                 (Measure::Count(event), _) => valgrind::per_repetition(event, trial.times, command),
                 (_, Some(wanted)) if !row.unit.is_memory() => {
@@ -88,8 +96,7 @@ fn measure(plan: &Plan, row: &'static Row, workers: usize) -> Result<Figures, St
 }
 
 /// Returns the command for one measurement.
-fn command(library: &str, row: &Row, trial: &Trial) -> Result<Command, String> {
-    let mut program = std::env::current_exe().map_err(|error| error.to_string())?;
+fn command(mut program: PathBuf, library: &str, row: &Row, trial: &Trial) -> Command {
     if row.unit.is_memory() {
         program.set_file_name(format!("heap{}", std::env::consts::EXE_SUFFIX));
     }
@@ -100,7 +107,7 @@ fn command(library: &str, row: &Row, trial: &Trial) -> Result<Command, String> {
     if trial.unit == Unit::Wakes {
         command.arg("--wakes");
     }
-    Ok(command)
+    command
 }
 
 /// Runs one measurement in a process of its own. Returns `None` if the library does not support it.

@@ -30,14 +30,14 @@ impl Event {
 pub fn per_repetition(
     event: Event,
     times: u64,
-    command: impl Fn(u64) -> Result<Command, String>,
+    command: impl Fn(u64) -> Command,
 ) -> Result<Option<f64>, String> {
     let (few, many) = ((times / 2).max(1), times.max(2));
-    let Some(small) = count(event, &command(few)?)? else {
+    let Some(small) = count(event, &command(few))? else {
         return Ok(None);
     };
     let repetitions = many + warm_up(many) - few - warm_up(few);
-    Ok(count(event, &command(many)?)?.map(|large| (large - small) / repetitions as f64))
+    Ok(count(event, &command(many))?.map(|large| (large - small) / repetitions as f64))
 }
 
 fn count(event: Event, command: &Command) -> Result<Option<f64>, String> {

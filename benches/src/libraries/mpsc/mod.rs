@@ -1,5 +1,7 @@
 //! Plain loops over `tokio::sync::mpsc`.
 
+mod programs;
+
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
@@ -250,6 +252,7 @@ pub fn measure(trial: &Trial) -> Option<f64> {
                 }),
             })
         }
+        Work::Program(program) => return programs::measure(&runtime, program, trial),
         _ => return None,
     })
 }
