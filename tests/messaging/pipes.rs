@@ -144,13 +144,12 @@ impl ApiActor for Desk {
         ctx.abort_at_stop(key);
         self.last = Some(key);
     }
-    fn pipe_and_abort(&mut self, ctx: &mut Context<Api>) {
-        let pipe = ctx.pipe(async { 1 }, Api::Done);
-        let gate = self.gate.clone();
-        ctx.pipe(async move { gate.arrive() }, |()| Api::Broken);
-        // The result is queued now, because the workers have nothing else to do.
-        self.gate.await_arrival();
-        std::thread::sleep(SOON);
+    async fn pipe_and_abort(&mut self, ctx: &mut Context<Api>) {
+        let (ran, has_run) = oneshot::async_channel();
+        let pipe = ctx.pipe(async move { ran.send(()).map_or(0, |()| 1) }, Api::Done);
+        has_run.await.unwrap();
+        // The result is queued by then, because the workers have nothing else to do.
+        ctx.system().sleep(SOON).await;
         assert!(ctx.abort(pipe));
         assert!(!ctx.abort(pipe));
     }

@@ -52,7 +52,13 @@ fn on_tokio(workers: usize) -> SystemBuilder {
     }
     let start = || {
         let mut builder = Builder::new_multi_thread();
-        &*Box::leak(Box::new(builder.worker_threads(workers).build().unwrap()))
+        &*Box::leak(Box::new(
+            builder
+                .worker_threads(workers)
+                .enable_all()
+                .build()
+                .unwrap(),
+        ))
     };
     let runtime = RUNTIMES.with_borrow_mut(|all| *all.entry(workers).or_insert_with(start));
     System::builder()

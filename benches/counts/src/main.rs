@@ -32,7 +32,10 @@ const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("ask with all options", Work::AllOptions, Tokio, 3_680),
 ];
 
-const IDLE_BYTES: u64 = 745;
+const IDLE_BYTES: [(&str, Executor, u64); 2] = [
+    ("idle actor", Own, 745),
+    ("idle actor on tokio", Tokio, 1_000),
+];
 
 const MESSAGES: u64 = 20_000;
 
@@ -47,7 +50,10 @@ fn main() -> zctor::Result<ExitCode> {
     if !arguments.is_empty() {
         return Err("this program takes no arguments".into());
     }
-    let mut passes = report("idle actor", work::idle_bytes()?, "bytes", IDLE_BYTES);
+    let mut passes = true;
+    for (name, executor, limit) in IDLE_BYTES {
+        passes &= report(name, work::idle_bytes(executor)?, "bytes", limit);
+    }
     let rows = if cfg!(target_arch = "x86_64") {
         &INSTRUCTIONS[..]
     } else {

@@ -3,6 +3,7 @@
 use std::sync::mpsc::{Sender, channel};
 
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
+use tokio::runtime::Runtime;
 use zctor::prelude::*;
 
 #[global_allocator]
@@ -148,19 +149,23 @@ async fn ask_with_options(system: System, work: Work, times: u64) -> zctor::Resu
     Ok(())
 }
 
-fn builder() -> zctor::SystemBuilder {
+/// Returns a runtime with one worker, and a system that uses that worker or has its own.
+fn start(executor: Executor) -> zctor::Result<(Runtime, System)> {
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(1)
+        .enable_time()
+        .build()?;
     // Under valgrind a burst may take so long that a second worker would replace the first.
-    System::builder().blocked_after(std::time::Duration::from_secs(3600))
+    let builder = System::builder().blocked_after(std::time::Duration::from_secs(3600));
+    let system = match executor {
+        Executor::Own => builder.workers(1).build()?,
+        Executor::Tokio => runtime.block_on(async { builder.on_tokio().build() })?,
+    };
+    Ok((runtime, system))
 }
 
 pub fn run(work: Work, executor: Executor, messages: u64) -> zctor::Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(1)
-        .build()?;
-    let system = match executor {
-        Executor::Own => builder().workers(1).build()?,
-        Executor::Tokio => runtime.block_on(async { builder().on_tokio().build() })?,
-    };
+    let (runtime, system) = start(executor)?;
     let counter = Counter::spawn(&system, CounterState(0));
     let driver = Driver::spawn(&system, DriverState);
     match work {
@@ -184,9 +189,9 @@ pub fn run(work: Work, executor: Executor, messages: u64) -> zctor::Result<()> {
 }
 
 /// Returns the bytes of an actor that has answered one ask, with its share of the registry.
-pub fn idle_bytes() -> zctor::Result<u64> {
+pub fn idle_bytes(executor: Executor) -> zctor::Result<u64> {
     const ACTORS: usize = 10_000;
-    let system = builder().workers(1).build()?;
+    let (_runtime, system) = start(executor)?;
     let driver = Driver::spawn(&system, DriverState);
     let mut counters = Vec::with_capacity(ACTORS);
     let region = Region::new(HEAP);

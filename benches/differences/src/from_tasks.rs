@@ -288,7 +288,7 @@ async fn constructor_starts_no_thread() {
     let original = format!("{} new threads", threads().difference(&before).count());
     let expected = Expected {
         original: "0 new threads",
-        ported: "6 new threads",
+        ported: "3 new threads",
     };
     assert_restorable(original, ports::three_constructors, expected).await;
 }

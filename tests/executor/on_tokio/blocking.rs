@@ -1,6 +1,7 @@
 //! Handlers that block a worker of tokio, which is not ours to replace.
 
 use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::task::Poll;
@@ -27,11 +28,9 @@ fn blocked_worker_is_reported_with_the_remedy() {
                 let system = impatient().build().unwrap();
                 let mut events = system.events_of(EventKinds::BLOCKED);
                 let gate = Gate::default();
-                let blocked = clerk(&system).block(gate.clone(), Vec::new()).send();
+                let blocked = clerk(&system).block(gate.clone()).send();
                 let event = events.next().await.unwrap();
                 assert!(matches!(event.kind(), EventKind::Blocked { .. }));
-                // The report follows the event on the driver thread, and so does this timer.
-                system.sleep(MOMENT).await;
                 gate.open();
                 blocked.await.unwrap();
                 system.shutdown().await.unwrap();
@@ -48,24 +47,19 @@ fn blocked_worker_is_reported_with_the_remedy() {
 }
 
 #[test]
-fn actors_that_a_blocked_handler_has_woken_run_on_another_worker() {
+fn other_worker_runs_actors_and_tokio_timers_while_one_is_blocked() {
     within(60, || {
         let runtime = multi_thread(2);
         let system = runtime.block_on(async { System::builder().on_tokio().quiet().build() });
         let system = system.unwrap();
-        for count in [1, 2, 3, 2, 1] {
-            let others: Vec<_> = (0..count).map(|_| clerk(&system)).collect();
-            for other in &others {
-                assert_eq!(other.total().wait().unwrap(), 0);
-            }
+        let (blocker, other) = (clerk(&system), clerk(&system));
+        for _ in 0..5 {
+            // The worker that a timer of tokio wakes is the one that has watched the timers.
             let gate = Gate::default();
-            let blocked = clerk(&system).block(gate.clone(), others.clone()).send();
+            let _nap = blocker.nap(Duration::from_millis(5)).send();
+            let blocked = blocker.block(gate.clone()).send();
             gate.await_arrival();
-            for other in &others {
-                assert_eq!(other.total().wait().unwrap(), 1);
-                // Tokio's timers work too, even if the blocked worker was the one to watch them.
-                other.nap(Duration::from_millis(1)).wait().unwrap();
-            }
+            other.nap(Duration::from_millis(1)).wait().unwrap();
             gate.open();
             blocked.wait().unwrap();
         }
@@ -73,70 +67,23 @@ fn actors_that_a_blocked_handler_has_woken_run_on_another_worker() {
 }
 
 #[test]
-fn actor_that_a_blocked_task_has_woken_runs_on_another_worker() {
+fn timer_fires_although_the_task_of_the_timers_waits_for_a_blocked_worker() {
     within(60, || {
         let runtime = multi_thread(2);
         let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
-        // The system knows a worker only once that has run an actor.
-        let on_each_worker = [Gate::default(), Gate::default()].map(|gate| {
-            let blocked = clerk(&system).block(gate.clone(), Vec::new()).send();
-            gate.await_arrival();
-            (gate, blocked)
-        });
-        for (gate, blocked) in on_each_worker {
-            gate.open();
-            blocked.wait().unwrap();
-        }
-        let told = clerk(&system);
-        for count in 0..3 {
-            assert_eq!(told.total().wait().unwrap(), count);
-            let gate = Gate::default();
-            let for_task = (told.clone(), gate.clone());
+        for count in 1..=5 {
+            let (system, gate) = (system.clone(), Gate::default());
+            let (blocking, (sender, sleeps)) = (gate.clone(), std::sync::mpsc::channel());
             runtime.spawn(async move {
-                let (told, gate) = for_task;
-                told.add().unwrap();
-                gate.pass();
+                // The first poll sets the earliest timer, which wakes that task into this worker's slot.
+                let mut sleep = system.sleep(count * MOMENT);
+                let _ = poll_fn(|cx| Poll::Ready(Pin::new(&mut sleep).poll(cx))).await;
+                sender.send(sleep).unwrap();
+                blocking.pass();
             });
-            gate.await_arrival();
-            assert_eq!(told.total().wait().unwrap(), count + 1);
+            zctor::wait(sleeps.recv().unwrap()).unwrap();
             gate.open();
         }
-    });
-}
-
-#[actor]
-enum Spinner {
-    Spin,
-    #[reply(())]
-    Ping,
-}
-
-struct SpinnerState;
-
-#[handlers]
-impl SpinnerActor for SpinnerState {
-    fn spin(&mut self, ctx: &mut Context<Spinner>) -> Result<(), Failure> {
-        Ok(ctx.send(Spinner::Spin)?)
-    }
-    fn ping(&self) {}
-}
-
-#[test]
-fn actors_that_have_yielded_on_a_blocked_worker_run_on_another() {
-    within(60, || {
-        let runtime = multi_thread(2);
-        let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
-        let spinners = [(); 8].map(|()| Spinner::spawn(&system, SpinnerState));
-        spinners.iter().for_each(|it| it.spin().unwrap());
-        for _ in 0..10 {
-            let gate = Gate::default();
-            let blocked = clerk(&system).block(gate.clone(), Vec::new()).send();
-            gate.await_arrival();
-            spinners.iter().for_each(|it| it.ping().wait().unwrap());
-            gate.open();
-            blocked.wait().unwrap();
-        }
-        spinners.iter().for_each(|it| it.kill());
     });
 }
 
@@ -171,7 +118,7 @@ fn thread_reaches_actors_while_one_worker_is_blocked_and_the_other_is_busy() {
         for racer in &racers {
             racer.started().wait().unwrap();
         }
-        // Both workers are held, so that the tells pile up for one runner.
+        // Both workers are held, so that the woken racers pile up in the global queue.
         let [first, second] = [Gate::default(), Gate::default()].map(|gate| {
             let for_task = gate.clone();
             runtime.spawn(async move {
@@ -201,7 +148,7 @@ fn task_that_asks_a_killed_and_blocked_actor_gets_an_error() {
         let runtime = multi_thread(2);
         let system = runtime.block_on(async { impatient().quiet().build().unwrap() });
         let (clerk, gate) = (clerk(&system), Gate::default());
-        let asked = runtime.spawn(clerk.block(gate.clone(), Vec::new()).into_future());
+        let asked = runtime.spawn(clerk.block(gate.clone()).into_future());
         gate.await_arrival();
         clerk.kill();
         let answer = runtime.block_on(asked).unwrap();
@@ -222,12 +169,7 @@ fn task_times_out_if_the_first_handler_of_a_new_actor_blocks() {
         for _ in 0..5 {
             let (system, gate) = (system.clone(), Gate::default());
             let blocking = gate.clone();
-            let ask = async move {
-                clerk(&system)
-                    .block(blocking, Vec::new())
-                    .timeout(MOMENT)
-                    .await
-            };
+            let ask = async move { clerk(&system).block(blocking).timeout(MOMENT).await };
             let answer = runtime.block_on(runtime.spawn(ask)).unwrap();
             assert!(matches!(answer, Err(AskError::Timeout { .. })));
             gate.open();
@@ -244,7 +186,7 @@ fn timeouts_and_the_shutdown_keep_their_time_while_every_worker_is_blocked() {
             let (end, ended) = tokio::sync::oneshot::channel::<()>();
             let driver = std::thread::spawn(move || runtime.block_on(ended));
             let (blocker, bystander, gate) = (clerk(&system), clerk(&system), Gate::default());
-            let _blocked = blocker.block(gate.clone(), Vec::new()).send();
+            let _blocked = blocker.block(gate.clone()).send();
             gate.await_arrival();
             let late = bystander.total().timeout(MOMENT).wait();
             assert!(matches!(late, Err(AskError::Timeout { .. })), "{late:?}");

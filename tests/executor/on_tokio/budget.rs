@@ -1,17 +1,20 @@
-//! Tokio's cooperative budget: a refused call uses it, and a handler starts with some of it.
+//! Tokio's cooperative budget: a call that is ready immediately uses it, and a handler starts with some of it.
 
+use std::cell::RefCell;
 use std::future::poll_fn;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::task::Poll;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::task::coop::{has_budget_remaining, poll_proceed};
+use zctor::flow_control::{Rate, RateLimiter};
 use zctor::prelude::*;
 use zctor::sim::Sim;
 
 use super::{clerk, current_thread, multi_thread};
-use crate::support::within;
+use crate::support::{HANG, within};
 
 /// Far more calls than one budget allows.
 const MANY: usize = 10_000;
@@ -69,11 +72,11 @@ async fn use_up_budget() {
     .await;
 }
 
-/// Asserts that another task runs while `call` is repeated, and that each call fails.
+/// Asserts that another task runs while `call` is repeated, and that each call returns true.
 async fn assert_yields<F: Future<Output = bool>>(name: &str, call: impl Fn() -> F) {
     let other = tokio::spawn(async {});
     for _ in 0..MANY {
-        assert!(call().await, "{name} has not failed");
+        assert!(call().await, "{name} has the wrong result");
     }
     assert!(other.is_finished(), "{name} has never yielded");
 }
@@ -102,6 +105,98 @@ fn repeated_refusals_let_other_tasks_run() {
             }
         }
     });
+}
+
+#[actor(mailbox = 1_000_000)]
+enum Sink {
+    Put(u8),
+    #[reply(())]
+    Get,
+}
+
+struct SinkState;
+
+#[handlers]
+impl SinkActor for SinkState {
+    fn put(&mut self, _: u8) {}
+    fn get(&self) {}
+}
+
+#[test]
+fn repeated_successes_let_other_tasks_run() {
+    async fn scenario(system: System) {
+        let sink = Sink::spawn(&system, SinkState);
+        assert_yields("tell", || async { sink.put(0).await.is_ok() }).await;
+        let recipient = sink.recipient(Sink::Put);
+        assert_yields("recipient", || async { recipient.send(0).await.is_ok() }).await;
+        assert_yields("started", || async { sink.started().await.is_ok() }).await;
+        let answered = RefCell::new(Vec::from_iter((0..MANY).map(|_| sink.get().send())));
+        sink.get().await.unwrap();
+        let sent = || answered.borrow_mut().pop().unwrap().map(|it| it.is_ok());
+        assert_yields("sent", sent).await;
+        assert_yields("sleep", || system.sleep(Duration::ZERO).map(|()| true)).await;
+        let limiter = RateLimiter::new(Rate::new(1_000_000, HANG), &system).unwrap();
+        assert_yields("permit", || limiter.acquire().map(|it| it.is_ok())).await;
+        sink.stop();
+        sink.stopped().await;
+        assert_yields("stopped", || sink.stopped().map(|it| it.is_orderly())).await;
+        system.shutdown().await.unwrap();
+    }
+
+    within(60, || {
+        for make in [System::on_tokio, System::new] {
+            current_thread().block_on(async { scenario(make().unwrap()).await });
+        }
+    });
+}
+
+#[test]
+fn timeout_ends_a_loop_of_tells_within_a_few_budgets() {
+    const LIMIT: Duration = Duration::from_millis(5);
+    async fn tells_after_the_limit() -> usize {
+        let system = System::on_tokio().unwrap();
+        let (sink, mut late) = (Sink::spawn(&system, SinkState), 0);
+        let tells = async {
+            // The time passes within a poll, so only the count of tells matters.
+            std::thread::sleep(2 * LIMIT);
+            while late < MANY {
+                sink.put(0).await.unwrap();
+                late += 1;
+            }
+        };
+        tokio::time::timeout(LIMIT, tells).await.unwrap_err();
+        assert_eq!(sink.stats().handled() as usize + sink.queued(), late);
+        system.shutdown().await.unwrap();
+        late
+    }
+
+    within(60, || {
+        for runtime in [current_thread(), multi_thread(1)] {
+            let late = runtime.block_on(runtime.spawn(tells_after_the_limit()));
+            let late = late.unwrap();
+            assert!(late <= 4 * 128, "{late} tells");
+        }
+    });
+}
+
+#[tokio::test]
+async fn tell_that_is_cancelled_while_it_yields_is_not_delivered() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    let sink = Sink::spawn(&system, SinkState);
+    use_up_budget().await;
+    assert!(sink.put(0).now_or_never().is_none());
+    assert_eq!(sink.queued(), 0);
+    system.shutdown().await
+}
+
+#[tokio::test]
+async fn tells_end_in_a_foreign_block_on_that_has_no_budget() -> zctor::Result<()> {
+    let system = System::new()?;
+    let sink = Sink::spawn(&system, SinkState);
+    for _ in 0..MANY {
+        futures_executor::block_on(sink.put(0))?;
+    }
+    system.shutdown().await
 }
 
 #[tokio::test]

@@ -6,7 +6,6 @@ mod busy;
 mod fairness;
 mod mistakes;
 mod paused_clock;
-mod sharing;
 mod threads;
 
 use std::sync::Arc;
@@ -30,12 +29,8 @@ enum Clerk {
     Nap(Duration),
     #[reply(())]
     Hang,
-    /// Sends `Add` to each of the others, and then blocks its thread.
     #[reply(())]
-    Block {
-        gate: Gate,
-        others: Vec<ClerkHandle>,
-    },
+    Block(Gate),
     #[reply(String)]
     WaitFor(ClerkHandle),
     Remind(Duration),
@@ -64,8 +59,7 @@ impl ClerkActor for ClerkState {
     async fn hang(&mut self) {
         std::future::pending().await
     }
-    fn block(&mut self, gate: Gate, others: Vec<ClerkHandle>) {
-        others.iter().for_each(|other| other.add().unwrap());
+    fn block(&mut self, gate: Gate) {
         gate.pass();
     }
     fn wait_for(&mut self, value: ClerkHandle) -> String {

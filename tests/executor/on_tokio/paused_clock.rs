@@ -91,7 +91,7 @@ async fn shutdown_waits_in_real_time_for_a_dedicated_thread() -> zctor::Result<(
     let system = System::builder().on_tokio().shutdown_limit(HOUR).build()?;
     let (state, gate) = (ClerkState::default(), Gate::default());
     let own = Clerk::builder(state.clone()).dedicated().spawn(&system)?;
-    let _blocked = own.block(gate.clone(), Vec::new()).send();
+    let _blocked = own.block(gate.clone()).send();
     std::thread::spawn(move || {
         std::thread::sleep(Duration::from_millis(50));
         gate.open();

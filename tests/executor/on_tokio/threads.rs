@@ -8,7 +8,7 @@ use zctor::prelude::*;
 use zctor::{ExitReason, Metrics};
 
 use super::{Clerk, ClerkState, clerk, multi_thread, on_each_runtime};
-use crate::support::{eventually, rounds, within};
+use crate::support::{HANG, eventually, rounds, within};
 
 #[tokio::test]
 async fn handlers_run_on_the_thread_of_a_tokio_test() -> zctor::Result<()> {
@@ -69,6 +69,43 @@ fn messages_of_tasks_and_threads_are_each_handled_and_counted_once() {
             );
             let workers = tokio::runtime::Handle::current().metrics().num_workers();
             assert_eq!(metrics.workers.len(), workers);
+        });
+    });
+}
+
+#[tokio::test]
+async fn actor_and_its_background_work_are_one_tokio_task_each() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    let metrics = tokio::runtime::Handle::current().metrics();
+    let before = metrics.num_alive_tasks();
+    let clerks = [(); 10].map(|()| clerk(&system));
+    system.spawn(std::future::pending());
+    assert_eq!(clerks[9].total().await?, 0);
+    assert_eq!(metrics.num_alive_tasks(), before + 11);
+    system.shutdown().await
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn system_has_one_thread_until_it_needs_more() {
+    /// Returns the number of threads that the system `lean` has. A new thread has the name of its parent for a moment.
+    fn threads() -> usize {
+        let threads = std::fs::read_dir("/proc/self/task").unwrap().flatten();
+        let names = threads.filter_map(|it| std::fs::read_to_string(it.path().join("comm")).ok());
+        names.filter(|name| name.starts_with("lean-")).count()
+    }
+
+    on_each_runtime(|runtime| {
+        runtime.block_on(async {
+            let system = System::builder().name("lean").on_tokio().build().unwrap();
+            let clerk = clerk(&system);
+            clerk.remind(Duration::from_millis(1)).unwrap();
+            while clerk.total().timeout(HANG).await.unwrap() == 0 {}
+            eventually("it has one thread", || threads() == 1);
+            system.spawn_blocking(|| ()).await.unwrap();
+            eventually("it has two threads", || threads() == 2);
+            system.shutdown().await.unwrap();
+            eventually("it has no thread", || threads() == 0);
         });
     });
 }

@@ -6,7 +6,6 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use futures_util::FutureExt;
 use zctor::AskError;
 use zctor::extend::guard::plain;
 use zctor::extend::remote::Actor;
@@ -53,10 +52,7 @@ impl SilentOwner {
                 reason: Some(reason),
                 ..
             }) => reason.is_orderly(),
-            Err(_) => {
-                let exit = self.gateway.stopped().now_or_never();
-                exit.is_some_and(|reason| reason.is_orderly())
-            }
+            Err(_) => !self.gateway.is_alive() && self.gateway.stopped().await.is_orderly(),
         }
     }
 }

@@ -101,7 +101,7 @@ fn guarantees_hold_on_our_threads() {
 fn guarantees_hold_on_tokio() {
     within(30, || {
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
-        let runtime = runtime.worker_threads(3).build().unwrap();
+        let runtime = runtime.worker_threads(3).enable_all().build().unwrap();
         let handle = runtime.handle();
         load(|| System::builder().on_tokio().tokio_handle(handle.clone()));
     });

@@ -28,7 +28,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 
 use async_task::{ScheduleInfo, WithInfo};
 
@@ -42,6 +42,7 @@ use crate::children::queue::Cost;
 use crate::children::stop::StopChildren;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
+use crate::executor::hosted::{BoxedFuture, Host};
 use crate::executor::load;
 use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, ExitKind, ExitReason, Place};
@@ -90,7 +91,11 @@ pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
         actor: Arc::clone(&actor),
         state: State::Running(first),
     };
-    let builder = async_task::Builder::new().metadata(TaskTag::of(core.id, core.is_dedicated()));
+    let tag = TaskTag::of(core.id, core.is_dedicated());
+    if let Some(host) = executor.host(tag) {
+        return start_hosted(core, host, tag, task);
+    }
+    let builder = async_task::Builder::new().metadata(tag);
     // Actors with metrics and services have a task of another type, so that the others pay nothing
     // for them.
     let (runnable, task) = if core.meter.is_none() && !core.is_service() {
@@ -119,6 +124,24 @@ pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
     core.measure(ActorMeter::scheduled);
     core.before_wake();
     executor.schedule(runnable, false);
+}
+
+/// Starts the task of an actor as a task of the program's runtime.
+fn start_hosted(core: &Core, host: &dyn Host, tag: TaskTag, mut task: ActorTask) {
+    let future: BoxedFuture = match core.meter {
+        None => Box::pin(task),
+        Some(_) => Box::pin(poll_fn(move |cx| {
+            task.actor.measure(ActorMeter::polled);
+            let polled = Pin::new(&mut task).poll(cx);
+            task.actor.measure(ActorMeter::after_poll);
+            polled
+        })),
+    };
+    let task = host.task(tag, future, core.meter.clone().map(Waker::from));
+    core.set_waker(Arc::clone(&task).waker());
+    core.measure(ActorMeter::scheduled);
+    core.before_wake();
+    task.start();
 }
 
 impl Future for ActorTask {

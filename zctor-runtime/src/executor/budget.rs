@@ -1,24 +1,24 @@
-//! Tokio's cooperative budget, for futures that can fail without ever waiting.
+//! Tokio's cooperative budget, for calls that can be ready without ever waiting.
 //!
-//! A loop that repeats a refused call would keep its thread from the actor that has to make room. So
-//! each error takes a unit of the task's budget, and the task yields when none is left.
+//! A loop of such calls would keep its thread from all other tasks, and from the timeout around it. So each call takes
+//! a unit of the task's budget, and the task yields when none is left.
 //!
-//! It yields after its attempt, and holds the error meanwhile. A yield before it would let later
-//! messages overtake the one whose first poll came earlier.
+//! A call yields before its attempt, so one that is cancelled meanwhile has had no effect. Only an ask yields after
+//! its attempt, because its first poll decides the order of its message.
 //!
-//! Unlike tokio's resources, a future yields only once, and wakes its task itself. It may be polled
-//! by a `block_on` inside a task of tokio, where the budget is never renewed.
+//! Unlike tokio's resources, a call continues even if the budget is not renewed, as in a `block_on` inside a task.
 //!
 //! In a browser, the budget is the slice of the event loop.
 
 use std::sync::{Mutex, PoisonError};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use crate::util::cold_option::ColdOption;
 
 /// Takes a unit of the budget. If there is none, wakes the task and returns true.
 #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-pub(crate) fn must_yield(cx: &mut Context<'_>) -> bool {
+#[inline]
+fn must_yield(cx: &mut Context<'_>) -> bool {
     // A simulation in a test of tokio must not depend on the budget of that test.
     #[cfg(feature = "test")]
     if crate::executor::message_hooks::is_on() {
@@ -33,27 +33,72 @@ pub(crate) fn must_yield(cx: &mut Context<'_>) -> bool {
 }
 
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
-pub(crate) use crate::executor::browser::must_yield;
+use crate::executor::browser::must_yield;
 
 #[cfg(not(any(
     all(feature = "tokio", not(target_family = "wasm")),
     all(target_family = "wasm", target_os = "unknown")
 )))]
-pub(crate) fn must_yield(_: &mut Context<'_>) -> bool {
+fn must_yield(_: &mut Context<'_>) -> bool {
     false
+}
+
+/// Wakes the task after tokio has polled its sockets and timers, which it seldom does for a task that wakes itself.
+/// Returns false, and has no effect, unless a new budget shows that the last yield has reached tokio.
+#[cfg_attr(
+    not(all(feature = "tokio", not(target_family = "wasm"))),
+    expect(unused_variables)
+)]
+fn yields_to_timers(cx: &mut Context<'_>) -> bool {
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+    return tokio::task::coop::has_budget_remaining()
+        && std::pin::pin!(tokio::task::yield_now())
+            .poll(cx)
+            .is_pending();
+    #[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
+    false
+}
+
+/// The unit of the budget that one call takes.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) enum Unit {
+    #[default]
+    Owed,
+    /// There was none, and the task has yielded once.
+    Awaited,
+    Paid,
+}
+
+impl Unit {
+    /// Ready when the call may continue. Call it before anything else in each poll.
+    #[inline]
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        match *self {
+            Unit::Paid => Poll::Ready(()),
+            _ => self.pay(cx),
+        }
+    }
+
+    fn pay(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let yields = match std::mem::replace(self, Unit::Paid) {
+            Unit::Owed if must_yield(cx) => {
+                *self = Unit::Awaited;
+                true
+            }
+            Unit::Awaited => yields_to_timers(cx),
+            Unit::Owed | Unit::Paid => false,
+        };
+        match yields {
+            true => Poll::Pending,
+            false => Poll::Ready(()),
+        }
+    }
 }
 
 /// Takes a unit of the budget, or yields if there is none.
 pub(crate) async fn spend() {
-    let mut has_yielded = false;
-    let spent = |cx: &mut Context<'_>| {
-        has_yielded = !has_yielded && must_yield(cx);
-        match has_yielded {
-            true => Poll::Pending,
-            false => Poll::Ready(()),
-        }
-    };
-    std::future::poll_fn(spent).await;
+    let mut unit = Unit::Owed;
+    std::future::poll_fn(|cx| unit.poll(cx)).await;
 }
 
 /// Returns true if an actor on tokio has to yield before its next handler, which would find every
@@ -61,46 +106,42 @@ pub(crate) async fn spend() {
 #[inline]
 pub(crate) fn is_used_up() -> bool {
     #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-    return !tokio::task::coop::has_budget_remaining() && crate::executor::on_tokio::is_in_runner();
+    return !tokio::task::coop::has_budget_remaining()
+        && crate::executor::on_tokio::polls_hosted_task();
     #[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
     false
 }
 
-/// The error of a future, while its task yields. The mutex keeps the future `Sync`.
-pub(crate) struct DelayedError<E>(ColdOption<Box<Mutex<E>>>);
+/// The result of a call that yields after its attempt. The mutex keeps the future `Sync`.
+pub(crate) struct Delayed<T>(ColdOption<Box<(Mutex<T>, Unit)>>);
 
-impl<E> DelayedError<E> {
-    pub(crate) const NONE: DelayedError<E> = DelayedError(ColdOption::NONE);
-
-    pub(crate) fn hold(&mut self, error: E) {
-        *self.0 = Some(Box::new(Mutex::new(error)));
-    }
+impl<T> Delayed<T> {
+    pub(crate) const NONE: Delayed<T> = Delayed(ColdOption::NONE);
 
     #[inline]
     pub(crate) fn is_none(&self) -> bool {
         self.0.is_none()
     }
 
-    /// Returns the error of the last poll. Call it before anything else in a poll.
+    /// Returns `result`, but holds it back if the task has to yield first.
     #[inline]
-    pub(crate) fn take(&mut self) -> Option<E> {
-        let error = self.0.take()?.into_inner();
-        Some(error.unwrap_or_else(PoisonError::into_inner))
+    pub(crate) fn pass(&mut self, result: T, cx: &mut Context<'_>) -> Poll<T> {
+        let mut unit = Unit::Owed;
+        if unit.pay(cx).is_ready() {
+            return Poll::Ready(result);
+        }
+        *self.0 = Some(Box::new((Mutex::new(result), unit)));
+        Poll::Pending
     }
 
-    /// Returns `polled`, but holds an error back if the task has to yield first.
+    /// Ready with the result that is held back, or with None if there is none.
     #[inline]
-    pub(crate) fn pass<T>(
-        &mut self,
-        polled: Poll<Result<T, E>>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Result<T, E>> {
-        match polled {
-            Poll::Ready(Err(error)) if must_yield(cx) => {
-                self.hold(error);
-                Poll::Pending
-            }
-            other => other,
-        }
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Option<T>> {
+        let Some(held) = &mut *self.0 else {
+            return Poll::Ready(None);
+        };
+        ready!(held.1.poll(cx));
+        let result = self.0.take().map(|held| held.0.into_inner());
+        Poll::Ready(result.map(|it| it.unwrap_or_else(PoisonError::into_inner)))
     }
 }

@@ -2,7 +2,7 @@
 //! random numbers.
 //!
 //! Four types implement the trait [`Executor`]: `threads::executor` with worker threads and the
-//! monotonic clock, `on_tokio::executor` with the workers and the clock of a tokio runtime,
+//! monotonic clock, `on_tokio::executor` with the tasks and the clock of a tokio runtime,
 //! `browser::executor` with the event loop of JavaScript, and the simulation (`testing::sim`) with
 //! a single thread, virtual time and a schedule drawn from a seed.
 //!
@@ -29,12 +29,12 @@ pub(crate) mod browser;
 pub(crate) mod budget;
 pub(crate) mod coarse_clock;
 pub(crate) mod deadline;
+pub(crate) mod hosted;
 pub(crate) mod load;
 #[cfg(feature = "test")]
 pub(crate) mod message_hooks;
 #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 pub(crate) mod on_tokio;
-mod steal_backoff;
 pub(crate) mod task;
 #[cfg(feature = "test")]
 pub(crate) mod test_waits;
@@ -45,9 +45,11 @@ pub(crate) mod tokio_context;
 
 use std::io;
 use std::sync::{Arc, LazyLock, Weak};
+use std::task::Waker;
 use std::time::{Duration, SystemTime};
 
 use crate::executor::coarse_clock::CoarseClock;
+use crate::executor::hosted::Host;
 use crate::executor::load::WorkerMetrics;
 #[cfg(feature = "test")]
 use crate::executor::message_hooks::{MessageHooks, NoHooks};
@@ -68,6 +70,11 @@ pub(crate) trait Executor: Send + Sync {
 
     /// Returns a random number.
     fn random(&self) -> u64;
+
+    /// Returns the program's runtime, if that polls this task. Such a task is never [scheduled](Executor::schedule).
+    fn host(&self, _task: TaskTag) -> Option<&dyn Host> {
+        None
+    }
 
     /// Queues a task that is ready to run. A task that was woken while it ran has `yielded`, and
     /// goes behind all others.
@@ -152,9 +159,11 @@ pub(crate) trait Executor: Send + Sync {
     /// fill that time.
     fn back_off(&self) {}
 
-    /// Notes that the current task is about to yield after a whole turn of work. The host's sockets and
+    /// Wakes the current task, which is about to yield after a whole turn of work. The host's sockets and
     /// timers then go before it, and not only the tasks that are ready.
-    fn end_turn(&self) {}
+    fn end_turn(&self, task: &Waker) {
+        task.wake_by_ref();
+    }
 
     /// Returns true if the caller runs in the task of an actor of this system.
     fn in_actor_task(&self) -> bool {

@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use crate::executor::block_on::{WaitInHandler, wait};
-use crate::executor::budget;
+use crate::executor::budget::Unit;
 use crate::system::System;
 
 /// The future of a call on a service, such as a cluster or a replica. It does nothing until you
@@ -24,7 +24,7 @@ pub struct Pending<T, E> {
     system: System,
     /// The description of the call, for errors.
     call: String,
-    has_begun: bool,
+    unit: Unit,
 }
 
 /// The error type of a [`Pending`], which has the errors of [`timeout`](Pending::timeout) and
@@ -56,7 +56,7 @@ impl<T: 'static, E: CallError> Pending<T, E> {
             // Services answer in real time, even if a test has paused tokio's clock.
             system: system.for_services(),
             call,
-            has_begun: false,
+            unit: Unit::Owed,
         }
     }
 
@@ -84,11 +84,7 @@ impl<T, E> Future for Pending<T, E> {
     type Output = Result<T, E>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        // The call may be refused immediately. It yields before, because holding the error back
-        // would make this future `Send` only if `E` is.
-        if !std::mem::replace(&mut self.has_begun, true) && budget::must_yield(cx) {
-            return Poll::Pending;
-        }
+        std::task::ready!(self.unit.poll(cx));
         self.future.as_mut().poll(cx)
     }
 }

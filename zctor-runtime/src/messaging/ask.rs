@@ -14,7 +14,7 @@ use crate::cell::ends::MessageEnd;
 use crate::deadlock::tracker;
 use crate::executor::background::spawn_detached;
 use crate::executor::block_on::wait;
-use crate::executor::budget::DelayedError;
+use crate::executor::budget::Delayed;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::{Guard, has_guards};
 use crate::messaging::ask_error::AskError;
@@ -74,7 +74,7 @@ pub struct Ask<P: Protocol, T, E: 'static = Infallible> {
     delivery: Delivery<P>,
     /// Its circuit breaker and its rate limit.
     guard: ColdOption<Guard<E>>,
-    delayed: DelayedError<AskError<E>>,
+    delayed: Delayed<Result<T, AskError<E>>>,
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
 }
@@ -95,7 +95,7 @@ pub fn ask<P: Protocol, T, E>(
         delivery: Delivery::new(handle, envelope),
         answer: ManuallyDrop::new(answer),
         guard: ColdOption::NONE,
-        delayed: DelayedError::NONE,
+        delayed: Delayed::NONE,
     }
 }
 
@@ -142,7 +142,7 @@ fn guarded<P: Protocol, T, E: 'static>(
         delivery: Delivery::new(handle, envelope),
         answer: ManuallyDrop::new(Answer::new(awaited, kind.name(), limit)),
         guard: ColdOption::new(Some(guard)),
-        delayed: DelayedError::NONE,
+        delayed: Delayed::NONE,
     }
 }
 
@@ -353,7 +353,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 Poll::Pending => Some(self.answer.refused(Refused::Full, &mut self.delivery)),
             }
         };
-        let refused = self.delayed.take().or_else(queue);
+        let delayed = std::mem::replace(&mut self.delayed, Delayed::NONE);
+        let refused = delayed.is_none().then(queue).flatten();
         let is_queued = refused.is_none();
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
@@ -362,7 +363,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             guard: ColdOption::new(self.guard.take().filter(|_| is_queued)),
             actor,
             refused,
-            delayed: DelayedError::NONE,
+            delayed,
         }
     }
 
@@ -402,8 +403,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 Some(guard) if const { has_guards::<P>() } && delayed.is_none() => {
                     queue_guarded(guard, delivery, answer, Patience::Await, cx)
                 }
-                _ => match delayed.take() {
-                    Some(error) => return Poll::Ready(Err(error)),
+                _ => match ready!(delayed.poll(cx)) {
+                    Some(result) => return Poll::Ready(result),
                     None => answer.queue(delivery, cx),
                 },
             };
@@ -422,7 +423,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 fn end<T, E>(
     mut result: Result<T, AskError<E>>,
     guard: &mut Option<Guard<E>>,
-    delayed: &mut DelayedError<AskError<E>>,
+    delayed: &mut Delayed<Result<T, AskError<E>>>,
     cx: &mut Context<'_>,
 ) -> Poll<Result<T, AskError<E>>> {
     match (guard, &mut result) {
@@ -430,7 +431,7 @@ fn end<T, E>(
         (Some(guard), Err(error)) => guard.fail(error),
         (None, _) => {}
     }
-    delayed.pass(Poll::Ready(result), cx)
+    delayed.pass(result, cx)
 }
 
 /// The ways in which an ask is sent.
@@ -588,7 +589,7 @@ pub struct Sent<T, E: 'static = Infallible> {
     guard: ColdOption<Guard<E>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
-    delayed: DelayedError<AskError<E>>,
+    delayed: Delayed<Result<T, AskError<E>>>,
 }
 
 impl<T, E> Unpin for Sent<T, E> {}
@@ -616,11 +617,11 @@ impl<T, E> Future for Sent<T, E> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
-        if let Some(error) = this.delayed.take() {
-            return Poll::Ready(Err(error));
+        if let Some(result) = ready!(this.delayed.poll(cx)) {
+            return Poll::Ready(result);
         }
         if let Some(error) = this.refused.take() {
-            return this.delayed.pass(Poll::Ready(Err(error)), cx);
+            return this.delayed.pass(Err(error), cx);
         }
         let actor = &this.actor;
         let result = match this.answer.take_value() {

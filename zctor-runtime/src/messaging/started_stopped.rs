@@ -4,13 +4,13 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use crate::cell::Cell;
 use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::{WaitInHandler, wait};
-use crate::executor::budget::DelayedError;
+use crate::executor::budget::Unit;
 use crate::exit::brief::Brief;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
@@ -23,6 +23,7 @@ struct Watch {
     cell: Arc<dyn AnyActor>,
     ticket: Option<Ticket>,
     note: Note,
+    unit: Unit,
     /// The activation of an on-demand actor that is waited for.
     #[cfg(feature = "extend")]
     activation: Option<u64>,
@@ -34,6 +35,7 @@ impl Watch {
             cell,
             ticket: None,
             note: Note::default(),
+            unit: Unit::Owed,
             #[cfg(feature = "extend")]
             activation: None,
         }
@@ -100,7 +102,6 @@ impl Drop for Watch {
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Started<P: Protocol> {
     watch: Watch,
-    delayed: DelayedError<StartError>,
     protocol: PhantomData<fn() -> P>,
 }
 
@@ -108,7 +109,6 @@ impl<P: Protocol> Started<P> {
     pub(crate) fn new(cell: Arc<Cell<P>>) -> Started<P> {
         Started {
             watch: Watch::new(cell),
-            delayed: DelayedError::NONE,
             protocol: PhantomData,
         }
     }
@@ -127,9 +127,7 @@ impl<P: Protocol> Future for Started<P> {
     type Output = Result<(), StartError>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        if let Some(error) = self.delayed.take() {
-            return Poll::Ready(Err(error));
-        }
+        ready!(self.watch.unit.poll(cx));
         // The caller may expect a `Task` to run from now on.
         #[cfg(all(feature = "signals", not(target_family = "wasm")))]
         if self.watch.cell.is_root_of_tree() {
@@ -150,15 +148,14 @@ impl<P: Protocol> Future for Started<P> {
             return Poll::Pending;
         };
         note.clear();
-        let started = match started {
+        Poll::Ready(match started {
             Ok(()) => Ok(()),
             Err(ExitReason::Crashed(crash)) => Err(StartError::Crashed(crash)),
             Err(reason) => Err(StartError::Ended {
                 actor: cell.label(),
                 reason,
             }),
-        };
-        self.delayed.pass(Poll::Ready(started), cx)
+        })
     }
 }
 
@@ -298,6 +295,7 @@ impl<P> Future for Stopped<P> {
     type Output = ExitReason;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<ExitReason> {
+        ready!(self.0.unit.poll(cx));
         let ended = self.0.poll_ended(cx);
         let Watch { cell, note, .. } = &mut self.0;
         if ended.is_ready() {

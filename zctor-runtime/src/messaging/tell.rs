@@ -8,7 +8,7 @@ use crate::cell::Core;
 use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::Caller;
 use crate::executor::block_on::wait;
-use crate::executor::budget::DelayedError;
+use crate::executor::budget::Unit;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::{Call, has_guards};
 use crate::messaging::handle::{Handle, tell_refused};
@@ -55,7 +55,7 @@ use crate::util::cold_option::ColdOption;
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
     guards: ColdOption<Call>,
-    delayed: DelayedError<TellError<P>>,
+    unit: Unit,
     was_polled: bool,
 }
 
@@ -67,7 +67,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
     Tell {
         delivery: Delivery::new(handle, envelope),
         guards: ColdOption::NONE,
-        delayed: DelayedError::NONE,
+        unit: Unit::Owed,
         was_polled: false,
     }
 }
@@ -151,7 +151,7 @@ impl<P: Protocol> Tell<P> {
     /// If the actor has exited or is stopping, or this is called in a handler on a shared worker
     /// thread. The error contains the message.
     pub fn wait(mut self) -> Result<(), TellError<P>> {
-        self.delayed.take().map_or(Ok(()), Err)?;
+        self.unit = Unit::Paid;
         match wait(&mut self) {
             Ok(told) => told,
             Err(refused) => self.refused(Refused::WaitInHandler(refused)),
@@ -164,7 +164,6 @@ impl<P: Protocol> Tell<P> {
     /// If the mailbox is full, a rate limit has no permit, or the actor has exited or is stopping.
     /// The error contains the message.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
-        self.delayed.take().map_or(Ok(()), Err)?;
         let told = if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(None)
         } else {
@@ -182,14 +181,13 @@ impl<P: Protocol> Future for Tell<P> {
     type Output = Result<(), TellError<P>>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.delayed.take().map_or(Ok(()), Err)?;
         self.was_polled = true;
-        let told = if const { has_guards::<P>() } && self.guards.is_some() {
+        ready!(self.unit.poll(cx));
+        if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(Some(cx))
         } else {
             self.poll_queue(Some(cx))
-        };
-        self.delayed.pass(told, cx)
+        }
     }
 }
 

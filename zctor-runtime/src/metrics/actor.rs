@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex};
+use std::task::Wake;
 use std::time::Duration;
 
 use crate::executor::coarse_clock::{CoarseClock, STOPPED};
@@ -96,6 +97,19 @@ pub(crate) struct ActorMeter {
     read_ahead: ReadAhead,
     /// Padding against false sharing: the next allocation is often the queue of the mailbox.
     _end_gap: [u64; 7],
+}
+
+/// A hosted task reports each of its wakes, of which only the first before a poll makes it ready.
+impl Wake for ActorMeter {
+    fn wake(self: Arc<Self>) {
+        self.wake_by_ref();
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
+        if self.scheduled.load(Relaxed) == NONE {
+            self.scheduled();
+        }
+    }
 }
 
 impl ActorMeter {
@@ -325,6 +339,15 @@ impl ActorMeter {
             self.scheduled.store(NONE, Relaxed);
             let waited = self.now().saturating_sub(start & TIME);
             self.protocol.ready_wait.record(waited, weight_of(start));
+        }
+    }
+
+    /// Called after a poll of a hosted task. If it was woken meanwhile, its wait for a worker begins only now.
+    #[inline]
+    pub(crate) fn after_poll(&self) {
+        let start = self.scheduled.load(Relaxed);
+        if start != NONE {
+            self.scheduled.store(start & !TIME | self.now(), Relaxed);
         }
     }
 

@@ -7,6 +7,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use crate::executor::Executor;
+use crate::executor::budget::Unit;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::resilience::line::{Line, OPEN_LANE};
 use crate::resilience::rate::Rate;
@@ -107,7 +108,7 @@ impl RateLimiter {
     /// to a future which is never polled again is lost, so that it delays no other future.
     pub fn acquire(&self) -> Acquire {
         // The caller may be the actor itself, which must not wait for a slot in its own lane.
-        Acquire(Waiter::new(self, None))
+        Acquire(Waiter::new(self, None), Unit::Owed)
     }
 
     /// Takes a permit without waiting. With `takes_slot`, it also takes a slot in the lane.
@@ -467,13 +468,14 @@ impl Drop for Waiter {
 
 /// A wait for a permit: see [`RateLimiter::acquire`].
 #[must_use = "nothing is acquired unless it is awaited"]
-pub struct Acquire(Waiter);
+pub struct Acquire(Waiter, Unit);
 
 impl Future for Acquire {
     type Output = Result<(), Limited>;
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let waiter = &mut self.get_mut().0;
+        let Acquire(waiter, unit) = self.get_mut();
+        std::task::ready!(unit.poll(cx));
         let now = waiter.limiter.0.executor.now();
         waiter.poll(false, 0, now, cx).map_ok(drop)
     }

@@ -124,8 +124,7 @@ impl Engine {
         let mut cx = supervisor.task_context();
         if !engine.work(supervisor, factories, &mut cx) {
             *messages_left = 1.min(*messages_left);
-            supervisor.executor().end_turn();
-            cx.waker().wake_by_ref();
+            supervisor.executor().end_turn(cx.waker());
         }
         let waits = matches!(engine.step, Step::Start { .. } | Step::Stop(_));
         let ends = engine.end.is_some();

@@ -15,7 +15,7 @@ use crate::children::wait_node::PlanNode;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
 use crate::executor::block_on::wait;
-use crate::executor::budget::DelayedError;
+use crate::executor::budget::Unit;
 use crate::id::ActorLabel;
 use crate::messaging::handle::Handle;
 use crate::metrics::failures::FailureKind;
@@ -40,7 +40,7 @@ pub(crate) struct CommandCall {
     supervisor: ActorLabel,
     begin: Option<Begin>,
     answer: Option<oneshot::AsyncReceiver<Answer>>,
-    delayed: DelayedError<ChildError>,
+    unit: Unit,
 }
 
 impl<P: Protocol> Handle<P> {
@@ -56,7 +56,7 @@ impl<P: Protocol> Handle<P> {
             supervisor: self.label(),
             begin: Some(Box::new(begin)),
             answer: None,
-            delayed: DelayedError::NONE,
+            unit: Unit::Owed,
         }
     }
 }
@@ -102,12 +102,7 @@ impl CommandCall {
     }
 
     pub(crate) fn poll(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
-        self.delayed.take().map_or(Ok(()), Err)?;
-        let polled = self.poll_answer(cx);
-        self.delayed.pass(polled, cx)
-    }
-
-    fn poll_answer(&mut self, cx: &mut task::Context<'_>) -> Poll<Answer> {
+        task::ready!(self.unit.poll(cx));
         if let Some(begin) = self.begin.take() {
             let child_table = self.child_table.clone();
             self.send(begin)

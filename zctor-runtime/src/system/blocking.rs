@@ -7,6 +7,7 @@ use std::task::{Context, Poll, ready};
 
 use crate::executor::Executor;
 use crate::executor::block_on::{WaitInHandler, wait};
+use crate::executor::budget::Unit;
 use crate::exit::Cause;
 use crate::system::watchers::BlockingJob;
 use crate::util::catch_panic::{self, Contained};
@@ -31,7 +32,7 @@ use crate::util::platform::IN_BROWSER;
 /// # system.shutdown().wait() }
 /// ```
 #[must_use = "the work runs in any case; await what it returns, or wait for it with `.wait()`"]
-pub struct Blocking<T>(Option<oneshot::AsyncReceiver<Result<T, String>>>);
+pub struct Blocking<T>(Option<oneshot::AsyncReceiver<Result<T, String>>>, Unit);
 
 impl<T> Unpin for Blocking<T> {}
 
@@ -59,7 +60,7 @@ impl<T: Send + 'static> Blocking<T> {
             Some(job) => job.run(run),
             None => run(),
         }));
-        Blocking(Some(receiver))
+        Blocking(Some(receiver), Unit::Owed)
     }
 
     /// Blocks this thread until the work has finished.
@@ -76,6 +77,7 @@ impl<T> Future for Blocking<T> {
     type Output = Result<T, BlockingError>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        ready!(self.1.poll(cx));
         // The result was returned already.
         let Some(receiver) = &mut self.0 else {
             return Poll::Pending;

@@ -5,7 +5,7 @@ use std::thread::available_parallelism;
 use std::time::Duration;
 
 use crate::executor::load::Measuring;
-use crate::executor::threads::{self, ManualClock, StallLimits};
+use crate::executor::threads::{self, ManualClock, StallLimits, WorkerThreads};
 use crate::executor::tokio_context::TokioContext;
 use crate::executor::{Executor, StallHandler};
 use crate::failure::Failure;
@@ -249,10 +249,10 @@ impl SystemBuilder {
         self
     }
 
-    /// Starts the executor, with `workers` workers of our own.
+    /// Starts the executor, with `worker_count` workers of our own.
     fn executor(
         &self,
-        workers: usize,
+        worker_count: usize,
         stack_size: Option<usize>,
     ) -> Result<Arc<dyn Executor>, Failure> {
         // A test clock needs threads, so it fails below.
@@ -265,6 +265,10 @@ impl SystemBuilder {
             coarse_clock: self.metrics == Metrics::Sampled && self.clock.is_none(),
         };
         let (name, limits, clock) = (&self.name, self.threads, self.clock.clone());
+        let workers = match self.on_tokio {
+            true => WorkerThreads::AtFirstTask(worker_count),
+            false => WorkerThreads::Now(worker_count),
+        };
         let start =
             |context| threads::start(name, workers, limits, stack_size, context, clock, measuring);
         #[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
@@ -280,7 +284,7 @@ impl SystemBuilder {
                     ))
                 });
             }
-            Tokio::Own { as_workers: true } => TokioContext::new(name, workers)?,
+            Tokio::Own { as_workers: true } => TokioContext::new(name, worker_count)?,
             Tokio::Own { as_workers: false } => TokioContext::new(name, 1)?,
             Tokio::Borrowed(handle) => TokioContext::of(name, handle.clone()),
         };

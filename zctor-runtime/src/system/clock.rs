@@ -9,14 +9,14 @@ use std::time::{Duration, SystemTime};
 use pin_project_lite::pin_project;
 
 use crate::deadlock::tracker;
-use crate::executor::budget;
+use crate::executor::budget::Unit;
 use crate::executor::deadline::Deadline;
 use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::rate::{InvalidRate, Rate};
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
-use crate::util::platform::{IN_BROWSER, Instant};
+use crate::util::platform::Instant;
 
 /// The future that [`System::sleep`] returns. In synchronous code, pass it to
 /// [`wait`](crate::wait()).
@@ -27,8 +27,7 @@ use crate::util::platform::{IN_BROWSER, Instant};
 #[must_use = "nothing sleeps unless it is awaited"]
 pub struct Sleep {
     deadline: Deadline,
-    /// True once it has been pending.
-    has_yielded: bool,
+    unit: Unit,
 }
 
 pin_project! {
@@ -95,7 +94,7 @@ impl System {
     pub fn sleep(&self, duration: Duration) -> Sleep {
         Sleep {
             deadline: Deadline::after(self.executor(), duration),
-            has_yielded: false,
+            unit: Unit::Owed,
         }
     }
 
@@ -133,12 +132,13 @@ impl Future for Sleep {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let mut passed = self.deadline.poll_passed(cx);
-        // A browser has no other way for a handler to yield.
-        if IN_BROWSER && passed.is_ready() && !self.has_yielded && budget::must_yield(cx) {
-            passed = Poll::Pending;
+        if passed.is_ready() {
+            passed = self.unit.poll(cx);
+        } else {
+            // The wait is its yield.
+            self.unit = Unit::Paid;
         }
         if passed.is_pending() {
-            self.has_yielded = true;
             tracker::limit();
         }
         passed

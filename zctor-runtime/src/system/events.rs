@@ -8,6 +8,7 @@ use std::task::{Context, Poll};
 use futures_core::Stream;
 
 use crate::executor::block_on::{WaitInHandler, wait};
+use crate::executor::budget::Unit;
 use crate::lifecycle::event::Event;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::event_log::{EventLog, ReaderId};
@@ -96,7 +97,7 @@ impl Events {
         reason = "it is the `next` of a stream, and an iterator would block"
     )]
     pub fn next(&mut self) -> NextEvent<'_> {
-        NextEvent(self)
+        NextEvent(self, Unit::Owed)
     }
 
     /// Returns the next event, if there is one now.
@@ -179,7 +180,7 @@ impl fmt::Debug for Events {
 /// Waits for the next event: see [`Events::next`].
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 #[derive(Debug)]
-pub struct NextEvent<'a>(&'a mut Events);
+pub struct NextEvent<'a>(&'a mut Events, Unit);
 
 impl NextEvent<'_> {
     /// Blocks this thread until the next event arrives.
@@ -195,6 +196,7 @@ impl Future for NextEvent<'_> {
     type Output = Option<Event>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Event>> {
+        std::task::ready!(self.1.poll(cx));
         self.0.poll_next(cx)
     }
 }

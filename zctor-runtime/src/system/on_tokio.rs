@@ -9,8 +9,8 @@ use crate::system::builder::{SystemBuilder, Tokio};
 // Repeats the module's condition, which the reference of `zctor` would not show.
 #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 impl System {
-    /// Starts a system whose actors run on the workers of the current tokio runtime. Needs the
-    /// feature `tokio` of zctor.
+    /// Starts a system whose actors are tasks of the current tokio runtime. Needs the feature
+    /// `tokio` of zctor.
     ///
     /// Use it in a program that calls actors from tokio tasks, or does tokio's I/O in handlers,
     /// because then no call has to cross to another thread. It works on both the multi-thread and
@@ -49,7 +49,7 @@ impl System {
 // Repeats the module's condition, which the reference of `zctor` would not show.
 #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 impl SystemBuilder {
-    /// Runs the actors on the workers of a tokio runtime, like [`System::on_tokio`]. The system
+    /// Runs the actors as tasks of a tokio runtime, like [`System::on_tokio`]. The system
     /// uses the runtime given to [`tokio_handle`](SystemBuilder::tokio_handle), or else the one in
     /// which [`build`](SystemBuilder::build) is called. Needs the feature `tokio` of zctor.
     ///

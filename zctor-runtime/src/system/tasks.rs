@@ -4,10 +4,8 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
-use async_task::{ScheduleInfo, WithInfo};
-
 use crate::executor::Executor;
-use crate::executor::background::BackgroundTask;
+use crate::executor::background::{self, BackgroundTask};
 use crate::executor::task::TaskTag;
 use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
@@ -42,20 +40,16 @@ impl Tasks {
                 task.detach();
             }
         });
-        // async-task drops the future, and aborts the process if that panics.
+        // A panic in its drop must not meet the unwinding of another panic.
         let future = Contained::new(future);
-        let future = async move {
+        let future = Box::pin(async move {
             let _entry = entry;
             future.await;
-        };
-        let schedule =
-            move |task, info: ScheduleInfo| executor.schedule(task, info.woken_while_running);
-        let (runnable, task) = async_task::Builder::new()
-            .metadata(TaskTag::BACKGROUND)
-            .spawn(|_| future, WithInfo(schedule));
+        });
+        let (first_poll, task) = background::prepare(executor, TaskTag::BACKGROUND, future, true);
         table.running.insert(number, task);
         drop(table);
-        runnable.schedule();
+        first_poll.start();
     }
 
     /// Cancels all tasks, and refuses new ones.

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use zctor::Batch;
 use zctor::prelude::*;
 
-use super::{multi_thread, on_one_worker, queue_again, within};
+use super::{on_one_worker, queue_again};
 
 /// The tasks that are always ready, and so the polls in one round of the worker's queue.
 const ROUND: u64 = 8;
@@ -28,15 +28,17 @@ enum Worker {
     Gather(Vec<WorkerHandle>),
     #[reply(())]
     Jobs,
+    /// Lets the other tasks run once.
+    #[reply(())]
+    Pause,
     #[reply((), deferred)]
     Pipe,
     Answer(Reply<()>),
     Attach(mpsc::Receiver<()>, oneshot::Sender<()>),
     Done(oneshot::Sender<()>),
-    #[reply(())]
-    Remind(Instant, Neighbours, Arc<AtomicU64>),
-    /// Stores the polls of the neighbours.
-    Due(Neighbours, Arc<AtomicU64>),
+    Remind(Instant, Neighbours, mpsc::UnboundedSender<u64>),
+    /// Sends the polls of the neighbours.
+    Due(Neighbours, mpsc::UnboundedSender<u64>),
 }
 
 #[actor(mailbox = 16, timeout = "1h")]
@@ -72,6 +74,9 @@ impl WorkerActor for State {
     async fn jobs(&mut self) {
         jobs().await;
     }
+    async fn pause(&mut self) {
+        queue_again().await;
+    }
     fn pipe(&mut self, reply: Reply<()>, ctx: &mut Context<Worker>) {
         ctx.pipe(async {}, move |()| Worker::Answer(reply));
     }
@@ -94,16 +99,16 @@ impl WorkerActor for State {
         &mut self,
         at: Instant,
         neighbours: Neighbours,
-        last: Arc<AtomicU64>,
+        polls: mpsc::UnboundedSender<u64>,
         ctx: &mut Context<Worker>,
     ) {
         ctx.send_after(
             at.saturating_duration_since(ctx.now()),
-            Worker::Due(neighbours, last),
+            Worker::Due(neighbours, polls),
         );
     }
-    fn due(&mut self, neighbours: Neighbours, last: Arc<AtomicU64>) {
-        last.store(neighbours.polls(), Relaxed);
+    fn due(&mut self, neighbours: Neighbours, polls: mpsc::UnboundedSender<u64>) {
+        polls.send(neighbours.polls()).unwrap();
     }
 }
 
@@ -139,6 +144,7 @@ enum Request {
     Chain(Vec<Twin>),
     Gather(Vec<Twin>),
     Jobs,
+    Pause,
     Pipe(Twin),
 }
 
@@ -162,6 +168,7 @@ impl Twin {
                         unordered(others.iter().map(|it| it.ask(Request::Get)).collect()).await;
                     }
                     Request::Jobs => jobs().await,
+                    Request::Pause => queue_again().await,
                     Request::Pipe(me) => {
                         tokio::spawn(async move { me.0.send((Request::Get, reply)).is_ok() });
                         continue;
@@ -274,18 +281,36 @@ fn ask_behind_tells_is_level() {
 }
 
 #[test]
-fn ask_in_a_trickle_of_tells_is_level() {
+fn ask_beside_steady_senders_is_level() {
     on_one_worker(|system| async move {
-        let (actor, twin) = (Worker::spawn(&system, State), Twin::spawn());
-        let (told, told_twin, mut trickle) = (actor.clone(), twin.clone(), JoinSet::new());
-        trickle.spawn(async move {
-            while (0..5).all(|_| told.add().is_ok()) {
-                (0..5).for_each(|_| told_twin.add());
-                queue_again().await;
+        for (senders, tells) in [(1, 5), (8, 1), (8, 3)] {
+            let (actor, twin) = (Worker::spawn(&system, State), Twin::spawn());
+            let mut tasks = JoinSet::new();
+            for (told, told_twin) in vec![(actor.clone(), twin.clone()); senders] {
+                tasks.spawn(async move {
+                    while (0..tells).all(|_| told.add().is_ok()) {
+                        (0..tells).for_each(|_| told_twin.add());
+                        queue_again().await;
+                    }
+                });
             }
-        });
-        let actors = || async { actor.get().await.unwrap() };
-        assert_level(actors, || twin.ask(Request::Get)).await;
+            let actors = || async { actor.get().await.unwrap() };
+            assert_level(actors, || twin.ask(Request::Get)).await;
+            // The tells that come while a handler waits look like a queue that grows.
+            let actors = || async {
+                let _waits = actor.jobs().send();
+                queue_again().await;
+                actor.get().await.unwrap();
+            };
+            let tasks = || async {
+                assert!(twin.0.send((Request::Jobs, None)).is_ok());
+                queue_again().await;
+                twin.ask(Request::Get).await;
+            };
+            assert_level(actors, tasks).await;
+            let actors = || async { actor.pause().await.unwrap() };
+            assert_level(actors, || twin.ask(Request::Pause)).await;
+        }
     });
 }
 
@@ -357,9 +382,15 @@ fn pipes_and_streams_are_level() {
             actor.attach(full_channel(500), done).unwrap();
             is_done.await.unwrap();
         };
+        // A stream has a dedicated task, which reads 16 items ahead.
         let drain = || {
-            let mut items = full_channel(500);
-            tokio::spawn(async move { while items.recv().await.is_some() {} })
+            let (mut items, (sender, mut read)) = (full_channel(500), mpsc::channel(16));
+            tokio::spawn(async move {
+                while let Some(item) = items.recv().await {
+                    sender.send(item).await.unwrap();
+                }
+            });
+            tokio::spawn(async move { while read.recv().await.is_some() {} })
         };
         assert_level(attach, drain).await;
     });
@@ -422,34 +453,33 @@ fn spawn_ask_and_stop_are_level() {
     });
 }
 
-/// A busy worker takes one task from tokio's global queue in up to 127 polls, and a thread of ours fires the timers.
+/// A busy worker takes one task from tokio's global queue in up to 127 polls, so a timer must not wake from outside.
 #[test]
-fn timers_that_are_due_together_pass_the_global_queue_together() {
-    let case = async {
-        let system = System::builder().on_tokio().quiet().build().unwrap();
-        let actors = Vec::from_iter((0..1_000).map(|_| Worker::spawn(&system, State)));
+fn timers_that_are_due_together_fire_within_a_few_rounds() {
+    on_one_worker(|system| async move {
+        let actors = Vec::from_iter((0..100).map(|_| Worker::spawn(&system, State)));
         let (neighbours, _tasks) = Neighbours::start();
-        let (due, last) = (
-            system.now() + Duration::from_millis(500),
-            Arc::new(AtomicU64::new(0)),
+        let mut spreads = Vec::new();
+        for _ in 0..9 {
+            let (due, (sender, mut fired)) = (
+                system.now() + Duration::from_millis(20),
+                mpsc::unbounded_channel(),
+            );
+            for actor in &actors {
+                let polls = neighbours.clone();
+                actor.remind(due, polls, sender.clone()).unwrap();
+            }
+            let (first, mut last) = (fired.recv().await.unwrap(), 0);
+            for _ in 1..actors.len() {
+                last = fired.recv().await.unwrap();
+            }
+            spreads.push(last - first);
+        }
+        // A round in which the machine has kept the worker waiting says nothing: its timers were overdue.
+        let least = spreads.iter().min().unwrap();
+        assert!(
+            *least <= 2 * 61,
+            "polls from the first to the last: {spreads:?}"
         );
-        for actor in &actors {
-            actor
-                .remind(due, neighbours.clone(), Arc::clone(&last))
-                .await
-                .unwrap();
-        }
-        // The thread may be slow, so the worker is blocked until it has fired a later timer.
-        let delay = due.saturating_duration_since(system.now());
-        futures_executor::block_on(system.sleep(delay + Duration::from_millis(20)));
-        let before = neighbours.polls();
-        while Arc::strong_count(&last) > 1 {
-            queue_again().await;
-        }
-        let polls = last.load(Relaxed).saturating_sub(before);
-        assert!(polls <= 5 * 127, "the timers wait for {polls} polls");
-        system.shutdown().await.unwrap();
-    };
-    let runtime = multi_thread(1);
-    within(120, move || runtime.block_on(runtime.spawn(case)).unwrap());
+    });
 }

@@ -1,13 +1,15 @@
-//! The executors: blocked workers, the runners on tokio, and a runtime that is dropped.
+//! The executors: blocked workers, the first poll of a task of tokio, and a runtime that is dropped.
 
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::Poll;
 use std::thread;
-use std::time::Duration;
 
-use checker::{advance, choose, coin, elapsed, pause, pick, saw, settle};
+use checker::{choose, coin, elapsed, pause, pick, saw, settle};
 use zctor::prelude::*;
 
-use crate::actors::{AgentHandle, Narrow, Plain, State, agent};
-use crate::ledger::{Entry, Item, Ledger, check, ledger};
+use crate::actors::{Narrow, Plain, State, agent};
+use crate::ledger::{Entry, Ledger, check, ledger};
 use crate::plot::Op::{Ask, Tell};
 use crate::plot::{send, send_twice};
 use crate::scenarios::Scenario;
@@ -16,8 +18,7 @@ use crate::stage::{Clock, MS, PROMPT, Stage, finish, sender_is_done};
 pub(super) const ALL: &[Scenario] = &[
     ("blocked", blocked),
     ("blocked_on_tokio", blocked_on_tokio),
-    ("fan_out", fan_out),
-    ("arrivals", arrivals),
+    ("first_poll", first_poll),
     ("dropped_runtime", dropped_runtime),
 ];
 
@@ -49,67 +50,33 @@ fn blocked() {
     stage.shut_down();
 }
 
-/// A handler wakes other actors, and then blocks one of tokio's two workers. The other worker takes them over.
+/// A handler sets the first timer, and then blocks its worker, in whose slot the task of the timers waits. The driver
+/// thread fires that timer.
 fn blocked_on_tokio() {
-    let stage = Stage::on_tokio(2, System::builder());
-    let (blocker, others) = (agent(&stage), [agent(&stage), agent(&stage), agent(&stage)]);
+    let stage = Stage::on_tokio(1 + choose(2) as usize, System::builder());
+    let (blocker, system) = (agent(&stage), stage.system.clone());
     thread::sleep(pick(&[0, 2, 20]) * MS);
-    let rounds = pick(&[1, 3]);
     let script = async move {
-        for round in 0..rounds {
-            tell_each(&others[..=choose(3) as usize], round);
-        }
-        thread::sleep(60 * MS);
+        let mut sleep = system.sleep(pick(&[1, 5]) * MS);
+        let _ = poll_fn(|cx| Poll::Ready(Pin::new(&mut sleep).poll(cx))).await;
+        let waiter = thread::spawn(move || zctor::wait(sleep).unwrap());
+        thread::sleep(100 * MS);
+        check(
+            waiter.is_finished(),
+            "a timer fires beside a blocked worker",
+        );
     };
     let blocked = blocker.run(Box::pin(script)).send();
-    send_twice(
-        &stage,
-        Plain::spawn(&stage, State::new(0)),
-        99,
-        &[Tell, Ask],
-    );
-    thread::sleep(40 * MS);
-    finish(1, Clock::Stands, Ledger::all_handled);
+    send_twice(&stage, Plain::spawn(&stage, State::new(0)), 0, &[Tell, Ask]);
     blocked.wait().unwrap();
+    finish(1, Clock::Stands, Ledger::all_handled);
     stage.shut_down();
 }
 
-/// Tells each actor, and first moves the clock past a window of the runner's decisions. After two such windows the
-/// runner keeps the tasks that it wakes as its backlog, instead of sharing them.
-fn tell_each(actors: &[AgentHandle], round: usize) {
-    advance(Duration::from_micros(101));
-    for (index, actor) in actors.iter().enumerate() {
-        let item = Item::of(4 * round + index);
-        check(actor.put(item).is_ok(), "a live actor accepts a tell");
-    }
-}
-
-/// Starts a broker that wakes three actors in each of several handlers.
-fn start_broker(system: &System) {
-    let (broker, others) = (agent(system), [agent(system), agent(system), agent(system)]);
-    if coin() {
-        settle();
-    }
-    for round in 0..4 {
-        let others = others.clone();
-        let script = Box::pin(async move { tell_each(&others, round) });
-        broker.run(script).send().wait().unwrap();
-    }
-}
-
-/// Runners hand tasks over, keep them as a backlog and yield, and lose none.
-fn fan_out() {
-    let stage = Stage::on_tokio(2, System::builder());
-    start_broker(&stage);
-    finish(0, Clock::Stands, Ledger::all_handled);
-    stage.shut_down();
-}
-
-/// Threads wake actors together, perhaps while the runtime is dropped. One runner takes them all, and loses none.
-fn arrivals() {
+/// Threads wake actors around their first polls, perhaps while the runtime is dropped. No wake is lost.
+fn first_poll() {
     let mut stage = Stage::on_tokio(1 + choose(2) as usize, System::builder());
-    let actors = [0, 1, 2].map(|number| Plain::spawn(&stage, State::new(number)));
-    settle();
+    let actors = [0, 1].map(|number| Plain::spawn(&stage, State::new(number)));
     for (target, actor) in actors.iter().cloned().enumerate() {
         thread::spawn(move || {
             let entry = Entry {
@@ -125,7 +92,7 @@ fn arrivals() {
         pause(100);
         drop(stage.runtime.take());
     }
-    finish(3, Clock::Stands, Ledger::all_accepted_handled);
+    finish(2, Clock::Stands, Ledger::all_accepted_handled);
     stage.shut_down();
 }
 

@@ -16,7 +16,7 @@ mod supervised;
 pub type Scenario = (&'static str, fn());
 
 /// The scenarios whose races need many switches, and so show once in some thousand runs.
-const DEEP: [&str; 4] = ["hand_over", "burst_key", "arrivals", "dropped_runtime"];
+const DEEP: [&str; 4] = ["hand_over", "burst_key", "first_poll", "dropped_runtime"];
 
 /// Returns the number of runs that a scenario needs for each run of an ordinary one.
 pub fn weight(name: &str) -> u32 {

@@ -3,6 +3,7 @@
 //! - A task that a worker wakes goes into that worker's LIFO slot. No other worker is woken for it, or can steal it.
 //! - The task that was in the slot goes into a queue from which any worker can take it, like a task from outside.
 //! - A task that yields stays with its worker until that has nothing else to do, or has made some more polls.
+//! - A worker that has nothing else to do fires the timers, so the first task that it wakes goes into its LIFO slot.
 //! - After a shutdown the workers drop all tasks, and `spawn` drops a new one immediately.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -10,12 +11,16 @@ use std::pin::Pin;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, Weak};
 use std::task::{Context, Wake, Waker};
 use std::thread::{self, JoinHandle};
+use std::time::Instant;
 
 use checker::{choose, pick};
 
 use crate::context::{CONTEXT, Worker, as_task};
 
 type Future = Pin<Box<dyn std::future::Future<Output = ()> + Send>>;
+
+/// The deadline of a timer, and a number that tells timers apart.
+pub(crate) type TimerKey = (Instant, u64);
 
 /// The budgets of a poll. The small one lets short scenarios use it up.
 const BUDGETS: [u8; 3] = [2, 128, 128];
@@ -34,6 +39,7 @@ struct State {
     spawned: u64,
     queue: VecDeque<u64>,
     lifo_slots: BTreeMap<usize, u64>,
+    timers: BTreeMap<TimerKey, Waker>,
     /// Started with the first task, because most runtimes that a system makes for itself never get one.
     threads: Vec<JoinHandle<()>>,
     is_closed: bool,
@@ -106,6 +112,15 @@ impl Scheduler {
         self.schedule(state, id);
     }
 
+    pub(crate) fn set_timer(&self, key: TimerKey, waker: Waker) {
+        self.lock().timers.insert(key, waker);
+        self.has_work.notify_all();
+    }
+
+    pub(crate) fn cancel_timer(&self, key: TimerKey) {
+        self.lock().timers.remove(&key);
+    }
+
     fn schedule(&self, mut state: MutexGuard<'_, State>, task: u64) {
         let worker = CONTEXT.try_with(|it| it.worker.get()).ok().flatten();
         let shared = match worker.filter(|it| it.runtime == self.id) {
@@ -158,7 +173,7 @@ impl Scheduler {
                 return Some((id, task.future.take()?));
             }
             if CONTEXT.with(|it| it.deferred.borrow().is_empty()) {
-                state = self.has_work.wait(state).expect("it is never poisoned");
+                state = self.park(state);
             } else {
                 drop(state);
                 wake_deferred();
@@ -166,6 +181,22 @@ impl Scheduler {
             }
         }
         None
+    }
+
+    /// Fires the first timer if it is due. Otherwise waits for that timer, or for a task.
+    fn park<'a>(&'a self, mut state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
+        let Some(first) = state.timers.first_entry() else {
+            return self.has_work.wait(state).expect("it is never poisoned");
+        };
+        let left = first.key().0.saturating_duration_since(Instant::now());
+        if !left.is_zero() {
+            let waited = self.has_work.wait_timeout(state, left);
+            return waited.expect("it is never poisoned").0;
+        }
+        let waker = first.remove();
+        drop(state);
+        waker.wake();
+        self.lock()
     }
 
     fn poll(self: &Arc<Self>, id: u64, mut future: Future) {

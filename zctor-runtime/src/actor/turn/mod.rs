@@ -259,10 +259,9 @@ impl<'a, P: Protocol> Turn<'a, P> {
 
 #[inline(never)]
 fn yield_turn(core: &Core, left: &mut u8) {
-    if std::mem::replace(left, TURN) == 0 {
-        core.executor().end_turn();
-    }
-    core.wake();
+    *left = TURN;
+    core.before_wake();
+    core.executor().end_turn(core.task_context().waker());
 }
 
 /// Yields to the senders of an actor. Its turn continues afterwards, or steady senders would keep it from ever

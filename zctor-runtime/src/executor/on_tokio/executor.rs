@@ -1,59 +1,60 @@
 //! The [`Executor`] whose actors run on a tokio runtime.
 
+use std::future::poll_fn;
 use std::io;
+use std::pin::pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::{Arc, Mutex, OnceLock, Weak, mpsc};
+use std::sync::{Arc, OnceLock, Weak, mpsc};
+use std::task::{Context, Waker};
 use std::time::{Instant, SystemTime};
 
 use tokio::runtime::Handle;
 
 use crate::executor::block_on::on_actor_thread;
 use crate::executor::coarse_clock::CoarseClock;
+use crate::executor::hosted::Host;
 use crate::executor::load::WorkerMetrics;
-use crate::executor::on_tokio::clock::TokioClock;
-use crate::executor::on_tokio::host::Host;
-use crate::executor::task::Runnable;
+use crate::executor::on_tokio::clock::PausableClock;
+use crate::executor::on_tokio::task::Tasks;
+use crate::executor::on_tokio::timers::Timers;
+use crate::executor::on_tokio::workers::Workers;
+use crate::executor::task::{Runnable, TaskTag};
 use crate::executor::threads::{BorrowedThreads, ThreadExecutor};
 use crate::executor::ticker::Ticker;
 use crate::executor::timer_queue::{TimerAction, TimerId};
 use crate::executor::tokio_context::TokioContext;
 use crate::executor::{Executor, Job, StallHandler};
 use crate::id::{ActorId, ActorLabel};
-use crate::util::lock::lock;
 
 struct TokioExecutor {
-    host: Arc<Host>,
-    /// None on a multi-thread runtime: its clock cannot be paused, so our own timers will do.
-    clock: Option<Arc<TokioClock>>,
+    tasks: Arc<Tasks>,
+    timers: Arc<Timers>,
     system: OnceLock<Weak<dyn StallHandler>>,
-    /// Ends the task that watches for the drop of the runtime. None once the system has left.
-    watch: Mutex<Option<oneshot::Sender<()>>>,
     has_lost_runtime: AtomicBool,
 }
 
 /// Returns an executor whose actors run on `runtime`, and all else on `own`. None if the
 /// runtime has shut down.
 pub(crate) fn start(runtime: &Handle, own: ThreadExecutor) -> Option<Arc<dyn Executor>> {
-    let host = Arc::new(Host::new(runtime.clone(), own.clone()));
-    own.watch(Arc::downgrade(&host) as Weak<dyn BorrowedThreads>);
-    let (watch, has_left) = oneshot::async_channel();
-    let clock = host.seats.has_one_thread.then(|| {
-        host.seats.sit();
-        TokioClock::start(runtime.clone(), own)
+    let workers = Workers::new(runtime.clone(), own.ticker());
+    own.watch(Arc::downgrade(&workers) as Weak<dyn BorrowedThreads>);
+    let clock = workers.has_one_thread.then(|| {
+        workers.add_this_thread();
+        PausableClock::new(runtime.clone())
     });
     let executor = Arc::new(TokioExecutor {
-        host,
-        clock,
+        timers: Timers::new(clock, own.clone()),
+        tasks: Tasks::new(workers, own),
         system: OnceLock::new(),
-        watch: Mutex::new(Some(watch)),
         has_lost_runtime: AtomicBool::new(false),
     });
     // A runtime tells of its drop only by dropping its tasks.
-    let watched = scopeguard::guard(Arc::clone(&executor), |it| it.watch_dropped());
+    let watched = scopeguard::guard(Arc::clone(&executor), |it| it.timers_dropped());
     runtime.spawn(async move {
-        watched.host.seats.sit();
-        let _ = has_left.await;
+        watched.tasks.workers.add_this_thread();
+        let mut sleep = None;
+        poll_fn(|cx| watched.timers.poll(&mut sleep, cx)).await;
     });
     if executor.has_lost_runtime() {
         executor.terminate(true);
@@ -65,16 +66,20 @@ pub(crate) fn start(runtime: &Handle, own: ThreadExecutor) -> Option<Arc<dyn Exe
 
 impl TokioExecutor {
     fn own(&self) -> &ThreadExecutor {
-        &self.host.own
+        &self.tasks.own
+    }
+
+    fn clock(&self) -> Option<&PausableClock> {
+        self.timers.clock.as_ref()
     }
 
     /// Tells the system that the runtime is being dropped, unless it has left the runtime before.
-    fn watch_dropped(&self) {
-        if lock(&self.watch).is_none() {
+    fn timers_dropped(&self) {
+        if self.timers.has_left() {
             return;
         }
         self.has_lost_runtime.store(true, SeqCst);
-        self.host.leave_dropped_runtime();
+        self.tasks.leave_dropped_runtime();
         self.leave_runtime();
         if let Some(system) = self.system.get().and_then(Weak::upgrade) {
             system.runtime_dropped();
@@ -84,43 +89,35 @@ impl TokioExecutor {
 
 impl Executor for TokioExecutor {
     fn now(&self) -> Instant {
-        self.clock.as_ref().map_or_else(Instant::now, |it| it.now())
+        self.timers.now()
     }
 
     fn has_real_clock(&self) -> bool {
-        self.clock.is_none()
+        self.clock().is_none()
     }
 
     fn time(&self) -> SystemTime {
-        match &self.clock {
-            Some(clock) => clock.time(),
-            None => self.own().time(),
-        }
+        self.clock().map_or_else(SystemTime::now, |it| it.time())
     }
 
     fn random(&self) -> u64 {
         self.own().random()
     }
 
+    fn host(&self, task: TaskTag) -> Option<&dyn Host> {
+        (!task.is_dedicated()).then_some(&self.tasks)
+    }
+
     fn schedule(&self, task: Runnable, yielded: bool) {
-        match task.metadata().is_dedicated() {
-            true => self.own().schedule(task, yielded),
-            false => self.host.schedule(task, yielded),
-        }
+        self.own().schedule(task, yielded);
     }
 
     fn set_timer(&self, at: Instant, action: TimerAction) -> TimerId {
-        match &self.clock {
-            Some(clock) => clock.set_timer(at, action),
-            None => self.own().set_timer(at, action),
-        }
+        self.timers.set(at, action)
     }
 
     fn cancel_timer(&self, id: TimerId) {
-        match &self.clock {
-            Some(clock) => clock.cancel_timer(id),
-            None => self.own().cancel_timer(id),
-        }
+        self.timers.cancel(id);
     }
 
     fn run_blocking(&self, job: Job) {
@@ -142,11 +139,9 @@ impl Executor for TokioExecutor {
     }
 
     fn terminate(&self, join: bool) {
-        self.leave_runtime();
         self.own().terminate(join);
-        if let Some(clock) = &self.clock {
-            clock.set_alarm();
-        }
+        // Our threads have ended, so this drops the futures, in the context that handlers have.
+        self.context().enter(|| self.leave_runtime());
     }
 
     fn is_terminated(&self) -> bool {
@@ -180,7 +175,7 @@ impl Executor for TokioExecutor {
     }
 
     fn workers(&self) -> Vec<WorkerMetrics> {
-        let metrics = self.host.seats.runtime.metrics();
+        let metrics = self.tasks.workers.runtime.metrics();
         let worker = |index| WorkerMetrics {
             index,
             #[cfg(target_has_atomic = "64")]
@@ -193,9 +188,7 @@ impl Executor for TokioExecutor {
     }
 
     fn blocked_workers(&self) -> usize {
-        let seats = self.host.seats.all();
-        let blocked = seats.iter().filter(|seat| seat.progress.is_blocked());
-        blocked.count() + self.own().blocked_workers()
+        self.tasks.workers.blocked() + self.own().blocked_workers()
     }
 
     #[cfg(feature = "test")]
@@ -203,46 +196,36 @@ impl Executor for TokioExecutor {
         self.own().live_threads()
     }
 
-    fn end_turn(&self) {
-        if let Some(local) = self.host.seats.local() {
-            local.is_turn_used_up.set(local.is_running.get());
-        }
+    fn end_turn(&self, task: &Waker) {
+        // Unlike a plain wake, this lets tokio poll its sockets and timers first.
+        let _ = pin!(tokio::task::yield_now()).poll(&mut Context::from_waker(task));
     }
 
     fn in_actor_task(&self) -> bool {
-        if !on_actor_thread() {
-            return false;
-        }
-        let task = self
-            .host
-            .seats
-            .local()
-            .and_then(|it| it.seat.progress.task());
-        task.is_some_and(|task| task.actor().is_some()) || self.own().in_actor_task()
+        let task = || self.tasks.workers.current_task();
+        on_actor_thread()
+            && (task().and_then(TaskTag::actor).is_some() || self.own().in_actor_task())
     }
 
     fn runs_this_thread(&self) -> bool {
-        let local = self.host.seats.local();
-        local.is_some_and(|it| it.is_running.get()) || self.own().runs_this_thread()
+        self.tasks.workers.current_task().is_some() || self.own().runs_this_thread()
     }
 
     fn real_time(&self) -> Option<Arc<dyn Executor>> {
-        self.clock.as_ref()?;
+        self.clock()?;
         self.for_services()
     }
 
     fn clock_jumps(&self) -> bool {
-        self.clock.as_ref().is_some_and(|clock| clock.is_paused())
+        self.clock().is_some_and(PausableClock::is_paused)
     }
 
     fn pin_clock(&self) -> Option<Box<dyn Send>> {
         self.clock_jumps().then(|| {
             // A paused clock stands still while the runtime has a blocking task of its own.
             let (held, released) = mpsc::channel::<()>();
-            self.host
-                .seats
-                .runtime
-                .spawn_blocking(move || released.recv());
+            let runtime = &self.tasks.workers.runtime;
+            runtime.spawn_blocking(move || released.recv());
             Box::new(held) as _
         })
     }
@@ -254,18 +237,14 @@ impl Executor for TokioExecutor {
     fn needs_this_thread(&self) -> bool {
         // The context alone does not recognize a worker while tokio drops its tasks.
         // Tokio fails the timers and sockets of handlers only after the last of those drops.
-        let seats = &self.host.seats;
-        let is_dropped_with_a_task = seats.is_closed() && tokio::task::try_id().is_some();
-        self.context().needs_this_thread() || seats.need_this_thread() || is_dropped_with_a_task
+        let workers = &self.tasks.workers;
+        let is_dropped_with_a_task = workers.has_left() && tokio::task::try_id().is_some();
+        self.context().needs_this_thread() || workers.need_this_thread() || is_dropped_with_a_task
     }
 
     fn leave_runtime(&self) {
-        let watch = lock(&self.watch).take();
-        if let Some(clock) = &self.clock {
-            clock.leave();
-        }
-        self.host.leave();
-        drop(watch);
+        self.timers.leave();
+        self.tasks.leave();
     }
 
     fn has_lost_runtime(&self) -> bool {

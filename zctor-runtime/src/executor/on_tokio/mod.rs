@@ -1,28 +1,18 @@
-//! The [`Executor`](crate::executor::Executor) of `System::on_tokio`: actors run on the workers of
-//! the program's tokio runtime, the *host*.
+//! The [`Executor`](crate::executor::Executor) of `System::on_tokio`: each actor, and each background future, is a
+//! task of the program's tokio runtime.
 //!
-//! An actor is not a task of tokio. It has the same task as on our own workers, and when that task
-//! is ready, a *runner* polls it: a tokio task that is used again and again. This has three reasons:
+//! A [`ThreadExecutor`](crate::executor::threads::ThreadExecutor) of ours has what must not depend on that runtime.
+//! Its driver thread reports blocked handlers, ends long turns, and fires overdue timers. Its other threads start when
+//! they are needed: for services, dedicated actors, blocking work, and the tasks that have left the runtime.
 //!
-//! - An actor that wakes another one has it polled next by the same runner. Tokio would move such
-//!   a pair between its workers after every third message, which takes several times as long.
-//! - A runtime that is dropped drops its runners, but no actor, so no message is lost.
-//! - An idle actor needs no more memory than on our own workers.
-//!
-//! Everything else runs on a [`ThreadExecutor`](crate::executor::threads::ThreadExecutor) of ours:
-//! timers, services, dedicated threads, blocking work, and the actors once they have left the host.
-//!
-//! Begin with `runners.rs`. `host.rs` decides where a task goes, `sharing.rs` whether other workers
-//! get any, `seat.rs` has the state of one thread of the host, and `arrivals.rs` the tasks that other
-//! threads have woken.
+//! Begin with `task.rs`. `timers.rs` fires the timers by the time of `clock.rs`, and `workers.rs` shows the driver
+//! thread what each worker polls.
 
-mod arrivals;
 mod clock;
 mod executor;
-mod host;
-mod runners;
-mod seat;
-mod sharing;
+mod task;
+mod timers;
+mod workers;
 
 pub(crate) use self::executor::start;
-pub(crate) use self::seat::{is_in_runner, would_stall_a_host};
+pub(crate) use self::workers::{polls_hosted_task, would_stall_a_host};

@@ -47,10 +47,17 @@ pub(crate) struct ThreadExecutor {
     clock: Option<SystemClock>,
 }
 
-/// Starts the driver thread and `workers` worker threads.
+/// The number of worker threads, by the time of their start.
+#[derive(Clone, Copy)]
+pub(crate) enum WorkerThreads {
+    Now(usize),
+    AtFirstTask(usize),
+}
+
+/// Starts the driver thread and the worker threads.
 pub(crate) fn start(
     name: &str,
-    workers: usize,
+    workers: WorkerThreads,
     limits: StallLimits,
     stack_size: Option<usize>,
     context: TokioContext,
@@ -62,8 +69,8 @@ pub(crate) fn start(
     let threads = Arc::new(ThreadSet::new(name, stack_size, context));
     let parker = Parker::new();
     let unparker = parker.unparker().clone();
-    let (queue, locals) =
-        RunQueue::new(workers, unparker, Arc::clone(&threads), activity, measuring);
+    let (WorkerThreads::Now(count) | WorkerThreads::AtFirstTask(count)) = workers;
+    let (queue, locals) = RunQueue::new(count, unparker, Arc::clone(&threads), activity, measuring);
     let dedicated = Arc::new(DedicatedThreads::default());
     let checks = ThreadChecks::new(&queue, &dedicated, limits);
     let driver = Arc::new(Driver::new(&queue, checks));
@@ -80,8 +87,13 @@ pub(crate) fn start(
         clock,
     };
     let mut started = threads.start("driver", Box::new(move || driver.run(&parker, standby)));
-    for local in locals {
-        started = started.and_then(|()| start_worker(local));
+    let start_workers = || locals.into_iter().try_for_each(start_worker);
+    match workers {
+        WorkerThreads::Now(_) => started = started.and_then(|()| start_workers()),
+        // If the operating system gives no thread then, the standby keeps asking for one to run the services.
+        WorkerThreads::AtFirstTask(_) => {
+            executor.queue.set_starter(Box::new(|| _ = start_workers()))
+        }
     }
     if let Err(error) = started {
         executor.terminate(true);

@@ -16,6 +16,7 @@ mod search_budget;
 mod service_queue;
 mod stall_detector;
 mod standby;
+mod steal_backoff;
 #[cfg_attr(not(feature = "test"), path = "test_clock_off.rs")]
 mod test_clock;
 mod thread_checks;
@@ -23,7 +24,7 @@ mod thread_set;
 mod worker;
 mod workers;
 
-pub(crate) use self::executor::start;
+pub(crate) use self::executor::{WorkerThreads, start};
 pub(crate) use self::outlet::Outlet;
 pub(crate) use self::stall_detector::StallLimits;
 pub(crate) use self::test_clock::ManualClock;

@@ -15,7 +15,7 @@
 //! - A searcher that finds no task first counts itself as asleep, and then looks at the queues once
 //!   more. Either it sees the task, or the thread that queued the task sees it asleep.
 //!
-//! While steals do not pay (`../steal_backoff.rs`) a thief *pauses*: it sleeps for a limited time, and
+//! While steals do not pay (`steal_backoff.rs`) a thief *pauses*: it sleeps for a limited time, and
 //! searches after it. Meanwhile the tasks of a worker with a high message rate wake no other.
 //!
 //! Other workers do not steal from a slot. If the worker is blocked, the driver thread gives them
@@ -33,11 +33,12 @@ use crossbeam_deque::{Injector, Steal, Worker as Deque};
 use crossbeam_utils::CachePadded;
 use crossbeam_utils::sync::{Parker, Unparker};
 
+use crate::executor::Job;
 use crate::executor::coarse_clock::CoarseClock;
 use crate::executor::load::Measuring;
-use crate::executor::steal_backoff::StealBackoff;
 use crate::executor::task::Runnable;
 use crate::executor::threads::service_queue::ServiceQueue;
+use crate::executor::threads::steal_backoff::StealBackoff;
 use crate::executor::threads::test_clock::Activity;
 use crate::executor::threads::thread_set::ThreadSet;
 use crate::executor::threads::workers::{OwnParts, Worker, WorkerRef, Workers};
@@ -51,8 +52,6 @@ const ASLEEP: usize = 1;
 const BACK_OFF_SPINS: u32 = 64;
 /// The shared queue goes first after so many other tasks, and after a yield.
 pub(super) const SHARED_FIRST: u32 = 60;
-/// The least messages a second of a worker that keeps its tasks during a pause.
-pub(super) const HIGH_RATE: f64 = 1.5e6;
 
 pub(crate) struct RunQueue {
     /// Tasks from threads that are no workers, and of blocked workers.
@@ -66,6 +65,9 @@ pub(crate) struct RunQueue {
     paused: AtomicBool,
     pub(crate) steal_backoff: CachePadded<Mutex<StealBackoff>>,
     closed: AtomicBool,
+    /// Starts the threads of the workers, which a system on tokio may never need.
+    starter: Mutex<Option<Job>>,
+    has_starter: AtomicBool,
     pub(crate) ticker: Arc<Ticker>,
     pub(crate) threads: Arc<ThreadSet>,
     /// Counts the tasks for the clock of a test.
@@ -91,8 +93,10 @@ impl RunQueue {
             idle: AtomicUsize::new(0),
             sleepers: Mutex::default(),
             paused: AtomicBool::new(false),
-            steal_backoff: Mutex::new(StealBackoff::new(Instant::now(), HIGH_RATE)).into(),
+            steal_backoff: Mutex::new(StealBackoff::new(Instant::now())).into(),
             closed: AtomicBool::new(false),
+            starter: Mutex::default(),
+            has_starter: AtomicBool::new(false),
             ticker: Arc::new(Ticker::new(Some(driver))),
             threads,
             activity,
@@ -123,8 +127,22 @@ impl RunQueue {
         }
     }
 
+    /// Has `start_workers` called when the first task is queued.
+    pub(crate) fn set_starter(&self, start_workers: Job) {
+        *lock(&self.starter) = Some(start_workers);
+        self.has_starter.store(true, SeqCst);
+    }
+
+    fn start_workers(&self) {
+        if self.has_starter.load(Acquire) && self.has_starter.swap(false, SeqCst) {
+            let starter = lock(&self.starter).take();
+            starter.into_iter().for_each(|start| start());
+        }
+    }
+
     /// Queues the task of a service.
     pub(crate) fn schedule_service(&self, task: Runnable) {
+        self.start_workers();
         // A worker takes a single task itself, which is faster than to wake another worker for it.
         let stays_here = self.services.push(task) && self.on_worker();
         if !stays_here {
@@ -150,6 +168,7 @@ impl RunQueue {
 
     #[inline(never)]
     fn push_shared(&self, task: Runnable) {
+        self.start_workers();
         self.shared.push(task);
         self.wake_worker();
         if self.is_closed() {
@@ -292,6 +311,9 @@ impl RunQueue {
     /// Makes every thread end.
     pub(crate) fn close(&self) {
         self.closed.store(true, SeqCst);
+        // It owns the workers' parts, which refer to this queue.
+        let starter = lock(&self.starter).take();
+        drop(starter);
         self.workers.for_each(|worker| worker.unparker.unpark());
         self.ticker.wake_driver();
     }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_utils::sync::Parker;
 
-use super::{ASLEEP, HIGH_RATE, LocalQueue, RunQueue, SEARCHING};
+use super::{ASLEEP, LocalQueue, RunQueue, SEARCHING};
 use crate::executor::load::Measuring;
 use crate::executor::task::{Runnable, TaskTag};
 use crate::executor::threads::search::{Found, steal};
@@ -40,10 +40,7 @@ fn task(number: u64) -> Runnable {
 
 fn set_high_rate(local: &LocalQueue) {
     local.worker.rate.set_handled(1_000_000);
-    local
-        .worker
-        .rate
-        .sample(Duration::from_millis(1), HIGH_RATE);
+    local.worker.rate.sample(Duration::from_millis(1));
 }
 
 /// Lets a worker pause on another thread, which sends it back afterwards.
@@ -100,7 +97,7 @@ fn worker_that_ends_its_pause_wakes_another_for_further_tasks() {
     wait_until(|| queue.idle.load(SeqCst) == 2 * ASLEEP);
     (1..=3).for_each(|number| busy.push(task(number), false));
     // The busy worker is in a long handler now.
-    busy.worker.rate.sample(HOUR, HIGH_RATE);
+    busy.worker.rate.sample(HOUR);
     timer.unpark();
     assert!(first.recv_timeout(LIMIT).is_ok());
     queue.stop_searching();

@@ -1,7 +1,7 @@
 //! The search of a worker that has no task: it spins, steals, and sleeps.
 
 use crate::executor::task::Runnable;
-use crate::executor::threads::run_queue::{HIGH_RATE, LocalQueue, RunQueue, retry};
+use crate::executor::threads::run_queue::{LocalQueue, RunQueue, retry};
 use crate::executor::threads::search_budget::SearchBudget;
 use crate::util::lock::lock;
 use crate::util::platform::Instant;
@@ -83,9 +83,7 @@ pub(super) fn steal(local: &LocalQueue) -> Found {
 fn pause_end(queue: &RunQueue) -> Option<Instant> {
     let rate = |passed| {
         let mut sum = 0.0;
-        queue
-            .workers
-            .for_each(|it| sum += it.rate.sample(passed, HIGH_RATE));
+        queue.workers.for_each(|it| sum += it.rate.sample(passed));
         sum
     };
     let now = Instant::now();

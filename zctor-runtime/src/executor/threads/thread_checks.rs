@@ -20,8 +20,8 @@ const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 /// Threads of another runtime that run the tasks of this system.
 pub(crate) trait BorrowedThreads: Send + Sync {
-    /// Calls `is_stalled` for each thread, and rescues the tasks of those for which it is true.
-    fn check(self: Arc<Self>, is_stalled: &mut dyn FnMut(&Progress) -> bool);
+    /// Calls `is_stalled` for each thread.
+    fn check(&self, is_stalled: &mut dyn FnMut(&Progress) -> bool);
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

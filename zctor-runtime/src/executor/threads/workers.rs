@@ -15,9 +15,9 @@ use crossbeam_utils::atomic::AtomicCell;
 use crossbeam_utils::sync::{Parker, Unparker};
 
 use crate::executor::load::{Load, WorkerMetrics};
-use crate::executor::steal_backoff::MessageRate;
 use crate::executor::task::Runnable;
 use crate::executor::threads::stall_detector::Progress;
+use crate::executor::threads::steal_backoff::MessageRate;
 use crate::util::lock::lock;
 use crate::util::platform::Instant;
 

@@ -5,7 +5,7 @@
 //! it is measured: at high message rates the thieves pause for one window now and then. The pause goes
 //! on while more messages are handled in each window than were with steals.
 //!
-//! A pause covers only the workers that had a high rate in the last window. So our own workers steal
+//! A pause covers only the workers that had a high rate in the last window. So workers steal
 //! tasks behind a long handler after two windows, which last until the thief's timer has fired.
 
 use std::sync::atomic::Ordering::Relaxed;
@@ -14,8 +14,10 @@ use std::time::Duration;
 
 use crate::util::platform::Instant;
 
+/// The least messages a second of a system that pauses, and of a worker that keeps its tasks meanwhile.
+const HIGH_RATE: f64 = 1.5e6;
 /// The time over which a rate is measured.
-pub(super) const WINDOW: Duration = Duration::from_micros(100);
+const WINDOW: Duration = Duration::from_micros(100);
 const LONGEST_WINDOW: Duration = Duration::from_millis(20);
 /// The weight that the best rate keeps at each measurement. A single window may have a time
 /// without work, against which any pause would win.
@@ -40,11 +42,11 @@ impl MessageRate {
     }
 
     /// Returns the rate in the time that has `passed` since the last call.
-    pub(super) fn sample(&self, passed: Duration, high_rate: f64) -> f64 {
+    pub(super) fn sample(&self, passed: Duration) -> f64 {
         let handled = self.handled.load(Relaxed);
         let messages = handled.wrapping_sub(self.sampled.swap(handled, Relaxed));
         let rate = messages as f64 / passed.as_secs_f64();
-        self.is_high.store(rate >= high_rate, Relaxed);
+        self.is_high.store(rate >= HIGH_RATE, Relaxed);
         rate
     }
 
@@ -64,8 +66,6 @@ enum Phase {
 }
 
 pub(crate) struct StealBackoff {
-    /// The least messages a second of a system that pauses.
-    high_rate: f64,
     phase: Phase,
     /// The start and the end of the phase, or of the window of a pause.
     start: Instant,
@@ -77,9 +77,8 @@ pub(crate) struct StealBackoff {
 }
 
 impl StealBackoff {
-    pub(super) fn new(now: Instant, high_rate: f64) -> StealBackoff {
+    pub(super) fn new(now: Instant) -> StealBackoff {
         StealBackoff {
-            high_rate,
             phase: Phase::Stealing,
             start: now,
             end: now,
@@ -100,7 +99,7 @@ impl StealBackoff {
             let rate = rate(passed);
             // Where timers are coarse a pause lasts longer, and so must be tried less often.
             let window = match self.phase {
-                Phase::Paused { .. } if rate >= self.high_rate => passed.min(LONGEST_WINDOW),
+                Phase::Paused { .. } if rate >= HIGH_RATE => passed.min(LONGEST_WINDOW),
                 _ => WINDOW,
             };
             self.phase = self.next_phase(rate);
@@ -113,16 +112,10 @@ impl StealBackoff {
         matches!(self.phase, Phase::Paused { .. }).then_some(self.end)
     }
 
-    /// Returns the time until which [`pause_end`](StealBackoff::pause_end) repeats its last result.
-    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-    pub(super) fn next_decision(&self) -> Instant {
-        self.end
-    }
-
     fn next_phase(&mut self, rate: f64) -> Phase {
         match self.phase {
             Phase::Stealing => Phase::Measuring,
-            Phase::Measuring if rate < self.high_rate => Phase::Stealing,
+            Phase::Measuring if rate < HIGH_RATE => Phase::Stealing,
             Phase::Measuring => {
                 // Rare measurements decay more, or one fast window would prevent pauses for a second.
                 let decay = DECAY.powi(1 - self.score.min(0));
@@ -147,8 +140,6 @@ impl StealBackoff {
 mod tests {
     use super::*;
 
-    const HIGH_RATE: f64 = 1.5e6;
-
     /// Returns how many of `windows` are pauses. `rate` gets the number of a window and true in a
     /// pause, and returns millions of messages a second.
     fn pauses(backoff: &mut StealBackoff, windows: u32, rate: impl Fn(u32, bool) -> f64) -> usize {
@@ -169,7 +160,7 @@ mod tests {
 
     #[test]
     fn thieves_pause_while_that_is_faster() {
-        let backoff = &mut StealBackoff::new(Instant::now(), HIGH_RATE);
+        let backoff = &mut StealBackoff::new(Instant::now());
         assert!(pauses(backoff, 10_000, steady(8.0, 13.0)) > 9_300);
         assert!(pauses(backoff, 10_000, steady(20.0, 7.0)) < 100);
         assert!(pauses(backoff, 10_000, steady(8.0, 13.0)) > 6_000);
@@ -178,7 +169,7 @@ mod tests {
     #[test]
     fn coarse_timers_make_pauses_rare_that_do_not_pay() {
         let start = Instant::now();
-        let (mut backoff, mut now) = (StealBackoff::new(start, HIGH_RATE), start);
+        let (mut backoff, mut now) = (StealBackoff::new(start), start);
         let (mut paused, mut lost) = (false, Duration::ZERO);
         while now < start + Duration::from_secs(30) {
             let rate = |_| if paused { 7e6 } else { 20e6 };
@@ -192,20 +183,20 @@ mod tests {
 
     #[test]
     fn fast_start_does_not_prevent_pauses_for_long() {
-        let backoff = &mut StealBackoff::new(Instant::now(), HIGH_RATE);
+        let backoff = &mut StealBackoff::new(Instant::now());
         pauses(backoff, 10, steady(12.0, 6.0));
         assert!(pauses(backoff, 1_000, steady(2.0, 6.0)) > 700);
     }
 
     #[test]
     fn low_rates_cause_no_pause() {
-        let backoff = &mut StealBackoff::new(Instant::now(), HIGH_RATE);
+        let backoff = &mut StealBackoff::new(Instant::now());
         assert_eq!(pauses(backoff, 10_000, steady(0.5, 1.0)), 0);
     }
 
     #[test]
     fn long_pause_ends_with_its_first_slow_window() {
-        let backoff = &mut StealBackoff::new(Instant::now(), HIGH_RATE);
+        let backoff = &mut StealBackoff::new(Instant::now());
         pauses(backoff, 1_000, steady(8.0, 13.0));
         assert!(matches!(backoff.phase, Phase::Paused { windows: 2.. }));
         assert_eq!(pauses(backoff, 100, steady(0.1, 0.1)), 0);
@@ -213,7 +204,7 @@ mod tests {
 
     #[test]
     fn single_slow_windows_do_not_count_against_steals() {
-        let backoff = &mut StealBackoff::new(Instant::now(), HIGH_RATE);
+        let backoff = &mut StealBackoff::new(Instant::now());
         let rate = |window, paused| match (paused, window % 7) {
             (true, _) => 5.0,
             (false, 0..3) => 2.0,
@@ -226,7 +217,7 @@ mod tests {
     fn worker_in_a_long_handler_has_no_high_rate() {
         let rate = MessageRate::default();
         rate.set_handled(1_000);
-        assert!(rate.sample(WINDOW, HIGH_RATE) > 9e6 && rate.is_high());
-        assert!(rate.sample(WINDOW, HIGH_RATE) < 1.0 && !rate.is_high());
+        assert!(rate.sample(WINDOW) > 9e6 && rate.is_high());
+        assert!(rate.sample(WINDOW) < 1.0 && !rate.is_high());
     }
 }
