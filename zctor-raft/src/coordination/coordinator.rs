@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use tokio::task::coop::unconstrained;
 use zctor::{AskError, System};
 use zctor_cluster::Cluster;
 
@@ -130,7 +131,7 @@ impl Coordinator {
 
     pub(super) fn is_closed(&self) -> bool {
         // The client fails its open asks before its handle ends.
-        let has_left = self.cluster.left().now_or_never().is_some();
+        let has_left = unconstrained(self.cluster.left()).now_or_never().is_some();
         has_left || !self.table.is_alive() || self.system().has_ended()
     }
 
