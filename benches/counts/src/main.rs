@@ -21,15 +21,15 @@ use work::Work;
 const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("tell to a busy actor", Work::Burst, Own, 212),
     ("tell to an idle actor", Work::PingPong, Own, 636),
-    ("ask from an actor", Work::ActorAsks, Own, 1_640),
+    ("ask from an actor", Work::ActorAsks, Own, 1_700),
     ("tell to a busy actor on tokio", Work::Burst, Tokio, 222),
-    ("tell to an idle actor on tokio", Work::PingPong, Tokio, 668),
-    ("ask from an actor on tokio", Work::ActorAsks, Tokio, 1_700),
-    ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_770),
-    ("ask with a timeout", Work::Timeout, Tokio, 2_200),
-    ("ask with a breaker", Work::Breaker, Tokio, 2_920),
-    ("ask with a limit", Work::Limit, Tokio, 2_350),
-    ("ask with all options", Work::AllOptions, Tokio, 3_680),
+    ("tell to an idle actor on tokio", Work::PingPong, Tokio, 835),
+    ("ask from an actor on tokio", Work::ActorAsks, Tokio, 2_080),
+    ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_620),
+    ("ask with a timeout", Work::Timeout, Tokio, 2_050),
+    ("ask with a breaker", Work::Breaker, Tokio, 2_770),
+    ("ask with a limit", Work::Limit, Tokio, 2_180),
+    ("ask with all options", Work::AllOptions, Tokio, 3_560),
 ];
 
 const IDLE_BYTES: [(&str, Executor, u64); 2] = [
