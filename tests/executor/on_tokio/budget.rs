@@ -190,6 +190,19 @@ async fn tell_that_is_cancelled_while_it_yields_is_not_delivered() -> zctor::Res
 }
 
 #[tokio::test]
+async fn reply_that_has_arrived_beats_an_expired_timeout() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    let (sink, expired) = (Sink::spawn(&system, SinkState), tokio::time::Instant::now());
+    let answered = Vec::from_iter((0..MANY).map(|_| sink.get().send()));
+    sink.get().await?;
+    tokio::time::sleep(Duration::from_millis(2)).await;
+    for reply in answered {
+        tokio::time::timeout_at(expired, reply).await??;
+    }
+    system.shutdown().await
+}
+
+#[tokio::test]
 async fn tells_end_in_a_foreign_block_on_that_has_no_budget() -> zctor::Result<()> {
     let system = System::new()?;
     let sink = Sink::spawn(&system, SinkState);

@@ -11,7 +11,7 @@
 //! In a browser, the budget is the slice of the event loop.
 
 use std::sync::{Mutex, PoisonError};
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use crate::util::cold_option::ColdOption;
 
@@ -60,9 +60,8 @@ fn yields_to_timers(cx: &mut Context<'_>) -> bool {
 }
 
 /// The unit of the budget that one call takes.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) enum Unit {
-    #[default]
     Owed,
     /// There was none, and the task has yielded once.
     Awaited,
@@ -73,25 +72,22 @@ impl Unit {
     /// Ready when the call may continue. Call it before anything else in each poll.
     #[inline]
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        match *self {
-            Unit::Paid => Poll::Ready(()),
-            _ => self.pay(cx),
+        if matches!(std::mem::replace(self, Unit::Paid), Unit::Owed) && must_yield(cx) {
+            *self = Unit::Awaited;
+            return Poll::Pending;
         }
+        Poll::Ready(())
     }
 
-    fn pay(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let yields = match std::mem::replace(self, Unit::Paid) {
-            Unit::Owed if must_yield(cx) => {
-                *self = Unit::Awaited;
-                true
-            }
-            Unit::Awaited => yields_to_timers(cx),
-            Unit::Owed | Unit::Paid => false,
-        };
-        match yields {
-            true => Poll::Pending,
-            false => Poll::Ready(()),
+    /// Like [`poll`](Unit::poll), but a timeout around a loop of such calls fires promptly. It is only for a call
+    /// that has no result yet, because that timeout would otherwise drop the result.
+    #[inline]
+    pub(crate) fn poll_after_timers(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        if matches!(self, Unit::Awaited) && yields_to_timers(cx) {
+            *self = Unit::Paid;
+            return Poll::Pending;
         }
+        self.poll(cx)
     }
 }
 
@@ -113,7 +109,7 @@ pub(crate) fn is_used_up() -> bool {
 }
 
 /// The result of a call that yields after its attempt. The mutex keeps the future `Sync`.
-pub(crate) struct Delayed<T>(ColdOption<Box<(Mutex<T>, Unit)>>);
+pub(crate) struct Delayed<T>(ColdOption<Box<Mutex<T>>>);
 
 impl<T> Delayed<T> {
     pub(crate) const NONE: Delayed<T> = Delayed(ColdOption::NONE);
@@ -123,25 +119,20 @@ impl<T> Delayed<T> {
         self.0.is_none()
     }
 
+    /// Returns the result of the last poll. Call it before anything else in a poll.
+    #[inline]
+    pub(crate) fn take(&mut self) -> Option<T> {
+        let result = self.0.take()?.into_inner();
+        Some(result.unwrap_or_else(PoisonError::into_inner))
+    }
+
     /// Returns `result`, but holds it back if the task has to yield first.
     #[inline]
     pub(crate) fn pass(&mut self, result: T, cx: &mut Context<'_>) -> Poll<T> {
-        let mut unit = Unit::Owed;
-        if unit.pay(cx).is_ready() {
+        if !must_yield(cx) {
             return Poll::Ready(result);
         }
-        *self.0 = Some(Box::new((Mutex::new(result), unit)));
+        *self.0 = Some(Box::new(Mutex::new(result)));
         Poll::Pending
-    }
-
-    /// Ready with the result that is held back, or with None if there is none.
-    #[inline]
-    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Option<T>> {
-        let Some(held) = &mut *self.0 else {
-            return Poll::Ready(None);
-        };
-        ready!(held.1.poll(cx));
-        let result = self.0.take().map(|held| held.0.into_inner());
-        Poll::Ready(result.map(|it| it.unwrap_or_else(PoisonError::into_inner)))
     }
 }

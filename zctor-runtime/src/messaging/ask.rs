@@ -403,7 +403,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 Some(guard) if const { has_guards::<P>() } && delayed.is_none() => {
                     queue_guarded(guard, delivery, answer, Patience::Await, cx)
                 }
-                _ => match ready!(delayed.poll(cx)) {
+                _ => match delayed.take() {
                     Some(result) => return Poll::Ready(result),
                     None => answer.queue(delivery, cx),
                 },
@@ -617,7 +617,7 @@ impl<T, E> Future for Sent<T, E> {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
-        if let Some(result) = ready!(this.delayed.poll(cx)) {
+        if let Some(result) = this.delayed.take() {
             return Poll::Ready(result);
         }
         if let Some(error) = this.refused.take() {

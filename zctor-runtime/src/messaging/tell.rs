@@ -19,7 +19,8 @@ use crate::util::cold_option::ColdOption;
 
 /// A future that sends a tell with backpressure: it waits for a free slot in a bounded mailbox, or
 /// for a permit of a rate limit, if these have `overflow = wait`. Nothing is queued until you await
-/// it, or call `wait` or `try_now`.
+/// it, or call `wait` or `try_now`. Tells that you await together, as in `join!`, have no order, because each may wait
+/// for a slot, or yield to tokio.
 ///
 /// # Errors
 /// If the actor has exited or is stopping, is waiting for the sender
@@ -182,7 +183,7 @@ impl<P: Protocol> Future for Tell<P> {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.was_polled = true;
-        ready!(self.unit.poll(cx));
+        ready!(self.unit.poll_after_timers(cx));
         if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(Some(cx))
         } else {

@@ -14,9 +14,9 @@ impl System {
     ///
     /// Use it in a program that calls actors from tokio tasks, or does tokio's I/O in handlers,
     /// because then no call has to cross to another thread. It works on both the multi-thread and
-    /// the current-thread runtime, and the timers of actors follow a paused clock. Call
-    /// `system.shutdown().await` before the runtime shuts down. The guide's page on tokio lists
-    /// what differs from [`System::new`].
+    /// the current-thread runtime, and the timers of actors follow a paused clock. A runtime
+    /// that you build yourself needs `enable_time()`. Call `system.shutdown().await` before the
+    /// runtime shuts down. The guide's page on tokio lists what differs from [`System::new`].
     ///
     /// # Errors
     /// If it is called outside a tokio runtime, or the operating system cannot start a thread.

@@ -44,7 +44,7 @@ pub(crate) fn start(runtime: &Handle, own: ThreadExecutor) -> Option<Arc<dyn Exe
         PausableClock::new(runtime.clone())
     });
     let executor = Arc::new(TokioExecutor {
-        timers: Timers::new(clock, own.clone()),
+        timers: Timers::new(runtime, clock, own.clone()),
         tasks: Tasks::new(workers, own),
         system: OnceLock::new(),
         has_lost_runtime: AtomicBool::new(false),

@@ -5,10 +5,11 @@
 //! driver thread has an *alarm* for the first timer too, and fires those that are overdue.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
+use tokio::runtime::Handle;
 use tokio::time::{Sleep, sleep_until};
 
 use crate::executor::Executor;
@@ -16,6 +17,7 @@ use crate::executor::block_on::as_worker;
 use crate::executor::on_tokio::clock::PausableClock;
 use crate::executor::threads::ThreadExecutor;
 use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue, TimerTarget};
+use crate::executor::tokio_context::within;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
@@ -32,6 +34,8 @@ pub(super) struct Timers {
     pub(super) clock: Option<PausableClock>,
     own: ThreadExecutor,
     state: Mutex<State>,
+    /// Held by the thread that fires timers, so that they keep their order.
+    firing: Mutex<()>,
 }
 
 #[derive(Default)]
@@ -56,9 +60,23 @@ impl State {
 }
 
 impl Timers {
-    pub(super) fn new(clock: Option<PausableClock>, own: ThreadExecutor) -> Arc<Timers> {
-        let state = Mutex::default();
-        Arc::new(Timers { clock, own, state })
+    pub(super) fn new(
+        runtime: &Handle,
+        clock: Option<PausableClock>,
+        own: ThreadExecutor,
+    ) -> Arc<Timers> {
+        // Only its panic tells of a runtime without timers.
+        let sleep = || catch_panic::catch(|| sleep_until(tokio::time::Instant::now()));
+        let state = State {
+            has_only_alarms: within(runtime, sleep).flatten().is_none(),
+            ..State::default()
+        };
+        Arc::new(Timers {
+            clock,
+            own,
+            state: Mutex::new(state),
+            firing: Mutex::default(),
+        })
     }
 
     pub(super) fn now(&self) -> Instant {
@@ -108,7 +126,7 @@ impl Timers {
         result
     }
 
-    fn fire_until(&self, time: Instant) {
+    fn fire_until(&self, time: Instant, _firing: MutexGuard<'_, ()>) {
         while let Some((id, action)) = self.change(|queue| queue.due(time)) {
             action.fire(id);
         }
@@ -139,7 +157,7 @@ impl Timers {
 
     /// Polls the task, which keeps its `sleep` between polls. Ready when the system has left the runtime.
     pub(super) fn poll(
-        self: &Arc<Self>,
+        &self,
         sleep: &mut Option<Pin<Box<Sleep>>>,
         cx: &mut Context<'_>,
     ) -> Poll<()> {
@@ -147,7 +165,7 @@ impl Timers {
             // The task looks at the queue below, so the timers that it fires need not wake it.
             lock(&self.state).sleeper = None;
             // A timer may drop anything, even a system, and that must not block this thread.
-            as_worker(|| self.fire_until(self.now()));
+            as_worker(|| self.fire_until(self.now(), lock(&self.firing)));
             let mut state = lock(&self.state);
             if state.has_left {
                 return Poll::Ready(());
@@ -160,17 +178,9 @@ impl Timers {
                 *sleep = None;
                 return Poll::Pending;
             };
-            if sleep.as_ref().is_none_or(|sleep| sleep.deadline() != at) {
-                // Only its panic tells of a runtime without timers.
-                *sleep = catch_panic::catch(|| Box::pin(sleep_until(at)));
-            }
-            match sleep {
-                Some(timer) => ready!(timer.as_mut().poll(cx)),
-                None => {
-                    lock(&self.state).has_only_alarms = true;
-                    self.set_alarm();
-                }
-            }
+            sleep.take_if(|sleep| sleep.deadline() != at);
+            let timer = sleep.get_or_insert_with(|| Box::pin(sleep_until(at)));
+            ready!(timer.as_mut().poll(cx));
             *sleep = None;
         }
     }
@@ -185,8 +195,10 @@ impl TimerTarget for Alarm {
         state.alarms.retain(|at| *at > alarm.at);
         let patience = state.patience();
         drop(state);
-        if let Some(overdue) = self.0.now().checked_sub(patience) {
-            self.0.fire_until(overdue);
+        if let Some(overdue) = self.0.now().checked_sub(patience)
+            && let Ok(firing) = self.0.firing.try_lock()
+        {
+            self.0.fire_until(overdue, firing);
         }
         self.0.set_alarm();
     }
