@@ -21,8 +21,9 @@ const FEW: usize = 4;
 /// messages themselves. A yield instead would last a round of all other tasks, in which a steady trickle is growth too.
 const PATIENCE: u8 = 16;
 
-/// The spins of one such wait, which take about a microsecond.
-const SPINS: u32 = 64;
+/// The spins of one such wait, about a third of a microsecond. In a longer one, callers that ask from another thread
+/// would look like a burst, while those that were answered wait for this thread.
+const SPINS: u32 = 16;
 
 /// The length from which on a queue is taken with its memory, under one lock instead of one for each message.
 const WORTH_DRAINING: usize = 16;
