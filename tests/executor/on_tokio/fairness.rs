@@ -5,9 +5,11 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::oneshot;
 use zctor::prelude::*;
 
-use super::{clerk, on_each_runtime};
+use super::{clerk, current_thread, multi_thread, on_each_runtime};
+use crate::support::within;
 
 #[actor]
 enum Hog {
@@ -90,5 +92,53 @@ fn endless_tasks_do_not_starve_actors_or_their_timers() {
             while reminded.total().await.unwrap() == 0 {}
             system.shutdown().await.unwrap();
         });
+    });
+}
+
+#[actor(mailbox = 64)]
+enum Ballot {
+    Vote(usize),
+}
+
+const VOTES: usize = 10_000;
+
+/// Lists the senders of the first [`VOTES`] votes.
+struct BallotState(Vec<usize>, Option<oneshot::Sender<Vec<usize>>>);
+
+#[handlers]
+impl BallotActor for BallotState {
+    fn vote(&mut self, sender: usize) {
+        self.0.push(sender);
+        if let Some(done) = self.1.take_if(|_| self.0.len() == VOTES) {
+            done.send(self.0.clone()).unwrap();
+        }
+    }
+}
+
+#[test]
+fn sender_waits_for_only_a_few_rounds_of_a_full_mailbox() {
+    async fn votes_of(senders: usize) -> Vec<usize> {
+        let system = System::on_tokio().unwrap();
+        let (done, is_done) = oneshot::channel();
+        let ballot = Ballot::spawn(&system, BallotState(Vec::new(), Some(done)));
+        let mut tasks = tokio::task::JoinSet::new();
+        for (sender, ballot) in vec![ballot; senders].into_iter().enumerate() {
+            tasks.spawn(async move { while ballot.vote(sender).await.is_ok() {} });
+        }
+        let votes = is_done.await.unwrap();
+        tasks.shutdown().await;
+        system.shutdown().await.unwrap();
+        votes
+    }
+
+    within(60, || {
+        for runtime in [current_thread(), multi_thread(1)] {
+            for senders in [20, 100] {
+                let votes = runtime.block_on(runtime.spawn(votes_of(senders))).unwrap();
+                let mut gaps = (0..senders).flat_map(|it| votes.split(move |vote| *vote == it));
+                let long = gaps.find(|gap| gap.len() > 3 * (64 + senders));
+                assert_eq!(long.map(<[_]>::len), None, "with {senders} senders");
+            }
+        }
     });
 }

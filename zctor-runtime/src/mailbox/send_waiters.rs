@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 use std::sync::atomic::AtomicU32;
-use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::task::{Poll, Waker};
 
 use crate::mailbox::refused::Refused;
@@ -19,6 +19,9 @@ pub(crate) struct SendWaiters {
     /// attempt, and the actor frees a slot before it reads this. So either the attempt succeeds,
     /// or the actor wakes the sender.
     count: AtomicU32,
+    /// About the number of senders that were woken and have not tried again. It is written under the lock, and only
+    /// serves fairness.
+    woken: AtomicU32,
     /// The slots that are taken by messages which the target of a relay holds.
     pub(super) held_elsewhere: AtomicU32,
     /// The number of messages that the mailbox takes.
@@ -31,6 +34,7 @@ impl SendWaiters {
         (capacity > 0).then(|| SendWaiters {
             waiters: Mutex::default(),
             count: AtomicU32::new(0),
+            woken: AtomicU32::new(0),
             held_elsewhere: AtomicU32::new(0),
             capacity: capacity.min(MOST),
         })
@@ -47,12 +51,25 @@ impl SendWaiters {
         self.count.load(SeqCst)
     }
 
+    /// Returns true if a free slot is meant for a sender that has waited for it.
+    #[inline]
+    pub(crate) fn has_woken_senders(&self) -> bool {
+        self.woken.load(Relaxed) > 0
+    }
+
+    fn add_woken(&self, senders: i32) {
+        let woken = self.woken.load(Relaxed).saturating_add_signed(senders);
+        self.woken.store(woken, Relaxed);
+    }
+
     /// Registers the waker of a sender under `ticket`. After this the sender has to try once more
     /// before it waits.
     pub(crate) fn wait(&self, ticket: &mut Option<Ticket>, waker: &Waker) {
         let waker = waker.clone();
         let mut waiters = lock(&self.waiters);
+        let has_waited = ticket.is_some();
         let replaced = waiters.register(ticket, waker);
+        self.add_woken(-i32::from(has_waited && replaced.is_none()));
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
         drop(replaced);
@@ -84,6 +101,7 @@ impl SendWaiters {
     pub(crate) fn leave(&self, ticket: Ticket, mailbox: &MailboxState) {
         let mut waiters = lock(&self.waiters);
         let waker = waiters.leave(ticket);
+        self.add_woken(-i32::from(waker.is_none()));
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
         drop(waker);
@@ -105,6 +123,7 @@ impl SendWaiters {
     fn wake_first(&self) {
         let mut waiters = lock(&self.waiters);
         let first = waiters.pop();
+        self.add_woken(first.is_some().into());
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
         if let Some((_, waker)) = first {

@@ -10,6 +10,7 @@ use crate::cell::remote::route::Caller;
 use crate::executor::block_on::wait;
 use crate::executor::budget::Unit;
 use crate::mailbox::refused::Refused;
+use crate::mailbox::send_waiters::SendWaiters;
 use crate::messaging::admission::{Call, has_guards};
 use crate::messaging::handle::{Handle, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
@@ -182,8 +183,15 @@ impl<P: Protocol> Future for Tell<P> {
     type Output = Result<(), TellError<P>>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.was_polled = true;
+        let is_first_poll = !std::mem::replace(&mut self.was_polled, true);
         ready!(self.unit.poll_after_timers(cx));
+        // Otherwise one sender's loop takes all slots that were freed for the others. It only yields, and does not wait
+        // for them, because a woken sender may never be polled.
+        let room = self.delivery.handle().cell().mailbox.room.as_deref();
+        if is_first_poll && room.is_some_and(SendWaiters::has_woken_senders) {
+            cx.waker().wake_by_ref();
+            return Poll::Pending;
+        }
         if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(Some(cx))
         } else {
