@@ -3,6 +3,7 @@
 
 use std::any::TypeId;
 use std::fmt;
+use std::sync::atomic::Ordering::Relaxed;
 
 use crate::exit::ShutdownReason;
 use crate::exit::crash::Crash;
@@ -52,7 +53,10 @@ impl SystemInner {
 
     /// Reports a shutdown that failed, and waits until that is written.
     pub(crate) fn report_failure(&self, failure: &Failure) {
-        self.report(LogEntry::error("shutdown"), format_args!("{failure}"));
+        // The drops of the runtime and of the system both get the result.
+        if !self.shutdown.is_reported.swap(true, Relaxed) {
+            self.report(LogEntry::error("shutdown"), format_args!("{failure}"));
+        }
         self.log.flush();
     }
 

@@ -102,13 +102,16 @@ fn report_unfinished(system: &SystemInner) {
     let actors = system.registry.all();
     if let Some(first) = actors.first().map(|actor| actor.label()) {
         let queued: usize = actors.iter().map(|actor| actor.queued()).sum();
+        let others = match actors.len() - 1 {
+            0 => String::new(),
+            others => format!(" and {others} more"),
+        };
         system.report(
             LogEntry::warn("shutdown").actor(&first),
             format_args!(
-                "{first} and {} other actors have not stopped within {:?}; they continue in the \
-                 background, and about {queued} queued messages are lost if the process exits \
-                 first; end with `system.shutdown().await`",
-                actors.len() - 1,
+                "{first}{others} did not stop within {:?}; the shutdown continues in the background, \
+                 but the running handlers and about {queued} queued messages are lost if the \
+                 process exits first; end with `system.shutdown().await`",
                 system.grace,
             ),
         );

@@ -1,7 +1,7 @@
 //! [`ShutdownState`]: how far a shutdown has come, and what it has killed or lost.
 
-use std::sync::atomic::AtomicU8;
 use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU8};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -36,6 +36,8 @@ pub(crate) struct ShutdownState {
     /// The part of the limit that was left when the services learned of the shutdown.
     time_of_services: OnceLock<Duration>,
     outcome: Mutex<Outcome>,
+    /// Its failure was written to the log.
+    pub(crate) is_reported: AtomicBool,
 }
 
 pub(super) struct Begun {
