@@ -217,7 +217,7 @@ fn report(suspicion: &Suspicion) {
     // If a stop timeout will kill an actor of the cycle, that frees the others. So only that actor, the first of
     // the path, gets the error.
     let first = first.filter(|position| *position == 0 || !by_kill);
-    // While a stop waits, the child that is to start after it serves nobody. No timeout is worth that outage.
+    // While a stop waits, the child that is to start after it answers no caller. No timeout is worth that outage.
     let delays_restart = by_kill && path.iter().any(|(_, wait)| wait.what == Awaited::Begin);
     let timed = first_to_time_out(path).filter(|_| !delays_restart || first.is_none());
     let Some(first) = permit.or(timed).or(first) else {
