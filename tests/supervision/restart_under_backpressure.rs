@@ -21,6 +21,8 @@ enum Packer {
 #[actor]
 enum Picker {
     Pick(Duration),
+    /// Stops a packer, and waits for its exit.
+    Dismiss(PackerHandle),
 }
 
 #[supervisor(strategy = rest_for_one)]
@@ -68,7 +70,7 @@ struct PackerState(LedgerHandle);
 impl PackerActor for PackerState {
     async fn pack(&mut self, pause: Duration, ctx: &mut Context<Packer>) {
         ctx.system().sleep(pause).await;
-        let _ = self.0.record().timeout(Duration::from_millis(500)).await;
+        let _ = self.0.record().timeout(Duration::from_secs(30)).await;
     }
 }
 
@@ -78,6 +80,11 @@ struct PickerState(PackerHandle);
 impl PickerActor for PickerState {
     async fn pick(&mut self, pause: Duration) {
         let _ = self.0.pack(pause).await;
+    }
+
+    async fn dismiss(&mut self, packer: PackerHandle) {
+        packer.stop();
+        packer.stopped().await;
     }
 }
 
@@ -151,4 +158,20 @@ fn timeout_below_a_nested_supervisor_does_not_delay_a_restart() {
         let shop = Shop::start(system, ShopState).wait().unwrap();
         (shop.clone(), shop.ledger(), shop.line().picker())
     });
+}
+
+#[test]
+fn wait_for_an_exit_delays_a_restart_only_for_the_grace_of_a_cycle() {
+    for seed in 0..100 {
+        let sim = Sim::builder(seed).quiet().build();
+        let shop = FlatShop::start(sim.system(), ShopState).wait().unwrap();
+        let helper = Packer::spawn(sim.system(), PackerState(shop.ledger()));
+        let began = sim.system().now();
+        shop.ledger().crash().unwrap();
+        helper.pack(Duration::ZERO).try_now().unwrap();
+        shop.picker().dismiss(helper).unwrap();
+        shop.ledger().record().wait().unwrap();
+        let outage = sim.system().now() - began;
+        assert!(outage < Duration::from_secs(2), "seed {seed}: {outage:?}");
+    }
 }
