@@ -10,10 +10,9 @@ use crate::cell::remote::route::Caller;
 use crate::executor::block_on::wait;
 use crate::executor::budget::Unit;
 use crate::mailbox::refused::Refused;
-use crate::mailbox::send_waiters::SendWaiters;
 use crate::messaging::admission::{Call, has_guards};
 use crate::messaging::handle::{Handle, tell_refused};
-use crate::messaging::send::{AnyDelivery, Delivery};
+use crate::messaging::send::{AnyDelivery, Delivery, Precedence};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
 use crate::util::cold_option::ColdOption;
@@ -58,6 +57,7 @@ pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
     guards: ColdOption<Call>,
     unit: Unit,
+    precedence: Precedence,
     was_polled: bool,
 }
 
@@ -70,6 +70,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
         delivery: Delivery::new(handle, envelope),
         guards: ColdOption::NONE,
         unit: Unit::Owed,
+        precedence: Precedence::New,
         was_polled: false,
     }
 }
@@ -125,7 +126,7 @@ impl<P: Protocol> Tell<P> {
                     .or_else(|refused| self.refused(refused)),
             );
         };
-        match ready!(self.delivery.queue(cx, None)) {
+        match ready!(self.delivery.queue_in_turn(&mut self.precedence, cx)) {
             Ok(()) => Poll::Ready(Ok(())),
             Err(refused) => self.poll_refused(refused, cx),
         }
@@ -183,15 +184,8 @@ impl<P: Protocol> Future for Tell<P> {
     type Output = Result<(), TellError<P>>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let is_first_poll = !std::mem::replace(&mut self.was_polled, true);
+        self.was_polled = true;
         ready!(self.unit.poll_after_timers(cx));
-        // Otherwise one sender's loop takes all slots that were freed for the others. It only yields, and does not wait
-        // for them, because a woken sender may never be polled.
-        let room = self.delivery.handle().cell().mailbox.room.as_deref();
-        if is_first_poll && room.is_some_and(SendWaiters::has_woken_senders) {
-            cx.waker().wake_by_ref();
-            return Poll::Pending;
-        }
         if const { has_guards::<P>() } && self.guards.is_some() {
             self.poll_guarded(Some(cx))
         } else {

@@ -235,10 +235,18 @@ async fn polls_during<F: Future>(excuses_time: bool, operation: impl Fn() -> F) 
 
 /// Asserts that the actors wait for at most a quarter more polls than their twin, and one round.
 async fn assert_level<A: Future, T: Future>(actors: impl Fn() -> A, twin: impl Fn() -> T) {
+    assert_level_within(0, actors, twin).await;
+}
+
+async fn assert_level_within<A: Future, T: Future>(
+    extra: u64,
+    actors: impl Fn() -> A,
+    twin: impl Fn() -> T,
+) {
     let actors = polls_during(true, actors).await;
     let twin = polls_during(false, twin).await;
     assert!(
-        actors <= twin + twin / 4 + ROUND,
+        actors <= twin + twin / 4 + ROUND + extra,
         "actors wait for {actors} polls, and tasks for {twin}"
     );
 }
@@ -307,7 +315,8 @@ fn ask_beside_steady_senders_is_level() {
                 queue_again().await;
                 twin.ask(Request::Get).await;
             };
-            assert_level(actors, tasks).await;
+            // An await renews the budget of a task, but not the turn of an actor, which so may end once more.
+            assert_level_within(61, actors, tasks).await;
             let actors = || async { actor.pause().await.unwrap() };
             assert_level(actors, || twin.ask(Request::Pause)).await;
         }
