@@ -6,11 +6,9 @@ use futures_util::FutureExt;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use tokio::sync::oneshot;
 use zctor::prelude::*;
 
-use super::{clerk, current_thread, multi_thread, on_each_runtime};
-use crate::support::within;
+use super::{clerk, on_each_runtime};
 
 #[actor]
 enum Hog {
@@ -96,69 +94,29 @@ fn endless_tasks_do_not_starve_actors_or_their_timers() {
     });
 }
 
-#[actor(mailbox = 64)]
+#[actor(mailbox = 1)]
 enum Ballot {
-    Vote(usize),
+    Vote,
 }
 
-const VOTES: usize = 10_000;
-
-/// Lists the senders of the first [`VOTES`] votes.
-struct BallotState(Vec<usize>, Option<oneshot::Sender<Vec<usize>>>);
-
 #[handlers]
-impl BallotActor for BallotState {
-    fn vote(&mut self, sender: usize) {
-        self.0.push(sender);
-        if let Some(done) = self.1.take_if(|_| self.0.len() == VOTES) {
-            done.send(self.0.clone()).unwrap();
-        }
-    }
+impl BallotActor for HogState {
+    fn vote(&mut self) {}
 }
 
 #[tokio::test]
 async fn woken_tell_that_is_not_polled_delays_no_new_one() -> zctor::Result<()> {
     let system = System::on_tokio()?;
-    let ballot = Ballot::builder(BallotState(Vec::new(), None))
-        .mailbox(1)
-        .spawn(&system)?;
-    ballot.vote(0).await?;
-    let mut parked = [ballot.vote(1), ballot.vote(2)];
+    let ballot = Ballot::spawn(&system, HogState);
+    ballot.vote().await?;
+    let mut parked = [ballot.vote(), ballot.vote()];
     assert!(parked.iter_mut().all(|it| it.now_or_never().is_none()));
-    for sender in 3..100 {
+    for _ in 0..10 {
         system.idle().await?;
-        ballot.vote(sender).await?;
+        ballot.vote().await?;
     }
+    system.idle().await?;
+    assert_eq!(ballot.stats().handled(), 11);
     drop(parked);
     system.shutdown().await
-}
-
-#[test]
-fn sender_waits_for_only_a_few_rounds_of_a_full_mailbox() {
-    async fn votes_of(senders: usize) -> Vec<usize> {
-        let system = System::on_tokio().unwrap();
-        let (done, is_done) = oneshot::channel();
-        let ballot = Ballot::spawn(&system, BallotState(Vec::new(), Some(done)));
-        let mut tasks = tokio::task::JoinSet::new();
-        for (sender, ballot) in vec![ballot; senders].into_iter().enumerate() {
-            tasks.spawn(async move { while ballot.vote(sender).await.is_ok() {} });
-        }
-        let votes = is_done.await.unwrap();
-        tasks.shutdown().await;
-        system.shutdown().await.unwrap();
-        votes
-    }
-
-    within(60, || {
-        for (runtime, senders) in [
-            (current_thread(), 20),
-            (current_thread(), 100),
-            (multi_thread(1), 100),
-        ] {
-            let votes = runtime.block_on(runtime.spawn(votes_of(senders))).unwrap();
-            let mut gaps = (0..senders).flat_map(|it| votes.split(move |vote| *vote == it));
-            let long = gaps.find(|gap| gap.len() > 5 * (64 + senders));
-            assert_eq!(long.map(<[_]>::len), None, "with {senders} senders");
-        }
-    });
 }

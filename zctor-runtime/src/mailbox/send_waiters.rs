@@ -2,7 +2,7 @@
 
 use std::sync::Mutex;
 use std::sync::atomic::AtomicU32;
-use std::sync::atomic::Ordering::{Relaxed, SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
 use std::task::{Poll, Waker};
 
 use crate::mailbox::refused::Refused;
@@ -19,10 +19,6 @@ pub(crate) struct SendWaiters {
     /// attempt, and the actor frees a slot before it reads this. So either the attempt succeeds,
     /// or the actor wakes the sender.
     count: AtomicU32,
-    /// The senders that were woken, and have not tried again. It may be too low. Written under the lock.
-    woken: AtomicU32,
-    /// The woken senders that have tried again so far, which wraps. Written under the lock.
-    served: AtomicU32,
     /// The slots that are taken by messages which the target of a relay holds.
     pub(super) held_elsewhere: AtomicU32,
     /// The number of messages that the mailbox takes.
@@ -35,8 +31,6 @@ impl SendWaiters {
         (capacity > 0).then(|| SendWaiters {
             waiters: Mutex::default(),
             count: AtomicU32::new(0),
-            woken: AtomicU32::new(0),
-            served: AtomicU32::new(0),
             held_elsewhere: AtomicU32::new(0),
             capacity: capacity.min(MOST),
         })
@@ -53,44 +47,12 @@ impl SendWaiters {
         self.count.load(SeqCst)
     }
 
-    /// Returns true if more slots are free than senders were woken.
-    #[inline]
-    fn has_spare_slot(&self, mailbox: &MailboxState) -> bool {
-        mailbox.ordinary() + (self.woken.load(SeqCst) as usize) < self.slots()
-    }
-
-    /// Returns true if senders were woken for all free slots. A sender in the line may then wait without an attempt,
-    /// because each of those takes a slot, finds none, or passes its wake on in [`leave`](SendWaiters::leave).
-    #[inline]
-    pub(crate) fn are_slots_promised(&self, mailbox: &MailboxState) -> bool {
-        self.woken.load(Relaxed) > 0 && !self.has_spare_slot(mailbox) && !mailbox.is_closed()
-    }
-
-    pub(crate) fn served(&self) -> u32 {
-        self.served.load(Relaxed)
-    }
-
-    /// Returns true if this sender waits, and was not woken.
-    pub(crate) fn is_in_line(&self, ticket: Ticket) -> bool {
-        lock(&self.waiters).waker_mut(ticket).is_some()
-    }
-
-    fn count_served(&self) {
-        let woken = self.woken.load(Relaxed).saturating_sub(1);
-        self.woken.store(woken, Relaxed);
-        self.served.store(self.served().wrapping_add(1), Relaxed);
-    }
-
     /// Registers the waker of a sender under `ticket`. After this the sender has to try once more
     /// before it waits.
     pub(crate) fn wait(&self, ticket: &mut Option<Ticket>, waker: &Waker) {
         let waker = waker.clone();
         let mut waiters = lock(&self.waiters);
-        let has_waited = ticket.is_some();
         let replaced = waiters.register(ticket, waker);
-        if has_waited && replaced.is_none() {
-            self.count_served();
-        }
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
         drop(replaced);
@@ -115,21 +77,18 @@ impl SendWaiters {
         }
     }
 
-    /// Removes a sender. If a slot is free for which no sender was woken, the next sender is woken.
+    /// Removes a sender. If a slot is free, the next sender is woken.
     ///
     /// Even a sender whose message is queued may have used up the wake of another. It stays in the queue until it
     /// leaves, and the actor may free the same slot again before that. Or its message has needed no slot.
     pub(crate) fn leave(&self, ticket: Ticket, mailbox: &MailboxState) {
         let mut waiters = lock(&self.waiters);
         let waker = waiters.leave(ticket);
-        if waker.is_none() {
-            self.count_served();
-        }
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
         drop(waker);
-        // Otherwise the actor offers the next slot that it frees, or a woken sender the slot that it leaves.
-        if self.has_spare_slot(mailbox) {
+        // If the mailbox is full now, the actor offers the next slot that it frees.
+        if mailbox.ordinary() < self.slots() {
             self.offer();
         }
     }
@@ -146,8 +105,6 @@ impl SendWaiters {
     fn wake_first(&self) {
         let mut waiters = lock(&self.waiters);
         let first = waiters.pop();
-        let woken = self.woken.load(Relaxed) + u32::from(first.is_some());
-        self.woken.store(woken, Relaxed);
         self.count.store(waiters.len() as u32, SeqCst);
         drop(waiters);
         if let Some((_, waker)) = first {

@@ -156,69 +156,16 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
                 refused => first = Some(refused),
             }
         }
-        self.wait_for_room(first, false, deadline, cx)
+        self.wait_for_room(first, deadline, cx)
     }
-}
-
-/// The place of a tell among the senders to a bounded mailbox.
-///
-/// A new tell leaves the free slots to the senders that were woken for them, or one sender's loop would take them all.
-/// But a woken sender holds no slot, because its future may never be polled again. So the tell looks once more after a
-/// yield, and takes a slot if no woken sender has been served meanwhile.
-#[derive(Clone, Copy)]
-pub(crate) enum Precedence {
-    New,
-    /// It has given way when so many senders had been served.
-    Behind(u32),
-    Equal,
 }
 
 impl<P: Protocol> Delivery<P> {
-    /// Like [`queue`](AnyDelivery::queue), but behind the senders that have waited.
-    #[inline]
-    pub(crate) fn queue_in_turn(
-        &mut self,
-        precedence: &mut Precedence,
-        cx: &Context<'_>,
-    ) -> Poll<Result<(), Refused>> {
-        let before = std::mem::replace(precedence, Precedence::Equal);
-        if !has_promised_slots(self.handle.cell()) {
-            return self.queue(cx, None);
-        }
-        let Some(served) = self.must_give_way(before) else {
-            return self.queue(cx, None);
-        };
-        let polled = self.wait_for_room(None, true, None, cx);
-        if polled.is_pending() && matches!(before, Precedence::New) {
-            *precedence = Precedence::Behind(served);
-            cx.waker().wake_by_ref();
-        }
-        polled
-    }
-
-    /// Returns the number of served senders, if this tell has to leave the free slots to woken ones.
-    #[cold]
-    fn must_give_way(&self, precedence: Precedence) -> Option<u32> {
-        let cell = self.handle.cell();
-        let (room, envelope) = (cell.mailbox.room.as_deref()?, self.envelope.as_ref()?);
-        let (variant, served) = (&P::VARIANTS[P::kind(envelope).index()], room.served());
-        let needs_slot = !variant.is_high() && !variant.is_latest();
-        // An actor that waits for its own mailbox gets an error.
-        let may_wait = cell.overflow == Overflow::Wait && !cell.is_current();
-        let is_behind = match precedence {
-            Precedence::New => true,
-            Precedence::Behind(before) => served != before && room.is_in_line(self.wait.ticket?),
-            Precedence::Equal => false,
-        };
-        (needs_slot && may_wait && is_behind).then_some(served)
-    }
-
     /// Goes on after the `first` attempt of this poll, if there was one.
     #[cold]
     fn wait_for_room(
         &mut self,
         mut first: Option<Result<(), Refused>>,
-        gives_way: bool,
         deadline: Option<&Instant>,
         cx: &Context<'_>,
     ) -> Poll<Result<(), Refused>> {
@@ -230,10 +177,7 @@ impl<P: Protocol> Delivery<P> {
         let cell = handle.cell();
         let message = envelope.as_ref().map(|envelope| P::kind(envelope).name());
         let whom = || Arc::clone(cell) as Arc<dyn Waiter>;
-        let attempt = &mut || match gives_way && has_promised_slots(cell) {
-            true => Err(Refused::Full),
-            false => first.take().unwrap_or_else(|| deliver(cell, envelope)),
-        };
+        let attempt = &mut || first.take().unwrap_or_else(|| deliver(cell, envelope));
         wait.poll(
             &**cell,
             message.unwrap_or_default(),
@@ -252,12 +196,6 @@ impl<P: Protocol> Drop for Delivery<P> {
             self.wait.leave(&**self.handle.cell());
         }
     }
-}
-
-#[inline]
-fn has_promised_slots<P: Protocol>(cell: &Cell<P>) -> bool {
-    let room = cell.mailbox.room.as_deref();
-    room.is_some_and(|room| room.are_slots_promised(&cell.mailbox.state))
 }
 
 /// Queues the message in `slot`, and puts it back if it is refused.

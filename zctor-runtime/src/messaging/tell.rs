@@ -12,7 +12,7 @@ use crate::executor::budget::Unit;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::{Call, has_guards};
 use crate::messaging::handle::{Handle, tell_refused};
-use crate::messaging::send::{AnyDelivery, Delivery, Precedence};
+use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
 use crate::util::cold_option::ColdOption;
@@ -57,7 +57,6 @@ pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
     guards: ColdOption<Call>,
     unit: Unit,
-    precedence: Precedence,
     was_polled: bool,
 }
 
@@ -70,7 +69,6 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
         delivery: Delivery::new(handle, envelope),
         guards: ColdOption::NONE,
         unit: Unit::Owed,
-        precedence: Precedence::New,
         was_polled: false,
     }
 }
@@ -126,7 +124,7 @@ impl<P: Protocol> Tell<P> {
                     .or_else(|refused| self.refused(refused)),
             );
         };
-        match ready!(self.delivery.queue_in_turn(&mut self.precedence, cx)) {
+        match ready!(self.delivery.queue(cx, None)) {
             Ok(()) => Poll::Ready(Ok(())),
             Err(refused) => self.poll_refused(refused, cx),
         }
