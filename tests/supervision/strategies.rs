@@ -413,7 +413,7 @@ fn siblings_that_wait_for_each_other_restart_without_delay() {
         let system = executors::builder_with(3).build().unwrap();
         let shop = Shop::start(&system, Both).wait().unwrap();
         let (store, till) = (shop.store(), shop.till());
-        for ask in [true, false] {
+        for (ask, restarts) in [(true, 1), (false, 2)] {
             let (gate, asked) = (Gate::default(), Gate::default());
             store.wait(gate.clone()).wait().unwrap();
             gate.await_arrival();
@@ -431,10 +431,11 @@ fn siblings_that_wait_for_each_other_restart_without_delay() {
                 false => assert_eq!(answer, "true false"),
             }
             assert_eq!(store.get().wait().unwrap(), 7);
+            // Before the store blocks again: on tokio, the supervisor that it has woken would wait for its worker.
+            eventually("the till was restarted too", || {
+                shop.which_children()[1].restarts() == restarts
+            });
         }
-        eventually("both times the till was restarted too", || {
-            shop.which_children()[1].restarts() == 2
-        });
         system.shutdown().wait().unwrap();
     });
 }
