@@ -103,6 +103,7 @@ enum Api {
     AttachThen(Feed),
     Detach,
     Pass,
+    Hold(Answer),
     #[internal]
     Done(u32),
     #[internal]
@@ -168,6 +169,9 @@ impl ApiActor for Desk {
     fn pass(&mut self) {
         self.gate.pass();
     }
+    async fn hold(&mut self, value: Answer) {
+        value.await.unwrap();
+    }
     fn done(&mut self, value: u32) {
         let _ = self.seen.send(Seen::Done(value));
     }
@@ -213,35 +217,29 @@ fn told(tell: impl Fn() -> Result<(), TellError<Api>>) {
 
 #[test]
 fn results_arrive_in_order_of_completion() {
-    within(20, || {
-        let (_system, api, seen, gate) = desk();
-        let pending: Vec<_> = (0..5)
-            .map(|_| {
-                let (sender, receiver) = oneshot::async_channel();
-                let mut receiver = Some(receiver);
-                while let Err(error) = api.pipe(receiver.take().unwrap()) {
-                    let Api::Pipe(returned) = error.into_message() else {
-                        unreachable!()
-                    };
-                    receiver = Some(returned);
-                }
-                sender
-            })
-            .collect();
-        while api.ping().wait().is_err() {}
+    for seed in 0..20 {
+        let (sim, (seen, seeing)) = (Sim::new(seed), channel());
+        let (gate, last) = (Gate::default(), None);
+        let api = Api::spawn(sim.system(), Desk { seen, gate, last });
+        let give = |message: fn(Answer) -> Api| {
+            let (sender, receiver) = oneshot::async_channel();
+            api.tell(message(receiver)).unwrap();
+            sim.run_until_idle();
+            sender
+        };
+        let pending: Vec<_> = (0..5).map(|_| give(Api::Pipe)).collect();
         // Results arrive although the mailbox is full and the actor is busy.
-        told(|| api.pass());
-        gate.await_arrival();
-        told(|| api.tell(Api::Ping));
+        let release = give(Api::Hold);
+        api.tell(Api::Ping).unwrap();
         for (number, sender) in (0..5).zip(pending).rev() {
             sender.send(number).unwrap();
-            std::thread::sleep(Duration::from_millis(5));
+            sim.run_until_idle();
         }
-        gate.open();
-        let order: Vec<_> = seen.iter().take(5).collect();
+        release.send(0).unwrap();
+        sim.run_until_idle();
+        let order: Vec<_> = seeing.try_iter().collect();
         assert_eq!(order, [4, 3, 2, 1, 0].map(Seen::Done));
-        drop(api);
-    });
+    }
 }
 
 #[test]

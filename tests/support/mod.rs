@@ -87,7 +87,19 @@ impl Gate {
     }
 
     /// Blocks the thread until the gate is open.
+    ///
+    /// The tests that `ZCTOR_TEST_EXECUTOR` moves to tokio hold one actor with it, and expect the other workers to run
+    /// the rest. tokio keeps the last task that a worker has woken for that worker, unless it hears of the block.
     pub fn pass(&self) {
+        let has_other_workers = tokio::runtime::Handle::try_current()
+            .is_ok_and(|runtime| runtime.metrics().num_workers() > 1);
+        match has_other_workers && std::env::var_os("ZCTOR_TEST_EXECUTOR").is_some() {
+            true => tokio::task::block_in_place(|| self.block()),
+            false => self.block(),
+        }
+    }
+
+    fn block(&self) {
         let mut state = self.0.0.lock().unwrap();
         state.arrived = true;
         self.0.1.notify_all();
