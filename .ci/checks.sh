@@ -20,9 +20,10 @@ version_is_above_the_last_release() {
 
 tree_is_small() {
   local crates
-  crates=$(cargo tree -p zctor -e normal --prefix none --no-dedupe | sed 's/ (.*//' | sort -u)
+  # Those of other projects. How zctor divides its own code costs a user nothing to audit.
+  crates=$(cargo tree -p zctor -e normal --prefix none --no-dedupe | sed 's/ (.*//' | grep -v '^zctor' | sort -u)
   echo "$crates"
-  [ "$(echo "$crates" | wc -l)" -le 20 ]
+  [ "$(echo "$crates" | wc -l)" -le 17 ]
 }
 
 only_the_executors_use_threads() {
@@ -35,9 +36,8 @@ only_the_executors_use_threads() {
       echo "  in $file"
       found=1
     fi
-  done < <(find zctor-runtime/src -name '*.rs' -not -path '*/executor/threads/*' -not -path '*/testing/sim/*' \
-    -not -path '*/executor/on_tokio/*' -not -path '*/executor/browser/*' \
-    -not -path '*/executor/block_on.rs' -not -name '*_tests.rs')
+  done < <(find zctor-runtime/src layers/*/src -name '*.rs' -not -name '*_tests.rs' |
+    grep -vE '^layers/executor/src/(threads/|on_tokio/|browser/|block_on.rs)|/sim/')
   [ "$found" = 0 ]
 }
 
@@ -77,7 +77,7 @@ only_generated_code_names_private() {
   # Hand-written code uses `zctor::extend`, so that other crates can do what ours do. Exempt are the
   # macros, their expected outputs in ui-tests, the re-exports for generated code, and comments.
   ! grep -rnE '__private::|::__private|zctor_runtime::private' --include='*.rs' --exclude=private.rs \
-    --exclude-dir=target src benches examples tests zctor-*/ |
+    --exclude-dir=target src benches examples layers tests zctor-*/ |
     grep -vE '^zctor-macros/|^src/lib.rs:[0-9]+: *pub use zctor_runtime::private::\*;$|^[^:]+:[0-9]+:[[:space:]]*//'
 }
 

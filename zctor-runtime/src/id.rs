@@ -4,6 +4,8 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
+use zctor_executor::task::Owner;
+
 /// The ID of an actor: a number that is unique within its system, and is never reused.
 ///
 /// ```
@@ -27,6 +29,15 @@ impl ActorId {
 
     pub(crate) fn new(number: u64) -> ActorId {
         ActorId(number)
+    }
+
+    pub(crate) fn of(owner: Owner) -> ActorId {
+        ActorId(owner.0)
+    }
+
+    /// Returns the number by which the executor knows the actor's tasks.
+    pub(crate) fn owner(self) -> Owner {
+        Owner(self.0)
     }
 
     /// Returns the id with this number, the inverse of [`get`](ActorId::get). The result need not

@@ -31,6 +31,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll, Waker, ready};
 
 use async_task::{ScheduleInfo, WithInfo};
+use zctor_executor::hosted::{BoxedFuture, Host};
+use zctor_executor::load;
+use zctor_executor::task::TaskTag;
 
 use crate::actor::events::work::AbortedWork;
 use crate::actor::failed_handler::{end_without_start, is_start_cut_short};
@@ -42,9 +45,6 @@ use crate::children::queue::Cost;
 use crate::children::stop::StopChildren;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
-use crate::executor::hosted::{BoxedFuture, Host};
-use crate::executor::load;
-use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, ExitKind, ExitReason, Place};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
@@ -91,7 +91,7 @@ pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
         actor: Arc::clone(&actor),
         state: State::Running(first),
     };
-    let tag = TaskTag::of(core.id, core.is_dedicated());
+    let tag = TaskTag::of(core.id.owner(), core.is_dedicated());
     if let Some(host) = executor.host(tag) {
         return start_hosted(core, host, tag, task);
     }

@@ -8,14 +8,15 @@ use std::sync::atomic::Ordering::AcqRel;
 use std::task::Waker;
 use std::time::Duration;
 
+use zctor_executor::in_real_time;
+use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+
 use crate::cell::Cell;
 use crate::cell::core::Core;
 use crate::cell::flags::{ENDING, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN};
 use crate::cell::supervised::parent_link::ParentLink;
 use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
-use crate::executor::in_real_time;
-use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::exit::ExitReason;
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;

@@ -8,6 +8,8 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use zctor_executor::Executor;
+
 use crate::cell::monitored::watchers::Watchers;
 use crate::cell::observed::inspection::Inspection;
 use crate::cell::options::batches::AnyBatches;
@@ -19,7 +21,6 @@ use crate::children::spawned::SpawnedChildren;
 use crate::children::table::ChildTable;
 use crate::deadlock::Waits;
 use crate::deadlock::tracker;
-use crate::executor::Executor;
 use crate::exit::ExitReason;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::signals::Arrivals;

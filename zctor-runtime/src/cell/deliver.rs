@@ -11,14 +11,14 @@ use crate::cell::ends::MessageEnd;
 #[cfg(feature = "tracing")]
 use crate::cell::observed::traces::take_trace;
 use crate::cell::remote::route_calls::Mark;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::metrics::sent::Run;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, is_high, is_unawaited};
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 #[cfg(feature = "tracing")]
 use crate::trace::scope::Sender;
 use crate::util::catch_panic;

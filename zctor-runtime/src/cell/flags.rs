@@ -100,7 +100,11 @@ impl Core {
         if !self.is_dedicated() {
             return Ok(());
         }
-        let started = self.system.executor.start_dedicated(&self.label());
+        let label = self.label();
+        let name = label
+            .name()
+            .map_or_else(|| label.to_string(), str::to_owned);
+        let started = self.system.executor.start_dedicated(self.id.owner(), &name);
         started.map_err(|error| {
             self.system.registry.remove(self.id, self.name());
             NotRegistered::NoThread(error)
@@ -110,7 +114,7 @@ impl Core {
     /// Ends the thread of its own, if it has one.
     pub(crate) fn end_thread(&self) {
         if self.is_dedicated() {
-            self.system.executor.end_dedicated(self.id);
+            self.system.executor.end_dedicated(self.id.owner());
         }
     }
 

@@ -9,12 +9,12 @@ use crate::cell::ends::MessageEnd;
 #[cfg(feature = "extend")]
 use crate::cell::on_demand::demand::{Demand, Entry};
 use crate::cell::remote::route::Proxy;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::mailbox::Lane;
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 #[cfg(feature = "tracing")]
 use crate::trace::scope::Sender;
 use crate::util::catch_panic;

@@ -6,11 +6,11 @@ use std::sync::atomic::Ordering::AcqRel;
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
 use crate::cell::monitored::watchers::Scope;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, NotRegistered};
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 use crate::util::lock::lock;
 
 impl Core {

@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex};
 
 use crate::child_name::ChildName;
 use crate::deadlock::cycle::WaitCycle;
-use crate::executor::block_on::WaitInHandler;
 use crate::exit::ExitReason;
 use crate::exit::brief::Brief;
 use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
+use crate::tasks::wait::WaitInHandler;
 use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
 

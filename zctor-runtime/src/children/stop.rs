@@ -9,12 +9,13 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use zctor_executor::Executor;
+use zctor_executor::deadline::Deadline;
+
 use crate::children::options::Patience;
 use crate::children::spec::LIMIT;
 use crate::children::wait_node::plan_key;
 use crate::deadlock::Waiter;
-use crate::executor::Executor;
-use crate::executor::deadline::Deadline;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;

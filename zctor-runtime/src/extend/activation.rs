@@ -8,6 +8,8 @@ use std::sync::atomic::Ordering::{AcqRel, Relaxed, Release, SeqCst};
 use std::task::Poll;
 use std::time::Duration;
 
+use zctor_executor::deadline::Deadline;
+
 use crate::actor::behavior::{Behavior, HookFuture, Plain};
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
@@ -18,8 +20,6 @@ use crate::actor::task;
 use crate::cell::holder::Holder;
 use crate::cell::on_demand::demand::{ASKED, AWAKE, AnyActivator, IDLE, Parked};
 use crate::cell::{Cell, Core};
-use crate::executor::ask_depth;
-use crate::executor::deadline::Deadline;
 use crate::exit::{Exit, ExitReason, Place};
 use crate::extend::handler::{Custom, Handler};
 use crate::extend::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
@@ -28,6 +28,7 @@ use crate::mailbox::refused::Refused;
 use crate::protocol::Protocol;
 use crate::system::key_set::KeySet;
 use crate::system::registry::AnyActor;
+use crate::tasks::ask_depth;
 use crate::util::catch_panic;
 
 const ONE_PROTOCOL: &str = "an actor and its activator have one protocol";

@@ -11,8 +11,6 @@ use crate::actor::handler::{HandledBy, dispatch};
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::cell::remote::role::{EntryValues, Role};
-#[cfg(feature = "test")]
-use crate::executor::message_hooks::{self, Replicated};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::Actor;
 use crate::extend::remote::sim_trace::is_internal;
@@ -24,6 +22,8 @@ use crate::protocol::Kind;
 use crate::protocol::Protocol;
 use crate::system::System;
 use crate::system::inner::SystemInner;
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks::{self, Replicated};
 use crate::trace::scoped;
 use crate::util::lock::lock;
 

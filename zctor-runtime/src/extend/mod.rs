@@ -130,8 +130,6 @@ pub use crate::actor::kinds::shared_call::{SharedArguments, SharedHandler};
 #[doc(hidden)]
 pub use crate::cell::remote::role::DirectCall;
 pub use crate::cell::remote::route_calls::{Caller, Command};
-#[doc(hidden)]
-pub use crate::executor::blocking_work::BlockingWork;
 pub use crate::extend::applier::Applier;
 pub use crate::extend::context::{data, direct_call, effects, set_effects};
 pub use crate::extend::envelope::{
@@ -157,3 +155,5 @@ pub use crate::system::key_set::{KeySet, Spawner};
 pub use crate::system::log_entry::LogEntry;
 pub use crate::system::phases::{ShutdownHook, ShutdownPhase};
 pub use crate::system::services::ReservedName;
+#[doc(hidden)]
+pub use crate::tasks::blocking_work::BlockingWork;

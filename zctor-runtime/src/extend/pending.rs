@@ -7,9 +7,10 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::executor::block_on::{WaitInHandler, wait};
-use crate::executor::budget::Unit;
+use zctor_executor::budget::Unit;
+
 use crate::system::System;
+use crate::tasks::wait::{WaitInHandler, wait};
 
 /// The future of a call on a service, such as a cluster or a replica. It does nothing until you
 /// await it or call [`wait`](Pending::wait).

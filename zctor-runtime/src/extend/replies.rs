@@ -6,7 +6,8 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
-use crate::executor::deadline::Deadline;
+use zctor_executor::deadline::Deadline;
+
 use crate::exit::crash::truncate;
 use crate::exit::{Crash, ExitReason};
 use crate::extend::remote::actor::Actor;

@@ -10,7 +10,8 @@ use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
-use crate::executor::Executor;
+use zctor_executor::Executor;
+
 use crate::lifecycle::event::{Event, EventKind, Source};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::event_queue::{EventQueue, counted};

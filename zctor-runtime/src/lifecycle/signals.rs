@@ -3,7 +3,8 @@
 use std::any::Any;
 use std::sync::Mutex;
 
-use crate::executor::timer_queue::TimerId;
+use zctor_executor::timer_queue::TimerId;
+
 use crate::exit::Exit;
 use crate::util::lock::lock;
 use crate::util::ordered_map::{Key, Rank};

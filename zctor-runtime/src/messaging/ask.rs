@@ -9,12 +9,11 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
+use zctor_executor::budget::Delayed;
+
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::deadlock::tracker;
-use crate::executor::background::spawn_detached;
-use crate::executor::block_on::wait;
-use crate::executor::budget::Delayed;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::{Guard, has_guards};
 use crate::messaging::ask_error::AskError;
@@ -29,6 +28,8 @@ use crate::request::Request;
 use crate::system::forward_order::Parties;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown::losses::Loss;
+use crate::tasks::background::spawn_detached;
+use crate::tasks::wait::wait;
 use crate::util::cold_option::ColdOption;
 
 /// A future that sends a message and waits for its reply. The handle's method for a variant with

@@ -12,7 +12,8 @@
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 
-use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+
 use crate::id::ActorLabel;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::details::Details;

@@ -8,11 +8,12 @@ use std::fmt;
 use std::sync::Arc;
 use std::task::{self, Poll, Waker};
 
+use zctor_executor::ticker;
+
 use crate::cell::ending::Ended;
 use crate::cell::options::open_reply::{OpenReply, WaitingForward};
 use crate::deadlock::HandedOver;
 use crate::deadlock::tracker;
-use crate::executor::ticker;
 use crate::exit::ExitReason;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::failure::Failure;

@@ -5,12 +5,13 @@ use std::sync::{Arc, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
+use zctor_executor::deadline::{Deadline, Expiry};
+
 use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
 use crate::deadlock::{HandedOver, Waiter};
-use crate::executor::deadline::{Deadline, Expiry};
 use crate::exit::crash::Crash;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::mailbox::refused::Refused;

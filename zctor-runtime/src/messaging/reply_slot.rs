@@ -494,7 +494,7 @@ mod tests {
             if number % 3 > 0 {
                 let callers = (number % 3 == 1).then_some(&callers);
                 let mut value = poll_fn(|cx| receiver.poll(callers, cx));
-                let value = crate::executor::block_on::wait(&mut value);
+                let value = crate::tasks::wait::wait(&mut value);
                 assert_eq!(value, Ok(Some(number)));
             }
         }

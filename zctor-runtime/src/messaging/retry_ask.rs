@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use crate::executor::Executor;
-use crate::executor::block_on::wait;
-use crate::executor::deadline::Deadline;
+use zctor_executor::Executor;
+use zctor_executor::deadline::Deadline;
+
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask::{Ask, Sent};
 use crate::messaging::ask_error::AskError;
@@ -21,6 +21,7 @@ use crate::messaging::retry_delay::Delay;
 use crate::protocol::Protocol;
 use crate::request::Request;
 use crate::resilience::retry::Retry;
+use crate::tasks::wait::wait;
 use crate::util::platform::Instant;
 
 /// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to

@@ -4,8 +4,9 @@
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use zctor_executor::deadline::Deadline;
+
 use crate::cell::Cell;
-use crate::executor::deadline::Deadline;
 use crate::protocol::Protocol;
 use crate::util::wait_queue::Ticket;
 

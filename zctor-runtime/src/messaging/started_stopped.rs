@@ -6,16 +6,17 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
+use zctor_executor::budget::Unit;
+
 use crate::cell::Cell;
 use crate::deadlock::cycle::{Awaited, WaitCycle};
 use crate::deadlock::tracker::Note;
-use crate::executor::block_on::{WaitInHandler, wait};
-use crate::executor::budget::Unit;
 use crate::exit::brief::Brief;
 use crate::exit::{Crash, ExitReason};
 use crate::id::ActorLabel;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
+use crate::tasks::wait::{WaitInHandler, wait};
 use crate::util::wait_queue::Ticket;
 
 /// A position among the tasks that wait for an actor's start or end.

@@ -8,8 +8,9 @@
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use crate::executor::Executor;
-use crate::executor::deadline::Deadline;
+use zctor_executor::Executor;
+use zctor_executor::deadline::Deadline;
+
 use crate::system::callers::Listing;
 use crate::util::platform::Instant;
 

@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::task::Wake;
 use std::time::Duration;
 
-use crate::executor::coarse_clock::{CoarseClock, STOPPED};
+use zctor_executor::coarse_clock::{CoarseClock, STOPPED};
+
 use crate::metrics::handled::HandledCounts;
 use crate::metrics::protocol::{Countdown, ProtocolMeter};
 use crate::metrics::sent::Run;

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::executor::Executor;
-use crate::executor::coarse_clock::{CoarseClock, nanos};
+use zctor_executor::Executor;
+use zctor_executor::coarse_clock::{CoarseClock, nanos};
+
 use crate::util::platform::Instant;
 
 #[derive(Clone)]

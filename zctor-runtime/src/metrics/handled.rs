@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::executor::load::worker_index;
+use zctor_executor::load::worker_index;
+
 use crate::metrics::next_sample;
 
 /// The number of unused counters that keep two rows in different cache lines.

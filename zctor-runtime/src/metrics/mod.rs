@@ -8,7 +8,7 @@
 //!
 //! - with weight 1 if that is decided before it begins: among the first 64 of its variant, or the
 //!   64 after a slow one; in a watched actor; and while the
-//!   [coarse clock](crate::executor::coarse_clock) is stopped, as it is in an idle system, in exact
+//!   [coarse clock](zctor_executor::coarse_clock) is stopped, as it is in an idle system, in exact
 //!   mode and in virtual time;
 //! - with weight 1 if it turns out to be slow;
 //! - else one in 64, with weight 64. At a high rate waits are sampled less often: see `sent.rs`.

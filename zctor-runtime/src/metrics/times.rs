@@ -6,8 +6,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::executor::coarse_clock::nanos;
-use crate::executor::load::worker_index;
+use zctor_executor::coarse_clock::nanos;
+use zctor_executor::load::worker_index;
+
 use crate::util::lock::{SpinMutex, spin_lock};
 use crate::util::nanos::duration_from_nanos;
 

@@ -10,7 +10,8 @@ use std::sync::{Arc, Mutex, Once, Weak};
 use std::time::Duration;
 use std::{fmt, thread};
 
-use crate::executor::Executor;
+use zctor_executor::Executor;
+
 use crate::exit::crash::{PanicSite, keep_site};
 use crate::system::System;
 use crate::util::lock::lock;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::executor::load::WorkerMetrics;
+use zctor_executor::load::WorkerMetrics;
+
 use crate::metrics::Metrics;
 use crate::metrics::protocol::{MessageMetrics, ProtocolMetrics};
 use crate::metrics::times::Times;

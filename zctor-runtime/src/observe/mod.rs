@@ -17,7 +17,6 @@ mod state;
 mod watch;
 
 pub use crate::cell::observed::inspection::{StateError, StateText};
-pub use crate::executor::load::WorkerMetrics;
 pub use crate::lifecycle::event_kinds::EventKinds;
 pub use crate::metrics::actor::{ActorMetrics, InHand};
 pub use crate::metrics::failures::{FailureKind, Failures, LastError};
@@ -38,3 +37,4 @@ pub use crate::observe::state::StateRequest;
 pub use crate::observe::watch::Watch;
 pub use crate::system::roots::FailedRoot;
 pub use crate::trace::records::{Flow, FlowCounts, Followed, Step};
+pub use zctor_executor::load::WorkerMetrics;

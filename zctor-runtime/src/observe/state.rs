@@ -7,9 +7,9 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use crate::cell::observed::inspection::{StateError, StateResult, StateText};
-use crate::executor::block_on::wait;
 use crate::id::ActorId;
 use crate::system::System;
+use crate::tasks::wait::wait;
 
 impl System {
     /// Asks an actor with `#[handlers(inspect)]` for its state as text, truncated at 64 KiB.

@@ -4,7 +4,8 @@ use std::fmt;
 use std::sync::atomic::AtomicU8;
 use std::sync::atomic::Ordering::{Acquire, Release};
 
-use crate::executor::deadline::Expiry;
+use zctor_executor::deadline::Expiry;
+
 use crate::request::Request;
 use crate::util::lock::{SpinMutex, spin_lock};
 

@@ -6,7 +6,8 @@
 use std::any::TypeId;
 use std::sync::{Arc, Mutex};
 
-use crate::executor::Executor;
+use zctor_executor::Executor;
+
 use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::breaker::settings::BreakerSettings;
 use crate::resilience::rate::Rate;

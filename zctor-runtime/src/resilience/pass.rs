@@ -12,8 +12,9 @@ use std::sync::Arc;
 use std::task::Waker;
 use std::time::Duration;
 
-use crate::executor::Executor;
-use crate::executor::timer_queue::TimerId;
+use zctor_executor::Executor;
+use zctor_executor::timer_queue::TimerId;
+
 use crate::resilience::breaker::machine::{Admitted, LastRuns, Outcome, Queue};
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::breaker::{CircuitBreaker, OpenWatch};

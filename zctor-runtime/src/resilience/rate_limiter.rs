@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use crate::executor::Executor;
-use crate::executor::budget::Unit;
-use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+use zctor_executor::Executor;
+use zctor_executor::budget::Unit;
+use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+
 use crate::resilience::line::{Line, OPEN_LANE};
 use crate::resilience::rate::Rate;
 use crate::resilience::token_bucket::{Bucket, Nanos};

@@ -7,6 +7,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
+use zctor_executor::timer_queue::TimerId;
+
 use crate::actor::task;
 use crate::cell::Core;
 use crate::child_name::ChildName;
@@ -19,7 +21,6 @@ use crate::children::record::{Key, StateOrigin};
 use crate::children::spec::POOL_SIZES;
 use crate::children::stop::{Next, StopChildren};
 use crate::deadlock::tracker;
-use crate::executor::timer_queue::TimerId;
 use crate::exit::{Cause, Crash, ExitReason, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::id::ActorLabel;

@@ -18,6 +18,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::vec;
 
+use zctor_executor::deadline::Deadline;
+use zctor_executor::timer_queue::TimerId;
+
 use crate::cell::Core;
 use crate::cell::supervised::parent_link::StartPhase;
 use crate::children::factory::Factories;
@@ -29,8 +32,6 @@ use crate::children::wait_node::{PlanNode, plan_key};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::detector::search;
 use crate::deadlock::{Wait, Waiter};
-use crate::executor::deadline::Deadline;
-use crate::executor::timer_queue::TimerId;
 use crate::exit::{ExitReason, Fate};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;

@@ -6,6 +6,8 @@ use std::pin::Pin;
 use std::sync::{Arc, Weak};
 use std::task::{self, Poll};
 
+use zctor_executor::budget::Unit;
+
 use crate::cell::Cell;
 use crate::child_name::ChildName;
 use crate::children::error::ChildError;
@@ -14,13 +16,12 @@ use crate::children::table::ChildTable;
 use crate::children::wait_node::PlanNode;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
-use crate::executor::block_on::wait;
-use crate::executor::budget::Unit;
 use crate::id::ActorLabel;
 use crate::messaging::handle::Handle;
 use crate::metrics::failures::FailureKind;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
+use crate::tasks::wait::wait;
 use crate::util::catch_panic;
 
 /// A request, and the child that it is for.

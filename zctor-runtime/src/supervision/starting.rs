@@ -4,11 +4,11 @@ use std::fmt;
 use std::pin::Pin;
 use std::task::{self, Poll};
 
-use crate::executor::block_on::wait;
 use crate::messaging::handle::Handle;
 use crate::messaging::started_stopped::{StartError, Started};
 use crate::protocol::Protocol;
 use crate::system::System;
+use crate::tasks::wait::wait;
 
 /// The start of a supervisor and all its children: see
 /// [`Supervisor::start`](crate::Supervisor::start).

@@ -5,11 +5,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use crate::executor::Executor;
-use crate::executor::block_on::{WaitInHandler, wait};
-use crate::executor::budget::Unit;
+use zctor_executor::Executor;
+use zctor_executor::budget::Unit;
+
 use crate::exit::Cause;
 use crate::system::watchers::BlockingJob;
+use crate::tasks::wait::{WaitInHandler, wait};
 use crate::util::catch_panic::{self, Contained};
 use crate::util::platform::IN_BROWSER;
 
@@ -46,7 +47,7 @@ impl<T: Send + 'static> Blocking<T> {
         // Work that cannot be begun is dropped by the caller or at a shutdown.
         let work = Contained::new(work);
         #[cfg(feature = "extend")]
-        let token = crate::executor::blocking_work::token();
+        let token = crate::tasks::blocking_work::token();
         let run = move || {
             let result =
                 catch_unwind(AssertUnwindSafe(work.into_inner())).map_err(Cause::take_text);

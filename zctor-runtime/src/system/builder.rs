@@ -4,10 +4,11 @@ use std::sync::{Arc, Weak};
 use std::thread::available_parallelism;
 use std::time::Duration;
 
-use crate::executor::load::Measuring;
-use crate::executor::threads::{self, ManualClock, StallLimits, WorkerThreads};
-use crate::executor::tokio_context::TokioContext;
-use crate::executor::{Executor, StallHandler};
+use zctor_executor::load::Measuring;
+use zctor_executor::threads::{self, ManualClock, StallLimits, WorkerThreads};
+use zctor_executor::tokio_context::TokioContext;
+use zctor_executor::{Executor, StallHandler};
+
 use crate::failure::Failure;
 use crate::metrics::Metrics;
 use crate::system::inner::{DEFAULT_GRACE, SystemInner};
@@ -258,7 +259,7 @@ impl SystemBuilder {
         // A test clock needs threads, so it fails below.
         #[cfg(all(target_family = "wasm", target_os = "unknown"))]
         if self.clock.is_none() {
-            return Ok(crate::executor::browser::start());
+            return Ok(zctor_executor::browser::start());
         }
         let measuring = Measuring {
             load: self.metrics != Metrics::Off,
@@ -278,7 +279,7 @@ impl SystemBuilder {
             _ if self.on_tokio => {
                 let host = self.host()?;
                 let own = start(TokioContext::of_host(name, host.clone()))?;
-                return crate::executor::on_tokio::start(&host, own).ok_or_else(|| {
+                return zctor_executor::on_tokio::start(&host, own).ok_or_else(|| {
                     Failure::msg(format!(
                         "the tokio runtime for the system `{name}` has shut down"
                     ))

@@ -15,14 +15,16 @@ use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::sync::{Arc, Mutex, Weak};
 use std::task::Waker;
 
-use crate::executor::Executor;
-use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+use zctor_executor::Executor;
+use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, lock, spin_lock};
 use crate::util::ordered_map::OrderedMap;
 use crate::util::platform::Instant;
 
-type WakerCell = SpinMutex<Caller>;
+#[derive(Default)]
+struct WakerCell(SpinMutex<Caller>);
 
 #[derive(Default)]
 struct Caller {
@@ -33,7 +35,7 @@ struct Caller {
 
 impl TimerTarget for WakerCell {
     fn timer_fired(&self, _: TimerId) {
-        let caller = std::mem::take(&mut *spin_lock(self));
+        let caller = std::mem::take(&mut *spin_lock(&self.0));
         caller.waker.into_iter().for_each(Waker::wake);
     }
 }
@@ -55,7 +57,9 @@ impl Callers {
     /// Wakes all callers that wait. Those that go on waiting leave their wakers again.
     pub(crate) fn wake_all(&self) {
         self.were_woken.store(true, Release);
-        let wakers = lock(&self.cells).all.pick(|it| spin_lock(it).waker.take());
+        let wakers = lock(&self.cells)
+            .all
+            .pick(|it| spin_lock(&it.0).waker.take());
         catch_panic::wake_all(wakers);
     }
 
@@ -118,7 +122,7 @@ impl Listing {
         }
         // Cloned and dropped without the lock.
         let mut waker = Some(waker.clone());
-        let mut cell = spin_lock(&self.waker);
+        let mut cell = spin_lock(&self.waker.0);
         let waits = waits();
         if waits {
             std::mem::swap(&mut cell.waker, &mut waker);
@@ -129,13 +133,13 @@ impl Listing {
 
     #[inline]
     pub(crate) fn take(&self) -> Option<Waker> {
-        spin_lock(&self.waker).waker.take()
+        spin_lock(&self.waker.0).waker.take()
     }
 
     /// Returns true if the alarm wakes the caller at `deadline` or earlier.
     #[inline]
     pub(crate) fn has_alarm_by(&self, deadline: Instant) -> bool {
-        spin_lock(&self.waker)
+        spin_lock(&self.waker.0)
             .alarm
             .is_some_and(|at| at <= deadline)
     }
@@ -144,7 +148,7 @@ impl Listing {
     #[cold]
     pub(crate) fn set_alarm(&self, at: Instant, executor: &Arc<dyn Executor>) {
         // Noted first, because the timer may fire immediately.
-        spin_lock(&self.waker).alarm = Some(at);
+        spin_lock(&self.waker.0).alarm = Some(at);
         let id = executor.set_timer(at, TimerAction::Notify(Arc::clone(&self.waker) as _));
         let alarm = Alarm {
             timer: id,
@@ -168,7 +172,7 @@ impl Listing {
             key,
             alarm: None,
         }));
-        spin_lock(&self.waker).alarm = None;
+        spin_lock(&self.waker.0).alarm = None;
         self.list.store(Arc::as_ptr(callers).addr(), Relaxed);
     }
 }

@@ -7,10 +7,10 @@ use std::task::{Context, Poll};
 use std::time::{Duration, SystemTime};
 
 use pin_project_lite::pin_project;
+use zctor_executor::budget::Unit;
+use zctor_executor::deadline::Deadline;
 
 use crate::deadlock::tracker;
-use crate::executor::budget::Unit;
-use crate::executor::deadline::Deadline;
 use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::rate::{InvalidRate, Rate};

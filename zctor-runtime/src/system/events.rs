@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use futures_core::Stream;
+use zctor_executor::budget::Unit;
 
-use crate::executor::block_on::{WaitInHandler, wait};
-use crate::executor::budget::Unit;
 use crate::lifecycle::event::Event;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::event_log::{EventLog, ReaderId};
+use crate::tasks::wait::{WaitInHandler, wait};
 
 /// The number of events that are kept for a reader unless it sets another.
 const CAPACITY: usize = 1024;

@@ -8,8 +8,9 @@ use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::executor::Executor;
-use crate::executor::deadline::Deadline;
+use zctor_executor::Executor;
+use zctor_executor::deadline::Deadline;
+
 use crate::exit::ExitReason;
 use crate::lifecycle::state::Stage;
 use crate::util::platform::Instant;

@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::time::Duration;
 
 use crossbeam_utils::CachePadded;
+use zctor_executor::Executor;
+use zctor_executor::ticker::Ticker;
 
-use crate::executor::Executor;
-use crate::executor::ticker::Ticker;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
 use crate::lifecycle::state::Stage;
@@ -68,6 +68,8 @@ pub(crate) struct SystemInner {
     pub(crate) phases: Arc<Phases>,
     pub(crate) events: Arc<EventLog>,
     pub(crate) meter: Option<SystemMeter>,
+    #[cfg(feature = "test")]
+    pub(crate) hooks: Arc<dyn crate::tasks::message_hooks::MessageHooks>,
     pub(crate) topics: Arc<Names>,
     pub(crate) tasks: Arc<Tasks>,
     pub(crate) callers: Arc<Callers>,
@@ -121,6 +123,8 @@ impl SystemInner {
             registry: CachePadded::default(),
             ending: CachePadded::default(),
             meter: None,
+            #[cfg(feature = "test")]
+            hooks: Arc::new(crate::tasks::message_hooks::NoHooks),
             topics: Arc::default(),
             tasks: Arc::default(),
             callers: Arc::default(),

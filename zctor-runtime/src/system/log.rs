@@ -10,9 +10,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::executor::threads::Outlet;
-use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
-use crate::executor::{Executor, Job, in_real_time, write_report};
+use zctor_executor::threads::Outlet;
+use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+use zctor_executor::{Executor, Job, in_real_time, write_report};
+
 use crate::system::log_entry::{Level, LogEntry, printable};
 use crate::util::catch_panic;
 use crate::util::in_full::in_full;

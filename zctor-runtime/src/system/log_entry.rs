@@ -109,7 +109,7 @@ impl LogEntry<'_> {
     }
 
     /// Returns a job that gives the event to this thread's subscriber.
-    pub(crate) fn event(&self, system: &std::sync::Arc<str>, text: String) -> crate::executor::Job {
+    pub(crate) fn event(&self, system: &std::sync::Arc<str>, text: String) -> zctor_executor::Job {
         let subscriber = tracing::dispatcher::get_default(Clone::clone);
         let (system, level, kind, left_out) =
             (system.clone(), self.level, self.kind, self.left_out);

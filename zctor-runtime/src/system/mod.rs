@@ -43,7 +43,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::executor::Executor;
+use zctor_executor::Executor;
+
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::actor_list::{ActorInfo, Actors};
 use crate::system::blocking::Blocking;

@@ -1,7 +1,7 @@
 //! The phases of a shutdown, and the hooks by which services take part in them.
 //!
 //! A *service* is what actors need in order to work: a client of a replicated actor, a replica, the
-//! node of a cluster. Its tasks run on the executor [for services](crate::executor::Executor::for_services).
+//! node of a cluster. Its tasks run on the executor [for services](zctor_executor::Executor::for_services).
 //! It keeps a [`ShutdownHook`], waits until that is due, finishes its work and drops the hook.
 
 use std::collections::BTreeMap;

@@ -3,24 +3,25 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::executor::background::spawn_detached;
-use crate::executor::task::TaskTag;
-use crate::executor::{Replacement, StallHandler};
+use zctor_executor::task::{Owner, TaskTag};
+use zctor_executor::{Replacement, StallHandler};
+
 use crate::id::ActorId;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::system::registry::AnyActor;
+use crate::tasks::background::spawn_detached;
 
 impl StallHandler for SystemInner {
-    fn is_killed(&self, actor: ActorId) -> bool {
-        let actor = self.registry.find(actor);
+    fn is_killed(&self, actor: Owner) -> bool {
+        let actor = self.registry.find(ActorId::of(actor));
         // The next activation of an on-demand actor must not run beside the blocked one.
         let may_give_up = |actor: &dyn AnyActor| !actor.is_on_demand() || actor.is_final();
         actor.is_some_and(|actor| actor.is_killed() && may_give_up(&*actor))
     }
 
-    fn abandon(&self, actor: ActorId) {
-        let Some(actor) = self.registry.find(actor) else {
+    fn abandon(&self, actor: Owner) {
+        let Some(actor) = self.registry.find(ActorId::of(actor)) else {
             return;
         };
         if self.must_report() {
@@ -36,9 +37,8 @@ impl StallHandler for SystemInner {
         spawn_detached(Arc::clone(&self.services), async move { actor.give_up() });
     }
 
-    #[cfg(any(feature = "test", all(target_family = "wasm", target_os = "unknown")))]
     fn describe(&self, task: TaskTag) -> Option<String> {
-        let actor = self.registry.find(task.owner()?)?;
+        let actor = self.registry.find(ActorId::of(task.owner()?))?;
         Some(match task.actor() {
             Some(_) => describe(&*actor),
             None => format!("background work of actor {}", actor.label()),
@@ -46,7 +46,9 @@ impl StallHandler for SystemInner {
     }
 
     fn thread_blocked(&self, task: TaskTag, so_long: Duration, relief: &Replacement) {
-        let actor = task.actor().and_then(|actor| self.registry.find(actor));
+        let actor = task
+            .actor()
+            .and_then(|actor| self.registry.find(ActorId::of(actor)));
         if let Some(actor) = &actor {
             actor.record_blocked(so_long);
         }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
-use crate::executor::Executor;
-use crate::executor::background::{self, BackgroundTask};
-use crate::executor::task::TaskTag;
+use zctor_executor::Executor;
+use zctor_executor::background::{self, BackgroundTask};
+use zctor_executor::task::TaskTag;
+
 use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
 

@@ -4,9 +4,10 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::executor::block_on::on_actor_thread;
-use crate::executor::test_waits::waits_are_observed;
-use crate::executor::threads::{FURTHEST, ManualClock, SETTLE_LIMIT};
+use zctor_executor::block_on::on_actor_thread;
+use zctor_executor::test_waits::waits_are_observed;
+use zctor_executor::threads::{FURTHEST, ManualClock, SETTLE_LIMIT};
+
 use crate::system::builder::SystemBuilder;
 use crate::util::platform::Instant;
 
@@ -85,7 +86,7 @@ impl TestClock {
     /// Creates a clock that starts at the current real time, and stands still until you move it.
     #[must_use]
     pub fn new() -> TestClock {
-        TestClock(Arc::new(ManualClock::new()))
+        TestClock(Arc::new(ManualClock::starting_now()))
     }
 
     /// Returns the current time of the clock.

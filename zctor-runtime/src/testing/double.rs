@@ -7,16 +7,17 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use zctor_executor::deadline::Deadline;
+use zctor_executor::in_real_time;
+
 use crate::actor::handler::HandledBy;
 use crate::actor::message_loop::boxed;
 use crate::actor::spawning::child::Child;
 use crate::actor::spawning::launch::spawn;
-use crate::executor::block_on::wait_unless_worker;
-use crate::executor::deadline::Deadline;
-use crate::executor::in_real_time;
 use crate::messaging::handle::Handle;
 use crate::protocol::{Kind, Protocol};
 use crate::system::System;
+use crate::tasks::wait::wait_unless_worker;
 use crate::testing::double_script::{Script, Scripts};
 use crate::testing::waitable::{LIMIT, TimedWait, Waitable, block_on_check};
 use crate::util::catch_panic;

@@ -7,14 +7,15 @@ use std::sync::Arc;
 use std::task::{Context as Cx, Poll, Waker};
 use std::time::Duration;
 
+use zctor_executor::Executor as _;
+use zctor_executor::block_on::as_worker;
+
 use crate::actor::context::Context;
 use crate::actor::events::timer_name::AnyTimerName;
 use crate::actor::handler::{HandledBy, dispatch};
 use crate::cell::Cell;
 #[cfg(feature = "extend")]
 use crate::cell::remote::role::{DirectCall, Role};
-use crate::executor::Executor as _;
-use crate::executor::block_on::as_worker;
 use crate::exit::ExitReason;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::messaging::handle::Handle;
@@ -44,7 +45,8 @@ impl<P: Protocol> HandlerHarness<P> {
     pub(crate) fn new(given: Vec<Arc<dyn Any + Send + Sync>>) -> HandlerHarness<P> {
         // With seed 0, so that handlers draw the same random numbers each time.
         let executor = SimExecutor::new(Setup::default());
-        let system = SystemInner::new("test", Arc::clone(&executor) as _, DEFAULT_LIMIT, true);
+        let mut system = SystemInner::new("test", Arc::clone(&executor) as _, DEFAULT_LIMIT, true);
+        system.hooks = Arc::clone(&executor) as _;
         let system = Arc::new(system);
         let cell = Cell::<P>::new(system, None, P::MAILBOX);
         #[cfg(feature = "extend")]

@@ -5,7 +5,8 @@ use std::ops::Deref;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use crate::executor::block_on::{on_actor_thread, poll_until};
+use zctor_executor::block_on::{on_actor_thread, poll_until};
+
 use crate::exit::Crash;
 use crate::failure::Failure;
 use crate::id::ActorLabel;

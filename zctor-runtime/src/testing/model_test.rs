@@ -8,11 +8,11 @@ use proptest::arbitrary::Arbitrary;
 use proptest::collection::vec;
 use proptest::strategy::{BoxedStrategy, Strategy};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
+use zctor_executor::coarse_clock::nanos;
 
 use crate::actor::behavior::Plain;
 use crate::actor::handler::HandledBy;
 use crate::actor::spawning::launch::spawn;
-use crate::executor::coarse_clock::nanos;
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::protocol::Protocol;
 use crate::protocol::any_reply::{AnswerSlot, Received};

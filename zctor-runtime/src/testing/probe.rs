@@ -5,12 +5,13 @@ use std::panic::Location;
 use std::sync::Arc;
 use std::time::Duration;
 
+use zctor_executor::in_real_time;
+
 use crate::actor::behavior::Behavior;
 use crate::actor::handler::HandledBy;
 use crate::actor::message_loop::boxed;
 use crate::actor::spawning::child::Child;
 use crate::actor::spawning::launch::spawn;
-use crate::executor::in_real_time;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
 use crate::supervision::supervisor::Supervisor;

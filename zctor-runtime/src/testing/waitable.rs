@@ -5,9 +5,10 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::executor::Executor;
-use crate::executor::block_on::wait;
-use crate::executor::deadline::Deadline;
+use zctor_executor::Executor;
+use zctor_executor::deadline::Deadline;
+
+use crate::tasks::wait::wait;
 use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 

@@ -23,7 +23,7 @@ impl Trace {
         let ours = Vec::from_iter(
             frames
                 .filter_map(path_in_zctor)
-                .filter(|path| path[0] != "util")
+                .filter(|path| !path.iter().take(2).any(|module| *module == "util"))
                 .take(CALLERS),
         );
         let Some(innermost) = ours.first() else {
@@ -50,17 +50,19 @@ impl Trace {
     }
 }
 
-/// Returns the path of a function of zctor, without its crate, generic arguments and closures.
+/// Returns the path of a function of zctor, without generic arguments and closures. Only a layer's path has its crate.
 fn path_in_zctor(symbol: &str) -> Option<Vec<&str>> {
     // A method of a trait is `<Type as Trait>::method`.
     let symbol = symbol.trim_start_matches('<');
-    let (_, path) = symbol
+    let (name, path) = symbol
         .split_once("::")
         .filter(|(name, _)| name.starts_with("zctor"))?;
     let owner = path.split(['<', '>', ' ']).next()?;
     let method = path.rsplit_once(">::").map(|(_, method)| method);
-    let parts = owner
-        .split("::")
+    let layer = name.strip_prefix("zctor_").filter(|it| *it != "runtime");
+    let parts = layer
+        .into_iter()
+        .chain(owner.split("::"))
         .chain(method.into_iter().flat_map(|it| it.split("::")));
     Some(
         parts

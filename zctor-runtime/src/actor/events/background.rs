@@ -4,15 +4,14 @@
 //! `.await`, which must not delay the handler. So an ask in it is queued a moment later.
 
 use futures_core::Stream;
+use zctor_executor::task::{Owner, TaskTag};
 
 use crate::actor::context::Context;
 use crate::actor::events::local_events::Source;
 use crate::actor::events::pipes::{NewPipe, Pipes};
 use crate::actor::kinds::durable::not_durable;
 use crate::actor::kinds::replicated::not_replicated;
-use crate::executor::task::TaskTag;
 use crate::exit::Place;
-use crate::id::ActorId;
 use crate::lifecycle::signals::Tag;
 use crate::protocol::Protocol;
 use crate::system::System;
@@ -318,11 +317,11 @@ impl<P: Protocol> Context<P> {
 
     pub(super) fn add_pipe(
         &mut self,
-        task: fn(ActorId) -> TaskTag,
+        task: fn(Owner) -> TaskTag,
         add: impl FnOnce(&mut Pipes<P>, NewPipe<'_, P>),
     ) -> PipeKey {
         let (cell, own) = self.parts();
-        let (tag, task) = (own.new_tag(cell), task(cell.id));
+        let (tag, task) = (own.new_tag(cell), task(cell.id.owner()));
         let is_work = match cell.place() {
             Place::Message(_) => own.handles != Source::Future,
             Place::Stop => true,

@@ -7,11 +7,11 @@ use std::task::{self, Poll};
 
 use futures_core::Stream;
 use pin_project_lite::pin_project;
+use zctor_executor::block_on::as_worker;
+use zctor_executor::task::TaskTag;
 
 use crate::actor::context::Context;
 use crate::actor::events::background::PipeKey;
-use crate::executor::block_on::as_worker;
-use crate::executor::task::TaskTag;
 use crate::protocol::Protocol;
 use crate::util::catch_panic::Contained;
 use crate::util::thread_bound::ThreadBound;

@@ -22,14 +22,14 @@ use crate::cell::ends::MessageEnd;
 use crate::cell::flags::ARRIVED;
 use crate::cell::monitored::watchers::Ticket;
 use crate::cell::{Cell, Core};
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::exit::ShutdownReason;
 use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::system::registry::AnyActor;
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 #[cfg(feature = "tracing")]
 use crate::trace::Trace;
 use crate::util::catch_panic;

@@ -12,6 +12,8 @@ use std::task::{Poll, Waker, ready};
 use std::time::Duration;
 
 use futures_core::Stream;
+use zctor_executor::background::BackgroundTask;
+use zctor_executor::task::TaskTag;
 
 use crate::actor::events::pipe_results::{Discard, PIPED, Results};
 use crate::actor::events::read_ahead::ReadAhead;
@@ -19,8 +21,6 @@ use crate::actor::events::readers::Readers;
 use crate::actor::events::work::{self, BoxedWork, Tasks};
 use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;
-use crate::executor::background::BackgroundTask;
-use crate::executor::task::TaskTag;
 use crate::exit::crash::attach_site;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::variant::used_options;

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use zctor_executor::deadline::Deadline;
+
 use crate::cell::Core;
-use crate::executor::deadline::Deadline;
 use crate::exit::ExitKind;
 use crate::system::registry::AnyActor;
 use crate::system::shutdown::losses::Loss;

@@ -11,11 +11,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use zctor_executor::timer_queue::{TimerId, never};
+
 use crate::actor::events::timer_name::AnyTimerName;
 use crate::cell::Cell;
 use crate::cell::ends::MessageEnd;
 use crate::deadlock::tracker;
-use crate::executor::timer_queue::{TimerId, never};
 use crate::protocol::{Protocol, with_kind};
 use crate::request::Request;
 #[cfg(feature = "tracing")]

@@ -7,18 +7,20 @@ use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, ready};
 
+use zctor_executor::background::BackgroundTask;
+use zctor_executor::deadline::Deadline;
+use zctor_executor::in_real_time;
+use zctor_executor::task::TaskTag;
+
 use crate::cell::Core;
 use crate::cell::ending::Ended;
 use crate::deadlock::tracker;
-use crate::executor::background::{BackgroundTask, spawn_background};
-use crate::executor::deadline::Deadline;
-use crate::executor::in_real_time;
-use crate::executor::task::TaskTag;
 use crate::exit::{Cause, Crash, Place};
 use crate::id::ActorId;
 use crate::lifecycle::signals::Signal;
 use crate::messaging::reply_channel::ended_with;
 use crate::request::Request;
+use crate::tasks::background::spawn_background;
 
 pub(super) type BoxedWork = Pin<Box<dyn Future<Output = ()> + Send>>;
 

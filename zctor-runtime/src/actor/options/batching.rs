@@ -25,6 +25,8 @@ use std::mem;
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, ready};
 
+use zctor_executor::deadline::Deadline;
+
 use crate::actor::events::local_events::Source;
 use crate::actor::events::stop_wait::report_dropped;
 use crate::cell::Cell;
@@ -32,14 +34,13 @@ use crate::cell::Cell;
 use crate::cell::observed::traces::BatchCauses;
 use crate::cell::remote::route_calls::Mark;
 use crate::cell::start::{Start, needs_start};
-use crate::executor::deadline::Deadline;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::batch_settings::Due;
 use crate::mailbox::batch_shared::{Kept, Open};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 use crate::util::shrink;
 
 /// The number of messages that are taken before the clock is read again.

@@ -11,9 +11,9 @@ use crate::actor::context::Context;
 use crate::actor::events::local_events::Source;
 use crate::actor::extras::Extras;
 use crate::actor::options::batching::{Collecting, Origin, Work};
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::protocol::{Kind, Protocol};
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 
 impl<P: Protocol> Turn<'_, P> {
     /// Returns the next batch, or the next message that is not batched. Ready with `None` if the

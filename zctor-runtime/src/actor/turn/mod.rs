@@ -17,6 +17,9 @@ mod select;
 use std::sync::Arc;
 use std::task::{Poll, ready};
 
+use zctor_executor::budget;
+use zctor_executor::ticker::Ticker;
+
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::extras::Extras;
@@ -25,15 +28,13 @@ use crate::cell::start::{Start, needs_start};
 use crate::cell::work::Doing;
 use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;
-use crate::executor::budget;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
-use crate::executor::ticker::Ticker;
 use crate::mailbox::receiver::Inbox;
 use crate::mailbox::selective_receive::NotReady;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, QueueOf};
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 
 /// The most messages that an actor handles before it yields. A tick ends its turn earlier.
 const TURN: u8 = 128;

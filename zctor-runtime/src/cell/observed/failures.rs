@@ -4,9 +4,10 @@ use std::any::Any;
 use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 
+use zctor_executor::coarse_clock::nanos;
+
 use crate::cell::core::Core;
 use crate::cell::ends::MessageEnd;
-use crate::executor::coarse_clock::nanos;
 use crate::exit::crash::truncate;
 use crate::exit::poll_errors::AnyError;
 use crate::exit::{Crash, ExitReason};

@@ -8,8 +8,8 @@ use std::sync::atomic::Ordering::AcqRel;
 
 use crate::cell::core::Core;
 use crate::cell::flags::INSPECTED;
-use crate::executor::block_on::WaitInHandler;
 use crate::exit::Cause;
+use crate::tasks::wait::WaitInHandler;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 

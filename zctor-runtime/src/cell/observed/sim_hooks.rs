@@ -7,20 +7,21 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use zctor_executor::deadline::Deadline;
+use zctor_executor::task::TaskTag;
+
 use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route_calls::Mark;
 use crate::cell::{Cell, Core};
-use crate::executor::background::spawn_background;
-use crate::executor::deadline::Deadline;
-use crate::executor::message_hooks::{
-    self, Addressed, HandlerStart, MessageHooks, SendFate, SignalSource,
-};
-use crate::executor::task::TaskTag;
 use crate::lifecycle::signals::Signal;
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Overflow, Protocol, Variant};
 use crate::system::registry::AnyActor;
+use crate::tasks::background::spawn_background;
+use crate::tasks::message_hooks::{
+    self, Addressed, HandlerStart, MessageHooks, SendFate, SignalSource,
+};
 use crate::util::catch_panic;
 use crate::util::wait_queue::Ticket;
 
@@ -178,7 +179,7 @@ impl Core {
     }
 
     pub(crate) fn hooks(&self) -> &dyn MessageHooks {
-        self.system.executor.hooks()
+        &*self.system.hooks
     }
 
     /// Shows the simulation the source of a message that does not come from the mailbox.

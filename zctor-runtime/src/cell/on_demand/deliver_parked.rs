@@ -11,7 +11,6 @@ use crate::cell::ends::MessageEnd;
 use crate::cell::flags::SHUTDOWN;
 use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
 use crate::cell::options::deliver_latest::observed;
-use crate::executor::ask_depth;
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
@@ -19,6 +18,7 @@ use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
+use crate::tasks::ask_depth;
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 

@@ -13,12 +13,12 @@ use crate::cell::ends::MessageEnd;
 #[cfg(feature = "test")]
 use crate::cell::observed::sim_hooks::hash;
 use crate::cell::remote::route_calls::Mark;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks;
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {

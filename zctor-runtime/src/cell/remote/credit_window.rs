@@ -7,8 +7,9 @@
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
+use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
+
 use crate::cell::remote::route_calls::{Command, RelayReply};
-use crate::executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::mailbox::state::MOST;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;

@@ -10,12 +10,13 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::Waker;
 
+use zctor_executor::deadline::Deadline;
+
 use crate::cell::flags::{HOSTED, SHUTDOWN};
 use crate::cell::remote::journal::Journal;
 use crate::cell::remote::role::Role;
 use crate::cell::remote::route_calls::{Intake, Marks, Progress, Recall};
 use crate::cell::{Cell, Core};
-use crate::executor::deadline::Deadline;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;

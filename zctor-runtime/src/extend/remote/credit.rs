@@ -7,8 +7,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use zctor_executor::deadline::Deadline;
+
 use crate::cell::remote::route_calls::Command;
-use crate::executor::deadline::Deadline;
 use crate::extend::remote::inlet::{CLOSED, Inlet, STALLED};
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;

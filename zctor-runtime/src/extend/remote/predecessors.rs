@@ -10,9 +10,10 @@ use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
+use zctor_executor::deadline::Deadline;
+
 use crate::cell::Core;
 use crate::cell::monitored::watchers::Observer;
-use crate::executor::deadline::Deadline;
 use crate::exit::Exit;
 use crate::extend::remote::actor::Actor;
 use crate::id::ActorId;

@@ -7,14 +7,14 @@ use std::fmt;
 
 #[cfg(feature = "test")]
 use crate::cell::Core;
-#[cfg(feature = "test")]
-use crate::executor::message_hooks::{self, MessageHooks, Parcel, Replicated, Shown};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::WeakActor;
 use crate::protocol::Protocol;
 #[cfg(feature = "test")]
 use crate::protocol::{Kind, content};
 use crate::system::System;
+#[cfg(feature = "test")]
+use crate::tasks::message_hooks::{self, MessageHooks, Parcel, Replicated, Shown};
 
 /// The identity of a message within its session, which both nodes know.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub struct Arriving<'a>(#[cfg_attr(not(feature = "test"), expect(dead_code))] &'
 impl Drop for Arriving<'_> {
     fn drop(&mut self) {
         #[cfg(feature = "test")]
-        self.0.inner().executor.hooks().on_arrival(None);
+        self.0.inner().hooks.on_arrival(None);
     }
 }
 
@@ -58,7 +58,7 @@ fn parcel(node: &str, to: u64, serial: Serial) -> Parcel {
 #[cfg(feature = "test")]
 #[inline]
 fn tracer(system: &System) -> Option<&dyn MessageHooks> {
-    let hooks = message_hooks::is_on().then(|| system.inner().executor.hooks());
+    let hooks = message_hooks::is_on().then(|| &*system.inner().hooks);
     hooks.filter(|it| it.is_traced())
 }
 

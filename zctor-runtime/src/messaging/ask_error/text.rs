@@ -5,7 +5,6 @@
 
 use std::fmt;
 
-use crate::executor::block_on::WaitInHandler;
 use crate::exit::ExitReason;
 use crate::exit::brief::{Brief, HasExited};
 use crate::exit::poll_errors::Declared;
@@ -15,6 +14,7 @@ use crate::messaging::ask_error::name::name_of;
 use crate::protocol::declared_errors::with_display;
 use crate::resilience::breaker::state::CircuitOpen;
 use crate::resilience::rate_limiter::Limited;
+use crate::tasks::wait::WaitInHandler;
 use crate::util::in_full::{ForOperator, in_full, is_in_full};
 
 impl<E: fmt::Debug> fmt::Display for AskError<E> {

@@ -11,8 +11,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use std::task::Waker;
 
-use crate::executor::Executor;
-use crate::executor::budget;
+use zctor_executor::Executor;
+use zctor_executor::budget;
+
 use crate::resilience::breaker::machine::{Admitted, BreakerMachine, Outcome, Queue};
 use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
 use crate::resilience::breaker::state::{

@@ -10,13 +10,13 @@ use crate::children::error::ChildError;
 use crate::children::queue::Request;
 use crate::children::spec::{POOL_SIZES, is_pool_size};
 use crate::deadlock::cycle::WaitCycle;
-use crate::executor::block_on::{WaitInHandler, wait};
 use crate::exit::ExitReason;
 use crate::exit::brief::Brief;
 use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::routing::pool::ActorPool;
 use crate::supervision::handle_calls::CommandCall;
+use crate::tasks::wait::{WaitInHandler, wait};
 
 impl<P: Spawn> ActorPool<P> {
     /// Changes the number of workers while the pool runs. The resize starts when you await it or

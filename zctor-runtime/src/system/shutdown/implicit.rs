@@ -5,13 +5,15 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
 
-use crate::executor::block_on::{on_actor_thread, wait_unless_worker};
-use crate::executor::deadline::Deadline;
-use crate::executor::in_real_time;
+use zctor_executor::block_on::on_actor_thread;
+use zctor_executor::deadline::Deadline;
+use zctor_executor::in_real_time;
+
 use crate::failure::Failure;
 use crate::system::inner::SystemInner;
 use crate::system::log_entry::LogEntry;
 use crate::system::shutdown::{in_background, shut_down, turns};
+use crate::tasks::wait::wait_unless_worker;
 use crate::util::platform::IN_BROWSER;
 
 /// Shuts down and waits for the end, even on a thread that the handlers need.

@@ -20,14 +20,13 @@ use std::sync::atomic::Ordering::Acquire;
 use std::task::{Context, Poll};
 
 use scopeguard::ScopeGuard;
+use zctor_executor::block_on::on_actor_thread;
+use zctor_executor::deadline::Deadline;
+use zctor_executor::{Executor, in_real_time};
 
 use crate::deadlock::Waits;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::Note;
-use crate::executor::background::spawn_detached;
-use crate::executor::block_on::{on_actor_thread, wait};
-use crate::executor::deadline::Deadline;
-use crate::executor::{Executor, in_real_time};
 use crate::failure::Failure;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
@@ -38,6 +37,8 @@ use crate::system::log_entry::LogEntry;
 use crate::system::phases::ShutdownPhase;
 use crate::system::shutdown::losses::Loss;
 use crate::system::shutdown::schedule::Moment;
+use crate::tasks::background::spawn_detached;
+use crate::tasks::wait::wait;
 use crate::util::platform::Instant;
 
 /// A future that shuts a system down and waits for the result: see

@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::task::Context;
 use std::time::Duration;
 
-use crate::executor::Executor;
-use crate::executor::deadline::Deadline;
+use zctor_executor::Executor;
+use zctor_executor::deadline::Deadline;
+
 use crate::util::platform::Instant;
 
 /// The longest time for which a shutdown waits for quiet, whatever its limit.

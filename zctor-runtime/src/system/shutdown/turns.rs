@@ -7,7 +7,6 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use crate::executor::background::spawn_detached;
 use crate::exit::{ExitReason, Place};
 use crate::id::ActorId;
 use crate::system::inner::SystemInner;
@@ -20,6 +19,7 @@ use crate::system::registry::AnyActor;
 use crate::system::shutdown::order::Order;
 use crate::system::shutdown::schedule::{Moment, Schedule};
 use crate::system::shutdown::state::{Begun, Step};
+use crate::tasks::background::spawn_detached;
 use crate::util::wait_queue::Ticket;
 
 type Actor = Arc<dyn AnyActor>;

@@ -10,16 +10,16 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, Weak};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, SystemTime};
 
-use crate::executor::background::spawn_background;
-use crate::executor::block_on::as_worker;
-use crate::executor::message_hooks::MessageHooks;
-use crate::executor::task::Runnable;
-use crate::executor::timer_queue::{TimerAction, TimerId};
-use crate::executor::virtual_time;
-use crate::executor::{Executor, Job};
+use zctor_executor::block_on::as_worker;
+use zctor_executor::task::Runnable;
+use zctor_executor::timer_queue::{TimerAction, TimerId};
+use zctor_executor::virtual_time;
+use zctor_executor::{Executor, Job};
+
 use crate::system::System;
 use crate::system::events::Events;
 use crate::system::inner::SystemInner;
+use crate::tasks::background::spawn_background;
 use crate::testing::sim::invariants::{Finding, Invariant};
 use crate::testing::sim::models::machine::ProcessId;
 use crate::testing::sim::models::network::Network;
@@ -310,10 +310,6 @@ impl Executor for SimExecutor {
 
     fn runs_this_thread(&self) -> bool {
         self.runs_task_of(None)
-    }
-
-    fn hooks(&self) -> &dyn MessageHooks {
-        self
     }
 
     fn time(&self) -> SystemTime {

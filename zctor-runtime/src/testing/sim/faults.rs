@@ -3,7 +3,8 @@
 use std::any::TypeId;
 use std::time::Duration;
 
-use crate::executor::coarse_clock::nanos;
+use zctor_executor::coarse_clock::nanos;
+
 use crate::protocol::Protocol;
 use crate::testing::sim::fault::FaultKind;
 

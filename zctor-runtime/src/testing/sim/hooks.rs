@@ -4,15 +4,16 @@ use std::fmt;
 use std::sync::Arc;
 use std::task::Poll;
 
-use crate::executor::message_hooks::{
-    Addressed, HandlerStart, MessageHooks, Parcel, Replicated, SendFate, Shown, SignalSource,
-};
-use crate::executor::task::TaskTag;
+use zctor_executor::task::TaskTag;
+
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::event_log::ReaderId;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
+use crate::tasks::message_hooks::{
+    Addressed, HandlerStart, MessageHooks, Parcel, Replicated, SendFate, Shown, SignalSource,
+};
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::fault::FaultKind;
 use crate::testing::sim::trace::{EntryKind, SHOW_ALL, Sender, Trace};
@@ -100,7 +101,7 @@ impl SimExecutor {
         }
         let actor = state.running.and_then(TaskTag::owner);
         drop(state);
-        let label = actor.and_then(|actor| self.label(actor));
+        let label = actor.and_then(|actor| self.label(ActorId::of(actor)));
         label.map_or(Sender::Outside, Sender::Actor)
     }
 }
@@ -116,7 +117,7 @@ impl MessageHooks for SimExecutor {
         }
         let running = self.state().running;
         let sender = match running.and_then(TaskTag::owner) {
-            Some(actor) if actor == message.to => Sender::Itself,
+            Some(actor) if actor == message.to.owner() => Sender::Itself,
             _ => self.sender(),
         };
         self.change_trace(|all| all.on_queued(message, sender));

@@ -8,14 +8,14 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use crate::executor::block_on::wait;
-use crate::executor::message_hooks::EnabledHooks;
-use crate::executor::test_waits::{ActiveSimulation, Simulation};
+use zctor_executor::test_waits::{ActiveSimulation, Simulation};
+
 use crate::metrics::Metrics;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::shut_down;
 use crate::system::shutdown::turns::skip_order;
 use crate::system::{DEFAULT_LIMIT, System};
+use crate::tasks::wait::wait;
 use crate::testing::sim::executor::{SimExecutor, Step};
 use crate::testing::sim::faults::Faults;
 use crate::testing::sim::replay::Replay;
@@ -67,7 +67,6 @@ pub struct Sim {
     _active: ActiveSimulation,
     pub(crate) executor: Arc<SimExecutor>,
     system: SimSystem,
-    _hooks: EnabledHooks,
     /// It belongs to the thread on which it was made.
     not_send: PhantomData<*const ()>,
 }
@@ -163,7 +162,8 @@ impl Sim {
     pub(crate) fn of(setup: Setup) -> Sim {
         let quiet = setup.quiet || setup.traces;
         let executor = SimExecutor::new(setup);
-        let system = SystemInner::new("sim", Arc::clone(&executor) as _, DEFAULT_LIMIT, quiet);
+        let mut system = SystemInner::new("sim", Arc::clone(&executor) as _, DEFAULT_LIMIT, quiet);
+        system.hooks = Arc::clone(&executor) as _;
         let system = Arc::new(system.with_metrics(Metrics::Exact));
         executor.set_system(&system);
         let driver = Rc::new(Driver(Arc::clone(&executor)));
@@ -174,7 +174,6 @@ impl Sim {
             },
             executor,
             _active: ActiveSimulation::on_this_thread(driver),
-            _hooks: EnabledHooks::on_this_thread(),
             not_send: PhantomData,
         }
     }

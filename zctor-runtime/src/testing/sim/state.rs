@@ -4,10 +4,11 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::executor::message_hooks::{Addressed, SendFate};
-use crate::executor::task::{Runnable, TaskTag};
-use crate::executor::timer_queue::{TimerAction, TimerId, TimerQueue, never};
+use zctor_executor::task::{Runnable, TaskTag};
+use zctor_executor::timer_queue::{TimerAction, TimerId, TimerQueue, never};
+
 use crate::id::{ActorId, ActorLabel};
+use crate::tasks::message_hooks::{Addressed, SendFate};
 use crate::testing::sim::fault::{Fault, FaultKind};
 use crate::testing::sim::faults::{FaultGenerator, Faults};
 use crate::testing::sim::models::machine::{Machine, ProcessId, Status};
@@ -309,7 +310,7 @@ impl SimState {
 
     /// Returns the fault that delays this task before it runs.
     pub(crate) fn hold(&mut self, task: &Runnable) -> Option<Fault> {
-        let actor = task.metadata().actor()?;
+        let actor = ActorId::of(task.metadata().actor()?);
         let next = self.actors.get(&actor.get())?.handled + 1;
         self.take_fault(actor, &[FaultKind::Hold], next..=next)
     }
@@ -388,7 +389,7 @@ impl SimState {
         if let Some(recorder) = &mut self.trace {
             recorder.remove_actor(actor);
         }
-        for tag in TaskTag::all_of(actor) {
+        for tag in TaskTag::all_of(actor.owner()) {
             self.scheduler.remove(tag.number());
         }
         self.actors.remove(&actor.get());

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::children::tree_format::{self, Entities};
-use crate::executor::message_hooks::SignalSource;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::event::EventKind;
+use crate::tasks::message_hooks::SignalSource;
 use crate::testing::sim::fault::Fault;
 use crate::util::ordered_map::OrderedMap;
 

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::executor::message_hooks::{Addressed, HandlerStart, Parcel, SignalSource};
 use crate::id::ActorId;
 use crate::lifecycle::event_log::ReaderId;
+use crate::tasks::message_hooks::{Addressed, HandlerStart, Parcel, SignalSource};
 use crate::testing::sim::trace::{Sender, Trace};
 use crate::util::ordered_map::OrderedMap;
 

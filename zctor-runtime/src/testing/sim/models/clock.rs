@@ -2,7 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::executor::virtual_time;
+use zctor_executor::virtual_time;
+
 use crate::util::nanos::duration_from_nanos;
 
 /// The rate of a clock without drift.

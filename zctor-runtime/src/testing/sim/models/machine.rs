@@ -3,8 +3,9 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use crate::executor::task::Runnable;
-use crate::executor::timer_queue::TimerQueue;
+use zctor_executor::task::Runnable;
+use zctor_executor::timer_queue::TimerQueue;
+
 use crate::lifecycle::event_log::ReaderId;
 use crate::system::inner::SystemInner;
 use crate::testing::sim::models::clock::Clock;

@@ -15,7 +15,7 @@ pub(crate) mod route;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::executor::coarse_clock::nanos;
+use zctor_executor::coarse_clock::nanos;
 
 /// Returns a duration in `range`, whole microseconds after its start.
 pub(crate) fn draw(random: &mut fastrand::Rng, range: &RangeInclusive<Duration>) -> Duration {

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
-use crate::executor::Executor;
-use crate::executor::deadline::Deadline;
+use zctor_executor::Executor;
+use zctor_executor::deadline::Deadline;
+
 use crate::testing::sim::models::disk::{DiskState, Faults};
 use crate::testing::sim::nodes::node::SimNode;
 use crate::testing::sim::nodes::process::Process;

@@ -4,8 +4,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
 
-use crate::executor::Executor;
-use crate::executor::block_on::as_worker;
+use zctor_executor::Executor;
+use zctor_executor::block_on::as_worker;
+
 use crate::metrics::Metrics;
 use crate::system::inner::SystemInner;
 use crate::system::shutdown::shut_down;
@@ -68,12 +69,17 @@ impl SimExecutor {
     }
 
     /// Starts the process `id`, with a new system that `executor` runs.
-    pub(crate) fn start_process(&self, id: ProcessId, executor: Arc<dyn Executor>) -> System {
+    pub(crate) fn start_process(
+        self: &Arc<Self>,
+        id: ProcessId,
+        executor: Arc<dyn Executor>,
+    ) -> System {
         let name = self.node_name(id.node);
         let root = self.system();
         let quiet = root.as_ref().is_some_and(|root| root.log.is_quiet());
         let mut inner =
             SystemInner::new(&name, executor, DEFAULT_LIMIT, quiet).with_metrics(Metrics::Exact);
+        inner.hooks = Arc::clone(self) as _;
         if let Some(root) = root {
             inner.spawned = Arc::clone(&root.spawned);
         }

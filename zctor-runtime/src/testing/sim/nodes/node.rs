@@ -4,7 +4,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
-use crate::executor::Executor;
+use zctor_executor::Executor;
+
 use crate::system::System;
 use crate::system::clock::Sleep;
 use crate::testing::sim::executor::SimExecutor;

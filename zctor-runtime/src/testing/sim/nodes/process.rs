@@ -4,11 +4,11 @@ use std::io;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use crate::executor::background::spawn_background;
-use crate::executor::message_hooks::MessageHooks;
-use crate::executor::task::Runnable;
-use crate::executor::timer_queue::{TimerAction, TimerId};
-use crate::executor::{Executor, Job};
+use zctor_executor::task::Runnable;
+use zctor_executor::timer_queue::{TimerAction, TimerId};
+use zctor_executor::{Executor, Job};
+
+use crate::tasks::background::spawn_background;
 use crate::testing::sim::executor::SimExecutor;
 use crate::testing::sim::models::machine::{ProcessId, Status};
 use crate::util::platform::Instant;
@@ -52,10 +52,6 @@ impl Executor for Process {
     }
 
     /// The numbers of actors are unique in a simulation, so its hooks serve all nodes.
-    fn hooks(&self) -> &dyn MessageHooks {
-        &*self.sim
-    }
-
     fn time(&self) -> SystemTime {
         let state = self.sim.state();
         state.machines[self.id.node].clock.wall(state.elapsed)

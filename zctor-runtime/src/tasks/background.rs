@@ -1,0 +1,32 @@
+//! Background tasks of the runtime: futures that run beside the actors.
+
+use std::sync::Arc;
+
+use zctor_executor::Executor;
+use zctor_executor::background::{self, BackgroundTask};
+use zctor_executor::hosted::BoxedFuture;
+use zctor_executor::task::TaskTag;
+
+/// Runs a future to its end as a background task.
+pub(crate) fn spawn_detached(
+    executor: Arc<dyn Executor>,
+    future: impl Future<Output = ()> + Send + 'static,
+) {
+    spawn_background(executor, TaskTag::BACKGROUND, future).detach();
+}
+
+/// Runs a future as a background task until that task is dropped.
+pub(crate) fn spawn_background(
+    executor: Arc<dyn Executor>,
+    tag: TaskTag,
+    future: impl Future<Output = ()> + Send + 'static,
+) -> BackgroundTask {
+    spawn_boxed(executor, tag, Box::pin(future))
+}
+
+/// Not generic, so that it is compiled once.
+fn spawn_boxed(executor: Arc<dyn Executor>, tag: TaskTag, future: BoxedFuture) -> BackgroundTask {
+    #[cfg(feature = "extend")]
+    let future = crate::tasks::ask_depth::inherit(future);
+    background::spawn(executor, tag, future)
+}
