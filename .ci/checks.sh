@@ -56,7 +56,16 @@ runtime_imports_run_one_way() {
     done
   done
   # The modules that the table lacks.
-  grep -P "^(pub\S* )?mod (?!($lower|private);)\w+;" zctor-runtime/src/lib.rs && status=1
+  grep -P "^(pub\S* )?mod (?!($lower|internals|private);)\w+;" zctor-runtime/src/lib.rs && status=1
+  return "$status"
+}
+
+internals_are_named() {
+  local name status=0
+  # The last word of each path.
+  for name in $(grep -v '^//' zctor-runtime/src/internals.rs | grep -oP '\w+(?=[,;}])'); do
+    git grep -qw "$name" -- 'layers/*.rs' 'src/*.rs' ':!layers/executor' || { echo "no crate names $name"; status=1; }
+  done
   return "$status"
 }
 
@@ -76,9 +85,9 @@ durable_imports_run_one_way() {
 only_generated_code_names_private() {
   # Hand-written code uses `zctor::extend`, so that other crates can do what ours do. Exempt are the
   # macros, their expected outputs in ui-tests, the re-exports for generated code, and comments.
-  ! grep -rnE '__private::|::__private|zctor_runtime::private' --include='*.rs' --exclude=private.rs \
+  ! grep -rnE '__private::|::__private|zctor_\w+::private' --include='*.rs' --exclude=private.rs \
     --exclude-dir=target src benches examples layers tests zctor-*/ |
-    grep -vE '^zctor-macros/|^src/lib.rs:[0-9]+: *pub use zctor_runtime::private::\*;$|^[^:]+:[0-9]+:[[:space:]]*//'
+    grep -vE '^zctor-macros/|^src/lib.rs:[0-9]+: *pub use zctor_\w+::private::\*;$|^[^:]+:[0-9]+:[[:space:]]*//'
 }
 
 strict_crate_has_no_warnings() {

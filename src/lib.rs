@@ -296,13 +296,13 @@ pub use crate::{
 
 #[cfg(feature = "extend")]
 pub use zctor_runtime::extend;
-#[cfg(feature = "proptest")]
-pub use zctor_runtime::proptest;
 #[cfg(feature = "arena")]
 pub use zctor_runtime::{arena, bumpalo};
 pub use zctor_runtime::{observe, queue};
+#[cfg(feature = "proptest")]
+pub use zctor_testing::proptest;
 #[cfg(feature = "test")]
-pub use zctor_runtime::{sim, test_kit as test};
+pub use zctor_testing::{sim, test_kit as test};
 
 /// The items that generated code uses.
 #[doc(hidden)]
@@ -311,6 +311,27 @@ pub mod __private {
     pub use zctor_macros::__documented as documented;
     #[doc(no_inline)]
     pub use zctor_runtime::private::*;
+    #[cfg(feature = "test")]
+    #[doc(no_inline)]
+    pub use zctor_testing::private::*;
+
+    pub use crate::__with_tests as with_tests;
+}
+
+/// Compiles items only with the feature `test`.
+#[cfg(feature = "test")]
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __with_tests {
+    ($($item:tt)*) => { $($item)* };
+}
+
+/// Compiles items only with the feature `test`.
+#[cfg(not(feature = "test"))]
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __with_tests {
+    ($($item:tt)*) => {};
 }
 
 /// The names that nearly every program imports from zctor.

@@ -25,18 +25,22 @@ pub struct ActorId(u64);
 impl ActorId {
     /// The number of no actor.
     #[cfg_attr(not(feature = "extend"), allow(dead_code))]
-    pub(crate) const NONE: ActorId = ActorId(0);
+    #[doc(hidden)]
+    pub const NONE: ActorId = ActorId(0);
 
-    pub(crate) fn new(number: u64) -> ActorId {
+    #[doc(hidden)]
+    pub fn new(number: u64) -> ActorId {
         ActorId(number)
     }
 
-    pub(crate) fn of(owner: Owner) -> ActorId {
+    #[doc(hidden)]
+    pub fn of(owner: Owner) -> ActorId {
         ActorId(owner.0)
     }
 
     /// Returns the number by which the executor knows the actor's tasks.
-    pub(crate) fn owner(self) -> Owner {
+    #[doc(hidden)]
+    pub fn owner(self) -> Owner {
         Owner(self.0)
     }
 

@@ -31,22 +31,29 @@
 #![forbid(unsafe_code)]
 #![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
 #![cfg_attr(docsrs, feature(doc_cfg))]
-#![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
+#![warn(missing_debug_implementations, unreachable_pub)]
+// Rustdoc does not see `internals`, so it demands documentation only of what users see.
+#![cfg_attr(doc, warn(missing_docs))]
 
 // Rustdoc lists methods in the order of their modules, and this one has the constructors of `System`,
 // `CircuitBreaker` and `RateLimiter`.
 mod system;
 
 mod actor;
+#[allow(missing_debug_implementations)]
 mod cell;
 mod child_name;
 mod children;
 mod deadlock;
+pub mod doubles;
 mod exit;
 #[cfg(feature = "extend")]
 pub mod extend;
 mod failure;
 mod id;
+#[cfg(not(doc))]
+#[doc(hidden)]
+pub mod internals;
 mod lifecycle;
 mod mailbox;
 mod memory;
@@ -62,7 +69,6 @@ mod resilience;
 mod routing;
 mod supervision;
 mod tasks;
-mod testing;
 mod trace;
 mod util;
 
@@ -147,14 +153,9 @@ pub use crate::system::events::{Events, NextEvent};
 pub use crate::system::shutdown::Shutdown;
 pub use crate::system::shutdown::error::ShutdownError;
 pub use crate::tasks::wait::{WaitInHandler, wait};
-pub use crate::testing::doubles;
-#[cfg(feature = "test")]
-pub use crate::testing::{sim, test_kit};
 #[cfg(feature = "arena")]
 pub use bumpalo;
 pub use futures_core::Stream;
-#[cfg(feature = "proptest")]
-pub use proptest;
 
 /// The traits that the prelude imports without their names, for the compiler's messages.
 #[doc(hidden)]

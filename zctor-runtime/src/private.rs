@@ -21,7 +21,6 @@ pub use std::ops::{AsyncFnOnce, Fn, FnMut, FnOnce};
 pub use std::string::ToString;
 pub use std::vec::Vec;
 
-pub use crate::__zctor_with_tests as with_tests;
 pub use crate::actor::answer::Nested;
 pub use crate::actor::context::Context;
 pub use crate::actor::handler::{Counters, HandledBy, HandlerError, Hook, Output, Running};
@@ -46,6 +45,7 @@ pub use crate::children::factory::AnyChild;
 pub use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
 pub use crate::children::spec::{ChildSpec, HasVariantsForChildren, Supervision};
 pub use crate::children::stop_time::{StopTime, dynamic_stop_time, gets_messages, stop_time};
+pub use crate::doubles::{Double, Script, Verify};
 pub use crate::exit::Exit;
 pub use crate::failure::Failure;
 pub use crate::id::ActorId;
@@ -67,11 +67,11 @@ pub use crate::messaging::retry_ask::{IdempotentAsk, idempotent};
 pub use crate::messaging::tell::{Tell, limit, tell_wait};
 pub use crate::messaging::tell_error::TellError;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
-pub use crate::protocol::content::{Field, Hidden};
 pub use crate::protocol::habits::{AskByValue, SpawnOfAState};
 pub use crate::protocol::parameter_names::{
     Checked, check_names, compare_names, is_part, refuse, refuse_query, refuse_view, replies_itself,
 };
+pub use crate::protocol::tap::Tap;
 pub use crate::protocol::terms::Terms;
 pub use crate::protocol::type_checks::{
     Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
@@ -92,7 +92,6 @@ pub use crate::supervision::generated::{child, children, start_child, start_chil
 pub use crate::supervision::handle_calls::StartChild;
 pub use crate::supervision::supervisor::Supervisor;
 pub use crate::system::System;
-pub use crate::testing::doubles::{Double, Script, Verify};
 pub use crate::trace::Trace;
 pub use crate::util::holds::{Awaiting, Handlers, Holds, Inspect, Part, inspect_by_debug};
 pub use crate::util::ready::{CalledHandler, ready, ready_with};

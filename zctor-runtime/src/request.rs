@@ -14,7 +14,8 @@ const FREE_CRASHES: u32 = 3;
 
 /// One retried ask, or all those of a batch.
 #[derive(Clone)]
-pub(crate) struct Request(Arc<Asks>);
+#[allow(missing_debug_implementations)]
+pub struct Request(Arc<Asks>);
 
 enum Asks {
     One(Mutex<Attempts>),

@@ -117,7 +117,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let constants = super::flow::constants(actor);
     let durations = super::durations::checks(actor);
     let hidden = super::hidden_fields::accessors(actor);
-    let content = super::content::content(actor);
+    let for_simulations = super::simulated::for_simulations(actor);
     let raft = actor.remote.as_ref().and_then(|it| it.raft.as_ref());
     let replicated_table = raft.map(|_| quote!(const REPLICATED: #zp::bool = true;));
     let replicated = raft.map(|_| quote!(const ZCTOR_REPLICATED: #zp::bool = true;));
@@ -170,7 +170,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             fn kind(#value: &#envelope #arguments) -> #kind {
                 match *#value { #kinds #phantom }
             }
-            #content
+            #for_simulations
             #hidden
         }
     }

@@ -19,14 +19,14 @@ use crate::protocol::Protocol;
 use crate::trace::{scoped, scoped_hook};
 
 /// The future of a handler or a hook.
-pub(crate) trait HookFuture: Future<Output = Result<(), Failure>> + Send {}
+pub trait HookFuture: Future<Output = Result<(), Failure>> + Send {}
 
 impl<F: Future<Output = Result<(), Failure>> + Send> HookFuture for F {}
 
 /// The handler of an incarnation's messages. It repeats [`HandledBy`], which users' states
 /// implement, because coherence allows no implementation of that trait for any protocol beside
 /// theirs.
-pub(crate) trait Behavior<P: Protocol>: Send + 'static {
+pub trait Behavior<P: Protocol>: Send + 'static {
     /// True if the hook `ready` is implemented.
     const HOLDS: bool = false;
     /// True if it gets each message by itself: no batches are collected for it, and `#[every]`
@@ -121,7 +121,8 @@ impl<P: Protocol, S: Behavior<P>> Factories for (&mut S, &Arc<Cell<P>>) {
 }
 
 /// The arguments of [`HandledBy::child`].
-pub(crate) struct FactoryCall<P: Protocol> {
+#[allow(missing_debug_implementations)]
+pub struct FactoryCall<P: Protocol> {
     supervisor: Handle<P>,
     name: &'static str,
     index: usize,
@@ -129,7 +130,7 @@ pub(crate) struct FactoryCall<P: Protocol> {
 }
 
 impl<P: Protocol> FactoryCall<P> {
-    pub(crate) fn on<S>(self, state: &mut S) -> AnyChild
+    pub fn on<S>(self, state: &mut S) -> AnyChild
     where
         P: HandledBy<S>,
     {
@@ -138,7 +139,8 @@ impl<P: Protocol> FactoryCall<P> {
 }
 
 /// The behavior of a user's state.
-pub(crate) struct Plain<S>(pub(crate) S);
+#[allow(missing_debug_implementations)]
+pub struct Plain<S>(pub S);
 
 impl<P, S> Behavior<P> for Plain<S>
 where

@@ -70,11 +70,13 @@ pub(crate) struct Own<P: Protocol> {
 }
 
 impl<P: Protocol> Context<P> {
-    pub(crate) fn new(cell: Arc<Cell<P>>) -> Context<P> {
+    #[doc(hidden)]
+    pub fn new(cell: Arc<Cell<P>>) -> Context<P> {
         Context { cell, own: None }
     }
 
-    pub(crate) fn cell(&self) -> &Arc<Cell<P>> {
+    #[doc(hidden)]
+    pub fn cell(&self) -> &Arc<Cell<P>> {
         &self.cell
     }
 
@@ -343,7 +345,8 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Like [`parts`](Context::parts), but returns None if there are no local events yet.
-    pub(crate) fn parts_if_any(&mut self) -> Option<(&Arc<Cell<P>>, &mut LocalEvents<P>)> {
+    #[doc(hidden)]
+    pub fn parts_if_any(&mut self) -> Option<(&Arc<Cell<P>>, &mut LocalEvents<P>)> {
         let own = self.own.as_mut()?;
         Some((&self.cell, inside(own).events.as_mut()?.all()))
     }
@@ -393,7 +396,8 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Takes the error of [`fail`](Context::fail).
-    pub(crate) fn take_failure(&mut self) -> Option<Failure> {
+    #[doc(hidden)]
+    pub fn take_failure(&mut self) -> Option<Failure> {
         if !self.cell.has_failed() {
             return None;
         }

@@ -99,7 +99,7 @@ impl fmt::Debug for Counters<'_> {
 }
 
 /// Handles a message. The handler is called in the first poll.
-pub(crate) async fn dispatch<P: HandledBy<S>, S>(
+pub async fn dispatch<P: HandledBy<S>, S>(
     state: &mut S,
     envelope: P::Envelope,
     ctx: &mut Context<P>,

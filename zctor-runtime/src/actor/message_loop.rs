@@ -48,7 +48,7 @@ fn drop_state<S>(core: &Core, end: &LoopEnd, state: S) {
     reply_channel::ended_with(begin_end(core, end), || drop(state));
 }
 
-pub(crate) fn boxed<P, S>(cell: &Arc<Cell<P>>, state: S) -> MessageLoop
+pub fn boxed<P, S>(cell: &Arc<Cell<P>>, state: S) -> MessageLoop
 where
     P: Protocol,
     S: Behavior<P>,

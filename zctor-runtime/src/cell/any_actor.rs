@@ -196,7 +196,7 @@ impl dyn AnyActor + '_ {
 
     /// Kills the actor. The children of a supervisor are killed with it; those that another actor
     /// has spawned are stopped, each within its limit.
-    pub(crate) fn kill(&self) {
+    pub fn kill(&self) {
         self.note_kill();
         self.kill_by_kind();
     }
@@ -219,7 +219,7 @@ impl dyn AnyActor + '_ {
 
     /// Kills the actor and all below it. Each actor kills its own children at once, so a kill goes
     /// down level by level.
-    pub(crate) fn kill_all(&self) {
+    pub fn kill_all(&self) {
         self.kill_with(KILLED | KILLED_BELOW);
     }
 

@@ -32,7 +32,7 @@ use crate::protocol::{Overflow, Variant};
 use crate::system::inner::SystemInner;
 
 /// The constants of a protocol that an actor needs at run time.
-pub(crate) struct Profile {
+pub struct Profile {
     pub(super) type_id: TypeId,
     pub(crate) name: &'static str,
     pub(crate) variants: &'static [Variant],
@@ -42,7 +42,7 @@ pub(crate) struct Profile {
 }
 
 impl Profile {
-    pub(crate) fn id(&self) -> TypeId {
+    pub fn id(&self) -> TypeId {
         self.type_id
     }
 }
@@ -54,7 +54,7 @@ impl Profile {
 /// 2. The actor reads and writes the fields from `flags` to `handled`.
 /// 3. Senders read the fields from `system` on, and write the mailbox behind them.
 #[repr(C)]
-pub(crate) struct Core {
+pub struct Core {
     /// Handles and whatever else keeps the actor alive: its name, `detach`. A count of its own,
     /// since the cell, its waker and its task refer to each other: only the end of the task, which
     /// the system enforces, frees them.
@@ -70,19 +70,19 @@ pub(crate) struct Core {
     pub(super) doing: AtomicU8,
     /// The actor rests in a handler that waits for other actors. Used by its task alone.
     waits: AtomicBool,
-    pub(crate) overflow: Overflow,
+    pub overflow: Overflow,
     /// See `current_activity.rs`.
     pub(crate) place: AtomicU16,
     /// The messages that the actor has taken from an unbounded mailbox, which still counts them.
     /// It is not in the mailbox, whose cache line the senders write.
-    pub(crate) taken: Taken,
+    pub taken: Taken,
     /// Written by the actor alone, so counting needs no atomic read-modify-write.
     pub(crate) handled: AtomicU64,
-    pub(crate) id: ActorId,
-    pub(crate) profile: &'static Profile,
+    pub id: ActorId,
+    pub profile: &'static Profile,
     waker: OnceLock<Waker>,
     pub(crate) rare: OnceLock<Box<Rare>>,
-    pub(crate) system: Arc<SystemInner>,
+    pub system: Arc<SystemInner>,
     /// Set if the first message starts the actor. Not in `rare`, which would add a third to the
     /// memory of such an actor.
     #[cfg(feature = "extend")]
@@ -190,7 +190,7 @@ impl Core {
         }
     }
 
-    pub(crate) fn executor(&self) -> &Arc<dyn Executor> {
+    pub fn executor(&self) -> &Arc<dyn Executor> {
         &self.system.executor
     }
 
@@ -200,7 +200,7 @@ impl Core {
         self.system.address()
     }
 
-    pub(crate) fn id(&self) -> ActorId {
+    pub fn id(&self) -> ActorId {
         self.id
     }
 
@@ -216,7 +216,7 @@ impl Core {
         self.rare.get()?.name.get()
     }
 
-    pub(crate) fn label(&self) -> ActorLabel {
+    pub fn label(&self) -> ActorLabel {
         #[cfg(feature = "extend")]
         if let Some(key) = self.demand().and_then(|demand| demand.key()) {
             return ActorLabel::keyed(self.profile.name, self.id, None, key);
@@ -249,7 +249,7 @@ impl Core {
 
     /// Returns true if the first message starts the actor: see `on_demand/`.
     #[inline]
-    pub(crate) fn is_on_demand(&self) -> bool {
+    pub fn is_on_demand(&self) -> bool {
         #[cfg(feature = "extend")]
         return self.demand().is_some();
         #[cfg(not(feature = "extend"))]
@@ -295,7 +295,7 @@ impl Core {
     }
 
     #[inline]
-    pub(crate) fn wake(&self) {
+    pub fn wake(&self) {
         if let Some(waker) = self.waker.get() {
             // This also prefetches the cache line of `flags`, which the task reads first. So this cache miss overlaps
             // with the cache miss in the waker.
@@ -316,7 +316,7 @@ impl Core {
     }
 
     /// Adds a holder.
-    pub(crate) fn add_holder(&self) {
+    pub fn add_holder(&self) {
         self.holders.fetch_add(1, Relaxed);
     }
 
@@ -327,7 +327,7 @@ impl Core {
     }
 
     /// Removes a holder. The last one wakes the actor, which ends.
-    pub(crate) fn release(&self) {
+    pub fn release(&self) {
         if self.holders.fetch_sub(1, AcqRel) == 1 {
             #[cfg(feature = "extend")]
             if let Some(demand) = self.demand() {

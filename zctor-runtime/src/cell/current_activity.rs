@@ -24,7 +24,7 @@ const STOPS_ITSELF: u16 = 1 << 15;
 impl Core {
     /// Called when the actor begins to handle a message.
     #[inline]
-    pub(crate) fn at_message(&self, kind: impl Kind) {
+    pub fn at_message(&self, kind: impl Kind) {
         self.place.store(kind.index() as u16, Relaxed);
         self.handled.store(self.handled.load(Relaxed) + 1, Relaxed);
     }
@@ -111,7 +111,7 @@ impl Core {
         }
     }
 
-    pub(crate) fn variants(&self) -> &'static [Variant] {
+    pub fn variants(&self) -> &'static [Variant] {
         self.profile.variants
     }
 
@@ -121,7 +121,7 @@ impl Core {
     }
 
     /// Returns the name of [that variant](Core::variant_in_hand).
-    pub(crate) fn place_name(&self) -> Option<&'static str> {
+    pub fn place_name(&self) -> Option<&'static str> {
         self.variant_in_hand().map(Variant::name)
     }
 

@@ -15,10 +15,9 @@ use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
 use crate::metrics::sent::Run;
+use crate::protocol::tap::Tap;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, is_high, is_unawaited};
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 #[cfg(feature = "tracing")]
 use crate::trace::scope::Sender;
 use crate::util::catch_panic;
@@ -120,11 +119,27 @@ impl<P: Protocol> Cell<P> {
     #[cold]
     #[inline(never)]
     fn deliver_measured(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        #[cfg(feature = "test")]
-        if message_hooks::is_on() {
-            return self.deliver_observed(envelope);
+        match self.tap() {
+            Some(tap) => tap.deliver(self, envelope),
+            None => self.deliver_unobserved(envelope),
         }
-        self.deliver_unobserved(envelope)
+    }
+
+    /// Returns the tap of the protocol, if the system is simulated.
+    #[inline(always)]
+    pub(crate) fn tap(&self) -> Option<&'static dyn Tap<P>> {
+        match const { P::TAP.is_some() } && self.system.simulator.is_some() {
+            true => P::TAP,
+            false => None,
+        }
+    }
+
+    /// Shows the simulation, if there is one, that a queued message is dropped.
+    #[inline]
+    pub(crate) fn observe_dropped(&self, envelope: &P::Envelope, fault: Fault) {
+        if let Some(tap) = self.tap() {
+            tap.dropped(self, envelope, fault);
+        }
     }
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
@@ -173,10 +188,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
-    pub(crate) fn deliver_unobserved(
-        &self,
-        envelope: P::Envelope,
-    ) -> Result<(), (Refused, P::Envelope)> {
+    pub fn deliver_unobserved(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         let pushed = self.push(envelope, Counting::ByMeter);
         pushed.or_else(|refusal| self.apply_policy(refusal))
     }
@@ -185,7 +197,7 @@ impl<P: Protocol> Cell<P> {
     /// started on demand. A proxy without credit is considered full.
     #[cold]
     #[inline(never)]
-    pub(super) fn apply_policy(
+    pub fn apply_policy(
         &self,
         mut refusal: (Refused, P::Envelope),
     ) -> Result<(), (Refused, P::Envelope)> {
@@ -248,25 +260,23 @@ impl<P: Protocol> Cell<P> {
 
     /// Drops a message that is not handled, and answers it with `fault` if it is an ask. A panic in
     /// its drop has no consequence.
-    pub(crate) fn discard(&self, mut envelope: P::Envelope, fault: Fault) {
+    pub fn discard(&self, mut envelope: P::Envelope, fault: Fault) {
         if const { P::ZCTOR_NUMBERED } && self.outlives(&mut envelope) {
             return self.hand_back(envelope);
         }
-        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, fault);
         self.discard_unobserved(envelope, fault);
     }
 
     /// Like [`discard`](Cell::discard), for a message that has not come through the mailbox.
     pub(crate) fn discard_own(&self, envelope: P::Envelope, end: MessageEnd) {
-        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, Fault::Stopped);
         self.count_end(Some(P::kind(&envelope).name()), end);
         catch_panic::catch(|| P::refuse(envelope, Fault::Stopped));
     }
 
     /// Like [`discard`](Cell::discard), but without the hooks of simulations.
-    pub(crate) fn discard_unobserved(&self, mut envelope: P::Envelope, fault: Fault) {
+    pub fn discard_unobserved(&self, mut envelope: P::Envelope, fault: Fault) {
         // What an exit drops stays unfinished, so that the relay counts it as lost.
         if const { P::ZCTOR_NUMBERED } && !self.is_ending() {
             self.mark_numbered(&mut envelope, Mark::Dropped);

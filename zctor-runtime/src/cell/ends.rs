@@ -15,7 +15,7 @@ use crate::metrics::actor::ActorMeter;
 use crate::protocol::Fault;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MessageEnd {
+pub enum MessageEnd {
     /// The handler has crashed, or the reply is the declared error.
     Failed,
     /// The ask was withdrawn when its turn came.
@@ -37,7 +37,6 @@ pub(crate) enum MessageEnd {
     /// It has not reached the mailbox, and its sender does not learn that.
     Lost,
     /// It goes back to the relay that has sent it, which counts its real end.
-    #[cfg_attr(not(feature = "extend"), expect(dead_code))]
     HandedBack,
 }
 
@@ -54,7 +53,7 @@ impl MessageEnd {
 
 impl Core {
     /// Counts the end of a message. Without a name it is a value that was to become a message.
-    pub(crate) fn count_end(&self, message: Option<&'static str>, end: MessageEnd) {
+    pub fn count_end(&self, message: Option<&'static str>, end: MessageEnd) {
         let tally = &self.rare().tally;
         let count = match end {
             MessageEnd::Failed => &tally.failed,

@@ -33,7 +33,7 @@ use std::any::TypeId;
 use std::ops::Deref;
 use std::sync::{Arc, Weak};
 
-pub(crate) use crate::cell::core::Core;
+pub use crate::cell::core::Core;
 use crate::cell::core::Profile;
 use crate::children::spec::Supervision;
 use crate::children::table::ChildTable;
@@ -44,9 +44,9 @@ use crate::system::registry::AnyActor;
 use crate::system::stacks::ALWAYS_FITS;
 
 #[repr(C)]
-pub(crate) struct Cell<P: Protocol> {
+pub struct Cell<P: Protocol> {
     core: Core,
-    pub(crate) mailbox: Mailbox<P::Envelope, QueueOf<P>>,
+    pub mailbox: Mailbox<P::Envelope, QueueOf<P>>,
 }
 
 /// Returns true if the messages of a protocol may be too large for a stack.
@@ -80,7 +80,7 @@ impl<P: Protocol> Cell<P> {
     };
 
     /// Returns a cell with one holder. The capacity of a pool is that of each of its workers.
-    pub(crate) fn new(
+    pub fn new(
         system: Arc<SystemInner>,
         name: Option<Arc<str>>,
         mailbox: crate::protocol::Mailbox,
@@ -171,7 +171,7 @@ impl<P: Protocol> Cell<P> {
         cell
     }
 
-    pub(crate) fn any(&self) -> &dyn AnyActor {
+    pub fn any(&self) -> &dyn AnyActor {
         self
     }
 }

@@ -13,8 +13,6 @@ use crate::mailbox::Lane;
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 #[cfg(feature = "tracing")]
 use crate::trace::scope::Sender;
 use crate::util::catch_panic;
@@ -113,14 +111,11 @@ impl<P: Protocol> Reservation<'_, P> {
         if let Some(Slot::Remote(proxy)) = self.slot {
             return cell.send_admitted(proxy, P::kind(&envelope).name(), &mut Some(envelope));
         }
-        #[cfg(feature = "test")]
-        let envelope = match message_hooks::is_on() {
-            true => match cell.observe_made(envelope) {
-                Some(envelope) => envelope,
-                None => return,
-            },
-            false => envelope,
+        let envelope = match cell.tap() {
+            Some(tap) => tap.made(cell, envelope),
+            None => Some(envelope),
         };
+        let Some(envelope) = envelope else { return };
         // A key is the user's code too.
         let key = match const { used_options(P::VARIANTS).latest } {
             true => P::latest(&envelope),

@@ -45,7 +45,7 @@ impl Core {
     }
 
     /// Returns the number of the current incarnation, from 1.
-    pub(crate) fn incarnation(&self) -> u64 {
+    pub fn incarnation(&self) -> u64 {
         self.restarter().map_or(1, Restarter::incarnation)
     }
 

@@ -96,7 +96,6 @@ impl<P: Protocol> Cell<P> {
         self.at_message(kind);
         self.measure(|meter| meter.begin(kind.index(), true));
         self.count_skipped();
-        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, Fault::Stopped);
         catch_panic::dispose(envelope);
     }

@@ -9,8 +9,6 @@ use crate::cell::monitored::watchers::Scope;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
 use crate::metrics::actor::ActorMeter;
 use crate::system::registry::{AnyActor, NotRegistered};
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 use crate::util::lock::lock;
 
 impl Core {
@@ -112,9 +110,8 @@ impl Core {
             demand.end(self, &reason);
         }
         self.stage.set_ended(reason);
-        #[cfg(feature = "test")]
-        if message_hooks::is_on() {
-            self.hooks().on_actor_end(self.id);
+        if let Some(simulator) = &self.system.simulator {
+            simulator.on_actor_end(self.id);
         }
         self.end_limits();
         if self.is_watched()
@@ -159,7 +156,7 @@ impl dyn AnyActor + '_ {
     }
 
     /// Ends an actor that has no task.
-    pub(crate) fn end_unstarted(&self, reason: ExitReason) {
+    pub fn end_unstarted(&self, reason: ExitReason) {
         self.abandon_children();
         self.begin_end(&reason);
         self.drop_all_mail();

@@ -22,5 +22,5 @@ pub(crate) mod stop;
 pub(crate) mod stop_time;
 pub(crate) mod table;
 pub(crate) mod tree;
-pub(crate) mod tree_format;
+pub mod tree_format;
 pub(crate) mod wait_node;

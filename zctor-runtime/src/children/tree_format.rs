@@ -111,7 +111,7 @@ impl fmt::Display for Tree {
 }
 
 /// Characters that would end a text between quotes, or be markup in it, and their replacements.
-pub(crate) type Entities = &'static [(char, &'static str)];
+pub type Entities = &'static [(char, &'static str)];
 
 const MERMAID: Entities = &[
     ('"', "#quot;"),
@@ -125,7 +125,7 @@ const MERMAID: Entities = &[
 
 const GRAPHVIZ: Entities = &[('\\', "\\\\"), ('"', "\\\""), ('\n', " ")];
 
-pub(crate) fn escaped(text: &str, entities: Entities) -> String {
+pub fn escaped(text: &str, entities: Entities) -> String {
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {
         match entities.iter().find(|(special, _)| *special == letter) {

@@ -39,15 +39,15 @@ use crate::util::ordered_map::OrderedMap;
 pub struct WaitCycle(Arc<[Step]>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Step {
-    pub(crate) who: ActorLabel,
-    pub(crate) message: &'static str,
-    pub(crate) what: Awaited,
+pub struct Step {
+    pub who: ActorLabel,
+    pub message: &'static str,
+    pub what: Awaited,
 }
 
 /// The event that a wait is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Awaited {
+pub enum Awaited {
     /// The answer to an ask.
     Answer,
     /// Room in a mailbox.
@@ -71,7 +71,7 @@ pub(crate) enum Awaited {
 
 impl Step {
     /// Writes who waits for `target`, and for which event, such as "to answer `Count`".
-    pub(crate) fn write(&self, target: &ActorLabel, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub fn write(&self, target: &ActorLabel, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Step { who, message, what } = self;
         write!(f, "{who} waits for {target} ")?;
         match what {
@@ -88,7 +88,8 @@ impl Step {
 }
 
 impl WaitCycle {
-    pub(crate) fn new(steps: Vec<Step>) -> WaitCycle {
+    #[doc(hidden)]
+    pub fn new(steps: Vec<Step>) -> WaitCycle {
         WaitCycle(steps.into())
     }
 

@@ -80,7 +80,7 @@ use crate::util::ordered_map::OrderedMap;
 use crate::util::platform::Instant;
 
 /// A node of the wait-for graph: an actor, or the plan of a supervisor.
-pub(crate) trait Waiter: Send + Sync {
+pub trait Waiter: Send + Sync {
     fn label(&self) -> ActorLabel;
     fn waits(&self) -> &Waits;
 
@@ -139,12 +139,13 @@ pub(crate) trait Waiter: Send + Sync {
 
 /// An edge of the wait-for graph.
 #[derive(Clone)]
-pub(crate) struct Wait {
+#[allow(missing_debug_implementations)]
+pub struct Wait {
     /// Unique in the process.
     pub(crate) id: u64,
-    pub(crate) target: Arc<dyn Waiter>,
-    pub(crate) message: &'static str,
-    pub(crate) what: Awaited,
+    pub target: Arc<dyn Waiter>,
+    pub message: &'static str,
+    pub what: Awaited,
     pub(crate) handed_over: Option<HandedOver>,
     /// The end of an ask's timeout.
     pub(crate) deadline: Option<Instant>,
@@ -242,7 +243,8 @@ const MAX_SUBTASKS: usize = 64;
 
 /// The waits of an actor, which are published while it rests in a handler.
 #[derive(Default)]
-pub(crate) struct Waits {
+#[allow(missing_debug_implementations)]
+pub struct Waits {
     /// A spin lock, as each ask takes it. A search copies the waits under it, while the actor rests.
     waiting: SpinMutex<Option<Box<RecordedWaits>>>,
     /// The waits are published. Set under the lock, cleared by the actor without it.
@@ -456,7 +458,7 @@ impl Waits {
     }
 
     /// Returns the published waits.
-    pub(crate) fn list(&self) -> Vec<Wait> {
+    pub fn list(&self) -> Vec<Wait> {
         let list = self.while_resting(|waiting| waiting.waits().into_iter().cloned().collect());
         list.unwrap_or_default()
     }

@@ -89,7 +89,7 @@ impl fmt::Display for Place {
     }
 }
 
-pub(crate) enum Cause {
+pub enum Cause {
     /// The text of a panic, and its site if backtraces are captured.
     Panic(String, Option<Arc<PanicSite>>),
     Error(Failure),
@@ -119,7 +119,7 @@ impl Cause {
     }
 
     /// Returns the text of a panic, and drops its payload.
-    pub(crate) fn take_text(payload: Payload) -> String {
+    pub fn take_text(payload: Payload) -> String {
         let text = Cause::text_of(&*payload);
         // The payload is the user's: its drop may panic as well.
         catch_panic::dispose(payload);
@@ -127,7 +127,7 @@ impl Cause {
     }
 
     /// Returns the text of a panic.
-    pub(crate) fn text_of(payload: &(dyn Any + Send)) -> String {
+    pub fn text_of(payload: &(dyn Any + Send)) -> String {
         let text = text(payload).unwrap_or("a value that is not a text");
         // Tokio says this of its timers, sockets and tasks alike.
         if text.starts_with("there is no reactor running") {
@@ -147,7 +147,8 @@ thread_local! {
     static SITES: Cell<Vec<(Option<String>, PanicSite)>> = const { Cell::new(Vec::new()) };
 }
 
-pub(crate) struct PanicSite {
+#[allow(missing_debug_implementations)]
+pub struct PanicSite {
     pub(crate) location: String,
     pub(crate) backtrace: Option<Backtrace>,
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::child_name::ChildName;
-pub(crate) use crate::exit::crash::Cause;
+pub use crate::exit::crash::Cause;
 use crate::exit::crash::truncate;
 pub use crate::exit::crash::{Crash, Place};
 use crate::failure::RefusedByStop;

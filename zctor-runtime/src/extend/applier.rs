@@ -14,7 +14,6 @@ use crate::cell::remote::role::{EntryValues, Role};
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::Actor;
 use crate::extend::remote::sim_trace::is_internal;
-#[cfg(feature = "test")]
 use crate::extend::remote::sim_trace::trace_replicated;
 use crate::failure::Failure;
 use crate::metrics::actor::ActorMeter;
@@ -22,8 +21,7 @@ use crate::protocol::Kind;
 use crate::protocol::Protocol;
 use crate::system::System;
 use crate::system::inner::SystemInner;
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks::{self, Replicated};
+use crate::system::simulator::Replicated;
 use crate::trace::scoped;
 use crate::util::lock::lock;
 
@@ -75,10 +73,8 @@ impl<P: Protocol> Applier<P> {
 
     /// Shows a message in the trace of a simulation: as the command of the log entry `entry`, or
     /// else as a query.
-    #[cfg_attr(not(feature = "test"), expect(unused_variables))]
     pub fn trace(&self, envelope: &Envelope<P>, entry: Option<u64>) {
-        #[cfg(feature = "test")]
-        if message_hooks::is_on() && !self.is_copy {
+        if !self.is_copy {
             let at = entry.map_or(Replicated::Queried, Replicated::Applied);
             trace_replicated::<P>(self.context.cell(), envelope, at);
         }

@@ -22,7 +22,6 @@ pub fn data<T: Any, P: Protocol>(ctx: &Context<P>) -> Option<&T> {
 #[must_use]
 pub fn direct_call<P: Protocol>(ctx: &Context<P>) -> Option<&DirectCall> {
     match ctx.cell().role()? {
-        #[cfg(feature = "test")]
         Role::Called(call) => Some(call),
         Role::Proxy(_) | Role::Hosted(_) | Role::Applied(_) => None,
     }

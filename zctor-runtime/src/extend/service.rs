@@ -19,7 +19,8 @@ where
 {
     let cell = Cell::<P>::new(system.inner().clone(), None, P::MAILBOX);
     cell.set_service();
-    #[cfg(feature = "test")]
-    cell.hooks().on_service(cell.id);
+    if let Some(simulator) = &cell.system.simulator {
+        simulator.on_service(cell.id);
+    }
     start(cell, |cell| boxed(cell, Plain(state)))
 }

@@ -19,7 +19,8 @@ use crate::util::catch_panic::wake_all;
 use crate::util::lock::lock;
 use crate::util::platform::Instant;
 
-pub(crate) struct EventLog {
+#[allow(missing_debug_implementations)]
+pub struct EventLog {
     /// The kinds that have a reader; none when the system has ended.
     wanted: AtomicU16,
     began: Instant,
@@ -37,7 +38,7 @@ struct Log {
     closed: bool,
 }
 
-pub(crate) type ReaderId = u64;
+pub type ReaderId = u64;
 
 impl EventLog {
     pub(crate) fn new(executor: Arc<dyn Executor>) -> EventLog {
@@ -92,7 +93,7 @@ impl EventLog {
         wake_all(wakers);
     }
 
-    pub(crate) fn add_reader(&self, kinds: EventKinds, capacity: usize) -> ReaderId {
+    pub fn add_reader(&self, kinds: EventKinds, capacity: usize) -> ReaderId {
         let mut log = lock(&self.log);
         log.readers_made += 1;
         let id = log.readers_made;
@@ -134,7 +135,7 @@ impl EventLog {
 
     /// Returns the next event for a reader; None when the system has ended and all are read. A
     /// waker is woken when there is another.
-    pub(crate) fn read(&self, id: ReaderId, waker: Option<&Waker>) -> Poll<Option<Event>> {
+    pub fn read(&self, id: ReaderId, waker: Option<&Waker>) -> Poll<Option<Event>> {
         // Declared before the guard, and so dropped without the lock.
         let (mut waker, mut forgotten) = (waker.cloned(), Vec::new());
         let mut log = lock(&self.log);

@@ -12,7 +12,7 @@ use crate::util::ordered_map::{Key, Rank};
 /// Identifies a pipe, a stream or a monitor of an actor. No actor uses a tag twice, so a signal of
 /// one that was cancelled, or set by an earlier incarnation, finds nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Tag {
+pub struct Tag {
     pub(crate) incarnation: u64,
     pub(crate) number: u64,
 }
@@ -27,7 +27,7 @@ impl Key for Tag {
 ///
 /// Signals of timers and pipes carry no message: the actor keeps it, so that it can be cancelled.
 #[derive(Debug)]
-pub(crate) enum Signal {
+pub enum Signal {
     /// A timer has fired.
     TimerFired(TimerId),
     /// The future of a pipe is ready.

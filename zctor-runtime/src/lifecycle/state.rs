@@ -15,7 +15,8 @@ pub(crate) type MessageLoop = Pin<Box<dyn Future<Output = LoopEnd> + Send>>;
 
 /// The result of an incarnation that ended by itself, and not by a panic or a kill. It is
 /// small, since each poll returns one.
-pub(crate) enum LoopEnd {
+#[allow(missing_debug_implementations)]
+pub enum LoopEnd {
     Orderly,
     Shutdown(Box<ShutdownReason>),
     Failed(Box<(Place, Failure)>),

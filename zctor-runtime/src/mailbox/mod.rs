@@ -34,7 +34,8 @@ use crate::mailbox::taken::Taken;
 
 /// The fields keep their order, so that a sender reads and writes few cache lines.
 #[repr(C)]
-pub(crate) struct Mailbox<T, Q> {
+#[allow(missing_debug_implementations)]
+pub struct Mailbox<T, Q> {
     /// `None` in an unbounded mailbox. In a box, so that an actor without a bound
     /// stays small.
     pub(crate) room: Option<Box<SendWaiters>>,
@@ -179,7 +180,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
-    pub(crate) fn is_closed(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_closed(&self) -> bool {
         self.state.is_closed()
     }
 

@@ -34,7 +34,8 @@ const SIGHT: u8 = 128;
 /// The receiving end, for one incarnation at a time. When it is dropped, the
 /// messages that it had drained go back to the mailbox, in order; the message in
 /// hand is gone.
-pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
+#[allow(missing_debug_implementations)]
+pub struct Inbox<'a, T, Q: MailQueue<T>> {
     mailbox: &'a Mailbox<T, Q>,
     /// Unbounded: the rest of a long queue that was taken with its memory.
     drained: Option<Box<Q::Drained<'a>>>,
@@ -51,7 +52,7 @@ pub(crate) struct Inbox<'a, T, Q: MailQueue<T>> {
 
 /// The result of [`Inbox::next`].
 #[derive(Debug)]
-pub(crate) enum Next<T> {
+pub enum Next<T> {
     Item(T),
     /// No message waits. The next sender schedules the actor, unless [`Inbox::rest`] returns false.
     Nothing,
@@ -80,7 +81,7 @@ fn is_growing(view: View, known: usize) -> bool {
 }
 
 impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
-    pub(crate) fn new(mailbox: &'a Mailbox<T, Q>, taken: &'a Taken) -> Inbox<'a, T, Q> {
+    pub fn new(mailbox: &'a Mailbox<T, Q>, taken: &'a Taken) -> Inbox<'a, T, Q> {
         let longest = match mailbox.room {
             None => 0,
             Some(_) => mailbox.state.len_of_both(),
@@ -96,7 +97,11 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     }
 
     /// Returns the next ordinary message, for a handler.
-    pub(crate) fn next(&mut self) -> Next<T> {
+    #[expect(
+        clippy::should_implement_trait,
+        reason = "it returns more than a message"
+    )]
+    pub fn next(&mut self) -> Next<T> {
         let mut item = None;
         let next = self.next_into(&mut item);
         next.and_then(|()| item.map_or(Next::Behind, Next::Item))
@@ -210,7 +215,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
 
     /// Returns the next message of high priority, for a handler.
     #[inline]
-    pub(crate) fn next_high(&mut self) -> Option<T> {
+    pub fn next_high(&mut self) -> Option<T> {
         let item = self.mailbox.pop_high()?;
         match &self.mailbox.room {
             None => self.count_taken(),

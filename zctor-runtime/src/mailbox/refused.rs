@@ -12,7 +12,7 @@ use crate::tasks::wait::WaitInHandler;
 ///
 /// `TellError::new` and `AskError::refused` convert it into the errors that users see.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Refused {
+pub enum Refused {
     /// The mailbox is full.
     Full,
     /// The mailbox is closed: its actor has ended, or was stopped.

@@ -13,7 +13,7 @@ use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// The senders that wait, and the capacity of the mailbox.
 #[derive(Debug)]
-pub(crate) struct SendWaiters {
+pub struct SendWaiters {
     waiters: Mutex<WaitQueue>,
     /// `waiters.len()`, readable without the lock. A sender is counted here before its last
     /// attempt, and the actor frees a slot before it reads this. So either the attempt succeeds,
@@ -60,7 +60,7 @@ impl SendWaiters {
 
     /// Calls `attempt`, which queues the message. If the mailbox is full, this registers the waker
     /// under `ticket`, which the caller must pass to [`leave`](SendWaiters::leave).
-    pub(crate) fn poll(
+    pub fn poll(
         &self,
         ticket: &mut Option<Ticket>,
         waker: &Waker,
@@ -81,7 +81,7 @@ impl SendWaiters {
     ///
     /// Even a sender whose message is queued may have used up the wake of another. It stays in the queue until it
     /// leaves, and the actor may free the same slot again before that. Or its message has needed no slot.
-    pub(crate) fn leave(&self, ticket: Ticket, mailbox: &MailboxState) {
+    pub fn leave(&self, ticket: Ticket, mailbox: &MailboxState) {
         let mut waiters = lock(&self.waiters);
         let waker = waiters.leave(ticket);
         self.count.store(waiters.len() as u32, SeqCst);

@@ -76,7 +76,7 @@ const EXTRA: u64 = ORDINARY << EXTRA_BITS;
 pub(crate) const MOST: usize = ORDINARY as usize;
 
 #[derive(Debug)]
-pub(crate) struct MailboxState(AtomicU64);
+pub struct MailboxState(AtomicU64);
 
 /// A queue of a mailbox. Messages of high priority are served first, and have no
 /// part in its capacity.
@@ -280,7 +280,7 @@ impl MailboxState {
         }
     }
 
-    pub(crate) fn is_closed(&self) -> bool {
+    pub fn is_closed(&self) -> bool {
         self.0.load(Acquire) & CLOSED != 0
     }
 

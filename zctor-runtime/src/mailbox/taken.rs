@@ -17,7 +17,7 @@ const ONE: u16 = 2;
 
 /// A count of 15 bits above the epoch bit. Only the actor writes it. For a bounded mailbox it stays zero.
 #[derive(Debug, Default)]
-pub(crate) struct Taken(AtomicU16);
+pub struct Taken(AtomicU16);
 
 impl Taken {
     #[inline]

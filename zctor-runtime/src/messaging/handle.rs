@@ -88,7 +88,8 @@ impl<P: Protocol> Handle<P> {
     }
 
     /// Returns the handle that a cell counts already, such as the first one.
-    pub(crate) fn first(cell: Arc<Cell<P>>) -> Handle<P> {
+    #[doc(hidden)]
+    pub fn first(cell: Arc<Cell<P>>) -> Handle<P> {
         Handle { cell }
     }
 
@@ -98,7 +99,8 @@ impl<P: Protocol> Handle<P> {
         cell.add_holder_if_any().then(|| Handle::first(cell))
     }
 
-    pub(crate) fn cell(&self) -> &Arc<Cell<P>> {
+    #[doc(hidden)]
+    pub fn cell(&self) -> &Arc<Cell<P>> {
         &self.cell
     }
 

@@ -19,7 +19,8 @@ use crate::util::platform::Instant;
 use crate::util::wait_queue::Ticket;
 
 /// A message that is to be queued, and the handle that keeps its actor alive meanwhile.
-pub(crate) struct Delivery<P: Protocol> {
+#[allow(missing_debug_implementations)]
+pub struct Delivery<P: Protocol> {
     handle: Handle<P>,
     /// None once it was queued or taken back.
     envelope: ColdOption<P::Envelope>,
@@ -28,7 +29,7 @@ pub(crate) struct Delivery<P: Protocol> {
 
 /// Type-erased [`Delivery`]: code for replies is compiled for each reply type and not for each
 /// protocol as well.
-pub(crate) trait AnyDelivery {
+pub trait AnyDelivery {
     fn actor(&self) -> &dyn AnyActor;
     /// Returns the actor as the target of a wait.
     fn waiter(&self) -> Arc<dyn Waiter>;
@@ -55,7 +56,7 @@ pub(crate) trait AnyDelivery {
 }
 
 impl<P: Protocol> Delivery<P> {
-    pub(crate) fn new(handle: &Handle<P>, envelope: P::Envelope) -> Delivery<P> {
+    pub fn new(handle: &Handle<P>, envelope: P::Envelope) -> Delivery<P> {
         Delivery {
             handle: handle.clone(),
             envelope: ColdOption::new(Some(envelope)),
@@ -91,7 +92,7 @@ impl<P: Protocol> Delivery<P> {
     }
 
     /// Takes the message back, if it was not queued yet.
-    pub(crate) fn take(&mut self) -> Option<P::Envelope> {
+    pub fn take(&mut self) -> Option<P::Envelope> {
         self.envelope.take()
     }
 }

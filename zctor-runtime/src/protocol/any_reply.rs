@@ -28,9 +28,9 @@ pub enum Fault {
 #[derive(Debug)]
 pub struct FailedForward {
     /// Selects the variant of the caller's error. None is the variant of a dropped reply.
-    pub(crate) fault: Option<Fault>,
+    pub fault: Option<Fault>,
     /// The error of the ask to the other actor.
-    pub(crate) error: Failure,
+    pub error: Failure,
 }
 
 /// A port whose reply is discarded.
@@ -148,17 +148,15 @@ impl PortTaker for Option<Fault> {
 
 /// Keeps the port of a message that is taken out of its envelope, and puts it back later.
 #[derive(Default)]
-#[cfg(feature = "test")]
-pub(crate) struct PortSlot(pub(crate) Option<Box<dyn AnyPort>>);
+#[allow(missing_debug_implementations)]
+pub struct PortSlot(pub Option<Box<dyn AnyPort>>);
 
-#[cfg(feature = "test")]
 impl PortTaker for PortSlot {
     fn take<T: AnyPort>(&mut self, port: T) {
         self.0 = Some(Box::new(port));
     }
 }
 
-#[cfg(feature = "test")]
 impl PortMaker for PortSlot {
     fn make<T: AnyPort + WithoutCaller>(&mut self) -> T {
         let port = self.0.take().map(|port| port as Box<dyn Any>);
@@ -171,10 +169,9 @@ impl PortMaker for PortSlot {
 
 /// Opens the reply channel of a message, and keeps its receiving end.
 #[derive(Default)]
-#[cfg(feature = "test")]
-pub(crate) struct AnswerSlot(pub(crate) Option<Box<dyn AnyAnswer>>);
+#[allow(missing_debug_implementations)]
+pub struct AnswerSlot(pub Option<Box<dyn AnyAnswer>>);
 
-#[cfg(feature = "test")]
 impl PortMaker for AnswerSlot {
     fn make<T: AnyPort + WithoutCaller>(&mut self) -> T {
         let (port, answer) = T::open();

@@ -2,19 +2,19 @@
 //!
 //! Begin here, then read `variant.rs` (the rows of the table of messages) and `actor_options.rs`.
 //! `any_reply.rs` is for code that answers messages of any protocol, such as probes,
-//! `exit_report.rs` for answers of other nodes, `content.rs` for traces, and `declared_errors.rs` for
+//! `exit_report.rs` for answers of other nodes, `tap.rs` for simulations, and `declared_errors.rs` for
 //! the messages of errors. `habits.rs`, `type_checks.rs` and
 //! `parameter_names.rs` exist for the compiler's messages. The runtime is generic over `Protocol`,
 //! so this folder uses only settings and values of the folders below it.
 
 pub(crate) mod actor_options;
 pub(crate) mod any_reply;
-pub(crate) mod content;
 pub(crate) mod declared_errors;
 #[cfg(feature = "extend")]
 pub(crate) mod exit_report;
 pub(crate) mod habits;
 pub(crate) mod parameter_names;
+pub(crate) mod tap;
 pub(crate) mod terms;
 pub(crate) mod type_checks;
 pub(crate) mod variant;
@@ -97,6 +97,9 @@ pub trait Protocol: Sized + Send + 'static {
     /// Time limits for the stop of its children.
     #[doc(hidden)]
     const STOP_TIME: StopTime = StopTime::NONE;
+    /// How a simulation sees its messages.
+    #[doc(hidden)]
+    const TAP: Option<&'static dyn tap::Tap<Self>> = None;
     /// The type in the mailbox: the enum's payloads with reply ports.
     #[doc(hidden)]
     type Envelope: Send + 'static;
@@ -140,7 +143,6 @@ pub trait Protocol: Sized + Send + 'static {
         drop(Self::open_with(envelope, &mut Some(fault)));
     }
     /// Calls `show` with each field of a message, or None if it is not `Debug`.
-    #[cfg(feature = "test")]
     #[doc(hidden)]
     fn content(_envelope: &Self::Envelope, _show: &mut dyn FnMut(Option<&dyn Debug>)) {}
     /// Returns the field for the cause of a message. None without the feature `tracing`.
@@ -304,7 +306,7 @@ pub(crate) fn is_unawaited<P: Protocol>(envelope: &P::Envelope) -> bool {
 }
 
 /// Returns the message with its kind, which only its envelope tells.
-pub(crate) fn with_kind<P: Protocol>(message: P) -> (P, P::Kind) {
+pub fn with_kind<P: Protocol>(message: P) -> (P, P::Kind) {
     let envelope = message.seal();
     let kind = P::kind(&envelope);
     (P::open(envelope), kind)

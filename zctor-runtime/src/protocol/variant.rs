@@ -316,10 +316,11 @@ impl Variant {
 }
 
 /// Options that at least one variant of a protocol has. Code for the others is not compiled.
-pub(crate) struct UsedOptions {
+#[allow(missing_debug_implementations)]
+pub struct UsedOptions {
     pub(crate) high: bool,
-    pub(crate) latest: bool,
-    pub(crate) batch: bool,
+    pub latest: bool,
+    pub batch: bool,
     pub(crate) breaker: bool,
     pub(crate) limit: bool,
     /// True if a message may have a pass or a deferred reply, which `cell/start.rs` looks at.
@@ -327,7 +328,7 @@ pub(crate) struct UsedOptions {
 }
 
 /// Returns the options that the variants have, for `const` blocks.
-pub(crate) const fn used_options(variants: &[Variant]) -> UsedOptions {
+pub const fn used_options(variants: &[Variant]) -> UsedOptions {
     let mut used = UsedOptions {
         high: false,
         latest: false,

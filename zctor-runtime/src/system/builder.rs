@@ -75,9 +75,9 @@ pub struct SystemBuilder {
     stack_size: Option<usize>,
     threads: StallLimits,
     /// The clock of a test, if it has one.
-    pub(crate) clock: Option<Arc<ManualClock>>,
+    pub(super) clock: Option<Arc<ManualClock>>,
     /// All actors are remembered, also after their end.
-    pub(crate) census: bool,
+    census: bool,
     #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     pub(super) tokio: Tokio,
     /// The actors run on the workers of a tokio runtime.
@@ -93,6 +93,12 @@ pub(super) enum Tokio {
         as_workers: bool,
     },
     Borrowed(tokio::runtime::Handle),
+}
+
+/// What [`SystemBuilder::clock`] takes.
+pub trait Clock {
+    /// Returns the clock, as the executor reads it.
+    fn manual(&self) -> Arc<ManualClock>;
 }
 
 impl SystemBuilder {
@@ -247,6 +253,45 @@ impl SystemBuilder {
     /// ```
     pub fn blocked_after(mut self, limit: Duration) -> Self {
         self.threads.blocked_after = limit;
+        self
+    }
+
+    /// Sets the clock of the system: a `zctor::test::TestClock`, which needs the feature `test`.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use zctor::System;
+    /// use zctor::test::TestClock;
+    ///
+    /// # fn main() -> zctor::Result<()> {
+    /// let clock = TestClock::new();
+    /// let system = System::builder().clock(&clock).build()?;
+    /// let nap = system.sleep(Duration::from_secs(3600));
+    /// clock.advance(Duration::from_secs(3600));
+    /// zctor::wait(nap)?;
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn clock(mut self, clock: &impl Clock) -> Self {
+        self.clock = Some(clock.manual());
+        self.remember_actors()
+    }
+
+    /// Makes the system remember all its actors, so that a leak
+    /// check of `zctor::test` can also name actors that exited long before.
+    /// This costs some memory for each actor whose handles are not dropped. A system with a
+    /// [`clock`](SystemBuilder::clock) always remembers its actors.
+    ///
+    /// ```
+    /// use zctor::System;
+    /// use zctor::test::assert_no_leaks;
+    ///
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = System::builder().remember_actors().build()?;
+    /// assert_no_leaks(system);
+    /// # Ok(()) }
+    /// ```
+    pub fn remember_actors(mut self) -> Self {
+        self.census = true;
         self
     }
 

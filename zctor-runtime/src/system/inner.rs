@@ -33,6 +33,7 @@ use crate::system::phases::Phases;
 use crate::system::registry::Registry;
 use crate::system::roots::Roots;
 use crate::system::shutdown::state::{ShutdownState, Step};
+use crate::system::simulator::Simulator;
 use crate::system::stacks::Stacks;
 use crate::system::tasks::Tasks;
 use crate::system::topic_names::Names;
@@ -40,14 +41,15 @@ use crate::system::watchers::Watchers;
 
 pub(crate) const DEFAULT_GRACE: Duration = Duration::from_millis(500);
 
-pub(crate) struct SystemInner {
+#[allow(missing_debug_implementations)]
+pub struct SystemInner {
     pub(crate) name: Box<str>,
-    pub(crate) executor: Arc<dyn Executor>,
+    pub executor: Arc<dyn Executor>,
     /// The executor [for services](Executor::for_services).
     pub(crate) services: Arc<dyn Executor>,
     pub(crate) ticker: Arc<Ticker>,
     /// The living actors. Padded, since each spawn writes here and each wake reads `executor`.
-    pub(crate) registry: CachePadded<Registry>,
+    pub registry: CachePadded<Registry>,
     /// The number of actors that are leaving the registry, and are not marked as ended yet.
     pub(crate) ending: CachePadded<AtomicUsize>,
     pub(crate) shutdown_limit: Duration,
@@ -66,12 +68,12 @@ pub(crate) struct SystemInner {
     pub(crate) breakers: Groups<CircuitBreaker>,
     #[cfg(feature = "extend")]
     pub(crate) phases: Arc<Phases>,
-    pub(crate) events: Arc<EventLog>,
+    pub events: Arc<EventLog>,
     pub(crate) meter: Option<SystemMeter>,
-    #[cfg(feature = "test")]
-    pub(crate) hooks: Arc<dyn crate::tasks::message_hooks::MessageHooks>,
+    /// The simulation that runs this system, if one does.
+    pub simulator: Option<Arc<dyn Simulator>>,
     pub(crate) topics: Arc<Names>,
-    pub(crate) tasks: Arc<Tasks>,
+    pub tasks: Arc<Tasks>,
     pub(crate) callers: Arc<Callers>,
     /// The names under which this system is a node of a cluster.
     #[cfg(feature = "extend")]
@@ -82,18 +84,18 @@ pub(crate) struct SystemInner {
     pub(crate) flows: crate::trace::flow_tables::FlowTables,
     #[cfg(feature = "tracing")]
     pub(crate) follows: Arc<crate::trace::follow_logs::FollowLogs>,
-    pub(crate) log: Arc<Log>,
+    pub log: Arc<Log>,
     pub(crate) stacks: Stacks,
     /// The enums, each with a variant or a type, that have had a report which is made only once.
     pub(super) reported_once: Mutex<Vec<(&'static str, &'static str)>>,
     /// The number of the latest actor. The nodes of a simulation share it.
-    pub(crate) spawned: Arc<AtomicU64>,
+    pub spawned: Arc<AtomicU64>,
     #[cfg(feature = "extend")]
     pub(super) key_sets: KeySets,
 }
 
 impl SystemInner {
-    pub(crate) fn new(
+    pub fn new(
         name: &str,
         executor: Arc<dyn Executor>,
         shutdown_limit: Duration,
@@ -123,8 +125,7 @@ impl SystemInner {
             registry: CachePadded::default(),
             ending: CachePadded::default(),
             meter: None,
-            #[cfg(feature = "test")]
-            hooks: Arc::new(crate::tasks::message_hooks::NoHooks),
+            simulator: None,
             topics: Arc::default(),
             tasks: Arc::default(),
             callers: Arc::default(),
@@ -144,7 +145,7 @@ impl SystemInner {
         }
     }
 
-    pub(crate) fn with_metrics(mut self, mode: Metrics) -> SystemInner {
+    pub fn with_metrics(mut self, mode: Metrics) -> SystemInner {
         if mode != Metrics::Off {
             let clock = MeterClock::new(&self.executor, self.events.began());
             self.meter = Some(SystemMeter::new(mode, clock, self.executor.workers().len()));

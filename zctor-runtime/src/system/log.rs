@@ -32,7 +32,8 @@ const CATCH_UP: Duration = Duration::from_millis(25);
 /// The longest wait for each destination at the end of a system.
 const FLUSH: Duration = Duration::from_millis(250);
 
-pub(crate) struct Log {
+#[allow(missing_debug_implementations)]
+pub struct Log {
     system: Arc<str>,
     /// A clock that no test stops, unless it is that of a simulation.
     clock: Arc<dyn Executor>,
@@ -90,8 +91,7 @@ impl Log {
         })
     }
 
-    #[cfg(feature = "test")]
-    pub(crate) fn is_quiet(&self) -> bool {
+    pub fn is_quiet(&self) -> bool {
         self.stderr.is_none()
     }
 

@@ -33,6 +33,7 @@ pub(crate) mod roots;
 #[cfg(feature = "extend")]
 pub(crate) mod services;
 pub(crate) mod shutdown;
+pub(crate) mod simulator;
 pub(crate) mod stacks;
 mod stalls;
 pub(crate) mod tasks;
@@ -53,7 +54,7 @@ use crate::system::inner::SystemInner;
 use crate::system::shutdown::Shutdown;
 use crate::system::shutdown::implicit::shut_down_unowned;
 
-pub(crate) const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
+pub const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
 /// A set of actors and the worker threads that run them.
 ///
@@ -140,7 +141,8 @@ struct Owner(Arc<SystemInner>);
 
 impl System {
     /// Returns a system that is shut down when its last clone is dropped.
-    pub(crate) fn owned(inner: Arc<SystemInner>) -> System {
+    #[doc(hidden)]
+    pub fn owned(inner: Arc<SystemInner>) -> System {
         System {
             owner: Some(Arc::new(Owner(Arc::clone(&inner)))),
             inner,
@@ -149,7 +151,8 @@ impl System {
     }
 
     /// Returns a system that does not keep `inner` running.
-    pub(crate) fn of(inner: &Arc<SystemInner>) -> System {
+    #[doc(hidden)]
+    pub fn of(inner: &Arc<SystemInner>) -> System {
         System::in_role(inner, Role::Actors)
     }
 
@@ -161,7 +164,8 @@ impl System {
         }
     }
 
-    pub(crate) fn inner(&self) -> &Arc<SystemInner> {
+    #[doc(hidden)]
+    pub fn inner(&self) -> &Arc<SystemInner> {
         &self.inner
     }
 
@@ -173,8 +177,8 @@ impl System {
     }
 
     /// Returns the number of clones, this one included.
-    #[cfg(feature = "test")]
-    pub(crate) fn owners(&self) -> usize {
+    #[doc(hidden)]
+    pub fn owners(&self) -> usize {
         self.owner.as_ref().map_or(0, Arc::strong_count)
     }
 

@@ -24,7 +24,7 @@ use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// An actor of any protocol: the functions that depend on the protocol. The others are in its
 /// [`Core`], which `dyn AnyActor` dereferences to.
-pub(crate) trait AnyActor: Waiter {
+pub trait AnyActor: Any + Waiter {
     fn core(&self) -> &Core;
     /// Returns the number of messages in the mailbox, with up to `current` that have left an unbounded one.
     fn mail(&self, current: u16) -> usize;
@@ -56,7 +56,8 @@ pub(crate) enum NotRegistered {
 }
 
 #[derive(Default)]
-pub(crate) struct Registry(Mutex<Members>);
+#[allow(missing_debug_implementations)]
+pub struct Registry(Mutex<Members>);
 
 #[derive(Default)]
 struct Members {
@@ -229,7 +230,7 @@ impl Registry {
         }
     }
 
-    pub(crate) fn find(&self, id: ActorId) -> Option<Arc<dyn AnyActor>> {
+    pub fn find(&self, id: ActorId) -> Option<Arc<dyn AnyActor>> {
         lock(&self.0).get(id)
     }
 
@@ -274,7 +275,7 @@ impl Registry {
     }
 
     /// Refuses new actors from now on.
-    pub(crate) fn close(&self) {
+    pub fn close(&self) {
         lock(&self.0).closed = true;
     }
 
@@ -285,8 +286,7 @@ impl Registry {
 
     /// Returns the live actors and, if all are remembered, the others whose memory is not free;
     /// in the order of their numbers.
-    #[cfg(feature = "test")]
-    pub(crate) fn census(&self) -> Vec<Weak<dyn AnyActor>> {
+    pub fn census(&self) -> Vec<Weak<dyn AnyActor>> {
         let remembered = lock(&self.0).census.clone();
         remembered.unwrap_or_else(|| self.all().iter().map(Arc::downgrade).collect())
     }
@@ -309,7 +309,7 @@ impl Registry {
     }
 
     /// Returns all actors, in the order of their numbers.
-    pub(crate) fn all(&self) -> Vec<Arc<dyn AnyActor>> {
+    pub fn all(&self) -> Vec<Arc<dyn AnyActor>> {
         let mut all: Vec<_> = lock(&self.0).values().cloned().collect();
         all.sort_unstable_by_key(|actor| actor.id());
         all

@@ -52,7 +52,7 @@ impl SystemInner {
     }
 
     /// Reports a shutdown that failed, and waits until that is written.
-    pub(crate) fn report_failure(&self, failure: &Failure) {
+    pub fn report_failure(&self, failure: &Failure) {
         // The drops of the runtime and of the system both get the result.
         if !self.shutdown.is_reported.swap(true, Relaxed) {
             self.report(LogEntry::error("shutdown"), format_args!("{failure}"));

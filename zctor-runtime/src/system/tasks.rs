@@ -13,7 +13,8 @@ use crate::util::lock::lock;
 
 /// The tasks that have not finished, so that the shutdown can cancel them.
 #[derive(Default)]
-pub(crate) struct Tasks(Mutex<Table>);
+#[allow(missing_debug_implementations)]
+pub struct Tasks(Mutex<Table>);
 
 #[derive(Default)]
 struct Table {
@@ -54,7 +55,7 @@ impl Tasks {
     }
 
     /// Cancels all tasks, and refuses new ones.
-    pub(crate) fn close(&self) {
+    pub fn close(&self) {
         let mut table = lock(&self.0);
         table.closed = true;
         let running = std::mem::take(&mut table.running);

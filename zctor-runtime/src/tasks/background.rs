@@ -16,7 +16,7 @@ pub(crate) fn spawn_detached(
 }
 
 /// Runs a future as a background task until that task is dropped.
-pub(crate) fn spawn_background(
+pub fn spawn_background(
     executor: Arc<dyn Executor>,
     tag: TaskTag,
     future: impl Future<Output = ()> + Send + 'static,

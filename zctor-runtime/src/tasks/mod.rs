@@ -5,6 +5,4 @@ pub(crate) mod ask_depth;
 pub(crate) mod background;
 #[cfg(feature = "extend")]
 pub(crate) mod blocking_work;
-#[cfg(feature = "test")]
-pub(crate) mod message_hooks;
 pub(crate) mod wait;

@@ -206,11 +206,12 @@ impl<F: Future> Future for Scoped<F> {
 }
 
 /// The scope of a handler, which records the handler's end in its span and its steps.
-pub(crate) struct HandlerScope(pub(crate) Scope);
+#[allow(missing_debug_implementations)]
+pub struct HandlerScope(pub(crate) Scope);
 
 impl HandlerScope {
     #[inline]
-    pub(crate) fn around<F>(self, future: F) -> ScopedHandler<F> {
+    pub fn around<F>(self, future: F) -> ScopedHandler<F> {
         ScopedHandler {
             future,
             scope: self,
@@ -246,7 +247,7 @@ impl Drop for HandlerScope {
 
 pin_project! {
     /// The future of a handler in its scope.
-    pub(crate) struct ScopedHandler<F> {
+    pub struct ScopedHandler<F> {
         #[pin]
         future: F,
         scope: HandlerScope,

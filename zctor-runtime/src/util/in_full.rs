@@ -17,7 +17,7 @@ pub(crate) fn is_in_full() -> bool {
 }
 
 /// Calls `format`, in which errors display all that they know.
-pub(crate) fn in_full<T>(format: impl FnOnce() -> T) -> T {
+pub fn in_full<T>(format: impl FnOnce() -> T) -> T {
     let _restore = scopeguard::guard(IS_IN_FULL.replace(true), |before| IS_IN_FULL.set(before));
     format()
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// Like `Duration::from_nanos_u128`, but saturates.
-pub(crate) fn duration_from_nanos(nanos: u128) -> Duration {
+pub fn duration_from_nanos(nanos: u128) -> Duration {
     Duration::from_nanos_u128(nanos.min(Duration::MAX.as_nanos()))
 }
 

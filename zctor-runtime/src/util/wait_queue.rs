@@ -53,7 +53,7 @@ fn wake_each(wakers: VecDeque<(Ticket, Waker)>) {
 }
 
 /// A position in a [`WaitQueue`]. Never zero, so that an `Option` of it is one word.
-pub(crate) type Ticket = NonZeroU64;
+pub type Ticket = NonZeroU64;
 
 impl WaitQueue {
     /// Adds `waker` at the position of `ticket`, or at the end if there is none yet. Returns the waker

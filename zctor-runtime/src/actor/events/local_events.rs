@@ -28,8 +28,6 @@ use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::system::registry::AnyActor;
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 #[cfg(feature = "tracing")]
 use crate::trace::Trace;
 use crate::util::catch_panic;
@@ -63,9 +61,10 @@ pub(crate) enum Source {
 }
 
 /// The local events of one incarnation.
-pub(crate) struct LocalEvents<P: Protocol> {
-    pub(crate) sent: OwnMessages<P>,
-    pub(crate) timers: Timers<P>,
+#[allow(missing_debug_implementations)]
+pub struct LocalEvents<P: Protocol> {
+    pub sent: OwnMessages<P>,
+    pub timers: Timers<P>,
     pub(crate) pipes: Pipes<P>,
     pub(crate) monitors: OrderedMap<Tag, Monitoring<P>>,
     /// Makes a message of the end of a linked actor, if this one traps exits.
@@ -420,9 +419,10 @@ impl<P: Protocol> LocalEvents<P> {
 
     /// Returns the message of a signal. None if its timer, pipe or monitor was removed.
     fn message_of(&mut self, cell: &Arc<Cell<P>>, signal: Signal) -> Option<P> {
-        #[cfg(feature = "test")]
-        if message_hooks::is_on() {
-            cell.observe_own(&signal);
+        if const { P::TAP.is_some() }
+            && let Some(simulator) = &cell.system.simulator
+        {
+            simulator.on_signal(&signal);
         }
         #[cfg(feature = "tracing")]
         self.keep_cause(&signal);

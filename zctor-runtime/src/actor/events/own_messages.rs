@@ -20,7 +20,8 @@ pub(crate) type Ready<'a, P> = &'a mut dyn FnMut(<P as Protocol>::Kind) -> bool;
 /// A message, and what has made it.
 pub(crate) type Own<P> = (<P as Protocol>::Envelope, Sender);
 
-pub(crate) enum Sender {
+#[allow(missing_debug_implementations)]
+pub enum Sender {
     /// With the request for which that handler has worked.
     Handler(Option<Request>),
     /// A monitor or a link.
@@ -28,7 +29,8 @@ pub(crate) enum Sender {
 }
 
 /// A queue of messages, with a stash for those that were not ready.
-pub(crate) struct OwnMessages<P: Protocol> {
+#[allow(missing_debug_implementations)]
+pub struct OwnMessages<P: Protocol> {
     sent: VecDeque<Own<P>>,
     stash: Stash<Own<P>>,
     /// The newer messages with `#[latest]`, which have replaced those in the queue.
@@ -81,7 +83,7 @@ impl<P: Protocol> OwnMessages<P> {
     }
 
     /// Takes the first message; with `ready`, the first that is ready.
-    pub(crate) fn next(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<Own<P>> {
+    pub fn next(&mut self, ready: &mut Option<Ready<'_, P>>) -> Option<Own<P>> {
         let queued = self.next_queued(ready)?;
         if const { used_options(P::VARIANTS).latest }
             && let Some(latest) = &self.latest

@@ -47,7 +47,8 @@ impl TimerKey {
 
 /// The timers of one incarnation. The maps are ordered, so that their values are dropped in the
 /// same order in each run.
-pub(crate) struct Timers<P> {
+#[allow(missing_debug_implementations)]
+pub struct Timers<P> {
     /// By the numbers that the executor knows them by.
     set: OrderedMap<TimerId, Timer<P>>,
     /// The present numbers of repeating timers that have fired, by their first numbers.
@@ -278,8 +279,7 @@ impl<P: Protocol> Timers<P> {
 
     /// Cancels all timers, and returns them for a test: `make` gets the time, period, name and
     /// message of each, in the order of their times.
-    #[cfg(feature = "test")]
-    pub(crate) fn take_all<T>(
+    pub fn take_all<T>(
         &mut self,
         cell: &Cell<P>,
         make: impl Fn(Instant, Option<Duration>, Option<AnyTimerName>, P) -> T,

@@ -39,8 +39,6 @@ use crate::mailbox::batch_settings::Due;
 use crate::mailbox::batch_shared::{Kept, Open};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 use crate::util::shrink;
 
 /// The number of messages that are taken before the clock is read again.
@@ -66,7 +64,8 @@ pub(crate) enum Work<P: Protocol> {
 }
 
 /// A batch on its way to its handler.
-pub(crate) struct Batched<P: Protocol> {
+#[allow(missing_debug_implementations)]
+pub struct Batched<P: Protocol> {
     pub(crate) items: P::Batch,
     #[cfg(feature = "tracing")]
     pub(crate) causes: BatchCauses,
@@ -370,9 +369,8 @@ impl<P: Protocol> Collecting<P> {
                 .filter_map(|it| P::terms(it)?.take_request()),
         );
         let all = self.items.len();
-        #[cfg(feature = "test")]
-        if message_hooks::is_on() {
-            self.cell.observe_items(&self.items);
+        if let Some(tap) = self.cell.tap() {
+            tap.gathers(&*self.cell, &self.items);
         }
         #[cfg(feature = "tracing")]
         let causes = BatchCauses::take::<P>(open.kind, &mut self.items);

@@ -25,7 +25,13 @@ pub struct ActorBuilder<P: Protocol, S> {
 }
 
 /// Makes the first incarnation of an actor.
-pub(crate) type Begin<P, S> = Box<dyn FnOnce(&Arc<Cell<P>>, S) -> MessageLoop + Send + Sync>;
+pub type Begin<P, S> = Box<dyn FnOnce(&Arc<Cell<P>>, S) -> MessageLoop + Send + Sync>;
+
+/// What [`ActorBuilder::record`] takes.
+pub trait Records<P: Protocol, S> {
+    /// Returns a start that wraps the state.
+    fn begin(&self) -> Begin<P, S>;
+}
 
 impl<P, S> ActorBuilder<P, S>
 where
@@ -79,9 +85,9 @@ where
         self
     }
 
-    #[cfg(feature = "test")]
-    pub(crate) fn begun_by(mut self, begin: Begin<P, S>) -> Self {
-        self.begin = begin;
+    /// Records copies of the actor's messages in a `zctor::test::Recording`, which needs the feature `test`.
+    pub fn record(mut self, recording: &impl Records<P, S>) -> Self {
+        self.begin = recording.begin();
         self
     }
 

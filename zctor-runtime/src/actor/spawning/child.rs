@@ -56,12 +56,14 @@ fn state_of<P: Protocol, S: Send + 'static>(state: S, begin: Begin<P, S>) -> Sta
 
 impl<P: Protocol> Child<P> {
     /// Makes a child that can be started once.
-    pub(crate) fn once<S: Send + 'static>(state: S, begin: Begin<P, S>) -> Child<P> {
+    #[doc(hidden)]
+    pub fn once<S: Send + 'static>(state: S, begin: Begin<P, S>) -> Child<P> {
         Child::new(States::One(Some(state_of(state, begin))))
     }
 
     /// Makes a child that gets a state from `make` for each start.
-    pub(crate) fn again<S: Send + 'static>(
+    #[doc(hidden)]
+    pub fn again<S: Send + 'static>(
         mut make: impl FnMut() -> S + Send + 'static,
         begin: Begin<P, S>,
     ) -> Child<P> {

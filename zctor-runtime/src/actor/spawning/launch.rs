@@ -18,7 +18,7 @@ use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::catch_panic;
 
 /// Spawns an actor with any [`Behavior`]: see [`Spawn::spawn`](crate::Spawn::spawn).
-pub(crate) fn spawn<P, S>(system: &System, state: S) -> Handle<P>
+pub fn spawn<P, S>(system: &System, state: S) -> Handle<P>
 where
     P: Protocol,
     S: Behavior<P>,

@@ -12,8 +12,6 @@ use crate::actor::events::local_events::Source;
 use crate::actor::extras::Extras;
 use crate::actor::options::batching::{Collecting, Origin, Work};
 use crate::protocol::{Kind, Protocol};
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 
 impl<P: Protocol> Turn<'_, P> {
     /// Returns the next batch, or the next message that is not batched. Ready with `None` if the
@@ -46,10 +44,8 @@ impl<P: Protocol> Turn<'_, P> {
             if let Some(counts) = batches.handed_over() {
                 ctx.count_mail(counts.mail);
                 ctx.cell().at_batch(counts.kind, counts.all, counts.skipped);
-                #[cfg(feature = "test")]
-                if message_hooks::is_on() {
-                    let (all, skipped) = (counts.all, counts.skipped);
-                    ctx.cell().observe_batch(counts.kind, all, skipped);
+                if let Some(tap) = ctx.cell().tap() {
+                    tap.begins_batch(&**ctx.cell(), counts.kind, counts.all, counts.skipped);
                 }
             }
             if work.is_none() {

@@ -33,8 +33,6 @@ use crate::mailbox::selective_receive::NotReady;
 use crate::metrics::actor::ActorMeter;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, QueueOf};
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 
 /// The most messages that an actor handles before it yields. A tick ends its turn earlier.
 const TURN: u8 = 128;
@@ -173,8 +171,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
             match ready!(next) {
                 Some(Work::One(envelope)) => *message = Some(envelope),
                 Some(Work::Batch(batch)) => {
-                    #[cfg(feature = "test")]
-                    if message_hooks::is_on() {
+                    if ctx.cell().tap().is_some() {
                         self.left = 0;
                     }
                     return Poll::Ready(Some(batch));
@@ -195,7 +192,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
         // If any check fails, the loop calls `next`, whose slow path yields, acts on the flags, or
         // stops an actor without handles.
         // Only a simulation ends the turn in a single message.
-        let rests = (!cfg!(feature = "test") || self.left > 0)
+        let rests = (const { P::TAP.is_none() } || self.left > 0)
             && has_only_mail(ctx)
             && self.inbox.rest_after_single()
             && ctx.cell().has_holders();
@@ -226,12 +223,11 @@ impl<'a, P: Protocol> Turn<'a, P> {
             if const { Extras::<P, S>::HANDLES } {
                 meter.begin(kind.index(), !own && !const { collects::<P, S>() });
             }
-            #[cfg(feature = "test")]
-            if message_hooks::is_on() {
+            if let Some(tap) = cell.tap() {
                 // In a simulation each message ends the turn, so that other actors can run between any two
                 // messages.
                 self.left = 0;
-                cell.observe_message(envelope, own);
+                tap.begins(cell, envelope, own);
             }
         }
     }

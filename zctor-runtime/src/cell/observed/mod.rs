@@ -4,7 +4,5 @@ pub(crate) mod events;
 mod failures;
 pub(crate) mod inspection;
 pub(crate) mod metrics;
-#[cfg(feature = "test")]
-pub(crate) mod sim_hooks;
 #[cfg(feature = "tracing")]
 pub(crate) mod traces;

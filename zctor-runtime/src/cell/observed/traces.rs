@@ -17,12 +17,12 @@ use crate::trace::spans::{self, Fields, MAX_DEPTH, MAX_LINKS, OwnedSpan, Source}
 const FOLLOWED_DELAY: Duration = Duration::from_secs(10);
 
 #[inline]
-pub(crate) fn take_trace<P: Protocol>(envelope: &mut P::Envelope) -> Trace {
+pub fn take_trace<P: Protocol>(envelope: &mut P::Envelope) -> Trace {
     P::trace(envelope).map(std::mem::take).unwrap_or_default()
 }
 
 #[inline]
-pub(crate) fn put_trace<P: Protocol>(envelope: &mut P::Envelope, trace: Trace) {
+pub fn put_trace<P: Protocol>(envelope: &mut P::Envelope, trace: Trace) {
     if let Some(slot) = P::trace(envelope) {
         *slot = trace;
     }
@@ -49,7 +49,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Begins the span and the steps of a message.
     #[inline]
-    pub(crate) fn message_scope(&self, envelope: &mut P::Envelope) -> HandlerScope {
+    pub fn message_scope(&self, envelope: &mut P::Envelope) -> HandlerScope {
         let mut trace = take_trace::<P>(envelope);
         if trace.0.is_some() || spans::are_enabled() {
             trace = self.begin_message(trace, P::kind(envelope).index());

@@ -10,7 +10,6 @@ use crate::cell::deliver::{Counting, Retries, lane_of};
 use crate::cell::ends::MessageEnd;
 use crate::cell::flags::SHUTDOWN;
 use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
-use crate::cell::options::deliver_latest::observed;
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
@@ -156,7 +155,7 @@ impl<P: Protocol> Cell<P> {
             Err(envelope) => envelope,
             Ok(older) => {
                 drop(state);
-                self.replaced(kind, Some(older), key.as_ref().and_then(observed));
+                self.replaced(kind, Some(older), self.observed(key.as_ref()));
                 return Ok(());
             }
         };
@@ -237,7 +236,7 @@ impl<P: Protocol> Cell<P> {
             Err(envelope) => queue.push(key, envelope),
             Ok(older) => {
                 drop(state);
-                self.replaced(kind, Some(older), key.as_ref().and_then(observed));
+                self.replaced(kind, Some(older), self.observed(key.as_ref()));
             }
         }
     }
@@ -290,7 +289,7 @@ impl<P: Protocol> Cell<P> {
             if const { used_options(P::VARIANTS).latest }
                 && let Some(key) = P::latest(&envelope)
             {
-                let observed = observed(&key);
+                let observed = self.observed(Some(&key));
                 if let Put::Replaced(older) = self.latest().put(key, envelope, enqueue) {
                     replaced.push((kind, older, observed));
                 }

@@ -75,7 +75,7 @@ pub(crate) trait AnyActivator: Any + Send + Sync {
 /// A queue of envelopes: see `deliver_parked.rs`.
 pub(crate) type Parked = Box<dyn Any + Send>;
 
-pub(crate) struct Demand {
+pub struct Demand {
     pub(crate) activator: Box<dyn AnyActivator>,
     actor: Weak<dyn AnyActor>,
     state: Mutex<State>,
@@ -170,7 +170,7 @@ impl Drop for Begun<'_> {
 
 impl Core {
     #[inline]
-    pub(crate) fn demand(&self) -> Option<&Demand> {
+    pub fn demand(&self) -> Option<&Demand> {
         self.demand.as_deref()
     }
 
@@ -243,7 +243,7 @@ impl Demand {
         }
     }
 
-    pub(crate) fn actor(&self) -> Arc<dyn AnyActor> {
+    pub fn actor(&self) -> Arc<dyn AnyActor> {
         let actor = self.actor.upgrade();
         actor.expect("the caller has borrowed this from the cell")
     }

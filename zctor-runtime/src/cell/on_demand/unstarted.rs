@@ -74,7 +74,6 @@ impl<P: Protocol> Cell<P> {
         }
 
         let (message, is_ask) = (P::kind(&envelope).name(), is_ask::<P>(&envelope));
-        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, crate::protocol::Fault::Stopped);
         self.count_end(Some(message), MessageEnd::Outlived);
         if is_unawaited::<P>(&envelope) {
@@ -130,7 +129,6 @@ impl<P: Protocol> Cell<P> {
 
         let kind = P::kind(&envelope);
         self.count_evicted(kind.index());
-        #[cfg(feature = "test")]
         self.observe_dropped(&envelope, crate::protocol::Fault::Full);
         self.count_end(Some(kind.name()), MessageEnd::Overflowed);
         catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(reason))));

@@ -5,20 +5,15 @@
 
 use std::any::Any;
 use std::convert::Infallible;
-use std::hash::Hash;
 
 use crate::cell::Cell;
 use crate::cell::deliver::Counting;
 use crate::cell::ends::MessageEnd;
-#[cfg(feature = "test")]
-use crate::cell::observed::sim_hooks::hash;
 use crate::cell::remote::route_calls::Mark;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks;
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
@@ -41,7 +36,7 @@ impl<P: Protocol> Cell<P> {
             return Err((Refused::Closed, envelope));
         }
         let kind = P::kind(&envelope);
-        let observed = observed(&key);
+        let observed = self.observed(Some(&key));
         let push = |envelope| self.enqueue(envelope, Counting::ByMeter);
         let admission = P::pass(&mut envelope).and_then(|pass| pass.0.clone());
         let mut oldest = None;
@@ -76,7 +71,7 @@ impl<P: Protocol> Cell<P> {
     /// Like [`push_latest`](Cell::push_latest), but for a message that was counted in.
     pub(crate) fn append_latest(&self, key: P::Latest, envelope: P::Envelope) {
         let kind = P::kind(&envelope);
-        let observed = observed(&key);
+        let observed = self.observed(Some(&key));
         let queue = |envelope| -> Result<(), Infallible> {
             self.append(envelope);
             Ok(())
@@ -97,20 +92,25 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
+    /// Returns the number by which a simulation knows a key, if there is a simulation.
+    #[inline]
+    pub(crate) fn observed(&self, key: Option<&P::Latest>) -> Option<u64> {
+        Some(self.tap()?.key(key?))
+    }
+
     /// Drops and counts the message that was replaced.
     pub(crate) fn replaced(
         &self,
         kind: P::Kind,
         mut older: Option<P::Envelope>,
-        _observed: Option<u64>,
+        observed: Option<u64>,
     ) {
         if const { P::ZCTOR_NUMBERED } {
             let field = older.as_mut().and_then(P::number);
             self.replace_numbered(field.map_or(0, |it| *it));
         }
-        #[cfg(feature = "test")]
-        if let Some(key) = _observed {
-            self.observe_replaced(kind, key);
+        if let (Some(tap), Some(key)) = (self.tap(), observed) {
+            tap.replaced(self, kind, key);
         }
         self.count_end(Some(kind.name()), MessageEnd::Replaced);
         catch_panic::dispose(older);
@@ -142,14 +142,4 @@ impl<P: Protocol> Cell<P> {
         self.count_evicted(P::kind(&envelope).index());
         self.discard(self.newest(envelope), fault);
     }
-}
-
-/// Returns the hash of the key if a simulation sees each message.
-#[inline]
-pub(crate) fn observed(_key: &impl Hash) -> Option<u64> {
-    #[cfg(feature = "test")]
-    if message_hooks::is_on() {
-        return Some(hash(_key));
-    }
-    None
 }

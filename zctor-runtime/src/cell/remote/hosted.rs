@@ -32,7 +32,7 @@ pub(crate) enum Relay {
     Remote,
 }
 
-pub(crate) struct Hosted {
+pub struct Hosted {
     actor: Weak<dyn AnyActor>,
     relay: Relay,
     /// Wakes the relay, or the task that sends it the progress.

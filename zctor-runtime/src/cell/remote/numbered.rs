@@ -57,7 +57,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Notes that a message waits, or is dropped.
     #[inline]
-    pub(crate) fn mark_numbered(&self, envelope: &mut P::Envelope, mark: Mark) {
+    pub fn mark_numbered(&self, envelope: &mut P::Envelope, mark: Mark) {
         if let Some((hosted, field)) = self.numbered(envelope) {
             hosted.journal().mark(field, mark);
             if mark == Mark::Dropped {

@@ -17,7 +17,7 @@ impl Core {
 }
 
 impl<P: Protocol> Cell<P> {
-    pub(crate) fn mark_numbered(&self, _: &mut P::Envelope, _: Mark) {}
+    pub fn mark_numbered(&self, _: &mut P::Envelope, _: Mark) {}
 
     pub(crate) fn replace_numbered(&self, _: u64) {}
 

@@ -9,7 +9,7 @@ use crate::cell::remote::hosted::Hosted;
 use crate::cell::remote::route::Proxy;
 use crate::util::lock::lock;
 
-pub(crate) enum Role {
+pub enum Role {
     /// The cell has no task, and passes its messages to a route.
     Proxy(Proxy),
     /// The cell has no task, and is the context of handlers that a replica calls.
@@ -17,7 +17,6 @@ pub(crate) enum Role {
     /// The actor gets its messages from a relay.
     Hosted(Hosted),
     /// The cell has no task, and is the context of a handler that a test calls.
-    #[cfg(feature = "test")]
     Called(Arc<DirectCall>),
 }
 
@@ -38,13 +37,13 @@ impl Core {
     }
 
     /// Sets the role of a new cell, before any other thread has the cell.
-    pub(crate) fn set_role(&self, role: Role) {
+    pub fn set_role(&self, role: Role) {
         let _ = self.rare().role.set(Box::new(role));
     }
 }
 
 /// The time and the state of the random numbers for the message that a replica applies.
-pub(crate) struct EntryValues(pub(crate) Mutex<(SystemTime, u64)>);
+pub struct EntryValues(pub(crate) Mutex<(SystemTime, u64)>);
 
 impl EntryValues {
     /// Returns None for an actor that was spawned locally.

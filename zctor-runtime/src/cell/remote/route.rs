@@ -48,7 +48,7 @@ pub(crate) trait AnyRoute: Send + Sync {
 }
 
 /// The state that makes a cell a proxy.
-pub(crate) struct Proxy {
+pub struct Proxy {
     pub(crate) route: Arc<dyn AnyRoute>,
     /// The number of lost tells that no sender was told of, and the last reason.
     lost: Mutex<(u64, String)>,

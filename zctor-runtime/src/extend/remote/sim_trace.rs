@@ -1,20 +1,15 @@
 //! Calls by which the trace of a simulation follows a message to another node. Outside of a
-//! simulation each one only reads a thread-local flag, and without the feature `test` it does nothing.
-
-#![cfg_attr(not(feature = "test"), allow(unused_variables))]
+//! simulation each one does nothing.
 
 use std::fmt;
 
-#[cfg(feature = "test")]
 use crate::cell::Core;
 use crate::extend::envelope::Envelope;
 use crate::extend::remote::actor::WeakActor;
-use crate::protocol::Protocol;
-#[cfg(feature = "test")]
-use crate::protocol::{Kind, content};
+use crate::protocol::{Kind, Protocol};
 use crate::system::System;
-#[cfg(feature = "test")]
-use crate::tasks::message_hooks::{self, MessageHooks, Parcel, Replicated, Shown};
+use crate::system::inner::SystemInner;
+use crate::system::simulator::{Parcel, Replicated, Shown, Simulator};
 
 /// The identity of a message within its session, which both nodes know.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,12 +21,11 @@ pub enum Serial {
 }
 
 /// The guard that [`trace_arrival`] returns. Dropping it ends the arrival.
-pub struct Arriving<'a>(#[cfg_attr(not(feature = "test"), expect(dead_code))] &'a System);
+pub struct Arriving<'a>(&'a dyn Simulator);
 
 impl Drop for Arriving<'_> {
     fn drop(&mut self) {
-        #[cfg(feature = "test")]
-        self.0.inner().hooks.on_arrival(None);
+        self.0.on_arrival(None);
     }
 }
 
@@ -41,7 +35,6 @@ impl fmt::Debug for Arriving<'_> {
     }
 }
 
-#[cfg(feature = "test")]
 fn parcel(node: &str, to: u64, serial: Serial) -> Parcel {
     let (is_ask, number) = match serial {
         Serial::Tell(number) => (false, number),
@@ -55,20 +48,17 @@ fn parcel(node: &str, to: u64, serial: Serial) -> Parcel {
     }
 }
 
-#[cfg(feature = "test")]
 #[inline]
-fn tracer(system: &System) -> Option<&dyn MessageHooks> {
-    let hooks = message_hooks::is_on().then(|| &*system.inner().hooks);
-    hooks.filter(|it| it.is_traced())
+fn tracer(system: &SystemInner) -> Option<&dyn Simulator> {
+    system.simulator.as_deref().filter(|it| it.is_traced())
 }
 
 /// Records in the trace of a simulation that the running actor, on `node`, sends a message to the
 /// remote actor with the number `to`.
 #[inline]
 pub fn trace_departure(system: &System, node: &str, to: u64, serial: Serial) {
-    #[cfg(feature = "test")]
-    if let Some(hooks) = tracer(system) {
-        hooks.on_departure(parcel(node, to, serial));
+    if let Some(simulator) = tracer(system.inner()) {
+        simulator.on_departure(parcel(node, to, serial));
     }
 }
 
@@ -81,20 +71,16 @@ pub fn trace_arrival<'a>(
     to: u64,
     serial: Serial,
 ) -> Option<Arriving<'a>> {
-    #[cfg(feature = "test")]
-    if let Some(hooks) = tracer(system) {
-        hooks.on_arrival(Some(parcel(node, to, serial)));
-        return Some(Arriving(system));
-    }
-    None
+    let simulator = tracer(system.inner())?;
+    simulator.on_arrival(Some(parcel(node, to, serial)));
+    Some(Arriving(simulator))
 }
 
 /// Records in the trace of a simulation that a message is sent to a replicated actor, through the
 /// proxy `to`.
 #[inline]
 pub fn trace_request<P: Protocol>(to: &WeakActor, envelope: &Envelope<P>) {
-    #[cfg(feature = "test")]
-    if message_hooks::is_on()
+    if const { P::TAP.is_some() }
         && let Some(to) = to.upgrade()
     {
         trace_replicated::<P>(to.0.core(), envelope, Replicated::Sent);
@@ -106,20 +92,21 @@ pub(in crate::extend) fn is_internal<P>() -> bool {
     std::any::type_name::<P>().starts_with("zctor_raft::")
 }
 
-#[cfg(feature = "test")]
-#[cold]
+#[inline]
 pub(in crate::extend) fn trace_replicated<P: Protocol>(
     actor: &Core,
     envelope: &P::Envelope,
     at: Replicated,
 ) {
-    if actor.hooks().is_traced() {
+    if let Some(tap) = P::TAP
+        && let Some(simulator) = tracer(&actor.system)
+    {
         let message = Shown {
             actor: actor.label(),
             message: P::kind(envelope).name(),
-            content: content::text::<P>(envelope),
+            content: tap.text(envelope),
             is_internal: is_internal::<P>(),
         };
-        actor.hooks().on_replicated(message, at);
+        simulator.on_replicated(message, at);
     }
 }

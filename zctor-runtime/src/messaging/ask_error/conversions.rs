@@ -44,7 +44,8 @@ impl<E> AskError<E> {
 
     /// Converts the reason why the message was not queued.
     #[cold]
-    pub(crate) fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
+    #[doc(hidden)]
+    pub fn refused(refused: Refused, actor: &dyn AnyActor, message: &'static str) -> Self {
         let reason = match refused {
             Refused::Closed => actor.end_reason(),
             _ => None,

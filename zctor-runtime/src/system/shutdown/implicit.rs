@@ -17,8 +17,7 @@ use crate::tasks::wait::wait_unless_worker;
 use crate::util::platform::IN_BROWSER;
 
 /// Shuts down and waits for the end, even on a thread that the handlers need.
-#[cfg_attr(not(feature = "test"), allow(dead_code))]
-pub(crate) fn shut_down_here(system: &Arc<SystemInner>) -> Result<(), Failure> {
+pub fn shut_down_here(system: &Arc<SystemInner>) -> Result<(), Failure> {
     free_this_thread(system);
     wait_unless_worker(shut_down(Arc::clone(system))).unwrap_or(Ok(()))
 }

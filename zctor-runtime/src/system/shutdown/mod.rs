@@ -142,7 +142,7 @@ pub(crate) async fn shut_down_even_if_dropped(system: Arc<SystemInner>) -> Resul
 }
 
 /// Stops the users' actors, then the services, and ends the threads. All callers get the same result.
-pub(crate) async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
+pub async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
     if let Some(result) = system.shutdown.result() {
         return Ok(result?);
     }

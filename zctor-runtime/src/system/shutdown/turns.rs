@@ -61,8 +61,7 @@ pub(crate) fn begin(system: &Arc<SystemInner>, time: Duration, first: Option<Act
 }
 
 /// Tells all actors to stop together, for the end of a simulation or of one of its nodes.
-#[cfg(feature = "test")]
-pub(crate) fn skip_order(system: &SystemInner) {
+pub fn skip_order(system: &SystemInner) {
     system
         .shutdown
         .begin(|| begun(system, system.shutdown_limit, false));
