@@ -5,7 +5,6 @@
 //! its messages. The measurements themselves, and snapshots of all actors, are in
 //! [`observe`](crate::observe).
 
-pub use zctor_runtime::{DropReason, Event, EventKind, Events, Metrics, NextEvent, Stats};
-
-#[doc(no_inline)]
-pub use crate::observe::EventKinds;
+pub use zctor_runtime::{
+    DropReason, Event, EventKind, EventKinds, Events, Metrics, NextEvent, Stats,
+};

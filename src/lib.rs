@@ -295,10 +295,14 @@ pub use crate::{
 };
 
 #[cfg(feature = "extend")]
-pub use zctor_runtime::extend;
+#[doc(inline)]
+pub use zctor_extend as extend;
+#[cfg(feature = "observe")]
+#[doc(inline)]
+pub use zctor_observe as observe;
+pub use zctor_runtime::queue;
 #[cfg(feature = "arena")]
 pub use zctor_runtime::{arena, bumpalo};
-pub use zctor_runtime::{observe, queue};
 #[cfg(feature = "proptest")]
 pub use zctor_testing::proptest;
 #[cfg(feature = "test")]
@@ -343,6 +347,10 @@ macro_rules! __with_tests {
 pub mod prelude {
     #[doc(hidden)]
     pub use zctor_runtime::habits::*;
+
+    #[cfg(feature = "observe")]
+    #[doc(no_inline)]
+    pub use crate::observe::Observe as _;
 
     #[doc(no_inline)]
     pub use crate::{

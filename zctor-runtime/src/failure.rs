@@ -13,7 +13,6 @@ use crate::util::in_full::in_full;
 
 /// The end of the reason of a rejection for which no handler is to blame. It is a part of the string, so that it
 /// passes between nodes of any release.
-#[cfg_attr(not(feature = "extend"), expect(unreachable_pub))]
 pub const NO_HANDLER: &str = " (no handler ran)";
 
 /// The cause of an error by which a stop refuses something, unless an `ExitReason` is that cause. The error says so

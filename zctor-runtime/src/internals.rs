@@ -3,48 +3,107 @@
 //! The compiler cannot tell when a public item is dead, so CI checks that one of those crates names each of these.
 
 pub use crate::actor::behavior::{Behavior, FactoryCall, HookFuture, Plain};
+pub use crate::actor::context::Own;
 pub use crate::actor::events::timer_name::AnyTimerName;
 pub use crate::actor::handler::{Counters, dispatch};
+pub use crate::actor::kinds::shared_call::{SharedArguments, SharedHandler};
 pub use crate::actor::message_loop::boxed;
 pub use crate::actor::options::batching::Batched;
 pub use crate::actor::spawning::builder::{Begin, Records};
-pub use crate::actor::spawning::launch::spawn;
+pub use crate::actor::spawning::launch::{spawn, start};
+pub use crate::actor::spawning::state_source::is_cancelled;
+pub use crate::actor::task;
+pub use crate::cell::deliver::lane_of;
 pub use crate::cell::ends::MessageEnd;
-pub use crate::cell::remote::route_calls::Mark;
+pub use crate::cell::flags::SHUTDOWN;
+pub use crate::cell::holder::Holder;
+pub use crate::cell::monitored::watchers::{Monitor, Observer, Scope, Watcher};
+pub use crate::cell::observed::inspection::{StateError, StateResult, StateText};
+pub use crate::cell::remote::route::Proxy;
+pub use crate::cell::remote::route_calls::{
+    Caller, Command, Intake, Mark, Marks, Progress, Recall, RelayReply, Run,
+};
+pub use crate::cell::restarter::Restarter;
+pub use crate::cell::supervised::parent_link::ParentLink;
 pub use crate::cell::{Cell, Core};
 pub use crate::children::factory::AnyChild;
-pub use crate::children::tree_format;
+pub use crate::children::queue::{Cost, QueueState};
+pub use crate::children::record::Key;
+pub use crate::children::spec::Supervision;
+pub use crate::children::table::ChildTable;
 pub use crate::children::tree_format::Entities;
-pub use crate::deadlock::cycle::{Awaited, Step};
+pub use crate::children::{queue, tree_format};
+pub use crate::deadlock::Waiter;
+pub use crate::deadlock::cycle::{Awaited, WaitStep};
 pub use crate::doubles::waitable::{LIMIT, TimedWait, Waitable, block_on_check};
-pub use crate::exit::Cause;
+pub use crate::exit::brief::split_at_crash;
+pub use crate::exit::crash::{PanicSite, keep_site, truncate};
+pub use crate::exit::poll_errors::{AnyError, Declared};
+pub use crate::exit::{Cause, Fate};
+pub use crate::failure::NO_HANDLER;
 pub use crate::lifecycle::event_log::ReaderId;
 pub use crate::lifecycle::signals::Signal;
+pub use crate::lifecycle::state::{LoopEnd, MessageLoop};
 pub use crate::mailbox::receiver::{Inbox, Next};
 pub use crate::mailbox::refused::Refused;
+pub use crate::messaging::ask_error::name::name_of_any;
 pub use crate::messaging::handle::tell;
+pub use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
+pub use crate::messaging::reply_future::crash_reason_limit;
 pub use crate::messaging::send::{AnyDelivery, Delivery};
+pub use crate::metrics::actor::{ActorMeter, ActorMetrics, InHand};
+pub use crate::metrics::failures::{FailureKind, Failures, LastError};
+pub use crate::metrics::protocol::{MessageMetrics, ProtocolMetrics};
+pub use crate::metrics::times::Times;
+pub use crate::metrics::watched::{HandledMessage, Watched};
 pub use crate::protocol::any_reply::{
-    AnswerSlot, AnyAnswer, AnyPort, FailedForward, PortSlot, Received,
+    AnswerSlot, AnyAnswer, AnyPort, FailedForward, PortSlot, PortTaker, Received, WithoutCaller,
 };
 pub use crate::protocol::tap::Tap;
-pub use crate::protocol::variant::used_options;
-pub use crate::protocol::{Fault, with_kind};
+pub use crate::protocol::terms::Terms;
+pub use crate::protocol::variant::{Variant, used_options};
+pub use crate::protocol::{Attachment, Fault, caller_waits, declared_errors, with_kind};
+pub use crate::request::Request;
+pub use crate::resilience::breaker::OpenWatch;
+pub use crate::resilience::pass::{ActorBreaker, HasAdmission};
 pub use crate::system::DEFAULT_LIMIT;
 pub use crate::system::builder::Clock;
 pub use crate::system::inner::SystemInner;
+pub use crate::system::log_entry::LogEntry;
 pub use crate::system::registry::AnyActor;
+pub use crate::system::roots::FailedRoot;
 pub use crate::system::shutdown::implicit::shut_down_here;
 pub use crate::system::shutdown::shut_down;
 pub use crate::system::shutdown::turns::skip_order;
 pub use crate::system::simulator::{Parcel, Replicated, Shown, Simulator};
 pub use crate::tasks::background::spawn_background;
+pub use crate::trace::records::{Flow, FlowCounts, Followed, Step};
+pub use crate::trace::scoped;
 pub use crate::util::in_full::in_full;
 pub use crate::util::nanos::duration_from_nanos;
+pub use crate::util::shrink;
 pub use crate::util::wait_queue::Ticket;
 
 #[cfg(feature = "extend")]
-pub use crate::cell::remote::role::{DirectCall, Role};
+pub use crate::{
+    actor::kinds::effects::{Effects, Timer},
+    cell::on_demand::demand::{ASKED, AWAKE, AnyActivator, Demand, IDLE, Parked},
+    cell::remote::credit_window::{CreditWindow, overshoot_limit},
+    cell::remote::feed::News,
+    cell::remote::hosted::{Hosted, Relay},
+    cell::remote::role::{DirectCall, EntryValues, Role},
+    cell::remote::route::AnyRoute,
+    mailbox::route_error::RouteError,
+    protocol::exit_report::{ExitOrigin, ExitReport, Unanswered, foreign_label},
+    system::key_set::{KeySet, Spawner},
+    system::phases::{ShutdownHook, ShutdownPhase},
+    system::services::ReservedName,
+    tasks::ask_depth,
+    tasks::blocking_work::BlockingWork,
+};
 
 #[cfg(feature = "tracing")]
-pub use crate::cell::observed::traces::{put_trace, take_trace};
+pub use crate::{
+    cell::observed::traces::{put_trace, take_trace},
+    trace::scope::{at_trace_depth, trace_depth},
+};

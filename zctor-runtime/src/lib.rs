@@ -47,8 +47,6 @@ mod children;
 mod deadlock;
 pub mod doubles;
 mod exit;
-#[cfg(feature = "extend")]
-pub mod extend;
 mod failure;
 mod id;
 #[cfg(not(doc))]
@@ -59,7 +57,6 @@ mod mailbox;
 mod memory;
 mod messaging;
 mod metrics;
-pub mod observe;
 #[doc(hidden)]
 pub mod private;
 mod protocol;

@@ -96,13 +96,6 @@ pub use crate::trace::Trace;
 pub use crate::util::holds::{Awaiting, Handlers, Holds, Inspect, Part, inspect_by_debug};
 pub use crate::util::ready::{CalledHandler, ready, ready_with};
 
-/// The paths that the unit tests of the first release name.
-#[cfg(feature = "extend")]
-pub mod remote {
-    pub use crate::extend::remote::ExitOrigin as Ending;
-    pub use crate::extend::{Applier, RouteError as Problem, Unanswered, no_caller};
-}
-
 /// Returns the option `thread = dedicated`.
 #[must_use]
 pub const fn dedicated() -> Thread {

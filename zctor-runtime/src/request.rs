@@ -39,7 +39,7 @@ impl Request {
     }
 
     /// Returns the request of a handler that works for all of `requests`.
-    pub(crate) fn of_all(requests: &[Request]) -> Option<Request> {
+    pub fn of_all(requests: &[Request]) -> Option<Request> {
         if requests.len() < 2 {
             return requests.first().cloned();
         }
@@ -69,7 +69,7 @@ impl Request {
     }
 
     /// Returns true if a caller may make another attempt.
-    pub(crate) fn is_open(&self) -> bool {
+    pub fn is_open(&self) -> bool {
         self.asks().any(|ask| !lock(ask).has_ended)
     }
 
@@ -91,7 +91,7 @@ impl Request {
     }
 
     /// Counts a crash. Returns true if it is free.
-    pub(crate) fn count_crash(&self) -> bool {
+    pub fn count_crash(&self) -> bool {
         let take_one = |free: &Arc<AtomicU32>| {
             free.try_update(Relaxed, Relaxed, |it| it.checked_sub(1))
                 .is_ok()

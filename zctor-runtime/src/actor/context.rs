@@ -58,15 +58,17 @@ pub struct Context<P: Protocol> {
     /// None for most actors, which handle only mail. The outer box keeps their contexts small. The
     /// mutex is never contended, and `&mut` needs no lock: it makes a `&Context` `Send`, so that
     /// async functions can take one.
-    pub(crate) own: Option<Box<Mutex<Own<P>>>>,
+    #[doc(hidden)]
+    pub own: Option<Box<Mutex<Own<P>>>>,
 }
 
 /// An actor's local events, and the hook that takes a durable actor's effects. It may have only one.
-pub(crate) struct Own<P: Protocol> {
+#[allow(missing_debug_implementations)]
+pub struct Own<P: Protocol> {
     events: Option<Box<dyn AnyLocalEvents<P>>>,
     /// Not a part of the events, whose code would then be compiled for each durable enum.
     #[cfg(feature = "extend")]
-    pub(crate) effects: Option<Box<dyn crate::actor::kinds::effects::Effects<P>>>,
+    pub effects: Option<Box<dyn crate::actor::kinds::effects::Effects<P>>>,
 }
 
 impl<P: Protocol> Context<P> {
@@ -81,7 +83,8 @@ impl<P: Protocol> Context<P> {
     }
 
     #[cfg(feature = "extend")]
-    pub(crate) fn effects(&mut self) -> Option<&mut dyn crate::actor::kinds::effects::Effects<P>> {
+    #[doc(hidden)]
+    pub fn effects(&mut self) -> Option<&mut dyn crate::actor::kinds::effects::Effects<P>> {
         Some(&mut **inside(self.own.as_mut()?).effects.as_mut()?)
     }
 
@@ -365,7 +368,8 @@ impl<P: Protocol> Context<P> {
 
     /// Returns whether the actor has a pipe, a stream, or a message to itself.
     #[cfg(feature = "extend")]
-    pub(crate) fn has_own_work(&mut self) -> bool {
+    #[doc(hidden)]
+    pub fn has_own_work(&mut self) -> bool {
         self.parts_if_any()
             .is_some_and(|(_, own)| !own.pipes.is_empty() || !own.sent.is_empty())
     }
@@ -412,7 +416,7 @@ fn inside<T>(mutex: &mut Mutex<T>) -> &mut T {
 }
 
 impl<P: Protocol> Own<P> {
-    pub(crate) fn open(slot: &mut Option<Box<Mutex<Own<P>>>>) -> &mut Own<P> {
+    pub fn open(slot: &mut Option<Box<Mutex<Own<P>>>>) -> &mut Own<P> {
         let empty = || Own {
             events: None,
             #[cfg(feature = "extend")]

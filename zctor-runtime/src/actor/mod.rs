@@ -18,5 +18,5 @@ pub(crate) mod options;
 pub(crate) mod running;
 pub(crate) mod spawning;
 mod stop_order;
-pub(crate) mod task;
+pub mod task;
 mod turn;

@@ -81,7 +81,7 @@ struct Stopping {
 }
 
 /// Starts the task of an actor with its first incarnation.
-pub(crate) fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
+pub fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
     let core = actor.core();
     let executor = match core.is_service() {
         true => &core.system.services,

@@ -150,7 +150,7 @@ impl Deref for dyn AnyActor + '_ {
 }
 
 impl dyn AnyActor + '_ {
-    pub(crate) fn stats(&self) -> Stats {
+    pub fn stats(&self) -> Stats {
         // The messages outside the mailbox are counted first, so that one which enters it meanwhile is not missed:
         // see `Core::stats`.
         let outside = self.waiting_outside();
@@ -158,7 +158,7 @@ impl dyn AnyActor + '_ {
     }
 
     /// Returns the number of messages that wait, also in a batch that is being collected.
-    pub(crate) fn queued(&self) -> usize {
+    pub fn queued(&self) -> usize {
         self.queued_with(0)
     }
 
@@ -169,7 +169,7 @@ impl dyn AnyActor + '_ {
     }
 
     /// Ends the actor after the messages that are queued now.
-    pub(crate) fn stop(&self) {
+    pub fn stop(&self) {
         self.close();
         self.core().wake();
     }

@@ -34,8 +34,8 @@ use crate::system::inner::SystemInner;
 /// The constants of a protocol that an actor needs at run time.
 pub struct Profile {
     pub(super) type_id: TypeId,
-    pub(crate) name: &'static str,
-    pub(crate) variants: &'static [Variant],
+    pub name: &'static str,
+    pub variants: &'static [Variant],
     pub(super) is_durable: bool,
     /// The actor has neither messages nor children, like a `Task`.
     pub(super) is_task: bool,
@@ -63,7 +63,7 @@ pub struct Core {
     pub(super) spawner: Option<ActorId>,
     /// The time of the spawn, in nanoseconds since the start of the system.
     pub(crate) spawned: u64,
-    pub(crate) stage: Stage,
+    pub stage: Stage,
     /// See `flags.rs`.
     pub(crate) flags: AtomicU32,
     /// See `work.rs`.
@@ -81,24 +81,24 @@ pub struct Core {
     pub id: ActorId,
     pub profile: &'static Profile,
     waker: OnceLock<Waker>,
-    pub(crate) rare: OnceLock<Box<Rare>>,
+    pub rare: OnceLock<Box<Rare>>,
     pub system: Arc<SystemInner>,
     /// Set if the first message starts the actor. Not in `rare`, which would add a third to the
     /// memory of such an actor.
     #[cfg(feature = "extend")]
     pub(crate) demand: Option<Box<crate::cell::on_demand::demand::Demand>>,
     /// Set in a system with metrics, and so in a simulation.
-    pub(crate) meter: Option<Arc<ActorMeter>>,
+    pub meter: Option<Arc<ActorMeter>>,
     /// Tells if an on-demand or hosted actor is idle. It is written for each message, so it is beside the
     /// counter of the mailbox, whose cache line the actor has anyway.
     #[cfg(feature = "extend")]
-    pub(crate) rest: AtomicU8,
+    pub rest: AtomicU8,
 }
 
 /// State that most actors do not need, allocated at its first use.
 #[derive(Default)]
-pub(crate) struct Rare {
-    pub(crate) name: OnceLock<Arc<str>>,
+pub struct Rare {
+    pub name: OnceLock<Arc<str>>,
     pub(crate) tally: Tally,
     /// The actor belongs to a service: see `system/phases.rs`.
     is_service: AtomicBool,
@@ -109,12 +109,12 @@ pub(crate) struct Rare {
     /// The messages that wait, are not in the mailbox, and have no age: see `options/traffic.rs`.
     pub(super) own_waiting: AtomicUsize,
     pub(crate) links: Links,
-    pub(crate) waits: Waits,
+    pub waits: Waits,
     pub(crate) inspection: Mutex<Option<Box<Inspection>>>,
     /// Set if a supervisor restarts the actor.
     pub(crate) parent_link: OnceLock<Box<ParentLink>>,
     /// Set if the actor is a supervisor.
-    pub(crate) child_table: OnceLock<Arc<ChildTable>>,
+    pub child_table: OnceLock<Arc<ChildTable>>,
     pub(crate) traffic: OnceLock<Arc<Traffic>>,
     /// The time at which its parent kills the stopping actor, or 0: see `supervised/stop_time.rs`.
     pub(super) killed_at: AtomicU64,
@@ -135,10 +135,10 @@ pub(crate) struct Rare {
 
 /// The connections of an actor: see `monitored/links.rs`.
 #[derive(Default)]
-pub(crate) struct Links {
+pub struct Links {
     pub(crate) arrivals: Arrivals,
-    pub(crate) watchers: Mutex<Watchers>,
-    pub(crate) children: Mutex<SpawnedChildren>,
+    pub watchers: Mutex<Watchers>,
+    pub children: Mutex<SpawnedChildren>,
     /// The end of a linked actor comes as a message.
     pub(crate) trapping: AtomicBool,
     /// The reason of a kill by a link.
@@ -204,7 +204,7 @@ impl Core {
         self.id
     }
 
-    pub(crate) fn rare(&self) -> &Rare {
+    pub fn rare(&self) -> &Rare {
         self.rare.get_or_init(Box::default)
     }
 
@@ -212,7 +212,7 @@ impl Core {
         &self.rare().waits
     }
 
-    pub(crate) fn name(&self) -> Option<&Arc<str>> {
+    pub fn name(&self) -> Option<&Arc<str>> {
         self.rare.get()?.name.get()
     }
 
@@ -237,7 +237,7 @@ impl Core {
 
     /// Makes this the actor of a service. Called before it is registered.
     #[cfg(feature = "extend")]
-    pub(crate) fn set_service(&self) {
+    pub fn set_service(&self) {
         self.rare().is_service.store(true, Relaxed);
     }
 
@@ -256,11 +256,11 @@ impl Core {
         false
     }
 
-    pub(crate) fn parent_link(&self) -> Option<&ParentLink> {
+    pub fn parent_link(&self) -> Option<&ParentLink> {
         Some(self.rare.get()?.parent_link.get()?)
     }
 
-    pub(crate) fn child_table(&self) -> Option<&Arc<ChildTable>> {
+    pub fn child_table(&self) -> Option<&Arc<ChildTable>> {
         self.rare.get()?.child_table.get()
     }
 
@@ -278,13 +278,13 @@ impl Core {
         }
     }
 
-    pub(crate) fn set_waker(&self, waker: Waker) {
+    pub fn set_waker(&self, waker: Waker) {
         // An actor has one task, and so sets it once.
         let _ = self.waker.set(waker);
     }
 
     /// Returns the context in which the task of the actor is polled.
-    pub(crate) fn task_context(&self) -> Context<'_> {
+    pub fn task_context(&self) -> Context<'_> {
         Context::from_waker(self.waker.get().unwrap_or(Waker::noop()))
     }
 
@@ -337,7 +337,7 @@ impl Core {
         }
     }
 
-    pub(crate) fn has_holders(&self) -> bool {
+    pub fn has_holders(&self) -> bool {
         self.holders() > 0
     }
 

@@ -65,11 +65,11 @@ impl Core {
         self.place.store(NOTICE, Relaxed);
     }
 
-    pub(crate) fn at_start(&self) {
+    pub fn at_start(&self) {
         self.place.store(START, Relaxed);
     }
 
-    pub(crate) fn at_opening(&self) {
+    pub fn at_opening(&self) {
         self.place.store(STATE, Relaxed);
     }
 
@@ -94,7 +94,7 @@ impl Core {
         self.place.load(Relaxed) & !STOPS_ITSELF
     }
 
-    pub(crate) fn place(&self) -> Place {
+    pub fn place(&self) -> Place {
         match self.activity() {
             START => Place::Start,
             STOP => Place::Stop,

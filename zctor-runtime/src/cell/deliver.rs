@@ -59,7 +59,7 @@ pub(super) enum Counting<'a> {
 
 /// Returns the lane of the mailbox that a message takes.
 #[inline]
-pub(crate) fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
+pub fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
     match const { used_options(P::VARIANTS).high } && is_high::<P>(envelope) {
         true => Lane::High,
         false => Lane::Ordinary,
@@ -71,7 +71,7 @@ impl<P: Protocol> Cell<P> {
     // Without optimization, inlining would only add up the stack frames of large messages.
     #[cfg_attr(not(debug_assertions), inline(always))]
     #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
-    pub(crate) fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+    pub fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         #[cfg(feature = "tracing")]
         let kind = self.add_trace(&mut envelope);
         let run = self

@@ -11,10 +11,10 @@ use crate::id::ActorId;
 use crate::util::lock::lock;
 
 #[derive(Clone)]
-pub(crate) struct Ended {
-    pub(crate) actor: ActorId,
+pub struct Ended {
+    pub actor: ActorId,
     /// None after a stop or a kill.
-    pub(crate) failure: Option<ExitReason>,
+    pub failure: Option<ExitReason>,
 }
 
 impl Core {

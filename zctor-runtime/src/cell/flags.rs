@@ -12,7 +12,7 @@ pub(crate) const KILLED: u32 = 1;
 /// Signals have arrived that do not come through the mailbox.
 pub(crate) const ARRIVED: u32 = 1 << 1;
 /// The actor stops because its system shuts down.
-pub(crate) const SHUTDOWN: u32 = 1 << 2;
+pub const SHUTDOWN: u32 = 1 << 2;
 /// The actor answers no more asks.
 pub(crate) const ENDING: u32 = 1 << 3;
 /// The actor counts as ended, although it blocks its thread.
@@ -59,7 +59,7 @@ pub(crate) const ABANDONED: u32 = 1 << 23;
 pub(crate) const HURRIED: u32 = 1 << 24;
 
 impl Core {
-    pub(crate) fn set_flags(&self, flags: u32) {
+    pub fn set_flags(&self, flags: u32) {
         self.flags.fetch_or(flags, AcqRel);
     }
 
@@ -90,7 +90,7 @@ impl Core {
         }
     }
 
-    pub(crate) fn is_dedicated(&self) -> bool {
+    pub fn is_dedicated(&self) -> bool {
         self.has_flag(DEDICATED)
     }
 
@@ -151,7 +151,7 @@ impl Core {
     /// Returns whether it must not take another message: it was killed, has failed, or
     /// leaves the rest to its next incarnation.
     #[inline]
-    pub(crate) fn is_over(&self) -> bool {
+    pub fn is_over(&self) -> bool {
         self.has_flag(KILLED | FAILED | SUSPENDED)
     }
 
@@ -163,24 +163,24 @@ impl Core {
     }
 
     /// Returns whether its supervisor or its system has told it to end.
-    pub(crate) fn is_told_to_end(&self) -> bool {
+    pub fn is_told_to_end(&self) -> bool {
         self.has_flag(SHUTDOWN | SUSPENDED | FINAL)
     }
 
     /// Returns whether it has ended, or will not finish the current message.
-    pub(crate) fn is_ending(&self) -> bool {
+    pub fn is_ending(&self) -> bool {
         self.has_flag(KILLED | ENDING)
     }
 
-    pub(crate) fn is_given_up(&self) -> bool {
+    pub fn is_given_up(&self) -> bool {
         self.has_flag(GIVEN_UP)
     }
 
-    pub(crate) fn is_suspended(&self) -> bool {
+    pub fn is_suspended(&self) -> bool {
         self.has_flag(SUSPENDED)
     }
 
-    pub(crate) fn is_final(&self) -> bool {
+    pub fn is_final(&self) -> bool {
         self.has_flag(FINAL)
     }
 }

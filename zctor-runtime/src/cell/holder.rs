@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use crate::system::registry::AnyActor;
 
-pub(crate) struct Holder(Arc<dyn AnyActor>);
+pub struct Holder(Arc<dyn AnyActor>);
 
 impl Holder {
-    pub(crate) fn new(actor: Arc<dyn AnyActor>) -> Holder {
+    pub fn new(actor: Arc<dyn AnyActor>) -> Holder {
         actor.add_holder();
         Holder(actor)
     }

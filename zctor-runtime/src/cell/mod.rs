@@ -114,7 +114,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Like [`new`](Cell::new), but with other options of a supervisor than its enum has.
-    pub(crate) fn supervising(
+    pub fn supervising(
         system: Arc<SystemInner>,
         name: Option<Arc<str>>,
         mailbox: crate::protocol::Mailbox,
@@ -145,7 +145,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns the cell of an inactive on-demand actor, with one holder.
     #[cfg(feature = "extend")]
-    pub(crate) fn on_demand(
+    pub fn on_demand(
         system: Arc<SystemInner>,
         activator: Box<dyn on_demand::demand::AnyActivator>,
     ) -> Arc<Cell<P>> {

@@ -53,7 +53,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Queues a message in a full mailbox, unless that has `limit` messages.
     #[cfg(feature = "extend")]
-    pub(crate) fn deliver_up_to(
+    pub fn deliver_up_to(
         &self,
         limit: usize,
         envelope: P::Envelope,

@@ -12,7 +12,7 @@ use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
 
-pub(crate) trait Restarter {
+pub trait Restarter {
     /// Returns the number of the current incarnation, from 1.
     fn incarnation(&self) -> u64;
 
@@ -50,7 +50,7 @@ impl Core {
     }
 
     /// Reports that `on_start` has returned, and all children have started.
-    pub(crate) fn set_started(&self) {
+    pub fn set_started(&self) {
         self.record(EventKinds::STARTS, || EventKind::Started);
         match self.restarter() {
             Some(restarter) => restarter.set_started(self),
@@ -68,7 +68,7 @@ impl Core {
     }
 
     #[inline]
-    pub(crate) fn may_go_on(&self, kind: ExitKind) -> bool {
+    pub fn may_go_on(&self, kind: ExitKind) -> bool {
         self.restarter_after(kind).is_some()
     }
 

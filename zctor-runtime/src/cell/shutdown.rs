@@ -49,7 +49,7 @@ impl Core {
     }
 
     /// Returns true if no message starts this on-demand actor any more.
-    pub(crate) fn refuses_starts(&self) -> bool {
+    pub fn refuses_starts(&self) -> bool {
         #[cfg(feature = "extend")]
         if self.key_set().is_some_and(|it| it.is_closed()) {
             return true;
@@ -143,7 +143,7 @@ impl Core {
 
     /// Makes `Shutdown` the reason of an orderly exit, if the system shuts down.
     #[cold]
-    pub(crate) fn exit_with_system(&self) {
+    pub fn exit_with_system(&self) {
         if self.system.is_shutting_down() {
             self.set_flags(SHUTDOWN);
         }
@@ -237,7 +237,7 @@ fn is_failed_start(crash: &Crash) -> bool {
 
 impl dyn AnyActor + '_ {
     #[cfg(feature = "extend")]
-    pub(crate) fn is_closed_by_shutdown(&self) -> bool {
+    pub fn is_closed_by_shutdown(&self) -> bool {
         self.has_flag(SHUTDOWN) && self.mailbox_state().is_closed()
     }
 

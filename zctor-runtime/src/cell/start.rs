@@ -88,7 +88,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Skips an ask that has left the mailbox before its turn.
-    pub(crate) fn skip(&self, mut envelope: P::Envelope) {
+    pub fn skip(&self, mut envelope: P::Envelope) {
         if const { P::ZCTOR_NUMBERED } {
             self.skip_numbered(&mut envelope);
         }

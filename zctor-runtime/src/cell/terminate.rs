@@ -23,17 +23,17 @@ impl Core {
     }
 
     /// Returns true if the actor has no task yet.
-    pub(crate) fn is_reserved(&self) -> bool {
+    pub fn is_reserved(&self) -> bool {
         self.has_flag(RESERVED)
     }
 
-    pub(crate) fn has_ended(&self) -> bool {
+    pub fn has_ended(&self) -> bool {
         self.stage.has_ended()
     }
 
     /// Returns the reason for which the actor has ended or is about to end, as far as it is known,
     /// for the errors of senders.
-    pub(crate) fn end_reason(&self) -> Option<ExitReason> {
+    pub fn end_reason(&self) -> Option<ExitReason> {
         let mut reason = self.stage.reason();
         if reason.is_none() && self.is_on_demand() && self.refuses_starts() {
             // An inactive actor refuses messages without having ended.
@@ -65,7 +65,7 @@ impl Core {
 
     /// Stores the reason of the end for senders, before their asks are dropped.
     #[inline]
-    pub(crate) fn begin_end(&self, reason: &ExitReason) {
+    pub fn begin_end(&self, reason: &ExitReason) {
         self.stage.set_exit_reason(reason);
         self.set_ending();
     }

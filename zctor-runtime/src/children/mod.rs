@@ -12,7 +12,7 @@ pub(crate) mod factory;
 pub(crate) mod info;
 pub(crate) mod options;
 pub(crate) mod pool_workers;
-pub(crate) mod queue;
+pub mod queue;
 pub(crate) mod record;
 pub(crate) mod requests;
 pub(crate) mod restart_times;

@@ -35,7 +35,7 @@ pub(crate) struct ChildExit {
 
 /// The cost of the restart after an exit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Cost {
+pub enum Cost {
     /// A restart of the budget, and the backoff.
     #[default]
     Charged,
@@ -46,17 +46,19 @@ pub(crate) enum Cost {
     Orderly,
 }
 
-pub(crate) struct Command {
-    pub(crate) request: Request,
-    pub(crate) child: ChildName,
+#[allow(missing_debug_implementations)]
+pub struct Command {
+    pub request: Request,
+    pub child: ChildName,
     /// None if no caller waits for the answer.
-    pub(crate) answer: Option<oneshot::Sender<Answer>>,
+    pub answer: Option<oneshot::Sender<Answer>>,
 }
 
 /// The actor that a command has started, if it was to start one.
 pub(crate) type Answer = Result<Option<Arc<dyn AnyActor>>, ChildError>;
 
-pub(crate) enum Request {
+#[allow(missing_debug_implementations)]
+pub enum Request {
     Restart,
     /// Stops a child that still runs with this start, and starts it again.
     Renew {
@@ -113,7 +115,7 @@ pub(super) struct Queue {
 
 /// The state of a supervisor, as far as its queue depends on it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum QueueState {
+pub enum QueueState {
     /// It runs, or starts.
     #[default]
     Open,

@@ -22,12 +22,13 @@ use crate::util::catch_panic;
 use crate::util::platform::Instant;
 
 /// The position of a child among those of its supervisor, in the order in which they start.
-pub(crate) type Key = u64;
+pub type Key = u64;
 
 pub(crate) const ALL_KEYS: Range<Key> = 0..Key::MAX;
 
-pub(crate) struct ChildRecord {
-    pub(crate) name: ChildName,
+#[allow(missing_debug_implementations)]
+pub struct ChildRecord {
+    pub name: ChildName,
     pub(crate) spec: ChildSpec,
     /// The child is there only for this incarnation of the supervisor.
     pub(crate) is_passing: bool,
@@ -36,8 +37,8 @@ pub(crate) struct ChildRecord {
     pub(crate) actor: Arc<dyn AnyActor>,
     /// The number of the last start. It grows as long as the child has its position, also when the
     /// supervisor is restarted.
-    pub(crate) start: u64,
-    pub(crate) restarts: u64,
+    pub start: u64,
+    pub restarts: u64,
     pub(crate) last_restart: Option<Instant>,
     pub(crate) state: ChildState,
     /// Only the handle of the child is left.

@@ -33,12 +33,12 @@ impl Queued {
 }
 
 impl ChildTable {
-    pub(crate) fn stage(&self) -> QueueState {
+    pub fn stage(&self) -> QueueState {
         lock(&self.queue).stage
     }
 
     /// Gives a command to the supervisor, or gives it back if the supervisor has ended.
-    pub(crate) fn command(&self, command: Command) -> Result<(), Command> {
+    pub fn command(&self, command: Command) -> Result<(), Command> {
         let mut queue = lock(&self.queue);
         match queue.stage {
             QueueState::Closed => return Err(command),

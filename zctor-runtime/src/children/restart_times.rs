@@ -10,7 +10,8 @@ use crate::util::ordered_map::OrderedMap;
 /// The restart times of each budget, oldest first. A budget is named by the key of its worker, or
 /// by None if all children share it.
 #[derive(Default)]
-pub(crate) struct RestartTimes {
+#[allow(missing_debug_implementations)]
+pub struct RestartTimes {
     shared: VecDeque<Duration>,
     /// Has only the workers that were restarted.
     by_worker: OrderedMap<Key, VecDeque<Duration>>,
@@ -30,7 +31,7 @@ impl RestartTimes {
     }
 
     /// Returns the number of restarts of a budget at `start` or later.
-    pub(crate) fn count_since(&self, worker: Option<Key>, start: Duration) -> usize {
+    pub fn count_since(&self, worker: Option<Key>, start: Duration) -> usize {
         let times = match worker {
             Some(worker) => self.by_worker.get(&worker),
             None => Some(&self.shared),

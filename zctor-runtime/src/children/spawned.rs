@@ -18,7 +18,8 @@ const SWEEP: usize = 16;
 /// The children that an actor has spawned, in the order of their ids. Ended children are
 /// forgotten when the list has doubled: they need no memory for that.
 #[derive(Default)]
-pub(crate) struct SpawnedChildren(Option<Box<Spawned>>);
+#[allow(missing_debug_implementations)]
+pub struct SpawnedChildren(Option<Box<Spawned>>);
 
 #[derive(Default)]
 struct Spawned {
@@ -84,7 +85,7 @@ impl SpawnedChildren {
     }
 
     /// Returns the next child after this id, also of those that are being stopped.
-    pub(crate) fn after(&self, id: ActorId) -> Option<ActorId> {
+    pub fn after(&self, id: ActorId) -> Option<ActorId> {
         let Spawned { all, stopping, .. } = self.0.as_deref()?;
         let later = &stopping[..stopping.partition_point(|child| *child > id)];
         let running = all.key_after(id.get()).map(ActorId::new);

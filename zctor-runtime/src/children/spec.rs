@@ -26,9 +26,9 @@ pub(crate) fn is_pool_size(size: usize) -> bool {
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 pub struct Supervision {
-    pub(crate) rules: Rules,
+    pub rules: Rules,
     /// The `max_restarts` of the rules applies to each worker of a pool, and not to their sum.
-    pub(crate) budget_per_worker: bool,
+    pub budget_per_worker: bool,
     pub(crate) children: &'static [ChildSpec],
     /// The capacity of the mailboxes of children without one of their own, unless their enums
     /// decide that.
@@ -37,10 +37,10 @@ pub struct Supervision {
 
 /// The rules by which a supervisor restarts its children.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Rules {
+pub struct Rules {
     pub(crate) strategy: Strategy,
-    pub(crate) max_restarts: u32,
-    pub(crate) within: Duration,
+    pub max_restarts: u32,
+    pub within: Duration,
     pub(crate) auto_shutdown: AutoShutdown,
     pub(crate) backoff: Option<Backoff>,
 }
@@ -72,7 +72,7 @@ impl Supervision {
     }
 
     /// Returns true if the children are the workers of a pool.
-    pub(crate) const fn is_of_a_pool(&self) -> bool {
+    pub const fn is_of_a_pool(&self) -> bool {
         matches!(self.children, [workers] if workers.together)
     }
 

@@ -26,14 +26,15 @@ use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
-pub(crate) struct ChildTable {
+#[allow(missing_debug_implementations)]
+pub struct ChildTable {
     /// The declaration of the enum, or the settings that a pool was given.
     supervision: Mutex<Supervision>,
-    pub(crate) system: Arc<SystemInner>,
+    pub system: Arc<SystemInner>,
     pub(super) queue: Mutex<Queue>,
     pub(crate) supervisor: Weak<dyn AnyActor>,
     records: Mutex<Records>,
-    pub(crate) restart_times: Mutex<RestartTimes>,
+    pub restart_times: Mutex<RestartTimes>,
     /// The engine of the supervisor, between two polls. It is never dropped under this lock.
     pub(crate) engine: Mutex<Option<Box<dyn AnyEngine>>>,
     /// The child that the supervisor has last waited for while it stopped itself, for the deadlock search.
@@ -149,7 +150,7 @@ impl ChildTable {
         Arc::new(table)
     }
 
-    pub(crate) fn supervision(&self) -> Supervision {
+    pub fn supervision(&self) -> Supervision {
         *lock(&self.supervision)
     }
 
@@ -231,16 +232,12 @@ impl ChildTable {
     }
 
     /// Calls `look` with the record of a child, under the lock of all.
-    pub(crate) fn record<R>(
-        &self,
-        key: Key,
-        look: impl FnOnce(&mut ChildRecord) -> R,
-    ) -> Option<R> {
+    pub fn record<R>(&self, key: Key, look: impl FnOnce(&mut ChildRecord) -> R) -> Option<R> {
         lock(&self.records).all.get_mut(&key).map(look)
     }
 
     /// Returns the actors of all children, in the order in which they start.
-    pub(crate) fn actors(&self) -> Vec<Arc<dyn AnyActor>> {
+    pub fn actors(&self) -> Vec<Arc<dyn AnyActor>> {
         self.records(|records| records.all.pick(|child| Some(Arc::clone(&child.actor))))
     }
 
@@ -337,7 +334,7 @@ impl ChildTable {
     }
 
     /// Returns the waits of the plan that the supervisor carries out.
-    pub(crate) fn plan_waits(&self, home: &Arc<dyn Waiter>, of_command: bool) -> Vec<Wait> {
+    pub fn plan_waits(&self, home: &Arc<dyn Waiter>, of_command: bool) -> Vec<Wait> {
         let engine = lock(&self.engine);
         let waits = engine.as_ref().map(|engine| engine.waits(home, of_command));
         waits.unwrap_or_default()

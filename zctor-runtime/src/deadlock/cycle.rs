@@ -36,10 +36,10 @@ use crate::util::ordered_map::OrderedMap;
 /// # system.shutdown().wait() }
 /// ```
 #[derive(Clone, PartialEq, Eq)]
-pub struct WaitCycle(Arc<[Step]>);
+pub struct WaitCycle(Arc<[WaitStep]>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Step {
+pub struct WaitStep {
     pub who: ActorLabel,
     pub message: &'static str,
     pub what: Awaited,
@@ -69,10 +69,10 @@ pub enum Awaited {
     Turn,
 }
 
-impl Step {
+impl WaitStep {
     /// Writes who waits for `target`, and for which event, such as "to answer `Count`".
     pub fn write(&self, target: &ActorLabel, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Step { who, message, what } = self;
+        let WaitStep { who, message, what } = self;
         write!(f, "{who} waits for {target} ")?;
         match what {
             Awaited::Answer => write!(f, "to answer `{message}`"),
@@ -89,7 +89,7 @@ impl Step {
 
 impl WaitCycle {
     #[doc(hidden)]
-    pub fn new(steps: Vec<Step>) -> WaitCycle {
+    pub fn new(steps: Vec<WaitStep>) -> WaitCycle {
         WaitCycle(steps.into())
     }
 

@@ -3,7 +3,7 @@
 use std::borrow::Borrow;
 use std::sync::Arc;
 
-use crate::deadlock::cycle::{Awaited, Step, WaitCycle, knot};
+use crate::deadlock::cycle::{Awaited, WaitCycle, WaitStep, knot};
 use crate::deadlock::grace::has_stood;
 use crate::deadlock::{Member, Suspicion, Verdict, Wait, Waiter, ids};
 
@@ -233,7 +233,7 @@ fn report(suspicion: &Suspicion) {
     for (waiter, wait) in path[first..].iter().chain(&path[..first]) {
         // The supervisor and its plan have the same name.
         if wait.what != Awaited::Turn {
-            steps.push(Step {
+            steps.push(WaitStep {
                 who: waiter.label(),
                 message: wait.message,
                 what: wait.what,

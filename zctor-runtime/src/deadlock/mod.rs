@@ -409,7 +409,7 @@ impl Waits {
 
     /// Returns the first published waits, also those that a search leaves out since the handler
     /// has a time limit or too many subtasks.
-    pub(crate) fn first(&self, most: usize) -> Vec<Wait> {
+    pub fn first(&self, most: usize) -> Vec<Wait> {
         let mut list = Vec::new();
         self.while_resting(|waiting| match &waiting.subtasks {
             Some(subtasks) if waiting.waits.is_empty() => {

@@ -149,8 +149,8 @@ thread_local! {
 
 #[allow(missing_debug_implementations)]
 pub struct PanicSite {
-    pub(crate) location: String,
-    pub(crate) backtrace: Option<Backtrace>,
+    pub location: String,
+    pub backtrace: Option<Backtrace>,
 }
 
 /// The payload of a panic that is resumed on another thread.
@@ -168,7 +168,7 @@ fn take_sites() -> Vec<(Option<String>, PanicSite)> {
 
 /// Keeps the site of a panic of this thread. A panic without one discards the earlier sites, so
 /// that it is not taken for one of them.
-pub(crate) fn keep_site(payload: &(dyn Any + Send), site: Option<PanicSite>) {
+pub fn keep_site(payload: &(dyn Any + Send), site: Option<PanicSite>) {
     let mut sites = take_sites();
     if let Some(site) = site {
         sites.truncate(KEPT_SITES - 1);
@@ -396,7 +396,7 @@ const MAX_TEXT: usize = 400;
 
 /// Returns the text of an error. If it is too long the middle is cut out, since the root cause
 /// stands at the end.
-pub(crate) fn truncate(error: &dyn fmt::Display) -> String {
+pub fn truncate(error: &dyn fmt::Display) -> String {
     // `Display` is the user's code.
     let text = catch_panic::catch(|| error.to_string());
     let text = text.unwrap_or_else(|| "an error that cannot be shown".to_owned());

@@ -72,7 +72,8 @@ pub struct Departure(Arc<(String, String)>);
 
 impl Departure {
     #[cfg(feature = "extend")]
-    pub(crate) fn new(node: String, reason: String) -> Departure {
+    #[doc(hidden)]
+    pub fn new(node: String, reason: String) -> Departure {
         Departure(Arc::new((node, reason)))
     }
 
@@ -294,7 +295,8 @@ impl Error for ExitReason {
 
 /// Displays an exit reason as the predicate of a sentence about the actor; "has stopped" if
 /// there is none.
-pub(crate) struct Fate<'a>(pub(crate) Option<&'a ExitReason>);
+#[allow(missing_debug_implementations)]
+pub struct Fate<'a>(pub Option<&'a ExitReason>);
 
 impl fmt::Display for Fate<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -319,7 +321,8 @@ struct Notice {
 }
 
 impl Exit {
-    pub(crate) fn new(actor: ActorLabel, incarnation: u64, reason: ExitReason) -> Exit {
+    #[doc(hidden)]
+    pub fn new(actor: ActorLabel, incarnation: u64, reason: ExitReason) -> Exit {
         Exit(Arc::new(Notice {
             actor,
             incarnation,

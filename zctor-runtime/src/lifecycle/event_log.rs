@@ -56,7 +56,7 @@ impl EventLog {
     }
 
     /// Returns the time since the start of the system.
-    pub(crate) fn since_start(&self) -> Duration {
+    pub fn since_start(&self) -> Duration {
         self.executor.now().saturating_duration_since(self.began)
     }
 

@@ -11,7 +11,7 @@ use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// The message loop of one incarnation.
-pub(crate) type MessageLoop = Pin<Box<dyn Future<Output = LoopEnd> + Send>>;
+pub type MessageLoop = Pin<Box<dyn Future<Output = LoopEnd> + Send>>;
 
 /// The result of an incarnation that ended by itself, and not by a panic or a kill. It is
 /// small, since each poll returns one.
@@ -26,7 +26,7 @@ pub enum LoopEnd {
 }
 
 impl LoopEnd {
-    pub(crate) fn failed(place: Place, failure: Failure) -> LoopEnd {
+    pub fn failed(place: Place, failure: Failure) -> LoopEnd {
         LoopEnd::Failed(Box::new((place, failure)))
     }
 }
@@ -34,7 +34,8 @@ impl LoopEnd {
 /// The state of an actor: starting, then started, then ended. An actor can end without having
 /// started.
 #[derive(Default)]
-pub(crate) struct Stage(Mutex<Inner>);
+#[allow(missing_debug_implementations)]
+pub struct Stage(Mutex<Inner>);
 
 #[derive(Default)]
 struct Inner {
@@ -54,7 +55,7 @@ impl Inner {
 }
 
 impl Stage {
-    pub(crate) fn set_started(&self) {
+    pub fn set_started(&self) {
         // An actor that was given up during its start never starts.
         self.change(|stage| stage.started |= !stage.ended);
     }
@@ -91,7 +92,7 @@ impl Stage {
     }
 
     /// Sets the end. The first reason stays.
-    pub(crate) fn set_ended(&self, reason: ExitReason) {
+    pub fn set_ended(&self, reason: ExitReason) {
         self.change(|stage| {
             if !std::mem::replace(&mut stage.ended, true) {
                 stage.reason = Some(reason);
@@ -108,7 +109,7 @@ impl Stage {
         lock(&self.0).is_end_recorded
     }
 
-    pub(crate) fn has_started(&self) -> bool {
+    pub fn has_started(&self) -> bool {
         lock(&self.0).started
     }
 
@@ -149,11 +150,7 @@ impl Stage {
         })
     }
 
-    pub(crate) fn poll_ended(
-        &self,
-        ticket: &mut Option<Ticket>,
-        cx: &Context<'_>,
-    ) -> Poll<ExitReason> {
+    pub fn poll_ended(&self, ticket: &mut Option<Ticket>, cx: &Context<'_>) -> Poll<ExitReason> {
         self.poll(ticket, cx, |stage| stage.ended().cloned())
     }
 

@@ -41,7 +41,8 @@ use std::time::Duration;
 #[doc(alias = "ActorStats")]
 #[derive(Clone, Copy, Debug)]
 pub struct Stats {
-    pub(crate) queued: u64,
+    #[doc(hidden)]
+    pub queued: u64,
     pub(crate) handled: u64,
     pub(crate) failed: u64,
     pub(crate) dropped: u64,

@@ -18,7 +18,8 @@ use crate::util::lock::lock;
 use crate::util::platform::Instant;
 
 /// The limits and flush requests of batches, by variant.
-pub(crate) struct SharedBatches<M, K> {
+#[allow(missing_debug_implementations)]
+pub struct SharedBatches<M, K> {
     plans: Box<[Mutex<BatchPlan>]>,
     /// True if `flushes` is not empty.
     asked: AtomicBool,
@@ -58,19 +59,19 @@ impl<M, K> SharedBatches<M, K> {
         }
     }
 
-    pub(crate) fn plan(&self, kind: usize) -> Option<BatchPlan> {
+    pub fn plan(&self, kind: usize) -> Option<BatchPlan> {
         Some(*lock(self.plans.get(kind)?))
     }
 
     /// Changes the limits of a variant. The caller wakes the actor, as its batch may be due now.
-    pub(crate) fn set_plan(&self, kind: usize, plan: BatchPlan) {
+    pub fn set_plan(&self, kind: usize, plan: BatchPlan) {
         if let Some(current) = self.plans.get(kind) {
             *lock(current) = plan;
         }
     }
 
     /// Requests that a batch goes to its handler now. The caller wakes the actor.
-    pub(crate) fn ask_flush(&self, kind: usize) {
+    pub fn ask_flush(&self, kind: usize) {
         let mut flushes = lock(&self.flushes);
         if !flushes.contains(&kind) {
             flushes.push(kind);
@@ -79,7 +80,7 @@ impl<M, K> SharedBatches<M, K> {
     }
 
     /// Returns the variants that were requested since the last call.
-    pub(crate) fn take_flushes(&self) -> Vec<usize> {
+    pub fn take_flushes(&self) -> Vec<usize> {
         // Without requests, the usual case, this takes no lock.
         if !self.asked.load(Acquire) {
             return Vec::new();

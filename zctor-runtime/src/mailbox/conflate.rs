@@ -23,7 +23,8 @@ use crate::util::shrink::is_large;
 pub type NoLatest = Infallible;
 
 /// The entries of an actor: by key, the newer message, if there is one.
-pub(crate) struct Latest<K, M>(Mutex<HashMap<K, Option<M>>>);
+#[allow(missing_debug_implementations)]
+pub struct Latest<K, M>(Mutex<HashMap<K, Option<M>>>);
 
 /// The result of [`Latest::put`].
 pub(crate) enum Put<M, Q, E> {
@@ -73,7 +74,7 @@ impl<K: Eq + Hash, M> Latest<K, M> {
 
     /// Adds the entry of a message that is queued again. Returns false if a newer one with its key is queued.
     #[cfg(feature = "extend")]
-    pub(crate) fn put_back(&self, key: K) -> bool {
+    pub fn put_back(&self, key: K) -> bool {
         match lock(&self.0).entry(key) {
             Entry::Occupied(_) => false,
             Entry::Vacant(entry) => entry.insert(None).is_none(),

@@ -38,8 +38,10 @@ use crate::mailbox::taken::Taken;
 pub struct Mailbox<T, Q> {
     /// `None` in an unbounded mailbox. In a box, so that an actor without a bound
     /// stays small.
-    pub(crate) room: Option<Box<SendWaiters>>,
-    pub(crate) state: MailboxState,
+    #[doc(hidden)]
+    pub room: Option<Box<SendWaiters>>,
+    #[doc(hidden)]
+    pub state: MailboxState,
     /// Takes only messages that `state` has counted in.
     pub(crate) queue: Q,
     rare: OnceLock<Box<Rare<T>>>,
@@ -172,7 +174,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Closes the mailbox: queued messages stay, new ones are refused.
-    pub(crate) fn close(&self) {
+    #[doc(hidden)]
+    pub fn close(&self) {
         if self.state.close()
             && let Some(room) = &self.room
         {
@@ -202,7 +205,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Like [`len`](Mailbox::len), but counts the message that is being handled as well.
-    pub(crate) fn load(&self) -> usize {
+    #[doc(hidden)]
+    pub fn load(&self) -> usize {
         match &self.room {
             // The length of an unbounded mailbox already includes the message that is being handled.
             None => self.len(),
@@ -218,7 +222,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
-    pub(crate) fn capacity(&self) -> Option<usize> {
+    #[doc(hidden)]
+    pub fn capacity(&self) -> Option<usize> {
         capacity_of(self.room.as_deref())
     }
 

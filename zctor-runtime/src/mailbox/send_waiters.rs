@@ -22,7 +22,7 @@ pub struct SendWaiters {
     /// The slots that are taken by messages which the target of a relay holds.
     pub(super) held_elsewhere: AtomicU32,
     /// The number of messages that the mailbox takes.
-    pub(crate) capacity: usize,
+    pub capacity: usize,
 }
 
 impl SendWaiters {
@@ -43,7 +43,7 @@ impl SendWaiters {
         self.capacity.saturating_sub(taken as usize)
     }
 
-    pub(crate) fn count(&self) -> u32 {
+    pub fn count(&self) -> u32 {
         self.count.load(SeqCst)
     }
 

@@ -81,7 +81,7 @@ pub struct MailboxState(AtomicU64);
 /// A queue of a mailbox. Messages of high priority are served first, and have no
 /// part in its capacity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lane {
+pub enum Lane {
     High,
     Ordinary,
 }
@@ -187,7 +187,7 @@ impl MailboxState {
 
     /// Closes the mailbox of an idle actor. Returns false if a message was counted in.
     #[cfg(feature = "extend")]
-    pub(crate) fn close_if_empty(&self, is_bounded: bool) -> bool {
+    pub fn close_if_empty(&self, is_bounded: bool) -> bool {
         let ignored = if is_bounded { 0 } else { EPOCH };
         let close = |word| (word & !ignored == 0).then_some(word | CLOSED);
         self.0.try_update(SeqCst, SeqCst, close).is_ok()
@@ -269,7 +269,7 @@ impl MailboxState {
 
     /// Returns true if a bounded mailbox is full and its actor idle, so all messages are held.
     #[cfg(feature = "extend")]
-    pub(crate) fn is_stalled(&self, capacity: usize) -> bool {
+    pub fn is_stalled(&self, capacity: usize) -> bool {
         let word = self.0.load(SeqCst);
         word & BUSY == 0 && number(word & ORDINARY) >= capacity
     }
@@ -309,7 +309,7 @@ impl MailboxState {
     }
 
     /// Returns the number of occupied slots of a bounded mailbox.
-    pub(crate) fn ordinary(&self) -> usize {
+    pub fn ordinary(&self) -> usize {
         number(self.0.load(SeqCst) & ORDINARY)
     }
 

@@ -21,7 +21,7 @@ pub struct Taken(AtomicU16);
 
 impl Taken {
     #[inline]
-    pub(crate) fn count(&self) -> u16 {
+    pub fn count(&self) -> u16 {
         self.0.load(Relaxed) / ONE
     }
 

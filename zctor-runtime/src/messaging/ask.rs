@@ -159,7 +159,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     }
 
     #[cfg(feature = "extend")]
-    pub(crate) fn envelope(&mut self) -> Option<&mut P::Envelope> {
+    #[doc(hidden)]
+    pub fn envelope(&mut self) -> Option<&mut P::Envelope> {
         self.delivery.envelope()
     }
 

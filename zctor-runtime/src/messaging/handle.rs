@@ -80,7 +80,8 @@ pub struct Handle<P: Protocol> {
 
 impl<P: Protocol> Handle<P> {
     /// Returns another handle, and counts it.
-    pub(crate) fn new(cell: &Arc<Cell<P>>) -> Handle<P> {
+    #[doc(hidden)]
+    pub fn new(cell: &Arc<Cell<P>>) -> Handle<P> {
         cell.add_holder();
         Handle {
             cell: Arc::clone(cell),

@@ -33,7 +33,8 @@ pub(crate) type Outcome<T, E> = Result<T, NoReply<E>>;
 /// Reason why there is no reply.
 // With a tag of one byte each reply is copied in overlapping pieces, which stalls the processor.
 #[repr(usize)]
-pub(crate) enum NoReply<E> {
+#[allow(missing_debug_implementations)]
+pub enum NoReply<E> {
     Failed(E),
     Fault(Fault),
     /// The handler has crashed, and the reason will be known soon.
@@ -94,7 +95,7 @@ impl<T, E> Port<T, E> {
     }
 
     #[cfg(feature = "extend")]
-    pub(crate) fn sender(&self) -> Option<&Sender<Outcome<T, E>>> {
+    pub fn sender(&self) -> Option<&Sender<Outcome<T, E>>> {
         self.0.as_ref()
     }
 
@@ -113,7 +114,7 @@ impl<T, E> Port<T, E> {
     /// Sends the outcome. If the caller has stopped waiting it is dropped, and a panic in that has
     /// no consequence.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn settle(self, outcome: Outcome<T, E>) {
+    pub fn settle(self, outcome: Outcome<T, E>) {
         if let Err(unwanted) = self.give(outcome) {
             catch_panic::dispose(unwanted);
         }
@@ -375,7 +376,7 @@ impl<P: TypedPort> AnyPort for P {
 /// The receiving end of a reply channel.
 #[doc(hidden)]
 pub struct AwaitedReply<T, E = Infallible> {
-    pub(crate) reply: Receiver<Outcome<T, E>>,
+    pub reply: Receiver<Outcome<T, E>>,
     /// Set only for an ask with a deferred reply.
     pub(crate) handed_over: Option<HandedOver>,
 }

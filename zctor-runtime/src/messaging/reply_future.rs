@@ -65,7 +65,7 @@ struct Crashed {
 /// happen: a handler may catch it itself and go on, and the drop of a state may wait for this task.
 ///
 /// Only the reason tells a resumed error from a crash, so a busy machine must not cut that wait short.
-pub(crate) fn crash_reason_limit(actor: &dyn AnyActor) -> Duration {
+pub fn crash_reason_limit(actor: &dyn AnyActor) -> Duration {
     match actor.variants().iter().any(|variant| variant.resumes) {
         true => Duration::from_secs(5),
         false => Duration::from_millis(100),

@@ -65,10 +65,16 @@ pub(crate) struct PassedOn {
 }
 
 /// The sending end. Its owner must call [`send`](Sender::send), or the receiver waits for ever.
-pub(crate) struct Sender<V>(Arc<Slot<V>>);
+#[allow(
+    missing_debug_implementations,
+    unreachable_pub,
+    reason = "only the layer `extend` reaches it"
+)]
+pub struct Sender<V>(Arc<Slot<V>>);
 
 /// The receiving end. None once it was ready or closed.
-pub(crate) struct Receiver<V>(Option<Arc<Slot<V>>>);
+#[allow(missing_debug_implementations)]
+pub struct Receiver<V>(Option<Arc<Slot<V>>>);
 
 // Not inlined, so that the method of the handle is: it then builds its `Ask` in the caller's future.
 #[inline(never)]
@@ -180,7 +186,7 @@ impl<V> Sender<V> {
     /// Names the actor that is to answer. A receiver that waits is woken, so that it records its
     /// wait for that actor, which may close a cycle.
     #[cfg(feature = "extend")]
-    pub(crate) fn pass_to(&self, to: Option<Weak<dyn Waiter>>) {
+    pub fn pass_to(&self, to: Option<Weak<dyn Waiter>>) {
         let address = |to: &Option<Weak<dyn Waiter>>| to.as_ref().map(|to| to.as_ptr().addr());
         let mut content = spin_lock(&self.0.content);
         let state = self.terms().state();
@@ -220,7 +226,7 @@ impl<V> Receiver<V> {
 
     /// Returns true once the receiver was ready or closed. It then stays pending.
     #[inline]
-    pub(crate) fn is_done(&self) -> bool {
+    pub fn is_done(&self) -> bool {
         self.0.is_none()
     }
 
@@ -271,11 +277,7 @@ impl<V> Receiver<V> {
 
     /// Ready with the value, or with None if the sender had none. See [`waits`](Receiver::waits).
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn poll(
-        &mut self,
-        callers: Option<&Arc<Callers>>,
-        cx: &Context<'_>,
-    ) -> Poll<Option<V>> {
+    pub fn poll(&mut self, callers: Option<&Arc<Callers>>, cx: &Context<'_>) -> Poll<Option<V>> {
         let waits = self.waits(callers, cx);
         let Some(slot) = self.0.take_if(|_| !waits) else {
             return Poll::Pending;
@@ -287,7 +289,7 @@ impl<V> Receiver<V> {
 
     /// Withdraws the ask, and refuses the value, or drops it if it has come. A panic in its drop has no consequence.
     #[inline]
-    pub(crate) fn close(&mut self) {
+    pub fn close(&mut self) {
         if let Some(slot) = self.0.take() {
             slot.close(CLOSED | WITHDRAWN);
         }

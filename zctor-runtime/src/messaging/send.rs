@@ -72,12 +72,12 @@ impl<P: Protocol> Delivery<P> {
         cell.mailbox.capacity().is_none() && deliver(cell, &mut self.envelope).is_ok()
     }
 
-    pub(crate) fn handle(&self) -> &Handle<P> {
+    pub fn handle(&self) -> &Handle<P> {
         &self.handle
     }
 
     /// Returns the name of the message, until it has left.
-    pub(crate) fn message(&self) -> Option<&'static str> {
+    pub fn message(&self) -> Option<&'static str> {
         Some(P::kind(self.envelope.as_ref()?).name())
     }
 

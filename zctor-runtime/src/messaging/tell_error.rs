@@ -272,7 +272,8 @@ impl Refusal {
 #[cfg(feature = "extend")]
 impl<P> TellError<P> {
     /// Drops the error without counting a failed request.
-    pub(crate) fn excuse(mut self) {
+    #[doc(hidden)]
+    pub fn excuse(mut self) {
         self.0.refusal_mut().is_discarded = true;
     }
 }

@@ -75,7 +75,8 @@ fn add(counter: &AtomicU64, more: u64) -> u64 {
 /// The fields keep their order: senders read the first four for each message, and the actor writes
 /// the last seven, a cache line further.
 #[repr(C)]
-pub(crate) struct ActorMeter {
+#[allow(missing_debug_implementations)]
+pub struct ActorMeter {
     protocol: Arc<ProtocolMeter>,
     /// The protocol's coarse clock, kept here to save a load.
     coarse: Arc<CoarseClock>,
@@ -187,7 +188,7 @@ impl ActorMeter {
     }
 
     /// Called when an actor with batches takes a message out of its mailbox.
-    pub(crate) fn collected(&self, variant: usize) {
+    pub fn collected(&self, variant: usize) {
         if let Some(number) = self.stamps.take(variant) {
             self.end_wait(variant, number, self.now());
         }
@@ -204,7 +205,7 @@ impl ActorMeter {
 
     /// Called before a handler gets one message, which `leaves_mailbox` now or has not been there.
     #[inline]
-    pub(crate) fn begin(&self, variant: usize, leaves_mailbox: bool) {
+    pub fn begin(&self, variant: usize, leaves_mailbox: bool) {
         let coarse = self.coarse.read();
         if leaves_mailbox
             && coarse != STOPPED
@@ -279,7 +280,7 @@ impl ActorMeter {
 
     /// Called after a handler, and at the end of an incarnation, which may have been in one.
     #[inline]
-    pub(crate) fn end(&self) {
+    pub fn end(&self) {
         let start = self.began.load(Relaxed);
         self.began.store(NONE, Relaxed);
         if start != self.coarse.read() {
@@ -439,13 +440,13 @@ impl ActorMeter {
         }
     }
 
-    pub(crate) fn add_watcher(&self) {
+    pub fn add_watcher(&self) {
         let mut log = lock(&self.watch);
         log.get_or_insert_default().watchers += 1;
         self.is_watched.store(true, Relaxed);
     }
 
-    pub(crate) fn remove_watcher(&self) {
+    pub fn remove_watcher(&self) {
         let mut log = lock(&self.watch);
         log.take_if(|log| {
             log.watchers -= 1;
@@ -454,7 +455,7 @@ impl ActorMeter {
         self.is_watched.store(log.is_some(), Relaxed);
     }
 
-    pub(crate) fn watched(&self) -> Watched {
+    pub fn watched(&self) -> Watched {
         let log = lock(&self.watch);
         log.as_ref()
             .map(|it| it.watched.clone())

@@ -9,8 +9,9 @@ use crate::metrics::protocol::{ProtocolMeter, ProtocolMetrics};
 use crate::metrics::times::{SharedTimes, Times};
 use crate::util::lock::lock;
 
-pub(crate) struct SystemMeter {
-    pub(crate) mode: Metrics,
+#[allow(missing_debug_implementations)]
+pub struct SystemMeter {
+    pub mode: Metrics,
     clock: MeterClock,
     workers: usize,
     ready_wait: Arc<SharedTimes>,
@@ -54,13 +55,13 @@ impl SystemMeter {
         found.map(|(_, meter)| Arc::clone(meter))
     }
 
-    pub(crate) fn protocols(&self) -> Vec<ProtocolMetrics> {
+    pub fn protocols(&self) -> Vec<ProtocolMetrics> {
         // Read without the lock, which spawns need.
         let protocols = lock(&self.protocols).clone();
         protocols.iter().map(|(_, meter)| meter.read()).collect()
     }
 
-    pub(crate) fn ready_wait(&self) -> Times {
+    pub fn ready_wait(&self) -> Times {
         self.ready_wait.read()
     }
 }

@@ -41,7 +41,8 @@ pub enum Overflow {
 impl Overflow {
     /// Returns true if a full mailbox drops a message, so that its sender neither waits nor gets an error.
     #[inline]
-    pub(crate) const fn drops(self) -> bool {
+    #[doc(hidden)]
+    pub const fn drops(self) -> bool {
         match self {
             Overflow::Wait | Overflow::Reject => false,
             Overflow::DropNewest | Overflow::DropOldest => true,

@@ -21,7 +21,7 @@ static FIRST: OnceLock<Box<Entry>> = OnceLock::new();
 
 /// Makes the errors of `P` known. It compiles to nothing if `P` declares none.
 #[inline]
-pub(crate) fn register<P: Protocol>() {
+pub fn register<P: Protocol>() {
     if const { declares_errors(P::VARIANTS) } {
         add(TypeId::of::<P>(), P::VARIANTS);
     }

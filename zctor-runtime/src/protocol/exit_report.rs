@@ -95,7 +95,7 @@ fn places(message: &'static str) -> [Place; 13] {
 }
 
 /// Returns the label of an actor of another node that has no proxy here.
-pub(crate) fn foreign_label(text: &str) -> ActorLabel {
+pub fn foreign_label(text: &str) -> ActorLabel {
     ActorLabel::new("Remote", ActorId::NONE, Some(text.into()))
 }
 
@@ -122,7 +122,7 @@ impl ExitReport {
         })
     }
 
-    pub(crate) fn reason(self, actor: ActorLabel, variants: &[Variant]) -> ExitReason {
+    pub fn reason(self, actor: ActorLabel, variants: &[Variant]) -> ExitReason {
         if let Some(linked) = self.linked {
             let linked = foreign_label(&linked);
             let reason = ExitReport::from(self.origin).reason(linked.clone(), &[]);

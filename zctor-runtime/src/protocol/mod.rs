@@ -9,7 +9,7 @@
 
 pub(crate) mod actor_options;
 pub(crate) mod any_reply;
-pub(crate) mod declared_errors;
+pub mod declared_errors;
 #[cfg(feature = "extend")]
 pub(crate) mod exit_report;
 pub(crate) mod habits;
@@ -289,7 +289,7 @@ pub(crate) fn is_high<P: Protocol>(envelope: &P::Envelope) -> bool {
 
 /// Returns whether the caller of an ask still waits. None if the message never had a caller.
 #[inline]
-pub(crate) fn caller_waits<P: Protocol>(envelope: &P::Envelope) -> Option<bool> {
+pub fn caller_waits<P: Protocol>(envelope: &P::Envelope) -> Option<bool> {
     Some(!P::terms(envelope)?.is_closed())
 }
 

@@ -186,7 +186,8 @@ impl Variant {
     }
 
     /// Returns true if the handler gets a `Reply` to answer with, in place of returning the answer.
-    pub(crate) const fn is_deferred(&self) -> bool {
+    #[doc(hidden)]
+    pub const fn is_deferred(&self) -> bool {
         self.deferred
     }
 
@@ -310,7 +311,8 @@ impl Variant {
     }
 
     /// Returns the function for the text of an error reply.
-    pub(crate) const fn error_text(&self) -> Option<ErrorText> {
+    #[doc(hidden)]
+    pub const fn error_text(&self) -> Option<ErrorText> {
         self.error_text
     }
 }
@@ -321,7 +323,7 @@ pub struct UsedOptions {
     pub(crate) high: bool,
     pub latest: bool,
     pub batch: bool,
-    pub(crate) breaker: bool,
+    pub breaker: bool,
     pub(crate) limit: bool,
     /// True if a message may have a pass or a deferred reply, which `cell/start.rs` looks at.
     pub(crate) start: bool,

@@ -16,7 +16,7 @@ use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
 
 /// A rate limiter or a circuit breaker. All settings were checked.
-pub(crate) trait Configurable: Clone {
+pub trait Configurable: Clone {
     type Settings: Copy;
 
     fn create(settings: Self::Settings, executor: &Arc<dyn Executor>) -> Self;
@@ -170,8 +170,9 @@ impl<G: Configurable> Group<G> {
 }
 
 /// The guard of one actor, which follows the settings of its group until it gets its own.
-pub(crate) struct Member<G: Configurable> {
-    pub(crate) guard: G,
+#[allow(missing_debug_implementations)]
+pub struct Member<G: Configurable> {
+    pub guard: G,
     group: Arc<Group<G>>,
     number: u64,
 }

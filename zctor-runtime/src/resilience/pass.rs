@@ -26,7 +26,7 @@ use crate::util::platform::Instant;
 /// The hidden field of a message with `#[breaker]`, or with a `#[limit]` that waits. It is empty
 /// if the message has bypassed its guards.
 #[doc(hidden)]
-pub struct Pass(pub(crate) Option<Arc<dyn HasAdmission>>);
+pub struct Pass(pub Option<Arc<dyn HasAdmission>>);
 
 impl Pass {
     pub const NONE: Pass = Pass(None);
@@ -55,7 +55,7 @@ impl fmt::Debug for Pass {
 
 /// An [`Admission`], or a value that contains one. A guarded ask thus needs only one allocation that its sender
 /// and its actor share.
-pub(crate) trait HasAdmission: Send + Sync {
+pub trait HasAdmission: Send + Sync {
     fn admission(&self) -> &Admission;
 }
 
@@ -75,11 +75,12 @@ impl Deref for dyn HasAdmission {
 
 /// The breaker of one variant, as one actor uses it.
 #[repr(C)]
-pub(crate) struct ActorBreaker {
+#[allow(missing_debug_implementations)]
+pub struct ActorBreaker {
     /// These two keep `member` out of the cache line of the `Arc`'s count, which each ask writes.
     pub(crate) _gap: u64,
     pub(crate) last_runs: SpinMutex<LastRuns>,
-    pub(crate) member: Member<CircuitBreaker>,
+    pub member: Member<CircuitBreaker>,
 }
 
 impl ActorBreaker {
@@ -96,7 +97,8 @@ impl ActorBreaker {
 }
 
 /// The state of one message at its guards.
-pub(crate) struct Admission {
+#[allow(missing_debug_implementations)]
+pub struct Admission {
     breaker: Option<Arc<ActorBreaker>>,
     /// No step of the breaker begins under this lock, because a step may call the breaker's listeners.
     state: SpinMutex<State>,
@@ -242,7 +244,7 @@ impl Admission {
 
     /// Notes that a call which a relay has started waits on the other node, as in a mailbox.
     #[cfg(feature = "extend")]
-    pub(crate) fn wait_elsewhere(&self) {
+    pub fn wait_elsewhere(&self) {
         let state = &mut *spin_lock(&self.state);
         if std::mem::take(&mut state.has_started) {
             state.rare().behind_since = state.call.as_mut().and_then(|call| call.began.take());
@@ -252,7 +254,7 @@ impl Admission {
     /// Ends [that wait](Admission::wait_elsewhere). A call that `begins_now` is timed from now, even if its start was
     /// guessed before.
     #[cfg(feature = "extend")]
-    pub(crate) fn start_elsewhere(&self, begins_now: bool) {
+    pub fn start_elsewhere(&self, begins_now: bool) {
         let mut state = spin_lock(&self.state);
         if let Some(breaker) = self.breaker()
             && (!std::mem::replace(&mut state.has_started, true) || begins_now)
@@ -263,7 +265,7 @@ impl Admission {
 
     /// Counts a started call as refused, because the breaker has opened before another node has begun it.
     #[cfg(feature = "extend")]
-    pub(crate) fn refuse(&self) {
+    pub fn refuse(&self) {
         let refusal = self.breaker().and_then(|it| it.refuse_if_open().err());
         let mut state = spin_lock(&self.state);
         (state.call, state.rare().refusal) = (None, refusal);

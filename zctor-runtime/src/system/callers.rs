@@ -42,7 +42,8 @@ impl TimerTarget for WakerCell {
 
 /// The list of one system.
 #[derive(Default)]
-pub(crate) struct Callers {
+#[allow(missing_debug_implementations)]
+pub struct Callers {
     cells: Mutex<Cells>,
     were_woken: AtomicBool,
 }

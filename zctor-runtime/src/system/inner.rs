@@ -56,7 +56,7 @@ pub struct SystemInner {
     /// The time after which a killed actor that blocks its thread counts as ended.
     pub(crate) grace: Duration,
     pub(crate) shutdown: ShutdownState,
-    pub(crate) roots: Roots,
+    pub roots: Roots,
     /// A handler has got a `Reply`.
     pub(crate) has_deferred: AtomicBool,
     pub(crate) watchers: Arc<Watchers>,
@@ -69,7 +69,7 @@ pub struct SystemInner {
     #[cfg(feature = "extend")]
     pub(crate) phases: Arc<Phases>,
     pub events: Arc<EventLog>,
-    pub(crate) meter: Option<SystemMeter>,
+    pub meter: Option<SystemMeter>,
     /// The simulation that runs this system, if one does.
     pub simulator: Option<Arc<dyn Simulator>>,
     pub(crate) topics: Arc<Names>,
@@ -81,9 +81,9 @@ pub struct SystemInner {
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
     #[cfg(feature = "tracing")]
-    pub(crate) flows: crate::trace::flow_tables::FlowTables,
+    pub flows: crate::trace::flow_tables::FlowTables,
     #[cfg(feature = "tracing")]
-    pub(crate) follows: Arc<crate::trace::follow_logs::FollowLogs>,
+    pub follows: Arc<crate::trace::follow_logs::FollowLogs>,
     pub log: Arc<Log>,
     pub(crate) stacks: Stacks,
     /// The enums, each with a variant or a type, that have had a report which is made only once.
@@ -153,12 +153,12 @@ impl SystemInner {
         self
     }
 
-    pub(crate) fn is_shutting_down(&self) -> bool {
+    pub fn is_shutting_down(&self) -> bool {
         self.has_reached(Step::InOrder)
     }
 
     /// Returns true once all actors are told to stop.
-    pub(crate) fn is_closed(&self) -> bool {
+    pub fn is_closed(&self) -> bool {
         self.has_reached(Step::Closed)
     }
 

@@ -463,6 +463,22 @@ impl System {
     pub fn shutdown(&self) -> Shutdown {
         Shutdown::new(Arc::clone(&self.inner))
     }
+
+    /// Returns true if both are clones of one system. Comparing names is not enough, because two
+    /// systems can have the same name.
+    ///
+    /// ```
+    /// # use zctor::System;
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = System::new()?;
+    /// assert!(system.is_same(&system.unowned()));
+    /// assert!(!system.is_same(&System::new()?));
+    /// # system.shutdown().wait() }
+    /// ```
+    #[must_use]
+    pub fn is_same(&self, other: &System) -> bool {
+        Arc::ptr_eq(self.inner(), other.inner())
+    }
 }
 
 impl Drop for Owner {

@@ -234,7 +234,7 @@ impl Registry {
         lock(&self.0).get(id)
     }
 
-    pub(crate) fn named(&self, name: &str) -> Option<Arc<dyn AnyActor>> {
+    pub fn named(&self, name: &str) -> Option<Arc<dyn AnyActor>> {
         let members = lock(&self.0);
         let id = ActorId::new(*members.names.get(name)?);
         members.get(id)
@@ -291,7 +291,7 @@ impl Registry {
         remembered.unwrap_or_else(|| self.all().iter().map(Arc::downgrade).collect())
     }
 
-    pub(crate) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         lock(&self.0).len()
     }
 
@@ -304,7 +304,7 @@ impl Registry {
     }
 
     /// Returns the number of actors that are not on-demand.
-    pub(crate) fn spawned_len(&self) -> usize {
+    pub fn spawned_len(&self) -> usize {
         lock(&self.0).actors.len()
     }
 
@@ -325,20 +325,20 @@ impl Registry {
     /// Calls `look` without the lock for each actor, in the order of their numbers. Unlike
     /// [`all`](Registry::all) it holds the lock for a bounded piece at a time, so actors that come
     /// or go meanwhile may be left out. It ends however fast actors are spawned.
-    pub(crate) fn visit(&self, look: &mut dyn FnMut(&Arc<dyn AnyActor>)) {
+    pub fn visit(&self, look: &mut dyn FnMut(&Arc<dyn AnyActor>)) {
         let mut on_demand = self.pieces(|members| &members.on_demand);
         self.visit_with(&mut on_demand, look);
     }
 
     /// Like [`visit`](Registry::visit), but of the on-demand actors only for these, which are sorted.
-    pub(crate) fn visit_selected(&self, ids: &[ActorId], look: &mut dyn FnMut(&Arc<dyn AnyActor>)) {
+    pub fn visit_selected(&self, ids: &[ActorId], look: &mut dyn FnMut(&Arc<dyn AnyActor>)) {
         let find = |id: &ActorId| lock(&self.0).on_demand.get(*id).cloned();
         self.visit_with(&mut ids.iter().filter_map(find), look);
     }
 
     /// Calls `look` for one piece of the on-demand actors. Returns the number that the next piece
     /// begins with.
-    pub(crate) fn visit_on_demand(
+    pub fn visit_on_demand(
         &self,
         first: u64,
         look: &mut dyn FnMut(&Arc<dyn AnyActor>),

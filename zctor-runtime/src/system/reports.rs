@@ -137,7 +137,7 @@ impl SystemInner {
     }
 
     /// Reports work that an actor leaves undone because it stops.
-    pub(crate) fn report_cut_short(&self, actor: &ActorLabel, text: fmt::Arguments<'_>) {
+    pub fn report_cut_short(&self, actor: &ActorLabel, text: fmt::Arguments<'_>) {
         self.report(
             LogEntry::warn("stop").actor(actor),
             format_args!("actor {actor} {text}"),

@@ -48,7 +48,8 @@ pub(crate) enum RootExit {
 }
 
 #[derive(Default)]
-pub(crate) struct Roots(Mutex<Vec<OfProtocol>>);
+#[allow(missing_debug_implementations)]
+pub struct Roots(Mutex<Vec<OfProtocol>>);
 
 struct OfProtocol {
     protocol: TypeId,
@@ -131,7 +132,7 @@ impl Roots {
 
     /// Returns the failures of roots that have no live successor, the oldest first. `is_alive` looks
     /// for a root with a protocol and a name.
-    pub(crate) fn failed(&self, is_alive: &dyn Fn(TypeId, &str) -> bool) -> Vec<FailedRoot> {
+    pub fn failed(&self, is_alive: &dyn Fn(TypeId, &str) -> bool) -> Vec<FailedRoot> {
         let mut found = Vec::new();
         for roots in lock(&self.0).iter() {
             for failed in &roots.failures {

@@ -24,7 +24,7 @@ struct Table {
 }
 
 impl Tasks {
-    pub(crate) fn spawn(
+    pub fn spawn(
         self: &Arc<Tasks>,
         executor: Arc<dyn Executor>,
         future: Pin<Box<dyn Future<Output = ()> + Send>>,

@@ -24,7 +24,7 @@ pub(crate) fn current() -> u8 {
 
 /// Calls `poll`, whose asks have this depth.
 #[inline]
-pub(crate) fn with<T>(depth: u8, poll: impl FnOnce() -> T) -> T {
+pub fn with<T>(depth: u8, poll: impl FnOnce() -> T) -> T {
     let _before = scopeguard::guard(DEPTH.replace(depth), |before| DEPTH.set(before));
     poll()
 }

@@ -1,7 +1,7 @@
 //! What the runtime adds to the tasks and threads of its executor: background futures, and `.wait()`.
 
 #[cfg(feature = "extend")]
-pub(crate) mod ask_depth;
+pub mod ask_depth;
 pub(crate) mod background;
 #[cfg(feature = "extend")]
 pub(crate) mod blocking_work;

@@ -15,7 +15,8 @@ use crate::util::lock::lock;
 pub(crate) type Key = (Option<ActorId>, ActorId, usize);
 
 #[derive(Default)]
-pub(crate) struct FlowTables {
+#[allow(missing_debug_implementations)]
+pub struct FlowTables {
     /// The period of the sampler. Zero without readers; written under the lock.
     period: AtomicU64,
     /// (In a box, so that the lock is not in the cache line that each sender reads.)
@@ -53,7 +54,7 @@ impl FlowTables {
     }
 
     /// Adds a table, and returns the number of its reader.
-    pub(crate) fn open(&self) -> u64 {
+    pub fn open(&self) -> u64 {
         let mut tables = lock(&self.tables);
         let reader = new_period();
         tables.push((reader, Table::default()));
@@ -61,7 +62,7 @@ impl FlowTables {
         reader
     }
 
-    pub(crate) fn close(&self, reader: u64) {
+    pub fn close(&self, reader: u64) {
         let mut tables = lock(&self.tables);
         tables.retain(|(other, _)| *other != reader);
         if tables.is_empty() {
@@ -70,7 +71,7 @@ impl FlowTables {
     }
 
     /// Empties the table of a reader, and begins a period.
-    pub(crate) fn take(&self, reader: u64) -> FlowCounts {
+    pub fn take(&self, reader: u64) -> FlowCounts {
         let mut tables = lock(&self.tables);
         let table = tables.iter_mut().find(|(other, _)| *other == reader);
         let table = table.map(|(_, table)| std::mem::take(table));

@@ -15,7 +15,8 @@ use crate::trace::sampler::mix;
 use crate::util::lock::lock;
 
 #[derive(Default)]
-pub(crate) struct FollowLogs {
+#[allow(missing_debug_implementations)]
+pub struct FollowLogs {
     /// A Bloom filter of the names that logs wait for, so that other messages take no lock.
     wanted: AtomicU64,
     state: Mutex<State>,
@@ -96,7 +97,7 @@ impl FollowLogs {
     }
 
     /// Adds a log, and returns its number.
-    pub(crate) fn open(&self, protocol: &str, message: &str) -> u64 {
+    pub fn open(&self, protocol: &str, message: &str) -> u64 {
         self.change(|state| {
             state.numbers += 1;
             state.logs.push(Log {
@@ -109,11 +110,11 @@ impl FollowLogs {
         })
     }
 
-    pub(crate) fn close(&self, log: u64) {
+    pub fn close(&self, log: u64) {
         self.change(|state| state.logs.retain(|other| other.number != log));
     }
 
-    pub(crate) fn read(&self, log: u64) -> Followed {
+    pub fn read(&self, log: u64) -> Followed {
         let state = lock(&self.state);
         let Some(log) = state.logs.iter().find(|other| other.number == log) else {
             return Followed::default();

@@ -39,14 +39,18 @@ impl Trace {
 
 /// Runs a future in a scope. Without the feature, the scope is not compiled.
 #[cfg(feature = "tracing")]
-macro_rules! scoped {
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __scoped {
     ($scope:expr, $future:expr) => {
         $scope.around($future)
     };
 }
 
 #[cfg(not(feature = "tracing"))]
-macro_rules! scoped {
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __scoped {
     ($scope:expr, $future:expr) => {
         $future
     };
@@ -69,4 +73,5 @@ macro_rules! scoped_hook {
     };
 }
 
-pub(crate) use {scoped, scoped_hook};
+pub use __scoped as scoped;
+pub(crate) use scoped_hook;

@@ -105,7 +105,8 @@ fn swap(trace: &mut Trace) {
     });
 }
 
-pub(crate) struct Scope {
+#[allow(missing_debug_implementations)]
+pub struct Scope {
     pub(crate) sender: Sender,
     pub(crate) trace: Trace,
 }
@@ -120,7 +121,7 @@ impl Scope {
     }
 
     #[inline]
-    pub(crate) fn around<F>(self, future: F) -> Scoped<F> {
+    pub fn around<F>(self, future: F) -> Scoped<F> {
         Scoped {
             future,
             scope: self,
@@ -187,7 +188,7 @@ impl Drop for EnteredCause<'_> {
 
 pin_project! {
     /// A future that is polled in a scope.
-    pub(crate) struct Scoped<F> {
+    pub struct Scoped<F> {
         #[pin]
         future: F,
         scope: Scope,

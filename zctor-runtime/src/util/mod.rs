@@ -6,7 +6,7 @@ pub(crate) mod in_full;
 pub(crate) mod line_limit;
 pub(crate) mod nanos;
 pub(crate) mod ready;
-pub(crate) mod shrink;
+pub mod shrink;
 pub(crate) mod wait_queue;
 
 pub(crate) use zctor_executor::util::{

@@ -66,7 +66,7 @@ pub(crate) fn unlock_and_trim<T>(mut queue: MutexGuard<'_, VecDeque<T>>) {
 
 /// Frees most of the memory of a queue if it is sparse.
 #[inline]
-pub(crate) fn trim<T>(queue: &mut VecDeque<T>) {
+pub fn trim<T>(queue: &mut VecDeque<T>) {
     if is_sparse(queue) {
         move_to_less(queue);
     }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor_runtime::internals::{Awaited, Step, SystemInner};
+use zctor_runtime::internals::{Awaited, SystemInner, WaitStep};
 use zctor_runtime::{ActorLabel, WaitCycle};
 
 /// The error of a simulation whose scenario does not finish. Either nothing can run and no timer is
@@ -31,7 +31,7 @@ pub(crate) enum StallReason {
 
 #[derive(Debug, Clone)]
 struct Pending {
-    step: Step,
+    step: WaitStep,
     awaited: ActorLabel,
 }
 
@@ -49,7 +49,7 @@ impl Stalled {
             }
             for wait in actor.waits().list() {
                 waits.push(Pending {
-                    step: Step {
+                    step: WaitStep {
                         who: actor.label(),
                         message: wait.message,
                         what: wait.what,

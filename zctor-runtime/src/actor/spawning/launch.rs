@@ -37,7 +37,7 @@ pub(crate) fn spawn_with<P: Protocol>(
 
 /// Registers a new cell, and starts its task.
 #[inline]
-pub(crate) fn start<P: Protocol>(
+pub fn start<P: Protocol>(
     cell: Arc<Cell<P>>,
     first: impl FnOnce(&Arc<Cell<P>>) -> MessageLoop,
 ) -> Handle<P> {

@@ -120,7 +120,7 @@ pub(super) fn end_unneeded(actor: &Core) -> LoopEnd {
 
 /// Returns true if the state is not needed any more: the actor is to end, and no message waits that
 /// it has to handle before.
-pub(crate) fn is_cancelled<P: Protocol>(cell: &Cell<P>) -> bool {
+pub fn is_cancelled<P: Protocol>(cell: &Cell<P>) -> bool {
     // A kill during this poll must not look like an orderly exit. It has woken the task, which ends
     // the incarnation in its next poll. It is checked last, because it also closes the mailbox.
     is_unneeded(cell) && !cell.is_killed()

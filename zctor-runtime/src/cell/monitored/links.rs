@@ -27,7 +27,7 @@ impl Core {
     /// A permanent end is announced after it can be seen, since a new monitor looks for it
     /// under the same lock. All monitors are told in one turn (50,000 take some ten
     /// milliseconds), so that each is told exactly once without a list that outlives the actor.
-    pub(crate) fn announce(&self, scope: Scope, exit: &Exit) {
+    pub fn announce(&self, scope: Scope, exit: &Exit) {
         let mut watchers = lock(&self.links().watchers);
         let is_told = |_, monitor: &Monitor| scope == Scope::Actor || monitor.scope == scope;
         let monitors = watchers.monitors.take_if(is_told);
@@ -64,11 +64,11 @@ impl Core {
         }
     }
 
-    pub(crate) fn links(&self) -> &Links {
+    pub fn links(&self) -> &Links {
         &self.rare().links
     }
 
-    pub(crate) fn links_if_any(&self) -> Option<&Links> {
+    pub fn links_if_any(&self) -> Option<&Links> {
         self.rare.get().map(|rare| &rare.links)
     }
 
@@ -110,7 +110,7 @@ impl Core {
     ///
     /// # Errors
     /// The exit of the actor, if it has ended.
-    pub(crate) fn watch(&self, monitor: Monitor) -> Result<Ticket, Exit> {
+    pub fn watch(&self, monitor: Monitor) -> Result<Ticket, Exit> {
         let mut watchers = lock(&self.links().watchers);
         // Checked under the lock, which the end takes after it can be seen.
         match self.exit() {
@@ -128,7 +128,7 @@ impl Core {
 impl dyn AnyActor + '_ {
     /// Applies the end of a linked actor: a signal if this actor traps exits, else a kill
     /// unless the end was orderly.
-    pub(crate) fn link_ended(&self, exit: &Exit) {
+    pub fn link_ended(&self, exit: &Exit) {
         if self.command_remote(Command::LinkEnded(exit)) {
             return;
         }

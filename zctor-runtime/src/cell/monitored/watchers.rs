@@ -26,19 +26,19 @@ impl Key for Peer {
 
 /// The ends that a monitor is told of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Scope {
+pub enum Scope {
     /// The permanent end.
     Actor,
     /// The end of the current incarnation as well.
     Incarnation,
 }
 
-pub(crate) struct Monitor {
-    pub(crate) watcher: Watcher,
-    pub(crate) scope: Scope,
+pub struct Monitor {
+    pub watcher: Watcher,
+    pub scope: Scope,
 }
 
-pub(crate) enum Watcher {
+pub enum Watcher {
     /// An actor, and the tag that it knows the monitor by.
     Actor(Weak<dyn AnyActor>, Tag),
     /// The subscription of the monitored actor to a topic.
@@ -63,7 +63,7 @@ pub(crate) type Ticket = u64;
 /// The monitors and links of one actor, which are told of its end. They hold the watching actors
 /// weakly.
 #[derive(Default)]
-pub(crate) struct Watchers {
+pub struct Watchers {
     last: Ticket,
     pub(super) monitors: OrderedMap<Ticket, Monitor>,
     pub(super) links: OrderedMap<Peer, Weak<dyn AnyActor>>,
@@ -77,7 +77,7 @@ impl Watchers {
     }
 
     /// Returns the number of monitors and links.
-    pub(crate) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         self.monitors.len() + self.links.len()
     }
 }

@@ -105,7 +105,7 @@ impl Core {
     }
 
     /// Counts a message that a proxy has passed to its route.
-    pub(crate) fn count_forwarded(&self, message: &str) {
+    pub fn count_forwarded(&self, message: &str) {
         if let Some(outcomes) = self.outcomes(Some(message)) {
             outcomes.forwarded.fetch_add(1, Relaxed);
         }
@@ -133,7 +133,7 @@ impl Core {
 
 impl FailureKind {
     /// Returns the kind for a request to an actor that has exited for this reason.
-    pub(crate) fn of_exit(reason: Option<&ExitReason>) -> FailureKind {
+    pub fn of_exit(reason: Option<&ExitReason>) -> FailureKind {
         match reason {
             Some(ExitReason::NodeLeft(_)) => FailureKind::Unreachable,
             _ => FailureKind::Refused,

@@ -65,7 +65,7 @@ impl Error for StateError {
     }
 }
 
-pub(crate) type StateResult = Result<StateText, StateError>;
+pub type StateResult = Result<StateText, StateError>;
 
 /// Writes a state. Returns None if it is not inspectable.
 type Show<'a> = &'a dyn Fn(&mut dyn Write) -> Option<fmt::Result>;
@@ -93,16 +93,16 @@ impl Core {
 
     /// Returns true if the actor was told to take no more messages. (`is_paused` is for an actor
     /// between two incarnations.)
-    pub(crate) fn is_halted(&self) -> bool {
+    pub fn is_halted(&self) -> bool {
         self.has_flag(INSPECTED) && self.change_inspection(|it| it.is_halted)
     }
 
-    pub(crate) fn set_halted(&self, is_halted: bool) {
+    pub fn set_halted(&self, is_halted: bool) {
         self.change_inspection(|it| it.is_halted = is_halted);
         self.wake();
     }
 
-    pub(crate) fn request_state(&self, reader: oneshot::Sender<StateResult>) {
+    pub fn request_state(&self, reader: oneshot::Sender<StateResult>) {
         self.change_inspection(|it| {
             // Else an actor that hangs would keep every request that has timed out.
             it.readers.retain(|reader| !reader.is_closed());

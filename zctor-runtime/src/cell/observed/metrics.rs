@@ -12,14 +12,14 @@ use crate::metrics::actor::{ActorMeter, ActorMetrics};
 impl Core {
     /// Calls the meter, if the system has metrics.
     #[inline]
-    pub(crate) fn measure(&self, call: impl FnOnce(&ActorMeter)) {
+    pub fn measure(&self, call: impl FnOnce(&ActorMeter)) {
         if let Some(meter) = &self.meter {
             call(meter);
         }
     }
 
     #[inline]
-    pub(crate) fn count_queued(&self, variant: usize) {
+    pub fn count_queued(&self, variant: usize) {
         self.measure(|meter| meter.queued(variant));
     }
 
@@ -27,7 +27,7 @@ impl Core {
         self.measure(|meter| meter.evicted(variant));
     }
 
-    pub(crate) fn metrics(&self) -> Option<ActorMetrics> {
+    pub fn metrics(&self) -> Option<ActorMetrics> {
         self.meter.as_deref().map(ActorMeter::read)
     }
 

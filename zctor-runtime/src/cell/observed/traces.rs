@@ -92,7 +92,7 @@ impl Core {
     }
 
     #[inline]
-    pub(crate) fn scope_with(&self, trace: Trace) -> Scope {
+    pub fn scope_with(&self, trace: Trace) -> Scope {
         let sender = self.as_sender();
         Scope { sender, trace }
     }

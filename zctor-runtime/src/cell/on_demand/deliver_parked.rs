@@ -96,7 +96,7 @@ impl<P: Protocol> Queue<P> {
 impl<P: Protocol> Cell<P> {
     /// Delivers the message in `slot`, which the closed mailbox has refused. A message that is
     /// refused again stays there.
-    pub(crate) fn deliver_on_demand(
+    pub fn deliver_on_demand(
         &self,
         demand: &Demand,
         slot: &mut Option<P::Envelope>,
@@ -139,7 +139,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Returns true if the mailbox is closed, and no message would open it.
-    pub(crate) fn refuses_mail(&self) -> bool {
+    pub fn refuses_mail(&self) -> bool {
         self.mailbox.is_closed() && (!self.is_on_demand() || self.refuses_starts())
     }
 
@@ -242,7 +242,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Leaves the mail of an activation that has ended to the next one.
-    pub(crate) fn leave_mail(&self, demand: &Demand, reason: &ExitReason) {
+    pub fn leave_mail(&self, demand: &Demand, reason: &ExitReason) {
         // After a crash it is still open. From here on senders park their messages.
         self.mailbox.close();
         if reason.is_orderly() && self.has_flag(SHUTDOWN) {
@@ -303,7 +303,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Drops the parked messages of an actor that has ended permanently.
-    pub(crate) fn discard_parked(&self, parked: Option<Parked>) {
+    pub fn discard_parked(&self, parked: Option<Parked>) {
         for (_, envelope) in Queue::<P>::messages(parked) {
             self.discard(envelope, Fault::Stopped);
         }

@@ -57,7 +57,7 @@ use crate::util::lock::lock;
 use crate::util::wait_queue::Ticket;
 
 /// An [`Activator`](crate::extend::Activator), with the steps that depend on its protocol.
-pub(crate) trait AnyActivator: Any + Send + Sync {
+pub trait AnyActivator: Any + Send + Sync {
     fn key(&self) -> Option<String>;
     fn key_set(&self) -> Option<&KeySet>;
     fn admit(&self) -> Result<(), String>;
@@ -73,10 +73,10 @@ pub(crate) trait AnyActivator: Any + Send + Sync {
 }
 
 /// A queue of envelopes: see `deliver_parked.rs`.
-pub(crate) type Parked = Box<dyn Any + Send>;
+pub type Parked = Box<dyn Any + Send>;
 
 pub struct Demand {
-    pub(crate) activator: Box<dyn AnyActivator>,
+    pub activator: Box<dyn AnyActivator>,
     actor: Weak<dyn AnyActor>,
     state: Mutex<State>,
     /// The number of activations that have begun. Written under the lock.
@@ -84,15 +84,15 @@ pub struct Demand {
     /// The deferred replies whose callers still wait: see `options/open_reply.rs`. It is not in `Rare`, to save memory.
     pub(crate) open_replies: AtomicU32,
     /// The greatest [depth](ask_depth) of the asks that have waited for the actor since it was idle.
-    pub(crate) depth: AtomicU8,
+    pub depth: AtomicU8,
 }
 
 // The values of `Core::rest`.
-pub(crate) const AWAKE: u8 = 0;
+pub const AWAKE: u8 = 0;
 /// The task waits for a message, and has nothing else to do.
-pub(crate) const IDLE: u8 = 1;
+pub const IDLE: u8 = 1;
 /// The idle task was asked to stop, and calls its activator before it takes a message.
-pub(crate) const ASKED: u8 = 2;
+pub const ASKED: u8 = 2;
 
 #[derive(Default)]
 pub(crate) struct State {
@@ -256,7 +256,7 @@ impl Demand {
         self.activations.load(Acquire)
     }
 
-    pub(crate) fn is_active(&self) -> bool {
+    pub fn is_active(&self) -> bool {
         self.state().phase == Phase::Active
     }
 
@@ -328,7 +328,7 @@ impl Demand {
     }
 
     /// Closes the mailbox of an activation without a state, unless a message or a caller needs it.
-    pub(crate) fn close_if_unneeded(&self, actor: &dyn AnyActor) -> bool {
+    pub fn close_if_unneeded(&self, actor: &dyn AnyActor) -> bool {
         let mut state = self.state();
         let is_unneeded = !state.is_awaited && actor.queued() == 0;
         let closes = is_unneeded && actor.mailbox_state().close_if_drained();
@@ -387,7 +387,7 @@ impl Demand {
     }
 
     /// Ends an actor that has no holder. Returns true only once.
-    pub(crate) fn end_unused(&self, core: &Core) -> bool {
+    pub fn end_unused(&self, core: &Core) -> bool {
         let mut state = self.state();
         if state.phase == Phase::Active || state.is_released || core.has_holders() {
             return false;
@@ -397,7 +397,7 @@ impl Demand {
     }
 
     /// Completes [`end_unused`](Demand::end_unused), outside the locks of the activator.
-    pub(crate) fn finish_unused(&self, core: &Core) {
+    pub fn finish_unused(&self, core: &Core) {
         // The end of each activation was recorded already.
         core.stage.set_end_recorded();
         core.set_flags(FINAL);

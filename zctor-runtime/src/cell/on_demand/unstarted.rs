@@ -22,7 +22,7 @@ impl<P: Protocol> Cell<P> {
     /// Fails the queued asks of an activation that has crashed before its first message, because their callers would
     /// otherwise wait through every further attempt. Returns the number of tells that are left, in which a sender
     /// that is delivering just now may be counted.
-    pub(crate) fn fail_asks(&self, demand: &Demand, reason: &ExitReason) -> usize {
+    pub fn fail_asks(&self, demand: &Demand, reason: &ExitReason) -> usize {
         self.mailbox.close();
         let state = demand.state();
         if state.parked.is_none() {
@@ -40,7 +40,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Drops the messages that [`fail_asks`](Cell::fail_asks) has left.
-    pub(crate) fn drop_tells(&self, reason: &ExitReason) {
+    pub fn drop_tells(&self, reason: &ExitReason) {
         let mut tells = 0;
         for envelope in self.take_collected(|_| true) {
             tells += 1;
@@ -94,7 +94,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Removes the withdrawn asks at the front of the mailbox, and with a `refusal`
     /// the other asks there too. Returns the number of refused asks. Only the actor's task calls it.
-    pub(crate) fn shed_asks(&self, demand: &Demand, refusal: Option<&str>) -> u64 {
+    pub fn shed_asks(&self, demand: &Demand, refusal: Option<&str>) -> u64 {
         let mut refused = 0;
         let mut shed = |envelope| {
             match (P::terms(&envelope), refusal) {

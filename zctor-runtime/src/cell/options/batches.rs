@@ -33,7 +33,7 @@ impl Core {
     }
 
     /// Returns the number of messages in the batch that is being collected.
-    pub(crate) fn collected(&self) -> usize {
+    pub fn collected(&self) -> usize {
         self.any_batches()
             .map_or(0, |batches| batches.collected.load(Relaxed))
     }
@@ -106,7 +106,7 @@ impl Core {
 
 impl<P: Protocol> Cell<P> {
     /// Returns the number of waiting messages, with those of the batch that is being collected.
-    pub(crate) fn queued(&self) -> usize {
+    pub fn queued(&self) -> usize {
         self.any().queued()
     }
 
@@ -115,7 +115,7 @@ impl<P: Protocol> Cell<P> {
         self.mailbox.load_without(&self.taken) + self.collected() + self.waiting_outside()
     }
 
-    pub(crate) fn batches(&self) -> &Batches<P> {
+    pub fn batches(&self) -> &Batches<P> {
         let made = || {
             Box::new(AnyBatches {
                 collected: AtomicUsize::new(0),

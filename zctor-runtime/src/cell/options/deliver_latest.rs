@@ -17,7 +17,7 @@ use crate::protocol::{Fault, Kind, Protocol};
 use crate::util::catch_panic;
 
 impl<P: Protocol> Cell<P> {
-    pub(crate) fn latest(&self) -> &Latest<P::Latest, P::Envelope> {
+    pub fn latest(&self) -> &Latest<P::Latest, P::Envelope> {
         let made =
             || Box::new(Latest::<P::Latest, P::Envelope>::new()) as Box<dyn Any + Send + Sync>;
         let latest = self.rare().latest.get_or_init(made);
@@ -99,12 +99,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Drops and counts the message that was replaced.
-    pub(crate) fn replaced(
-        &self,
-        kind: P::Kind,
-        mut older: Option<P::Envelope>,
-        observed: Option<u64>,
-    ) {
+    pub fn replaced(&self, kind: P::Kind, mut older: Option<P::Envelope>, observed: Option<u64>) {
         if const { P::ZCTOR_NUMBERED } {
             let field = older.as_mut().and_then(P::number);
             self.replace_numbered(field.map_or(0, |it| *it));

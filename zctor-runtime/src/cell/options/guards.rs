@@ -142,7 +142,7 @@ impl Core {
 
     /// Returns how much longer a guard is in a state that a new one would not have.
     #[cfg(feature = "extend")]
-    pub(crate) fn guards_matter_for(&self) -> std::time::Duration {
+    pub fn guards_matter_for(&self) -> std::time::Duration {
         let times = self.used_guards().iter().flat_map(|guards| {
             let breaker = guards
                 .breaker
@@ -156,7 +156,7 @@ impl Core {
     }
 
     /// Returns the states of all breakers without making one: an unused breaker is closed.
-    pub(crate) fn breaker_states(&self) -> Vec<(&'static str, CircuitState)> {
+    pub fn breaker_states(&self) -> Vec<(&'static str, CircuitState)> {
         let rows = self.used_guards();
         let mut states = Vec::new();
         for (index, variant) in self.profile.variants.iter().enumerate() {
@@ -208,7 +208,7 @@ impl Core {
     }
 
     /// Like [`interrupt_senders`](Core::interrupt_senders), because the actor has exited. Its own limits end with it.
-    pub(crate) fn end_limits(&self) {
+    pub fn end_limits(&self) {
         if !self.variants().iter().any(|it| it.limit().is_some()) {
             return;
         }
@@ -273,7 +273,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     #[inline]
-    pub(crate) fn breaker(self: &Arc<Self>, kind: P::Kind) -> Option<&Arc<ActorBreaker>> {
+    pub fn breaker(self: &Arc<Self>, kind: P::Kind) -> Option<&Arc<ActorBreaker>> {
         let made = self
             .used_guards()
             .get(kind.index())

@@ -130,7 +130,7 @@ impl Core {
     }
 
     /// Returns the number of deferred replies whose callers still wait.
-    pub(crate) fn open_replies(&self) -> u32 {
+    pub fn open_replies(&self) -> u32 {
         match self.is_on_demand() || self.traffic_if_any().is_some() {
             true => self.reply_count().load(Acquire),
             false => 0,

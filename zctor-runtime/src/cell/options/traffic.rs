@@ -81,12 +81,12 @@ impl Core {
 
     /// Stores the number of unfinished messages that the actor has sent to itself, or as a relay to its target.
     /// They come and go too often for a [`Waiting`] each.
-    pub(crate) fn set_own_waiting(&self, messages: usize) {
+    pub fn set_own_waiting(&self, messages: usize) {
         self.rare().own_waiting.store(messages, Relaxed);
     }
 
     /// Returns the number of messages that wait outside the mailbox.
-    pub(crate) fn waiting_outside(&self) -> usize {
+    pub fn waiting_outside(&self) -> usize {
         let own = self
             .rare
             .get()
@@ -97,7 +97,7 @@ impl Core {
     }
 
     /// Returns how long the oldest of them has waited.
-    pub(crate) fn oldest_outside(&self) -> Option<Duration> {
+    pub fn oldest_outside(&self) -> Option<Duration> {
         let outside = lock(&self.traffic_if_any()?.outside);
         let since = *outside.since.get(&outside.since.first_key()?)?;
         Some(self.system.events.since_start().saturating_sub(since))
@@ -105,13 +105,13 @@ impl Core {
 
     /// Keeps the remainder of a relay's incarnation. It refers to this cell, so each path must drop it again.
     #[cfg(feature = "extend")]
-    pub(crate) fn keep_remainder(&self, remainder: Box<dyn Send>) {
+    pub fn keep_remainder(&self, remainder: Box<dyn Send>) {
         let earlier = lock(&self.traffic().remainder).replace(remainder);
         drop(earlier);
     }
 
     /// Drops the remainder, which puts its messages back into the mailbox.
-    pub(crate) fn drop_remainder(&self) {
+    pub fn drop_remainder(&self) {
         let traffic = self.traffic_if_any();
         drop(traffic.and_then(|traffic| lock(&traffic.remainder).take()));
     }

@@ -23,14 +23,14 @@ const ASK_AGAIN_AFTER: Duration = Duration::from_millis(20);
 
 /// Returns how many messages a mailbox that makes senders wait accepts from other nodes. Each of them overshoots it by
 /// its window.
-pub(crate) fn overshoot_limit(capacity: usize) -> usize {
+pub fn overshoot_limit(capacity: usize) -> usize {
     capacity
         .max(LEAST_WITHOUT_WAIT)
         .saturating_mul(1_000)
         .min(MOST)
 }
 
-pub(crate) struct CreditWindow {
+pub struct CreditWindow {
     capacity: usize,
     proxy: Weak<dyn AnyActor>,
     state: Mutex<State>,
@@ -46,7 +46,7 @@ struct State {
 }
 
 impl CreditWindow {
-    pub(crate) fn new(capacity: usize, proxy: Weak<dyn AnyActor>) -> Arc<CreditWindow> {
+    pub fn new(capacity: usize, proxy: Weak<dyn AnyActor>) -> Arc<CreditWindow> {
         Arc::new(CreditWindow {
             capacity,
             proxy,

@@ -9,13 +9,13 @@ use crate::protocol::exit_report::{ExitReport, Unanswered};
 
 impl ExitReport {
     /// Returns the reason, as that of the proxy `actor`.
-    pub(crate) fn reason_of(self, actor: &Core) -> ExitReason {
+    pub fn reason_of(self, actor: &Core) -> ExitReason {
         self.reason(actor.label(), actor.profile.variants)
     }
 }
 
 impl Unanswered {
-    pub(crate) fn refused(refused: Refused, actor: &Core) -> Unanswered {
+    pub fn refused(refused: Refused, actor: &Core) -> Unanswered {
         match refused {
             Refused::Closed => Unanswered::Stopped(actor.end_reason().as_ref().map(ExitReport::of)),
             Refused::Remote(problem) => Unanswered::Route(*problem),

@@ -9,24 +9,24 @@ use crate::cell::remote::route_calls::{Marks, Progress};
 use crate::util::lock::lock;
 
 #[derive(Default)]
-pub(crate) struct Feed {
+pub struct Feed {
     /// Set if the other node reports progress.
     news: OnceLock<Box<Mutex<News>>>,
     has_news: AtomicBool,
     /// One of the nodes leaves in order, so the route takes no more messages.
-    pub(crate) is_closing: AtomicBool,
+    pub is_closing: AtomicBool,
 }
 
 #[derive(Default)]
-pub(crate) struct News {
-    pub(crate) progress: Progress,
-    pub(crate) marks: Marks,
+pub struct News {
+    pub progress: Progress,
+    pub marks: Marks,
     /// The variants of tells that the other node has refused, each with the reason.
-    pub(crate) refusals: Vec<(&'static str, String)>,
+    pub refusals: Vec<(&'static str, String)>,
 }
 
 impl News {
-    pub(crate) fn add(&mut self, progress: Progress, marks: Marks) {
+    pub fn add(&mut self, progress: Progress, marks: Marks) {
         self.progress = progress;
         self.marks.arrived = marks.arrived;
         self.marks.is_sealed = marks.is_sealed;
@@ -36,12 +36,12 @@ impl News {
 
 impl Feed {
     /// Returns true if the other node reports progress.
-    pub(crate) fn has_progress(&self) -> bool {
+    pub fn has_progress(&self) -> bool {
         self.news.get().is_some()
     }
 
     /// Returns true if the actor's node has said that it leaves in order.
-    pub(crate) fn is_leaving(&self) -> bool {
+    pub fn is_leaving(&self) -> bool {
         let shuts_down = self
             .news
             .get()
@@ -49,7 +49,7 @@ impl Feed {
         shuts_down || self.is_closing.load(Acquire)
     }
 
-    pub(crate) fn take_news(&self) -> Option<News> {
+    pub fn take_news(&self) -> Option<News> {
         let mut news = lock(self.news.get().filter(|_| self.has_news.load(Acquire))?);
         self.has_news.store(false, Release);
         Some(News {
@@ -61,7 +61,7 @@ impl Feed {
 }
 
 impl Proxy {
-    pub(crate) fn add_news(&self, add: impl FnOnce(&mut News)) {
+    pub fn add_news(&self, add: impl FnOnce(&mut News)) {
         let mut news = lock(self.feed.news.get_or_init(Box::default));
         add(&mut news);
         self.feed.has_news.store(true, Release);
@@ -69,7 +69,7 @@ impl Proxy {
         self.wake_relay();
     }
 
-    pub(crate) fn set_closing(&self) {
+    pub fn set_closing(&self) {
         self.feed.is_closing.store(true, Release);
         self.wake_relay();
     }

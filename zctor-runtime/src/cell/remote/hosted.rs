@@ -24,7 +24,7 @@ use crate::util::lock::lock;
 
 /// The location of a relay, as its target needs to know it.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Relay {
+pub enum Relay {
     /// In the same system, whose shutdown stops it in its turn.
     SameSystem,
     /// In another system of this process.
@@ -64,7 +64,7 @@ impl Hosted {
         self.relay == Relay::SameSystem
     }
 
-    pub(crate) fn has_news(&self) -> bool {
+    pub fn has_news(&self) -> bool {
         self.has_news.load(Acquire)
     }
 
@@ -73,24 +73,24 @@ impl Hosted {
     }
 
     /// Returns the number for the relay's next message.
-    pub(crate) fn next_number(&self) -> u64 {
+    pub fn next_number(&self) -> u64 {
         self.arrived.load(Relaxed) + 1
     }
 
     /// Takes the envelope of a message that the actor has handed back.
-    pub(crate) fn take_back<E: 'static>(&self, number: u64) -> Option<E> {
+    pub fn take_back<E: 'static>(&self, number: u64) -> Option<E> {
         let envelope = lock(&self.handed_back).as_mut()?.remove(&number)?;
         Some(*envelope.downcast().ok()?)
     }
 
     /// Notes that the relay takes no more envelopes, and drops those that it has left.
-    pub(crate) fn end_hand_back(&self) {
+    pub fn end_hand_back(&self) {
         let rest = lock(&self.handed_back).take();
         rest.into_iter().flatten().for_each(catch_panic::dispose);
     }
 
     /// Notes that this node leaves the cluster, so that the next report is the last.
-    pub(crate) fn leave(&self) {
+    pub fn leave(&self) {
         if self.seals_at_leave.load(Acquire) {
             self.journal().seal();
         }
@@ -126,7 +126,7 @@ impl Hosted {
 
 impl<P: Protocol> Cell<P> {
     /// Counts a message of the relay. The task that reads the progress calls this, so it sees both together.
-    pub(crate) fn count_arrival(&self, is_accepted: bool) {
+    pub fn count_arrival(&self, is_accepted: bool) {
         let Some(hosted) = self.hosted() else {
             return;
         };
@@ -148,7 +148,7 @@ impl<P: Protocol> Cell<P> {
 
 impl Core {
     /// Carries out a recall of the relay, for the messages that have arrived so far.
-    pub(crate) fn recall(&self, recall: Recall<'_>) {
+    pub fn recall(&self, recall: Recall<'_>) {
         let Some(hosted) = self.hosted() else {
             return;
         };
@@ -166,7 +166,7 @@ impl Core {
         hosted.announce_news();
     }
 
-    pub(crate) fn hosted(&self) -> Option<&Hosted> {
+    pub fn hosted(&self) -> Option<&Hosted> {
         match self.role()? {
             Role::Hosted(hosted) => Some(hosted),
             _ => None,
@@ -177,7 +177,7 @@ impl Core {
 impl<P: Protocol> Cell<P> {
     /// Makes the actor the child of a relay. Returns false if it has a relay already, can outlive its state, or has
     /// no field for the numbers.
-    pub(crate) fn host(self: &Arc<Self>, reader: Waker, relay: Relay) -> bool {
+    pub fn host(self: &Arc<Self>, reader: Waker, relay: Relay) -> bool {
         if !P::ZCTOR_NUMBERED || self.parent_link().is_some() || self.is_on_demand() {
             return false;
         }
@@ -207,7 +207,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Returns the progress of a hosted actor, and its marks since the last call.
-    pub(crate) fn take_progress(&self) -> Option<(Progress, Marks)> {
+    pub fn take_progress(&self) -> Option<(Progress, Marks)> {
         let hosted = self.hosted()?;
         // Unlike a store, the swap also acquires, so the counts below include all that preceded the last signal of
         // news.

@@ -32,7 +32,7 @@ pub struct DirectCall {
 
 impl Core {
     #[inline]
-    pub(crate) fn role(&self) -> Option<&Role> {
+    pub fn role(&self) -> Option<&Role> {
         Some(self.rare.get()?.role.get()?)
     }
 
@@ -43,11 +43,11 @@ impl Core {
 }
 
 /// The time and the state of the random numbers for the message that a replica applies.
-pub struct EntryValues(pub(crate) Mutex<(SystemTime, u64)>);
+pub struct EntryValues(pub Mutex<(SystemTime, u64)>);
 
 impl EntryValues {
     /// Returns None for an actor that was spawned locally.
-    pub(crate) fn of(core: &Core) -> Option<&EntryValues> {
+    pub fn of(core: &Core) -> Option<&EntryValues> {
         match core.role()? {
             Role::Applied(values) => Some(values),
             _ => None,

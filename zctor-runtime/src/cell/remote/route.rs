@@ -24,7 +24,7 @@ use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 
 /// A [`Route`](crate::extend::Route) of any protocol, since the code of senders is not generic.
-pub(crate) trait AnyRoute: Send + Sync {
+pub trait AnyRoute: Send + Sync {
     fn has_room(&self, waker: Option<&Waker>) -> Result<bool, RouteError>;
 
     /// Takes the message out of `slot`, an `Option` of the envelope, and sends it. After an error
@@ -49,19 +49,19 @@ pub(crate) trait AnyRoute: Send + Sync {
 
 /// The state that makes a cell a proxy.
 pub struct Proxy {
-    pub(crate) route: Arc<dyn AnyRoute>,
+    pub route: Arc<dyn AnyRoute>,
     /// The number of lost tells that no sender was told of, and the last reason.
     lost: Mutex<(u64, String)>,
     has_lost: AtomicBool,
     /// The supervised child that passes its mail to this proxy, and counts its losses.
-    pub(crate) relay: OnceLock<Weak<dyn AnyActor>>,
-    pub(crate) feed: Feed,
+    pub relay: OnceLock<Weak<dyn AnyActor>>,
+    pub feed: Feed,
     /// None unless the senders wait for the mailbox of the actor.
-    pub(crate) window: Option<Arc<CreditWindow>>,
+    pub window: Option<Arc<CreditWindow>>,
 }
 
 /// An ask that a route has taken. Its drop cancels the ask, unless that is answered.
-pub(crate) struct Outstanding {
+pub struct Outstanding {
     route: Arc<dyn AnyRoute>,
     ask: u64,
 }
@@ -73,7 +73,7 @@ impl Drop for Outstanding {
 }
 
 impl Proxy {
-    pub(crate) fn new(route: Arc<dyn AnyRoute>, window: Option<Arc<CreditWindow>>) -> Proxy {
+    pub fn new(route: Arc<dyn AnyRoute>, window: Option<Arc<CreditWindow>>) -> Proxy {
         Proxy {
             route,
             lost: Mutex::default(),
@@ -111,28 +111,25 @@ impl Proxy {
 }
 
 impl Core {
-    pub(crate) fn proxy(&self) -> Option<&Proxy> {
+    pub fn proxy(&self) -> Option<&Proxy> {
         match self.role()? {
             Role::Proxy(proxy) => Some(proxy),
             _ => None,
         }
     }
 
-    pub(crate) fn is_proxy(&self) -> bool {
+    pub fn is_proxy(&self) -> bool {
         self.proxy().is_some()
     }
 
     /// Sends `command` if this is a proxy. Returns false for a local actor.
-    pub(crate) fn command_remote(&self, command: Command<'_>) -> bool {
+    pub fn command_remote(&self, command: Command<'_>) -> bool {
         let proxy = self.proxy();
         proxy.map(|it| it.route.command(command)).is_some()
     }
 
     /// Sends a command that has an answer. Returns None if the route gives none.
-    pub(crate) async fn ask_route(
-        &self,
-        command: fn(RelayReply) -> Command<'static>,
-    ) -> Option<usize> {
+    pub async fn ask_route(&self, command: fn(RelayReply) -> Command<'static>) -> Option<usize> {
         let (sender, answer) = oneshot::async_channel();
         self.command_remote(command(RelayReply::new(|it| drop(sender.send(it)))));
         answer.await.ok()
@@ -178,7 +175,7 @@ impl Core {
     }
 
     /// Like [`send_remote`](Core::send_remote), but leaves the sending to the caller.
-    pub(crate) fn open_route(
+    pub fn open_route(
         &self,
         refused: Refused,
         caller: Caller,
@@ -201,7 +198,7 @@ impl Core {
     }
 
     /// Like [`send_remote`](Core::send_remote), but never waits.
-    pub(crate) fn send_remote_now(
+    pub fn send_remote_now(
         &self,
         refused: Refused,
         slot: &mut dyn Any,
@@ -234,7 +231,7 @@ impl Core {
     }
 
     /// Lets the next tell to this proxy fail, because earlier ones were lost. The senders of a relay get no error.
-    pub(crate) fn fail_next_tell(&self, count: u64, reason: &str) {
+    pub fn fail_next_tell(&self, count: u64, reason: &str) {
         if let Some(proxy) = self.proxy().filter(|proxy| proxy.relay().is_none()) {
             let mut lost = lock(&proxy.lost);
             *lost = (lost.0 + count, reason.to_owned());
@@ -244,7 +241,7 @@ impl Core {
 
     /// Counts and records tells that did not reach the mailbox on the other node. Without a `reason` the tells came
     /// from a third node, which counts them as failed requests.
-    pub(crate) fn record_lost(
+    pub fn record_lost(
         &self,
         message: &'static str,
         count: u64,

@@ -7,7 +7,7 @@ use crate::cell::Core;
 pub(crate) use crate::cell::remote::route_calls::{Caller, Command};
 use crate::mailbox::refused::Refused;
 
-pub(crate) enum Proxy {}
+pub enum Proxy {}
 
 pub(crate) enum Outstanding {}
 

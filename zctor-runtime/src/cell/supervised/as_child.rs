@@ -35,12 +35,12 @@ impl Core {
     }
 
     /// Returns true if one incarnation is over, and the next has not begun.
-    pub(crate) fn is_paused(&self) -> bool {
+    pub fn is_paused(&self) -> bool {
         self.has_flag(PAUSED)
     }
 
     /// Returns true if the actor is to start all its children before it stops.
-    pub(crate) fn starts_before_stop(&self) -> bool {
+    pub fn starts_before_stop(&self) -> bool {
         self.child_table()
             .is_some_and(|table| table.starts_before_stop.load(Acquire))
     }
@@ -63,7 +63,7 @@ impl Core {
     }
 
     /// Returns true if the actor waits for its supervisor to give it a state.
-    pub(crate) fn waits_for_state(&self) -> bool {
+    pub fn waits_for_state(&self) -> bool {
         self.is_paused() || self.is_reserved() && self.parent_link().is_some()
     }
 

@@ -31,16 +31,16 @@ use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 
-pub(crate) struct ParentLink {
-    pub(crate) supervisor: Weak<dyn AnyActor>,
-    pub(crate) key: Key,
-    pub(crate) restart: Restart,
+pub struct ParentLink {
+    pub supervisor: Weak<dyn AnyActor>,
+    pub key: Key,
+    pub restart: Restart,
     /// The child was registered before its first start.
     pub(super) is_registered: AtomicBool,
-    /// The child's state is elsewhere, and this actor only passes messages on: see `extend/remote/relay.rs`.
-    pub(crate) is_relay: AtomicBool,
+    /// The child's state is elsewhere, and this actor only passes messages on: see `layers/extend/src/remote/relay.rs`.
+    pub is_relay: AtomicBool,
     /// The relay keeps its messages, because its target is stopping or the next one has not started.
-    pub(crate) is_draining: AtomicBool,
+    pub is_draining: AtomicBool,
     /// An incarnation has ended, and the next has not started.
     is_restarting: AtomicBool,
     name: Option<ChildName>,
@@ -194,18 +194,18 @@ impl ParentLink {
     }
 
     /// Returns true if the current incarnation has started and not ended.
-    pub(crate) fn is_started(&self) -> bool {
+    pub fn is_started(&self) -> bool {
         lock(&self.current).phase == StartPhase::Started
     }
 
     /// Returns true if an incarnation has ended, and the next has not begun.
-    pub(crate) fn is_between_states(&self) -> bool {
+    pub fn is_between_states(&self) -> bool {
         let current = lock(&self.current);
         current.phase == StartPhase::Stateless && current.previous.is_some()
     }
 
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
-    pub(crate) fn report_start(&self) {
+    pub fn report_start(&self) {
         self.is_restarting.store(false, Release);
         let mut current = lock(&self.current);
         let is_starting = current.phase == StartPhase::Starting;
@@ -228,7 +228,7 @@ impl ParentLink {
     }
 
     /// Sets the cost of the restart after the current incarnation.
-    pub(crate) fn set_cost(&self, cost: Cost) {
+    pub fn set_cost(&self, cost: Cost) {
         lock(&self.current).cost = cost;
     }
 

@@ -12,7 +12,7 @@ use crate::util::catch_panic;
 
 impl Core {
     #[inline]
-    pub(crate) fn is_root(&self) -> bool {
+    pub fn is_root(&self) -> bool {
         self.child_table().is_some()
             && self.parent_link().is_none()
             && !self.has_flag(SPAWNED_CHILD)

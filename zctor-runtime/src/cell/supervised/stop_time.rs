@@ -20,7 +20,7 @@ fn time_for_work(since: Duration, at: Duration) -> Duration {
 
 impl Core {
     /// Notes that the parent kills the actor unless it stops within `limit`.
-    pub(crate) fn set_stop_limit(&self, limit: Duration) {
+    pub fn set_stop_limit(&self, limit: Duration) {
         self.set_killed_at(self.system.events.since_start().saturating_add(limit));
     }
 
@@ -60,7 +60,7 @@ impl Core {
 
     /// Returns the time until the actor or one of its supervisors is killed.
     #[cfg(feature = "extend")]
-    pub(crate) fn stop_limit(&self) -> Option<Duration> {
+    pub fn stop_limit(&self) -> Option<Duration> {
         Some(
             self.killed_at()?
                 .saturating_sub(self.system.events.since_start()),

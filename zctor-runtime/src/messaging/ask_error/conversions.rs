@@ -12,7 +12,8 @@ use crate::protocol::any_reply::FailedForward;
 use crate::system::registry::AnyActor;
 
 impl<E> AskError<E> {
-    pub(crate) fn timeout(actor: ActorLabel, message: &'static str, limit: Duration) -> Self {
+    #[doc(hidden)]
+    pub fn timeout(actor: ActorLabel, message: &'static str, limit: Duration) -> Self {
         AskError::Timeout {
             actor,
             message,

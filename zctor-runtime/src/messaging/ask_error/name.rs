@@ -9,7 +9,7 @@ pub(super) fn name_of<E: Debug>(error: &E) -> String {
 }
 
 /// Like [`name_of`], for an error that may have no `Debug`.
-pub(crate) fn name_of_any(error: Option<&dyn Debug>, type_name: &str) -> String {
+pub fn name_of_any(error: Option<&dyn Debug>, type_name: &str) -> String {
     let debug = error.map(|error| format!("{error:?}"));
     (debug.as_deref().and_then(leading_name))
         .unwrap_or_else(|| short(type_name))

@@ -12,7 +12,8 @@ use crate::system::registry::AnyActor;
 
 impl<E> AskError<E> {
     /// Converts the reason why a route has refused the message.
-    pub(crate) fn of_route(error: RouteError, actor: ActorLabel, message: &'static str) -> Self {
+    #[doc(hidden)]
+    pub fn of_route(error: RouteError, actor: ActorLabel, message: &'static str) -> Self {
         let cause = match &error {
             RouteError::Rejected(reason) if !reason.ends_with(NO_HANDLER) => Some(reason.clone()),
             other => split_at_crash(&other.to_string()).1.map(str::to_owned),
@@ -62,7 +63,8 @@ impl<E> AskError<E> {
     }
 
     /// Returns the code of `extend::refuse`, or 0.
-    pub(crate) fn code(&self) -> u8 {
+    #[doc(hidden)]
+    pub fn code(&self) -> u8 {
         self.facts().map_or(0, |facts| facts.code)
     }
 

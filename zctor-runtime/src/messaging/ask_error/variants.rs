@@ -113,7 +113,8 @@ impl<E> AskError<E> {
     /// Sets the result of [`may_have_been_handled`](AskError::may_have_been_handled). Allocates
     /// only if the variant says otherwise.
     #[cold]
-    pub(crate) fn handled(self, maybe: bool) -> Self {
+    #[doc(hidden)]
+    pub fn handled(self, maybe: bool) -> Self {
         if self.may_have_been_handled() == maybe {
             return self;
         }
@@ -125,7 +126,8 @@ impl<E> AskError<E> {
         Some((self.actor()?, self.facts()?.forward_error.as_ref()?))
     }
 
-    pub(crate) fn is_forwarded(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_forwarded(&self) -> bool {
         self.forward_error().is_some()
     }
 

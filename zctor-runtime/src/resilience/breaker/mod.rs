@@ -309,7 +309,8 @@ impl CircuitBreaker {
 
     /// Notes that the service has answered a call.
     #[inline]
-    pub(crate) fn note_answer(&self) {
+    #[doc(hidden)]
+    pub fn note_answer(&self) {
         self.0.answers.fetch_add(1, Relaxed);
     }
 
@@ -322,7 +323,8 @@ impl CircuitBreaker {
         self.0.closed_term.load(Acquire) == call.term
     }
 
-    pub(crate) fn is_closed(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_closed(&self) -> bool {
         self.0.closed_term.load(Acquire) != NOT_CLOSED
     }
 
@@ -376,13 +378,14 @@ impl CircuitBreaker {
 }
 
 /// A waiting sender's request to be woken when a breaker opens.
-pub(crate) struct OpenWatch {
+#[allow(missing_debug_implementations)]
+pub struct OpenWatch {
     breaker: CircuitBreaker,
     ticket: Option<Ticket>,
 }
 
 impl OpenWatch {
-    pub(crate) fn new(breaker: &CircuitBreaker) -> OpenWatch {
+    pub fn new(breaker: &CircuitBreaker) -> OpenWatch {
         OpenWatch {
             breaker: breaker.clone(),
             ticket: None,
@@ -390,7 +393,7 @@ impl OpenWatch {
     }
 
     /// Leaves the waker. The caller must check the breaker afterwards.
-    pub(crate) fn register(&mut self, waker: &Waker) {
+    pub fn register(&mut self, waker: &Waker) {
         // Cloned and dropped without the lock.
         let waker = waker.clone();
         let replaced = lock(&self.breaker.0.state)

@@ -172,7 +172,8 @@ where
     S: 'static,
     F: Send + 'static,
 {
-    pub(crate) fn new(factory: F, make: fn(&mut F, usize) -> Child<P>) -> Self {
+    #[doc(hidden)]
+    pub fn new(factory: F, make: fn(&mut F, usize) -> Child<P>) -> Self {
         ActorPoolBuilder {
             name: None,
             pool: PoolState {

@@ -1,0 +1,47 @@
+//! Inspection of a running system, for tools that have no typed handles.
+//!
+//! Begin with [`System::snapshot`](zctor_runtime::System::snapshot). Points in time are durations since the
+//! start of the system.
+
+#![forbid(unsafe_code)]
+#![cfg_attr(strict_docs, doc(test(attr(deny(warnings), allow(dead_code)))))]
+#![cfg_attr(docsrs, feature(doc_cfg))]
+#![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
+
+mod actor_snapshot;
+mod backtraces;
+mod control;
+mod flows;
+mod follow;
+mod keys;
+mod metrics;
+mod read_actor;
+mod snapshot;
+mod state;
+mod system;
+mod watch;
+
+pub use crate::actor_snapshot::{
+    ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor,
+};
+pub use crate::backtraces::Backtraces;
+pub use crate::control::RestartError;
+pub use crate::flows::Flows;
+pub use crate::follow::Follow;
+pub use crate::keys::ActiveKey;
+pub use crate::metrics::SystemMetrics;
+pub use crate::snapshot::Snapshot;
+pub use crate::state::StateRequest;
+pub use crate::system::Observe;
+pub use crate::watch::Watch;
+pub use zctor_executor::load::WorkerMetrics;
+#[doc(no_inline)]
+pub use zctor_runtime::EventKinds;
+pub use zctor_runtime::internals::FailedRoot;
+pub use zctor_runtime::internals::Times;
+pub use zctor_runtime::internals::{ActorMetrics, InHand};
+pub use zctor_runtime::internals::{FailureKind, Failures, LastError};
+pub use zctor_runtime::internals::{Flow, FlowCounts, Followed, Step};
+pub use zctor_runtime::internals::{HandledMessage, Watched};
+pub use zctor_runtime::internals::{MessageMetrics, ProtocolMetrics};
+pub use zctor_runtime::internals::{StateError, StateText};
