@@ -80,10 +80,13 @@
 //!
 //! # Features
 //!
-//! All are off by default.
+//! Only `supervision` and `observe` are on by default. A program links their code only if it uses it, so turning them
+//! off saves only compile time.
 //!
 //! | feature | what it adds |
 //! |---|---|
+//! | `supervision` | [supervisors](guide::supervision), `Task`, [pools and topics](guide::routing). `observe`, `signals`, `extend` and `test` include it |
+//! | `observe` | the module `observe`: snapshots, metrics, and the control of actors by their IDs |
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
 //! | `signals` | `System::shutdown_on_signal` [stops a service](guide::lifecycle#stopping-on-a-signal) at SIGTERM or Ctrl-C; includes `tokio` |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
@@ -263,6 +266,7 @@ pub mod doubles;
 pub mod events_and_stats;
 pub mod flow_control;
 pub mod object_pooling;
+#[cfg(feature = "supervision")]
 pub mod pools_and_topics;
 pub mod protocol_info;
 pub mod sending;
@@ -272,9 +276,11 @@ pub mod supervising;
 pub mod timers_and_tasks;
 
 pub use zctor_runtime::{
-    AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Result, Spawn, Supervisor,
-    System, SystemBuilder, TellError,
+    AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Result, Spawn, System,
+    SystemBuilder, TellError,
 };
+#[cfg(feature = "supervision")]
+pub use zctor_supervision::Supervisor;
 
 // The names that examples import from the root, or that the compiler often prints. Their pages are in the modules.
 #[doc(no_inline)]
@@ -285,13 +291,19 @@ pub use crate::{
         InvalidBatch, InvalidBreaker, InvalidRate, Rate, RateLimiter, Retry,
     },
     object_pooling::{Pool, PoolError, Pooled},
-    pools_and_topics::{ActorPool, PoolOf, ResizeError, Slow, Subscription, Topic},
     protocol_info::{HandleOf, HandledBy, Output, Overflow, Protocol, Thread, Variant},
-    sending::{Ask, NotSent, Tell, wait},
+    sending::{Ask, Tell, wait},
     spawning::{ActorId, NotSpawned},
     stopping::{ExitReason, ShutdownError, Stopped},
-    supervising::{Backoff, ChildError, ChildName, Patience, Strategy},
+    supervising::{Backoff, ChildName, Patience, Strategy},
     timers_and_tasks::{Blocking, BlockingError, Stream, TimedOut, TimerName},
+};
+#[cfg(feature = "supervision")]
+#[doc(no_inline)]
+pub use crate::{
+    pools_and_topics::{ActorPool, PoolOf, ResizeError, Slow, Subscription, Topic},
+    sending::NotSent,
+    supervising::ChildError,
 };
 
 #[cfg(feature = "extend")]
@@ -315,6 +327,9 @@ pub mod __private {
     pub use zctor_macros::__documented as documented;
     #[doc(no_inline)]
     pub use zctor_runtime::private::*;
+    #[cfg(feature = "supervision")]
+    #[doc(no_inline)]
+    pub use zctor_supervision::private::*;
     #[cfg(feature = "test")]
     #[doc(no_inline)]
     pub use zctor_testing::private::*;
@@ -351,13 +366,18 @@ pub mod prelude {
     #[cfg(feature = "observe")]
     #[doc(no_inline)]
     pub use crate::observe::Observe as _;
+    #[cfg(feature = "supervision")]
+    #[doc(no_inline)]
+    pub use crate::{
+        Supervisor as _, pools_and_topics::SpawnPool as _, supervising::SupervisorExt as _,
+        supervising::SystemExt as _,
+    };
 
     #[doc(no_inline)]
     pub use crate::{
-        AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Spawn as _,
-        Supervisor as _, System, TellError, actor, flow_control::Batch, handlers,
-        pools_and_topics::SpawnPool as _, protocol_info::Kind as _, protocol_info::Protocol,
-        sending::OrDrop as _, spawning::Reserve as _, supervisor,
+        AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Spawn as _, System,
+        TellError, actor, flow_control::Batch, handlers, protocol_info::Kind as _,
+        protocol_info::Protocol, sending::OrDrop as _, spawning::Reserve as _, supervisor,
     };
 }
 

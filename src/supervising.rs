@@ -5,9 +5,14 @@
 //! [supervision](crate::guide::supervision). [`Strategy`] selects which children restart,
 //! [`Restart`] after which exits, and [`Backoff`] after what delay. [`ChildInfo`] and [`Tree`] show
 //! a running supervisor. A [`Task`] is a child that runs a future.
+//!
+//! The prelude imports the methods of [`SupervisorExt`] and [`SystemExt`].
 
 pub use zctor_runtime::{
-    Administer, AutoShutdown, Backoff, ChildCounts, ChildError, ChildInfo, ChildName, ChildState,
-    Node, Patience, Restart, StartArguments, StartChild, Starting, StateSource, StopSignal,
-    Strategy, Task, Tree,
+    AutoShutdown, Backoff, ChildName, Patience, Restart, StateSource, Strategy,
+};
+#[cfg(feature = "supervision")]
+pub use zctor_supervision::{
+    Administer, ChildCounts, ChildError, ChildInfo, ChildState, Node, StartArguments, StartChild,
+    Starting, StopSignal, SupervisorExt, SystemExt, Task, Tree,
 };

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use futures_util::future::{self, Either, FutureExt, LocalBoxFuture};
+use zctor::observe::Observe;
 use zctor::sim::Sim;
 use zctor::{AskError, ShutdownError, System};
 

@@ -1,6 +1,7 @@
 //! One pass over the active keyed actors, a piece at a time.
 
 use zctor::observe::ActiveKey;
+use zctor::observe::Observe;
 use zctor::{ActorId, System};
 
 /// The keys that may start during a pass without ending it early.

@@ -60,6 +60,9 @@ fn actor_of(written: TokenStream, item: TokenStream) -> TokenStream {
 
 /// `#[supervisor(options)] item`
 pub(crate) fn supervisor(options: TokenStream, item: TokenStream) -> TokenStream {
+    if !crate::HAS_SUPERVISION {
+        return quote!(::core::compile_error!("`#[supervisor]` needs the feature `supervision` of zctor, which `default-features = false` turns off: add `features = [\"supervision\"]`"););
+    }
     let mut all = hints::supervisor(&options, &item);
     all.extend(with_constants(options, item, BRACES_OF_ENUM, supervisor_of));
     all

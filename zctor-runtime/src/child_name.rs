@@ -18,7 +18,8 @@ use std::sync::Arc;
 pub struct ChildName(Arc<str>);
 
 impl ChildName {
-    pub(crate) fn shared(&self) -> &Arc<str> {
+    #[doc(hidden)]
+    pub fn shared(&self) -> &Arc<str> {
         &self.0
     }
 

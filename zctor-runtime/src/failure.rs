@@ -18,7 +18,7 @@ pub const NO_HANDLER: &str = " (no handler ran)";
 /// The cause of an error by which a stop refuses something, unless an `ExitReason` is that cause. The error says so
 /// itself, so reports leave this cause out.
 #[derive(Debug)]
-pub(crate) struct RefusedByStop;
+pub struct RefusedByStop;
 
 impl fmt::Display for RefusedByStop {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -213,7 +213,7 @@ thread_local! {
 }
 
 /// Called by the `Display` of each error that contains an undelivered message.
-pub(crate) fn note_undelivered() {
+pub fn note_undelivered() {
     HAS_SHOWN_UNDELIVERED.set(true);
 }
 

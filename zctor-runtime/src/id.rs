@@ -107,7 +107,8 @@ struct Keyed {
 }
 
 impl ActorLabel {
-    pub(crate) fn new(protocol: &'static str, id: ActorId, name: Option<Arc<str>>) -> ActorLabel {
+    #[doc(hidden)]
+    pub fn new(protocol: &'static str, id: ActorId, name: Option<Arc<str>>) -> ActorLabel {
         let name = name.map_or(Name::Other(None), Name::Plain);
         ActorLabel { protocol, id, name }
     }
@@ -136,7 +137,8 @@ impl ActorLabel {
     }
 
     /// Returns the label without the name, for texts that have it already.
-    pub(crate) fn short(&self) -> impl fmt::Display {
+    #[doc(hidden)]
+    pub fn short(&self) -> impl fmt::Display {
         let ActorLabel { protocol, id, .. } = self;
         format!("{protocol}{id}")
     }

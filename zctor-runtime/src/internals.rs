@@ -1,51 +1,57 @@
-//! What the crates of `layers/` and `zctor` itself need of the runtime, beyond the names that users see.
+//! The names that the crates of `layers/` need, beyond those that users see.
 //!
 //! The compiler cannot tell when a public item is dead, so CI checks that one of those crates names each of these.
 
 pub use crate::actor::behavior::{Behavior, FactoryCall, HookFuture, Plain};
 pub use crate::actor::context::Own;
 pub use crate::actor::events::timer_name::AnyTimerName;
-pub use crate::actor::handler::{Counters, dispatch};
+pub use crate::actor::failed_handler::unless_survived;
+pub use crate::actor::handler::{Counters, Running, dispatch, hook};
 pub use crate::actor::kinds::shared_call::{SharedArguments, SharedHandler};
-pub use crate::actor::message_loop::boxed;
+pub use crate::actor::message_loop::{begin_end, boxed};
 pub use crate::actor::options::batching::Batched;
 pub use crate::actor::spawning::builder::{Begin, Records};
-pub use crate::actor::spawning::launch::{spawn, start};
-pub use crate::actor::spawning::state_source::is_cancelled;
-pub use crate::actor::task;
+pub use crate::actor::spawning::launch::{end_refused, spawn, spawn_with, start};
+pub use crate::actor::spawning::spawn_error::POOL_SIZES;
+pub use crate::actor::spawning::state_source::{is_cancelled, opening};
+pub use crate::actor::{message_loop, task};
 pub use crate::cell::deliver::lane_of;
 pub use crate::cell::ends::MessageEnd;
-pub use crate::cell::flags::SHUTDOWN;
+pub use crate::cell::flags::{
+    ABANDONED, ENDING, FAILED, FAILED_EARLY, HURRIED, KILLED, KILLED_BELOW, PAUSED, SHUTDOWN,
+    SUSPENDED,
+};
 pub use crate::cell::holder::Holder;
-pub use crate::cell::monitored::watchers::{Monitor, Observer, Scope, Watcher};
+pub use crate::cell::monitored::watchers::{Monitor, Observer, Scope, WatchId, Watcher};
 pub use crate::cell::observed::inspection::{StateError, StateResult, StateText};
 pub use crate::cell::remote::route::Proxy;
 pub use crate::cell::remote::route_calls::{
     Caller, Command, Intake, Mark, Marks, Progress, Recall, RelayReply, Run,
 };
 pub use crate::cell::restarter::Restarter;
-pub use crate::cell::supervised::parent_link::ParentLink;
+pub use crate::cell::supervised::family::{Children, Parent};
 pub use crate::cell::{Cell, Core};
-pub use crate::children::factory::AnyChild;
-pub use crate::children::queue::{Cost, QueueState};
-pub use crate::children::record::Key;
-pub use crate::children::spec::Supervision;
-pub use crate::children::table::ChildTable;
-pub use crate::children::tree_format::Entities;
-pub use crate::children::{queue, tree_format};
-pub use crate::deadlock::Waiter;
+pub use crate::children::arguments::Arguments;
+pub use crate::children::factory::{AnyChild, ChildSettings, Factories, State, States, Supervises};
+pub use crate::children::options::{LIMIT, *};
+pub use crate::children::stop::{Entry, NextChild, ON_THE_CHILD, StopChildren};
 pub use crate::deadlock::cycle::{Awaited, WaitStep};
-pub use crate::doubles::waitable::{LIMIT, TimedWait, Waitable, block_on_check};
-pub use crate::exit::brief::split_at_crash;
+pub use crate::deadlock::detector::search;
+pub use crate::deadlock::tracker::Note;
+pub use crate::deadlock::{Wait, Waiter, Waits, tracker};
+pub use crate::doubles::waitable::{TimedWait, WAIT_LIMIT, Waitable, block_on_check};
+pub use crate::exit::brief::{Brief, split_at_crash};
 pub use crate::exit::crash::{PanicSite, keep_site, truncate};
 pub use crate::exit::poll_errors::{AnyError, Declared};
 pub use crate::exit::{Cause, Fate};
-pub use crate::failure::NO_HANDLER;
+pub use crate::failure::{NO_HANDLER, RefusedByStop, note_undelivered};
 pub use crate::lifecycle::event_log::ReaderId;
+pub use crate::lifecycle::made;
 pub use crate::lifecycle::signals::Signal;
-pub use crate::lifecycle::state::{LoopEnd, MessageLoop};
+pub use crate::lifecycle::state::{LoopEnd, MessageLoop, Stage};
 pub use crate::mailbox::receiver::{Inbox, Next};
 pub use crate::mailbox::refused::Refused;
+pub use crate::mailbox::state::MOST;
 pub use crate::messaging::ask_error::name::name_of_any;
 pub use crate::messaging::handle::tell;
 pub use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
@@ -57,24 +63,25 @@ pub use crate::metrics::protocol::{MessageMetrics, ProtocolMetrics};
 pub use crate::metrics::times::Times;
 pub use crate::metrics::watched::{HandledMessage, Watched};
 pub use crate::protocol::any_reply::{
-    AnswerSlot, AnyAnswer, AnyPort, FailedForward, PortSlot, PortTaker, Received, WithoutCaller,
+    AnswerSlot, AnyAnswer, AnyPort, FailedForward, PortMaker, PortSlot, PortTaker, Received,
+    WithoutCaller,
 };
 pub use crate::protocol::tap::Tap;
 pub use crate::protocol::terms::Terms;
 pub use crate::protocol::variant::{Variant, used_options};
-pub use crate::protocol::{Attachment, Fault, caller_waits, declared_errors, with_kind};
+pub use crate::protocol::{Attachment, Fault, Locked, caller_waits, declared_errors, with_kind};
 pub use crate::request::Request;
+pub use crate::resilience::backoff::delay;
 pub use crate::resilience::breaker::OpenWatch;
 pub use crate::resilience::pass::{ActorBreaker, HasAdmission};
 pub use crate::system::DEFAULT_LIMIT;
 pub use crate::system::builder::Clock;
 pub use crate::system::inner::SystemInner;
 pub use crate::system::log_entry::LogEntry;
-pub use crate::system::registry::AnyActor;
-pub use crate::system::roots::FailedRoot;
+pub use crate::system::registry::{AnyActor, NotRegistered};
 pub use crate::system::shutdown::implicit::shut_down_here;
-pub use crate::system::shutdown::shut_down;
 pub use crate::system::shutdown::turns::skip_order;
+pub use crate::system::shutdown::{shut_down, shut_down_even_if_dropped, turns};
 pub use crate::system::simulator::{Parcel, Replicated, Shown, Simulator};
 pub use crate::tasks::background::spawn_background;
 pub use crate::trace::records::{Flow, FlowCounts, Followed, Step};
@@ -82,7 +89,7 @@ pub use crate::trace::scoped;
 pub use crate::util::in_full::in_full;
 pub use crate::util::nanos::duration_from_nanos;
 pub use crate::util::shrink;
-pub use crate::util::wait_queue::Ticket;
+pub use crate::util::wait_queue::{Ticket, WaitQueue};
 
 #[cfg(feature = "extend")]
 pub use crate::{

@@ -1,4 +1,4 @@
-//! Whether a thread may block, and how it sleeps until a future wakes it.
+//! The roles of threads, of which some must not block, and the sleep of a thread that waits for a future.
 
 use std::cell::Cell;
 use std::sync::Arc;

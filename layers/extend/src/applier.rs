@@ -43,7 +43,7 @@ impl<P: Protocol> Applier<P> {
     }
 
     fn on(system: Arc<SystemInner>, name: &str, is_copy: bool) -> Applier<P> {
-        let cell = Cell::<P>::supervising(system, None, P::MAILBOX, None);
+        let cell = Cell::<P>::childless(system, None, P::MAILBOX);
         let values = EntryValues(Mutex::new((SystemTime::UNIX_EPOCH, 0)));
         // The cell is new, so it has no name yet.
         let _ = cell.rare().name.set(name.into());

@@ -96,7 +96,7 @@ pub fn waiting_proxy<P: Protocol, R: Route<P>>(
     route: impl FnOnce(WeakActor) -> R,
 ) -> Handle<P> {
     let mailbox = capacity.map_or(P::MAILBOX, |it| Mailbox::bounded(it.get(), Overflow::Wait));
-    let cell = Cell::<P>::supervising(Arc::clone(system.inner()), None, mailbox, None);
+    let cell = Cell::<P>::childless(Arc::clone(system.inner()), None, mailbox);
     let window = capacity.map(|it| CreditWindow::new(it.get(), Arc::<Cell<P>>::downgrade(&cell)));
     let route = route(WeakActor(Arc::<Cell<P>>::downgrade(&cell)));
     let route: Arc<dyn AnyRoute> = Arc::new(Adapter::<P, R>(route, PhantomData));

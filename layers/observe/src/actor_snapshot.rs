@@ -49,7 +49,7 @@ pub struct ActorSnapshot {
     /// The number of times that its supervisor has started it again, for any reason.
     pub restarts: u64,
     /// The restart limit of a supervisor or pool, which all its children share. None for a pool
-    /// with [`max_restarts_per_worker`](zctor_runtime::ActorPoolBuilder::max_restarts_per_worker), whose
+    /// with [`max_restarts_per_worker`](zctor_supervision::ActorPoolBuilder::max_restarts_per_worker), whose
     /// workers share no limit, and with `max_restarts = unlimited`.
     pub restart_budget: Option<RestartBudget>,
     /// How many restarts are [`left`](RestartBudget::left) in the budget of the actor's supervisor,
@@ -95,7 +95,7 @@ pub enum ActorState {
     Starting,
     /// The actor handles messages, or waits for them.
     Running,
-    /// The actor handles no messages for now: see [`pause_actor`](zctor_runtime::System::pause_actor).
+    /// The actor handles no messages for now: see [`pause_actor`](crate::Observe::pause_actor).
     Paused,
     /// The actor is stopping for a restart, is waiting for its next state, or is starting with that
     /// state.
@@ -182,7 +182,7 @@ impl fmt::Display for ActorSnapshot {
         {
             write!(f, ", handles `{}`", in_hand.message)?;
         }
-        match (self.stats.queued, self.capacity) {
+        match (self.stats.queued(), self.capacity) {
             (0, _) => {}
             (queued, None) => write!(f, ", {queued} queued")?,
             (queued, Some(capacity)) => write!(f, ", {queued} of {capacity} queued")?,

@@ -29,7 +29,7 @@ struct Capture {
 }
 
 /// A guard that enables backtraces for the panics of actors, until it is dropped. See
-/// [`System::capture_backtraces`].
+/// [`System::capture_backtraces`](crate::Observe::capture_backtraces).
 #[must_use = "backtraces are captured until it is dropped"]
 pub struct Backtraces {
     _capture: Arc<Capture>,

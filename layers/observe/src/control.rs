@@ -3,10 +3,12 @@
 use std::error::Error;
 use std::fmt;
 
-use zctor_runtime::internals::queue::{Command, Request};
 use zctor_runtime::{ActorId, Restart, System};
+use zctor_supervision::internals::InTree;
+use zctor_supervision::internals::queue::Command;
+use zctor_supervision::internals::queue::Request;
 
-/// The reason why [`System::restart_actor`] refused.
+/// The reason why [`System::restart_actor`](crate::Observe::restart_actor) refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RestartError {

@@ -5,7 +5,7 @@ use std::fmt;
 use zctor_runtime::System;
 use zctor_runtime::internals::FlowCounts;
 
-/// A reader of the counts of messages between actors, from [`System::flows`].
+/// A reader of the counts of messages between actors, from [`System::flows`](crate::Observe::flows).
 ///
 /// Messages are counted while a reader lives. A reader does not keep the system running.
 pub struct Flows {

@@ -5,7 +5,7 @@ use std::fmt;
 use zctor_runtime::System;
 use zctor_runtime::internals::Followed;
 
-/// The record of a followed message, from [`System::follow`].
+/// The record of a followed message, from [`System::follow`](crate::Observe::follow).
 ///
 /// Dropping it ends the recording. A `Follow` does not keep the system running.
 pub struct Follow {

@@ -8,7 +8,7 @@ use zctor_runtime::{ActorId, ActorLabel, System};
 
 use crate::read_actor;
 
-/// A keyed actor that is active: see [`System::visit_keys`].
+/// A keyed actor that is active: see [`System::visit_keys`](crate::Observe::visit_keys).
 pub struct ActiveKey<'a>(&'a Arc<dyn AnyActor>);
 
 impl ActiveKey<'_> {

@@ -1,6 +1,6 @@
 //! Inspection of a running system, for tools that have no typed handles.
 //!
-//! Begin with [`System::snapshot`](zctor_runtime::System::snapshot). Points in time are durations since the
+//! Begin with [`System::snapshot`](crate::Observe::snapshot). Points in time are durations since the
 //! start of the system.
 
 #![forbid(unsafe_code)]
@@ -37,7 +37,6 @@ pub use crate::watch::Watch;
 pub use zctor_executor::load::WorkerMetrics;
 #[doc(no_inline)]
 pub use zctor_runtime::EventKinds;
-pub use zctor_runtime::internals::FailedRoot;
 pub use zctor_runtime::internals::Times;
 pub use zctor_runtime::internals::{ActorMetrics, InHand};
 pub use zctor_runtime::internals::{FailureKind, Failures, LastError};
@@ -45,3 +44,4 @@ pub use zctor_runtime::internals::{Flow, FlowCounts, Followed, Step};
 pub use zctor_runtime::internals::{HandledMessage, Watched};
 pub use zctor_runtime::internals::{MessageMetrics, ProtocolMetrics};
 pub use zctor_runtime::internals::{StateError, StateText};
+pub use zctor_supervision::internals::FailedRoot;

@@ -6,7 +6,7 @@ use zctor_executor::load::WorkerMetrics;
 use zctor_runtime::internals::{MessageMetrics, ProtocolMetrics, Times};
 use zctor_runtime::{Metrics, System};
 
-/// The counts and times of a system since its start: see [`System::metrics`].
+/// The counts and times of a system since its start: see [`System::metrics`](crate::Observe::metrics).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct SystemMetrics {

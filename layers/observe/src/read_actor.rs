@@ -6,10 +6,14 @@ use std::sync::Arc;
 
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::lock;
-use zctor_runtime::internals::{
-    AnyActor, Awaited, ChildTable, Core, Key, ParentLink, QueueState, Supervision, Waiter,
-};
+use zctor_runtime::internals::{AnyActor, Awaited, Core, Waiter};
 use zctor_runtime::{ActorId, ChildName, CircuitState, Place, Restart};
+use zctor_supervision::internals::ChildTable;
+use zctor_supervision::internals::InTree;
+use zctor_supervision::internals::Key;
+use zctor_supervision::internals::ParentLink;
+use zctor_supervision::internals::QueueState;
+use zctor_supervision::internals::Supervision;
 
 use crate::actor_snapshot::{ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor};
 
@@ -165,7 +169,7 @@ fn waits(actor: &Arc<dyn AnyActor>) -> Vec<WaitsFor> {
     let waiter = Arc::clone(actor) as Arc<dyn Waiter>;
     let mut waits = rare.waits.first(MAX_WAITS);
     waits.append(&mut waiter.by_state(&waiter));
-    if let Some(table) = rare.child_table.get() {
+    if let Some(table) = actor.child_table() {
         waits.append(&mut table.plan_waits(&waiter, true));
     }
     let mut listed = Vec::new();

@@ -6,8 +6,10 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use zctor_executor::util::lock::lock;
-use zctor_runtime::internals::{AnyActor, FailedRoot};
+use zctor_runtime::internals::AnyActor;
 use zctor_runtime::{ActorId, System};
+use zctor_supervision::internals::FailedRoot;
+use zctor_supervision::internals::Roots;
 
 use crate::actor_snapshot::ActorSnapshot;
 use crate::read_actor::read;
@@ -15,7 +17,7 @@ use crate::read_actor::read;
 /// The deepest level that is indented further, so that the text is linear in the number of actors.
 const MAX_INDENT: usize = 32;
 
-/// A list of the live actors of a system, for diagnosis: see [`System::snapshot`].
+/// A list of the live actors of a system, for diagnosis: see [`System::snapshot`](crate::Observe::snapshot).
 ///
 /// It displays as a tree with a line for each actor. Below level 32, a line has the number of its
 /// level instead of more indentation.
@@ -84,7 +86,7 @@ fn take_snapshot(system: &System, keys: Option<&[ActorId]>) -> Snapshot {
         holder.is_some_and(|holder| holder.profile.id() == protocol && holder.is_root())
     };
     Snapshot {
-        failed_roots: system.inner().roots.failed(&is_alive),
+        failed_roots: system.inner().extensions.get::<Roots>().failed(&is_alive),
         name: system.name().to_owned(),
         uptime: system.inner().events.since_start(),
         actors,

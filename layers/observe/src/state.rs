@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use zctor_runtime::internals::{StateError, StateResult, StateText};
 use zctor_runtime::{ActorId, System, wait};
+use zctor_supervision::internals::InTree;
 
 pub(crate) fn state_of(system: &System, actor: ActorId, within: Duration) -> StateRequest {
     let (reader, state) = oneshot::channel();
@@ -48,7 +49,7 @@ fn set_halted(system: &System, actor: ActorId, is_halted: bool) -> bool {
     true
 }
 
-/// A future of the state of an actor: see [`System::state_of`]. Dropping it withdraws the request.
+/// A future of the state of an actor: see [`System::state_of`](crate::Observe::state_of). Dropping it withdraws the request.
 #[must_use = "it is to be awaited, or waited for with `.wait()`"]
 pub struct StateRequest(Pin<Box<dyn Future<Output = StateResult> + Send>>);
 

@@ -52,8 +52,8 @@ pub trait Observe: Borrow<System> {
         snapshot::snapshot(self.borrow())
     }
 
-    /// Like [`snapshot`](System::snapshot), but leaves out the keyed actors that are not in `keys`,
-    /// so its cost does not depend on their number. [`visit_keys`](System::visit_keys) finds the
+    /// Like [`snapshot`](crate::Observe::snapshot), but leaves out the keyed actors that are not in `keys`,
+    /// so its cost does not depend on their number. [`visit_keys`](crate::Observe::visit_keys) finds the
     /// IDs. The children of a key that is left out have no parent in the snapshot.
     #[must_use]
     fn snapshot_with_keys(&self, keys: &[ActorId]) -> Snapshot {
@@ -64,7 +64,7 @@ pub trait Observe: Borrow<System> {
     /// Pass `None` to begin, and then the result of the last call, until that is `None` again.
     ///
     /// With this a tool can spread a look at a million keys over time, and pass the few that matter
-    /// to [`snapshot_with_keys`](System::snapshot_with_keys). No lock is held during `visit`. A key
+    /// to [`snapshot_with_keys`](crate::Observe::snapshot_with_keys). No lock is held during `visit`. A key
     /// that starts or stops meanwhile may be left out. New keys have higher IDs, so a pass may never
     /// end while keys start faster than you visit them.
     ///
@@ -131,7 +131,7 @@ pub trait Observe: Borrow<System> {
     ///
     /// # Errors
     ///
-    /// A [`StateError`], for example `Busy` if the actor does not get to the request before the
+    /// A [`StateError`](crate::StateError), for example `Busy` if the actor does not get to the request before the
     /// timeout `within` expires.
     fn state_of(&self, actor: ActorId, within: Duration) -> StateRequest {
         state::state_of(self.borrow(), actor, within)
@@ -141,7 +141,7 @@ pub trait Observe: Borrow<System> {
     ///
     /// While the actor is paused, its queued messages and timer messages wait, and its state can be
     /// read. A paused supervisor still restarts its children. The pause ends with
-    /// [`resume_actor`](System::resume_actor), and when the actor is stopped, killed or restarted,
+    /// [`resume_actor`](crate::Observe::resume_actor), and when the actor is stopped, killed or restarted,
     /// or loses its last handle.
     ///
     /// A pool is paused and resumed together with its current workers. A worker that starts later
@@ -204,7 +204,7 @@ pub trait Observe: Borrow<System> {
     /// Begins to count messages by sender, receiver and variant. Returns None without the feature
     /// `tracing`. No `tracing` subscriber is needed.
     ///
-    /// Under load the counts are [estimates](FlowCounts::sampled). Of the messages of one variant
+    /// Under load the counts are [estimates](crate::FlowCounts::sampled). Of the messages of one variant
     /// between two protocols, each thread counts the first 256 after a [`take`](Flows::take), then
     /// one in 64, and after 16,384 one in 512.
     ///
@@ -262,7 +262,7 @@ pub trait Observe: Borrow<System> {
     ///
     /// The first call in a process installs a panic hook, which stays installed, and calls the
     /// previous hook for every panic. Set your own hook before this call, or let your hook call the
-    /// one that [`take_hook`](panic::take_hook) returns: otherwise there are no backtraces.
+    /// one that [`take_hook`](std::panic::take_hook) returns: otherwise there are no backtraces.
     ///
     /// ```
     /// use zctor::prelude::*;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use zctor_runtime::internals::{ActorMeter, Watched};
 use zctor_runtime::{ActorId, System};
 
-/// Keeps an actor's histograms and last messages: see [`System::watch`]. It does not keep the
+/// Keeps an actor's histograms and last messages: see [`System::watch`](crate::Observe::watch). It does not keep the
 /// actor alive.
 #[must_use = "the actor is watched until this is dropped"]
 pub struct Watch(Arc<ActorMeter>);

@@ -53,13 +53,13 @@ use zctor_runtime::internals::Clock;
 ///
 /// # Real time
 /// Limits that concern threads stay in real time: a killed actor that blocks its thread is
-/// considered dead after the [`grace`](SystemBuilder::grace) period, and a blocked worker thread is
-/// replaced [after a while](SystemBuilder::blocked_after). The timeouts of a
+/// considered dead after the [`grace`](zctor_runtime::SystemBuilder::grace) period, and a blocked worker thread is
+/// replaced [after a while](zctor_runtime::SystemBuilder::blocked_after). The timeouts of a
 /// [`Probe`](crate::test_kit::Probe) are in real time too, because a test that waits for a
 /// probe cannot move the clock.
 ///
 /// A shutdown does not move the clock, so that you can test the shutdown timeouts of children. It
-/// still always completes, because the [system's shutdown timeout](SystemBuilder::shutdown_limit)
+/// still always completes, because the [system's shutdown timeout](zctor_runtime::SystemBuilder::shutdown_limit)
 /// expires on this clock or in real time, whichever comes first.
 ///
 /// Functions outside zctor do not follow this clock, for example `std::thread::sleep`,
@@ -73,7 +73,7 @@ use zctor_runtime::internals::Clock;
 /// thread, or a socket. They also wait for the work of
 /// [`spawn_blocking`](zctor_runtime::System::spawn_blocking).
 ///
-/// An actor that blocks its thread for longer than [`blocked_after`](SystemBuilder::blocked_after)
+/// An actor that blocks its thread for longer than [`blocked_after`](zctor_runtime::SystemBuilder::blocked_after)
 /// (one second of real time by default) is considered idle, and so does one that waits with
 /// `.wait()` on a thread where that is allowed. The clock does not know about other threads and
 /// runtimes. To be certain that an actor has handled its earlier messages, wait for the reply to an

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_executor::in_real_time;
-use zctor_runtime::internals::{Behavior, LIMIT, TimedWait, Waitable, boxed, spawn};
-use zctor_runtime::{Child, Handle, HandledBy, Protocol, Supervisor, System};
+use zctor_runtime::internals::{Behavior, TimedWait, WAIT_LIMIT, Waitable, boxed, spawn};
+use zctor_runtime::{Child, Handle, HandledBy, Protocol, System};
+use zctor_supervision::Supervisor;
 
 use crate::expect::{Expect, Quiet};
 use crate::probe_log::{Forward, Got, Log, ProbeBehavior, SupervisorProbe, Wanted};
@@ -141,7 +142,7 @@ impl<P: Protocol> Probe<P> {
         let handle = spawn(system, behavior(Arc::clone(&log)));
         Probe {
             actor: Arc::new(Owner { handle, log }),
-            limit: LIMIT,
+            limit: WAIT_LIMIT,
         }
     }
 

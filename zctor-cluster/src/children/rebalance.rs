@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use zctor::extend::guard::lock;
 use zctor::extend::remote::Actor;
+use zctor::observe::Observe;
 use zctor::observe::RestartError;
 
 use crate::children::placement::{Location, Placement, Refusal};

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use zctor::observe::Observe;
 use zctor::observe::{ActorSnapshot, Snapshot, SystemMetrics};
 use zctor::{CircuitState, Metrics, System};
 use zctor_health::Report;

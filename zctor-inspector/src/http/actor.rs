@@ -7,6 +7,7 @@ use std::time::Duration;
 use hyper::body::Bytes;
 use serde_json::{Value, json};
 use tokio::time::timeout;
+use zctor::observe::Observe;
 use zctor::observe::{RestartError, StateError};
 use zctor::{ActorId, System};
 

@@ -2,6 +2,8 @@
 
 use serde_json::{Value, json};
 
+use zctor::observe::Observe;
+
 use super::answer::{Answer, Refusal, respond_json};
 use super::server::{Following, Server};
 use crate::model::encode::seconds;

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use hyper::body::Bytes;
 use serde::Serialize;
 use tokio::sync::{Notify, OnceCell, Semaphore};
+use zctor::observe::Observe;
 use zctor::observe::{Follow, Watch};
 use zctor::{ActorId, Metrics, System};
 

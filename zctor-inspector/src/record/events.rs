@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use zctor::observe::Observe;
 use zctor::observe::{Backtraces, EventKinds};
 use zctor::stopping::Crash;
 use zctor::{EventKind, Events, ExitReason, System};

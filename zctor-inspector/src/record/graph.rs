@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use zctor::System;
+use zctor::observe::Observe;
 use zctor::observe::{FlowCounts, Flows};
 use zctor::spawning::ActorLabel;
 

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::time::{Duration, Instant};
 
+use zctor::observe::Observe;
 use zctor::observe::{ActorSnapshot, ActorState, Snapshot, SystemMetrics};
 use zctor::{ActorId, CircuitState, System};
 

@@ -32,6 +32,7 @@ use std::time::Instant;
 
 use hyper::body::Bytes;
 use zctor::System;
+use zctor::observe::Observe;
 use zctor::stopping::Crash;
 
 use self::actors::Tick;

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use zctor::System;
+use zctor::observe::Observe;
 use zctor::observe::{ActorSnapshot, ActorState, Role, Snapshot};
 
 /// The most actors for which a probe takes a snapshot of its own.

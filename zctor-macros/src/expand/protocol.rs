@@ -106,7 +106,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
     let supervises = actor.supervisor.as_ref().map(|supervisor| {
         let time = super::supervisor::stop_time(actor, supervisor);
         quote! {
-            const SUPERVISES: #zp::Option<&'static #zp::Supervision> =
+            const SUPERVISES: #zp::Option<&'static dyn #zp::Supervises> =
                 #zp::Some(&<Self as #zp::Supervisor>::SUPERVISION);
             const STOP_TIME: #zp::StopTime = #time;
         }

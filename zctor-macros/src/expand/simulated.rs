@@ -1,4 +1,4 @@
-//! What a simulation needs of a protocol: its tap, and `Protocol::content`, which prints the fields of a message.
+//! The items of a protocol for simulations: its tap, and `Protocol::content`, which prints the fields of a message.
 
 use proc_macro2::TokenStream;
 use quote::quote;

@@ -554,13 +554,13 @@ fn mailbox_check(actor: &Actor, child: &Child) -> Option<TokenStream> {
     let (zp, at, cfg) = (&actor.names.private, call_site_at(at), &child.cfg);
     let useless = panic_at(zp, &say::mailbox_without_messages(&child.variant), at);
     let zero = panic_at(zp, &say::zero_mailbox().to_string(), at);
-    let (variants, supervises) = (
+    let (variants, is_pool) = (
         associated_item("VARIANTS", zp, child),
-        associated_item("SUPERVISES", zp, child),
+        associated_item("IS_POOL", zp, child),
     );
     Some(quote! {
         #cfg
-        const _: () = if !#zp::gets_messages(#variants, #supervises) {
+        const _: () = if !#zp::gets_messages(#variants, #is_pool) {
             #useless
         } else if #capacity == 0 {
             #zero

@@ -8,6 +8,7 @@ use quote::{format_ident, quote};
 
 use super::locals::{library, local, section, shadowable};
 use super::vouch::{Vouching, names_any};
+use crate::HAS_SUPERVISION;
 use crate::model::actor::Actor;
 use crate::tokens;
 
@@ -75,6 +76,21 @@ fn starts(actor: &Actor) -> TokenStream {
             }
         }
     });
+    let pools = HAS_SUPERVISION.then(|| quote! {
+        /// Starts a pool. `factory` and its future run on the thread of each worker.
+        #panics
+        #[must_use = "the pool stops when its last handle is dropped; `.detach()` lets it live on"]
+        #[track_caller]
+        #vis fn pool_from #of_factory(system: &#zp::System, size: #zp::usize, #factory) -> #zp::ActorPool<Self> {
+            <Self as #zp::SpawnPool>::pool_from(system, size, #zp::local_factory(factory))
+        }
+        /// Like `pool_from`, but returns a builder for the options of the pool.
+        #vis fn pool_builder_from #of_factory(#factory)
+            -> #zp::ActorPoolBuilder<Self, #zp::LocalState<Self, #s>, #zp::LocalFactory<Self, #s>>
+        {
+            <Self as #zp::SpawnPool>::pool_builder_from(#zp::local_factory(factory))
+        }
+    });
     quote! {
         /// Spawns an actor that makes its state on its own thread. `state` is a `Send` future of a
         /// `Result<State, E>`, or a `Send` closure that returns such a future, which need not be `Send`.
@@ -91,19 +107,7 @@ fn starts(actor: &Actor) -> TokenStream {
         #vis fn child_from #of_source(state: impl #zp::LocalChild<#k, #s, #e> + #zp::LocalSend) -> #zp::Child<Self> {
             #zp::LocalChild::child(state)
         }
-        /// Starts a pool. `factory` and its future run on the thread of each worker.
-        #panics
-        #[must_use = "the pool stops when its last handle is dropped; `.detach()` lets it live on"]
-        #[track_caller]
-        #vis fn pool_from #of_factory(system: &#zp::System, size: #zp::usize, #factory) -> #zp::ActorPool<Self> {
-            <Self as #zp::SpawnPool>::pool_from(system, size, #zp::local_factory(factory))
-        }
-        /// Like `pool_from`, but returns a builder for the options of the pool.
-        #vis fn pool_builder_from #of_factory(#factory)
-            -> #zp::ActorPoolBuilder<Self, #zp::LocalState<Self, #s>, #zp::LocalFactory<Self, #s>>
-        {
-            <Self as #zp::SpawnPool>::pool_builder_from(#zp::local_factory(factory))
-        }
+        #pools
         #keyed
         /// Converts an argument of `spawn_from` for any other function that takes a `Send` future of a state,
         /// such as `Seat::spawn_from`. The state stays on the thread that polls the future.
@@ -127,17 +131,21 @@ fn refusals(actor: &Actor) -> TokenStream {
         ),
         (quote!(child), quote!(), quote!(#zp::Child<Self>)),
         (quote!(child_with), quote!(), quote!(#zp::Child<Self>)),
-        (
-            quote!(pool),
-            quote!(#system _: #zp::usize,),
-            quote!(#zp::ActorPool<Self>),
-        ),
-        (
-            quote!(pool_builder),
-            quote!(),
-            quote!(#zp::ActorPoolBuilder<Self, (), ()>),
-        ),
     ];
+    if HAS_SUPERVISION {
+        all.extend([
+            (
+                quote!(pool),
+                quote!(#system _: #zp::usize,),
+                quote!(#zp::ActorPool<Self>),
+            ),
+            (
+                quote!(pool_builder),
+                quote!(),
+                quote!(#zp::ActorPoolBuilder<Self, (), ()>),
+            ),
+        ]);
+    }
     all.extend(keyed.map(|path| {
         (
             quote!(keyed),

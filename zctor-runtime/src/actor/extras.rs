@@ -4,14 +4,13 @@
 //! |---|---|
 //! | with `#[every]` | starts the timers |
 //! | with the hook `ready` | reports the messages that it still holds at its stop |
-//! | supervisor | runs its engine, which starts, restarts and stops its children |
+//! | supervisor | starts, restarts and stops its `Children` |
 //! | started on demand | may stop when it is idle |
 //! | remote | records each message that a relay has numbered |
 //! | relay | passes its messages on to a remote child, as far as it has credit |
 //!
 //! Each condition is a constant, so the compiler leaves the code out for all other actors. `turn/` tests
 //! [`IN_TURN`](Extras::IN_TURN) before its calls, because even an empty function would be compiled for each actor.
-//! This is the only file of `actor/` that imports `supervision/`.
 
 use std::marker::PhantomData;
 use std::task::Poll;
@@ -20,11 +19,9 @@ use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::events::stopping::report_held;
 use crate::cell::{Cell, Core};
-use crate::children::queue::QueueState;
 use crate::lifecycle::state::LoopEnd;
 use crate::mailbox::selective_receive::NotReady;
 use crate::protocol::Protocol;
-use crate::supervision::engine::Engine;
 
 pub(super) struct Extras<P, S>(PhantomData<(P, S)>);
 
@@ -42,14 +39,10 @@ impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
         if const { !S::WHOLE && !P::EVERY.is_empty() } {
             ctx.start_ticks();
         }
-        if const { P::SUPERVISES.is_some() && S::SUPERVISES } {
-            return Engine::install(actor);
-        }
         if const { P::SUPERVISES.is_some() }
-            && let Some(child_table) = actor.child_table()
+            && let Some(children) = actor.supervised()
         {
-            // A double or a probe of a supervisor.
-            child_table.close(QueueState::Childless);
+            return children.start(actor, S::SUPERVISES);
         }
         actor.set_started();
     }
@@ -83,7 +76,7 @@ impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
             report_held(ctx.cell(), held);
         }
         if const { P::SUPERVISES.is_some() } {
-            match Engine::end(ctx.cell()) {
+            match ctx.cell().supervised()?.loop_end(ctx.cell()) {
                 Some(LoopEnd::Shutdown(why)) => ctx.parts().1.shutdown_reason = Some(why),
                 end => return end,
             }
@@ -94,8 +87,14 @@ impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
     /// Called before each message, before the actor acts on its flags. Returns true if it is to end.
     #[inline]
     pub(super) fn before_flags(state: &mut S, ctx: &Context<P>, messages_left: &mut u8) -> bool {
-        (const { P::SUPERVISES.is_some() })
-            && Engine::run(ctx.cell(), &mut (state, ctx.cell()), messages_left).is_ready()
+        if const { P::SUPERVISES.is_some() }
+            && let Some(children) = ctx.cell().supervised()
+        {
+            return children
+                .poll(ctx.cell(), &mut (state, ctx.cell()), messages_left)
+                .is_ready();
+        }
+        false
     }
 
     /// Called before the next message is chosen. Pending if the actor must not take one yet.
@@ -105,7 +104,9 @@ impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
         cell: &Cell<P>,
         not_ready: &mut NotReady<P::Kind>,
     ) -> Poll<()> {
-        if const { P::SUPERVISES.is_some() } && cell.starts_before_stop() {
+        if const { P::SUPERVISES.is_some() }
+            && cell.supervised().is_some_and(|it| it.starts_before_stop())
+        {
             // The supervisor must start all its children first. A look at a closed mailbox would stop it before that.
             return Poll::Pending;
         }
@@ -119,16 +120,18 @@ impl<P: Protocol, S: Behavior<P>> Extras<P, S> {
     /// Called when the actor is about to stop because its last handle is gone.
     pub(super) fn after_last_handle(actor: &Core) {
         if const { P::SUPERVISES.is_some() }
-            && let Some(child_table) = actor.child_table()
+            && let Some(children) = actor.supervised()
         {
-            child_table.set_dropped_supervisor(&actor.label());
+            children.last_handle_dropped(actor);
         }
     }
 
     /// Called when the mailbox is closed, and has only `held` messages that are not ready. Returns whether the actor
     /// stops now, or None to leave that to the rules for all actors.
     pub(super) fn decide_stop(state: &mut S, cell: &Cell<P>, held: usize) -> Option<Poll<()>> {
-        if const { P::SUPERVISES.is_some() } && Engine::restarts_in_order(cell) {
+        if const { P::SUPERVISES.is_some() }
+            && cell.supervised().is_some_and(|it| it.delays_stop(cell))
+        {
             Some(Poll::Pending)
         } else if const { S::RELAYS } && held > 0 {
             Some(state.poll_stalled(cell))

@@ -18,11 +18,7 @@ use crate::util::catch_panic;
 ///
 /// A refusal makes a shutdown fail, unless the handler `is_prompted` by a timer or a monitor, and so had no work to pass on.
 #[cold]
-pub(crate) fn unless_survived(
-    actor: &Core,
-    mut failure: Failure,
-    is_prompted: bool,
-) -> Option<Failure> {
+pub fn unless_survived(actor: &Core, mut failure: Failure, is_prompted: bool) -> Option<Failure> {
     let may_have_reply = || catch_panic::catch(|| failure.has_undelivered()) == Some(true);
     if actor.system.has_deferred.load(Relaxed) && may_have_reply() {
         // A crash is kept for long, and the caller of a `Reply` in its error would wait as long.
@@ -87,6 +83,6 @@ fn is_stopping(actor: &dyn AnyActor) -> bool {
         || actor.is_ending()
         || actor.place() == Place::Stop
         || actor
-            .parent_link()
-            .is_some_and(|link| link.is_restarting() && link.is_started())
+            .supervised_by()
+            .is_some_and(|parent| parent.is_giving_way())
 }

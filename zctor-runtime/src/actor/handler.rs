@@ -142,7 +142,7 @@ pin_project! {
 }
 
 /// Returns the future of a hook.
-pub(crate) fn hook<F>(given: F) -> Hook<F> {
+pub fn hook<F>(given: F) -> Hook<F> {
     Hook { given }
 }
 

@@ -36,7 +36,7 @@ fn kind(end: &LoopEnd, core: &Core) -> ExitKind {
 
 /// Called before the state is dropped, and with it the replies that it keeps. Their callers are told of the end, even
 /// if another incarnation follows.
-pub(crate) fn begin_end(core: &Core, end: &LoopEnd) -> Ended {
+pub fn begin_end(core: &Core, end: &LoopEnd) -> Ended {
     if !core.may_go_on(kind(end, core)) {
         core.set_ending();
     }
@@ -63,7 +63,7 @@ where
 ///
 /// Start, serve and stop are one `async` block, because each `async fn` would store its arguments a second time in the
 /// future of every actor. What only some kinds of actors do is behind [`Extras`].
-pub(crate) fn run<P, S>(state: S, cell: Arc<Cell<P>>) -> impl Future<Output = LoopEnd> + Send
+pub fn run<P, S>(state: S, cell: Arc<Cell<P>>) -> impl Future<Output = LoopEnd> + Send
 where
     P: Protocol,
     S: Behavior<P>,

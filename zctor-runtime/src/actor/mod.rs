@@ -13,7 +13,7 @@ mod extras;
 pub(crate) mod failed_handler;
 pub(crate) mod handler;
 pub(crate) mod kinds;
-pub(crate) mod message_loop;
+pub mod message_loop;
 pub(crate) mod options;
 pub(crate) mod running;
 pub(crate) mod spawning;

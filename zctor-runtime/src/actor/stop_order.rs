@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::vec;
 
-use crate::children::queue::QueueState;
-use crate::children::stop::{Entry, Next};
+use crate::children::stop::{Entry, NextChild};
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 
@@ -16,28 +15,16 @@ use crate::util::lock::lock;
 pub(super) fn stop_order(
     actor: &Arc<dyn AnyActor>,
     goes_on: bool,
-) -> Box<dyn Iterator<Item = Next> + Send> {
-    let mut supervised = Vec::new();
-    if let Some(table) = actor.child_table() {
-        // The engine of a supervisor that was killed or has crashed.
-        let engine = lock(&table.engine).take();
-        drop(engine);
-        // Before the children stop, because one of them may wait for the answer to a command.
-        match goes_on {
-            true => table.pause(),
-            false => table.close(QueueState::Closed),
-        }
-        if !goes_on {
-            table.wake_paused();
-        }
-        supervised = table.stop_order(goes_on);
-    }
+) -> Box<dyn Iterator<Item = NextChild> + Send> {
+    let supervised = actor
+        .supervised()
+        .map_or_else(Vec::new, |it| it.begin_stop(goes_on));
     Box::new(spawned(Arc::clone(actor)).chain(supervised))
 }
 
 /// Returns the children of `spawn_child`, the last one first. Consecutive children with
 /// `stops_concurrently` stop together.
-fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = Next> {
+fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = NextChild> {
     let since = parent.system.events.since_start();
     let take_last = move |parent: &dyn AnyActor| {
         let entry = lock(&parent.links().children).take_last()?;
@@ -54,16 +41,16 @@ fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = Next> {
         let entry = take_last(&*parent)?;
         // The list keeps exited children for a while, and they must not split a concurrent stop.
         if follows_concurrent && (entry.concurrent || entry.child.has_ended()) {
-            return Some(Next::Together(entry));
+            return Some(NextChild::Together(entry));
         }
         follows_concurrent = entry.concurrent;
-        Some(Next::Afterwards(entry))
+        Some(NextChild::Afterwards(entry))
     })
 }
 
 /// Orders children as a shutdown orders all actors: by enum, the youngest first. One after another, many children would
 /// use up its timeout.
-fn by_enum(children: impl Iterator<Item = Entry>) -> vec::IntoIter<Next> {
+fn by_enum(children: impl Iterator<Item = Entry>) -> vec::IntoIter<NextChild> {
     let mut enums = BTreeMap::<TypeId, Vec<Entry>>::new();
     for entry in children.filter(|it| !it.child.has_ended()) {
         entry.child.exit_with_system();
@@ -74,8 +61,8 @@ fn by_enum(children: impl Iterator<Item = Entry>) -> vec::IntoIter<Next> {
     enums.sort_by_key(|entries| entries.last().map(|oldest| oldest.child.id));
     let mut order = Vec::new();
     for mut entries in enums.into_iter().rev().map(Vec::into_iter) {
-        order.extend(entries.next().map(Next::Afterwards));
-        order.extend(entries.map(Next::Together));
+        order.extend(entries.next().map(NextChild::Afterwards));
+        order.extend(entries.map(NextChild::Together));
     }
     order.into_iter()
 }

@@ -40,8 +40,6 @@ use crate::actor::failed_handler::{end_without_start, is_start_cut_short};
 use crate::actor::stop_order::stop_order;
 use crate::cell::Core;
 use crate::cell::flags::{HURRIED, WAITED};
-use crate::cell::supervised::parent_link::ParentLink;
-use crate::children::queue::Cost;
 use crate::children::stop::StopChildren;
 use crate::deadlock::Waiter;
 use crate::deadlock::tracker;
@@ -188,8 +186,8 @@ impl ActorTask {
                     stopping.children.kill_all(cx);
                 }
                 if stopping.children.poll(cx).is_pending() {
-                    if let Some(table) = core.child_table() {
-                        *lock(&table.last_stopped) = stopping.children.awaited();
+                    if let Some(children) = core.supervised() {
+                        children.waits_for(stopping.children.awaited());
                     }
                     return Poll::Pending;
                 }
@@ -198,10 +196,8 @@ impl ActorTask {
                     stopping.work = None;
                 }
                 let (reason, goes_on) = (stopping.reason.clone(), stopping.goes_on);
-                match core.child_table() {
-                    Some(table) if goes_on => table.forget_passing(),
-                    Some(table) => table.abandon(),
-                    None => {}
+                if let Some(children) = core.supervised() {
+                    children.end_stop(goes_on);
                 }
                 self.state = State::Ended;
                 if goes_on {
@@ -215,8 +211,8 @@ impl ActorTask {
                 // Both are read first, because the supervisor may give a next state just before it sets them.
                 let is_final = core.is_final();
                 let is_left = core
-                    .parent_link()
-                    .is_some_and(ParentLink::is_supervisor_ending);
+                    .supervised_by()
+                    .is_some_and(|parent| parent.is_supervisor_ending());
                 let next = core.restarter().and_then(|it| it.take_next(core, is_final));
                 let Some(next) = next else {
                     match (is_final, is_left) {
@@ -231,8 +227,8 @@ impl ActorTask {
                     return Poll::Ready(());
                 };
                 core.set_rests_waiting(false);
-                if let Some(table) = core.child_table() {
-                    table.resume();
+                if let Some(children) = core.supervised() {
+                    children.resume();
                 }
                 self.state = State::Running(next);
             }
@@ -250,9 +246,9 @@ impl ActorTask {
         let goes_on = core.may_go_on(reason.kind());
         if goes_on {
             core.end_request();
-            core.parent_link()
-                .into_iter()
-                .for_each(ParentLink::set_restarting);
+            if let Some(parent) = core.supervised_by() {
+                parent.will_restart(false);
+            }
             reply_channel::ended_with(core.ended(), || catch_panic::dispose(state));
             core.forget_failure();
         } else {
@@ -383,17 +379,14 @@ fn reason_of(core: &Core, end: std::thread::Result<LoopEnd>) -> ExitReason {
     core.note_time_of_failure();
     core.note_crash(&crash);
     if let Some(link) = core
-        .parent_link()
+        .supervised_by()
         .filter(|_| core.may_go_on(ExitKind::Error))
     {
         // Before the caller learns of the crash, because it may retry or choose a worker immediately.
-        link.set_restarting();
-        if core
-            .end_request()
-            .is_some_and(|request| request.count_crash())
-        {
-            link.set_cost(Cost::Repeated);
-        }
+        link.will_restart(
+            core.end_request()
+                .is_some_and(|request| request.count_crash()),
+        );
     }
     core.system.report_crash(&crash);
     core.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));

@@ -14,7 +14,6 @@ use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use crate::cell::Cell;
 use crate::cell::core::Core;
 use crate::cell::flags::{ENDING, FINAL, GIVEN_UP, KILLED, KILLED_BELOW, SHUTDOWN};
-use crate::cell::supervised::parent_link::ParentLink;
 use crate::deadlock::cycle::WaitCycle;
 use crate::deadlock::{Wait, Waiter, Waits};
 use crate::exit::ExitReason;
@@ -66,7 +65,7 @@ impl<P: Protocol> Waiter for Cell<P> {
     }
 
     fn by_state(&self, _home: &Arc<dyn Waiter>) -> Vec<Wait> {
-        self.wait_for_state().into_iter().collect()
+        Vec::from_iter(self.supervised_by().and_then(|it| it.wait_for_state(self)))
     }
 
     fn is_told_to_end(&self) -> bool {
@@ -178,7 +177,7 @@ impl dyn AnyActor + '_ {
     /// when its turn comes.
     pub(crate) fn shut_down(&self) {
         let core = self.core();
-        if core.parent_link().is_some_and(ParentLink::is_supervised) {
+        if core.supervised_by().is_some_and(|it| it.is_supervised()) {
             return;
         }
         #[cfg(feature = "extend")]
@@ -211,7 +210,7 @@ impl dyn AnyActor + '_ {
     }
 
     fn kill_by_kind(&self) {
-        match self.core().child_table() {
+        match self.core().supervised() {
             Some(_) => self.kill_all(),
             None => self.kill_with(KILLED),
         }
@@ -226,7 +225,7 @@ impl dyn AnyActor + '_ {
     fn kill_with(&self, flags: u32) {
         let core = self.core();
         core.set_flags(flags);
-        if core.parent_link().is_some_and(ParentLink::is_supervised) || core.is_on_demand() {
+        if core.supervised_by().is_some_and(|it| it.is_supervised()) || core.is_on_demand() {
             // The mail waits for the next incarnation, if there is one.
             core.wake();
         } else {

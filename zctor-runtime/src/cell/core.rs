@@ -16,9 +16,8 @@ use crate::cell::options::batches::AnyBatches;
 use crate::cell::options::traffic::Traffic;
 #[cfg(feature = "extend")]
 use crate::cell::remote::role::Role;
-use crate::cell::supervised::parent_link::ParentLink;
+use crate::cell::supervised::family::{Children, Parent};
 use crate::children::spawned::SpawnedChildren;
-use crate::children::table::ChildTable;
 use crate::deadlock::Waits;
 use crate::deadlock::tracker;
 use crate::exit::ExitReason;
@@ -65,7 +64,7 @@ pub struct Core {
     pub(crate) spawned: u64,
     pub stage: Stage,
     /// See `flags.rs`.
-    pub(crate) flags: AtomicU32,
+    pub flags: AtomicU32,
     /// See `work.rs`.
     pub(super) doing: AtomicU8,
     /// The actor rests in a handler that waits for other actors. Used by its task alone.
@@ -102,8 +101,6 @@ pub struct Rare {
     pub(crate) tally: Tally,
     /// The actor belongs to a service: see `system/phases.rs`.
     is_service: AtomicBool,
-    /// Set only for supervisors: see `supervised/root.rs`.
-    pub(super) gave_up: AtomicBool,
     /// The low bits of `handled` when a message last failed in its own handler: see `options/batches.rs`.
     pub(super) failed_at: AtomicU32,
     /// The messages that wait, are not in the mailbox, and have no age: see `options/traffic.rs`.
@@ -112,16 +109,14 @@ pub struct Rare {
     pub waits: Waits,
     pub(crate) inspection: Mutex<Option<Box<Inspection>>>,
     /// Set if a supervisor restarts the actor.
-    pub(crate) parent_link: OnceLock<Box<ParentLink>>,
+    pub(crate) supervised_by: OnceLock<Box<dyn Parent>>,
     /// Set if the actor is a supervisor.
-    pub child_table: OnceLock<Arc<ChildTable>>,
+    pub(crate) supervised: OnceLock<Box<dyn Children>>,
     pub(crate) traffic: OnceLock<Arc<Traffic>>,
     /// The time at which its parent kills the stopping actor, or 0: see `supervised/stop_time.rs`.
     pub(super) killed_at: AtomicU64,
     /// The time, in the same unit, by which a child of `spawn_child` must be done with the items of its streams.
     pub(super) items_until: AtomicU64,
-    /// The choices of a worker by its pool: see `routing/pool/choices.rs`.
-    pub(crate) choices: AtomicU64,
     pub(crate) batches: OnceLock<Box<AnyBatches>>,
     /// A [`Latest`](crate::mailbox::conflate::Latest), whose type depends on the protocol.
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
@@ -142,7 +137,7 @@ pub struct Links {
     /// The end of a linked actor comes as a message.
     pub(crate) trapping: AtomicBool,
     /// The reason of a kill by a link.
-    pub(crate) kill_reason: Mutex<Option<ExitReason>>,
+    pub kill_reason: Mutex<Option<ExitReason>>,
 }
 
 impl Core {
@@ -196,7 +191,7 @@ impl Core {
 
     /// Returns the address of the actor's system.
     #[inline]
-    pub(crate) fn system_address(&self) -> usize {
+    pub fn system_address(&self) -> usize {
         self.system.address()
     }
 
@@ -225,7 +220,7 @@ impl Core {
         if let Some(key) = self.proxy().and_then(|proxy| proxy.route.key()) {
             return ActorLabel::keyed(self.profile.name, self.id, self.name().cloned(), key.into());
         }
-        let name = self.name().or_else(|| self.parent_link()?.name());
+        let name = self.name().or_else(|| self.supervised_by()?.name());
         ActorLabel::new(self.profile.name, self.id, name.cloned())
     }
 
@@ -256,14 +251,6 @@ impl Core {
         false
     }
 
-    pub fn parent_link(&self) -> Option<&ParentLink> {
-        Some(self.rare.get()?.parent_link.get()?)
-    }
-
-    pub fn child_table(&self) -> Option<&Arc<ChildTable>> {
-        self.rare.get()?.child_table.get()
-    }
-
     /// Returns the slot that keeps the arena between two messages.
     #[cfg(feature = "arena")]
     pub(crate) fn arena_slot(&self) -> &Arc<crate::memory::message_arena::ArenaSlot> {
@@ -289,7 +276,7 @@ impl Core {
     }
 
     /// Returns true if this thread is polling the actor's task.
-    pub(crate) fn is_current(&self) -> bool {
+    pub fn is_current(&self) -> bool {
         let current = tracker::current_actor();
         current != 0 && current == self.task_context().waker().data().addr()
     }
@@ -341,7 +328,7 @@ impl Core {
         self.holders() > 0
     }
 
-    pub(crate) fn holders(&self) -> usize {
+    pub fn holders(&self) -> usize {
         self.holders.load(Acquire)
     }
 }

@@ -57,7 +57,7 @@ impl Core {
         self.place.store(PIPE, Relaxed);
     }
 
-    pub(crate) fn at_task(&self) {
+    pub fn at_task(&self) {
         self.place.store(TASK, Relaxed);
     }
 

@@ -8,13 +8,13 @@ use crate::system::registry::NotRegistered;
 use crate::util::platform::IN_BROWSER;
 
 /// The actor was killed, and ends before its next message.
-pub(crate) const KILLED: u32 = 1;
+pub const KILLED: u32 = 1;
 /// Signals have arrived that do not come through the mailbox.
 pub(crate) const ARRIVED: u32 = 1 << 1;
 /// The actor stops because its system shuts down.
 pub const SHUTDOWN: u32 = 1 << 2;
 /// The actor answers no more asks.
-pub(crate) const ENDING: u32 = 1 << 3;
+pub const ENDING: u32 = 1 << 3;
 /// The actor counts as ended, although it blocks its thread.
 pub(crate) const GIVEN_UP: u32 = 1 << 4;
 /// The actor has a thread of its own.
@@ -24,9 +24,9 @@ pub(crate) const WAITED: u32 = 1 << 6;
 /// The current handler works for a retried ask: see `supervised/requests.rs`.
 pub(crate) const IN_REQUEST: u32 = 1 << 7;
 /// `Context::fail` was called.
-pub(crate) const FAILED: u32 = 1 << 8;
+pub const FAILED: u32 = 1 << 8;
 /// The incarnation ends after the current message, and leaves the mail to the next one.
-pub(crate) const SUSPENDED: u32 = 1 << 9;
+pub const SUSPENDED: u32 = 1 << 9;
 /// The supervisor has stopped the actor permanently.
 pub(crate) const FINAL: u32 = 1 << 10;
 /// A relay passes messages to the actor, and is told of its progress: see `remote/hosted.rs`.
@@ -34,9 +34,9 @@ pub(crate) const HOSTED: u32 = 1 << 11;
 /// The actor has no task yet. The thread that clears this flag starts one, or ends the actor.
 pub(crate) const RESERVED: u32 = 1 << 12;
 /// The children are killed with the actor, and theirs with them.
-pub(crate) const KILLED_BELOW: u32 = 1 << 13;
+pub const KILLED_BELOW: u32 = 1 << 13;
 /// One incarnation is over, and the supervisor has not begun the next.
-pub(crate) const PAUSED: u32 = 1 << 14;
+pub const PAUSED: u32 = 1 << 14;
 /// The actor is halted by a tool, or is asked for its state: see `observed/inspection.rs`.
 pub(crate) const INSPECTED: u32 = 1 << 15;
 /// The actor reports its next wake to the tasks that wait for quiet: see `work.rs`.
@@ -48,22 +48,22 @@ pub(crate) const SPAWNED_CHILD: u32 = 1 << 18;
 /// The shutdown lets the supervisor of this child stop it.
 pub(crate) const HAS_TURN: u32 = 1 << 19;
 /// The incarnation has failed before any shutdown had begun.
-pub(crate) const FAILED_EARLY: u32 = 1 << 20;
+pub const FAILED_EARLY: u32 = 1 << 20;
 /// Like `REPORTS_WAKE`, for the end of its work.
 pub(crate) const REPORTS_REST: u32 = 1 << 21;
 /// The actor has exited permanently, and has told all that wait for that.
 pub(crate) const EXITED: u32 = 1 << 22;
 /// The actor stops because its last handle is gone, and nothing has told it to.
-pub(crate) const ABANDONED: u32 = 1 << 23;
+pub const ABANDONED: u32 = 1 << 23;
 /// The actor stops for a failure or a restart, which must not wait for the backlogs of its children.
-pub(crate) const HURRIED: u32 = 1 << 24;
+pub const HURRIED: u32 = 1 << 24;
 
 impl Core {
     pub fn set_flags(&self, flags: u32) {
         self.flags.fetch_or(flags, AcqRel);
     }
 
-    pub(crate) fn has_flag(&self, flags: u32) -> bool {
+    pub fn has_flag(&self, flags: u32) -> bool {
         self.flags.load(Acquire) & flags != 0
     }
 

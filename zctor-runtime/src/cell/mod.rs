@@ -31,12 +31,10 @@ pub(crate) mod work;
 
 use std::any::TypeId;
 use std::ops::Deref;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 pub use crate::cell::core::Core;
 use crate::cell::core::Profile;
-use crate::children::spec::Supervision;
-use crate::children::table::ChildTable;
 use crate::mailbox::Mailbox;
 use crate::protocol::{Protocol, QueueOf, Thread, declared_errors};
 use crate::system::inner::SystemInner;
@@ -100,25 +98,21 @@ impl<P: Protocol> Cell<P> {
         mailbox: crate::protocol::Mailbox,
     ) -> Arc<Cell<P>> {
         if const { P::SUPERVISES.is_some() }
-            && let Some(supervision) = P::SUPERVISES
-            && supervision.is_of_a_pool()
+            && let Some(supervises) = P::SUPERVISES
         {
-            let capacity = mailbox.capacity();
-            let supervision = Supervision {
-                capacity,
-                ..*supervision
-            };
-            return Cell::supervising(system, name, P::MAILBOX, Some(&supervision));
+            let own = if P::IS_POOL { P::MAILBOX } else { mailbox };
+            let cell = Cell::childless(system, name, own);
+            supervises.attach(Arc::<Cell<P>>::clone(&cell), mailbox.capacity());
+            return cell;
         }
-        Cell::supervising(system, name, mailbox, P::SUPERVISES)
+        Cell::childless(system, name, mailbox)
     }
 
-    /// Like [`new`](Cell::new), but with other options of a supervisor than its enum has.
-    pub fn supervising(
+    /// Like [`new`](Cell::new), but the actor has no children, even if its enum is that of a supervisor.
+    pub fn childless(
         system: Arc<SystemInner>,
         name: Option<Arc<str>>,
         mailbox: crate::protocol::Mailbox,
-        supervision: Option<&Supervision>,
     ) -> Arc<Cell<P>> {
         declared_errors::register::<P>();
         let cell = Arc::new(Cell {
@@ -131,14 +125,6 @@ impl<P: Protocol> Cell<P> {
         cell.at_start();
         if let Thread::Dedicated = P::THREAD {
             cell.set_dedicated();
-        }
-        if const { P::SUPERVISES.is_some() }
-            && let Some(supervision) = supervision
-        {
-            let supervisor: Weak<dyn AnyActor> = Arc::<Cell<P>>::downgrade(&cell);
-            let child_table = ChildTable::new(supervision, &cell.system, supervisor);
-            // The cell is new, so there is none yet.
-            let _ = cell.rare().child_table.set(child_table);
         }
         cell
     }
@@ -155,7 +141,7 @@ impl<P: Protocol> Cell<P> {
             system.check_message_size(TypeId::of::<P>(), P::NAME, bytes, dedicated);
         }
         declared_errors::register::<P>();
-        let cell = Arc::new_cyclic(|cell: &Weak<Cell<P>>| {
+        let cell = Arc::new_cyclic(|cell: &std::sync::Weak<Cell<P>>| {
             let mut core = Core::new(system, None, Self::PROFILE, P::MAILBOX.overflow());
             core.demand = Some(Box::new(on_demand::demand::Demand::new(
                 cell.clone(),

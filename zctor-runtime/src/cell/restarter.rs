@@ -1,7 +1,7 @@
 //! [`Restarter`]: what gives a paused task its next state.
 //!
 //! The task of an actor runs one *incarnation* after another: a state with its message loop. Between two of them it is
-//! paused, and keeps its mailbox. A supervised child gets the next one from its supervisor (`supervised/parent_link.rs`),
+//! paused, and keeps its mailbox. A supervised child gets the next one from its supervisor (`supervised/family.rs`),
 //! and an actor that is started on demand from its next message (`on_demand/demand.rs`). Any other actor has no
 //! restarter, and ends with its first incarnation.
 
@@ -41,7 +41,7 @@ impl Core {
         if let Some(demand) = self.demand() {
             return Some(demand);
         }
-        Some(self.parent_link()?)
+        Some(self.supervised_by()?)
     }
 
     /// Returns the number of the current incarnation, from 1.

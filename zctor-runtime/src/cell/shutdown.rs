@@ -18,8 +18,8 @@ use crate::util::lock::lock;
 impl Core {
     /// Returns the supervisor of the actor, or the actor that has called `spawn_child`.
     pub(crate) fn parent(&self) -> Option<Arc<dyn AnyActor>> {
-        match self.parent_link() {
-            Some(link) => link.supervisor.upgrade(),
+        match self.supervised_by() {
+            Some(link) => link.supervisor().upgrade(),
             None if self.has_flag(SPAWNED_CHILD) => self.system.registry.find(self.spawner?),
             None => None,
         }
@@ -27,11 +27,10 @@ impl Core {
 
     /// Returns false for a pool, which stops like a plain actor.
     pub(crate) fn is_supervisor(&self) -> bool {
-        let table = self.child_table();
-        table.is_some_and(|it| !it.supervision().is_of_a_pool())
+        self.supervised().is_some_and(|it| !it.is_of_a_pool())
     }
 
-    pub(crate) fn is_root_of_tree(&self) -> bool {
+    pub fn is_root_of_tree(&self) -> bool {
         self.is_root() && self.is_supervisor()
     }
 
@@ -73,7 +72,7 @@ impl Core {
         } else if let Some(keys) = self.key_set() {
             origin = (keys.birth, keys.spawner);
         }
-        let supervisor = self.parent_link().and_then(|it| it.supervisor.upgrade());
+        let supervisor = self.supervisor();
         let bond = match (supervisor, origin.1) {
             (Some(it), _) if it.is_supervisor() => Bond::SupervisedBy(it.id.get()),
             (Some(pool), _) => Bond::StoppedBy(pool.id.get()),
@@ -99,9 +98,9 @@ impl Core {
     /// Returns true for a `brutal` child, and for all below it.
     fn is_stopped_by_kill(&self) -> bool {
         let is_brutal = |child: &Core, parent: &Core| {
-            let limit = match (child.parent_link(), parent.child_table()) {
-                (Some(link), Some(table)) => table.record(link.key, |it| it.spec.patience()),
-                _ => lock(&parent.links().children).limit_of(child.id),
+            let limit = match child.supervised_by() {
+                Some(link) => link.patience(),
+                None => lock(&parent.links().children).limit_of(child.id),
             };
             limit == Some(Patience::Brutal)
         };
@@ -134,7 +133,7 @@ impl Core {
 
     /// Returns true for a child of a tree that the shutdown stops, and that has time to wait.
     fn is_in_ordered_tree(&self) -> bool {
-        let supervisor = |child: &Core| child.parent_link()?.supervisor.upgrade();
+        let supervisor = |child: &Core| child.supervisor();
         let mut above = std::iter::successors(supervisor(self), |it| supervisor(it));
         let top = above.find(|it| !it.is_supervisor() || it.has_stop_limit() || it.is_root());
         !self.system.shutdown.has_reached(Step::TreesAreFree)
@@ -243,7 +242,7 @@ impl dyn AnyActor + '_ {
 
     /// Stops the actor, or lets its supervisor stop it.
     pub(crate) fn take_turn(&self) {
-        match self.parent_link().filter(|link| link.is_supervised()) {
+        match self.supervised_by().filter(|link| link.is_supervised()) {
             Some(link) => {
                 self.set_flags(HAS_TURN);
                 link.wake_supervisor();

@@ -18,7 +18,7 @@ impl Core {
     }
 
     /// Returns true if the actor was reserved. The caller then starts its task, or ends it.
-    pub(crate) fn claim(&self) -> bool {
+    pub fn claim(&self) -> bool {
         self.has_flag(RESERVED) && self.flags.fetch_and(!RESERVED, AcqRel) & RESERVED != 0
     }
 
@@ -46,10 +46,10 @@ impl Core {
             return Some(ExitReason::ShutdownFor(Box::new(why)));
         }
         if let None | Some(ExitReason::Shutdown) = reason
-            && let Some(link) = self.parent_link()
-            && let Some(supervisor) = link.dropped_supervisor.get()
+            && let Some(link) = self.supervised_by()
+            && let Some(supervisor) = link.dropped_supervisor()
         {
-            let supervisor = (**supervisor).clone();
+            let supervisor = supervisor.clone();
             let why = ShutdownReason::LastHandleDropped { supervisor };
             return Some(ExitReason::ShutdownFor(Box::new(why)));
         }
@@ -74,13 +74,13 @@ impl Core {
     #[inline]
     pub(crate) fn has_had_children(&self) -> bool {
         let spawned = |links: &Links| lock(&links.children).was_used();
-        self.child_table().is_some() || self.links_if_any().is_some_and(spawned)
+        self.supervised().is_some() || self.links_if_any().is_some_and(spawned)
     }
 
     /// Ends the children of a supervisor without waiting for them.
     pub(crate) fn abandon_children(&self) {
-        if let Some(table) = self.child_table() {
-            table.abandon();
+        if let Some(children) = self.supervised() {
+            children.end_stop(false);
         }
     }
 
@@ -89,10 +89,8 @@ impl Core {
     pub(crate) fn finish(&self, reason: ExitReason) {
         self.measure(ActorMeter::ended);
         self.note_exit(&reason);
-        // While the name is still taken, so that the start of a successor comes after this. A root
-        // that is not in the registry was refused, or has been here before.
-        if self.is_root() && self.system.registry.find(self.id).is_some() {
-            self.root_exited(&reason);
+        if let Some(children) = self.supervised() {
+            children.exited(self, &reason);
         }
         // A shutdown that finds the registry empty still waits until this actor's handles and watchers see its end.
         self.system.ending.fetch_add(1, AcqRel);
@@ -102,7 +100,7 @@ impl Core {
         self.record_end(&reason);
 
         // The supervisor is told first: a command that follows on the end finds it done.
-        if let Some(link) = self.parent_link() {
+        if let Some(link) = self.supervised_by() {
             link.report_end(&reason, !self.is_final());
         }
         #[cfg(feature = "extend")]
@@ -119,7 +117,7 @@ impl Core {
         {
             self.announce(Scope::Actor, &exit);
         }
-        if let Some(link) = self.parent_link() {
+        if let Some(link) = self.supervised_by() {
             link.wake_supervisor();
         }
         drop(ending);
@@ -135,13 +133,13 @@ impl Core {
 
 impl dyn AnyActor {
     /// Registers the actor, and starts its own thread if it has one.
-    pub(crate) fn register(self: &Arc<Self>) -> Result<(), NotRegistered> {
+    pub fn register(self: &Arc<Self>) -> Result<(), NotRegistered> {
         let core = self.core();
         core.system.registry.add(Arc::clone(self))?;
         core.start_thread()?;
         core.measure(ActorMeter::spawned);
-        if core.is_root() {
-            core.root_registered();
+        if let Some(children) = core.supervised() {
+            children.registered(core);
         }
         Ok(())
     }
@@ -149,7 +147,7 @@ impl dyn AnyActor {
 
 impl dyn AnyActor + '_ {
     /// Ends the actor if it is still reserved.
-    pub(crate) fn end_if_reserved(&self, reason: ExitReason) {
+    pub fn end_if_reserved(&self, reason: ExitReason) {
         if self.claim() {
             self.end_unstarted(reason);
         }

@@ -117,10 +117,8 @@ impl dyn AnyActor + '_ {
 
     /// Returns true for a relay that only waits for a node to start its target on.
     fn is_relay_without_need(&self) -> bool {
-        let link = self.parent_link();
-        link.is_some_and(|it| it.is_relay.load(Relaxed))
-            && self.place() == Place::State
-            && self.queued() == 0
+        let link = self.supervised_by();
+        link.is_some_and(|it| it.is_relay()) && self.place() == Place::State && self.queued() == 0
     }
 
     fn has_work(&self) -> bool {

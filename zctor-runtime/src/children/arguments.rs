@@ -51,7 +51,8 @@ impl Arguments {
 
     /// Returns the arguments for one start, None if they are used up. A clone that panics leaves
     /// them for the next try.
-    pub(crate) fn give(&mut self) -> Option<Arguments> {
+    #[doc(hidden)]
+    pub fn give(&mut self) -> Option<Arguments> {
         let value = self.value.as_ref()?;
         let next = self.clone.and_then(|clone| clone(value));
         Some(Arguments {
@@ -61,7 +62,8 @@ impl Arguments {
     }
 
     /// Returns the value, to be given back to the caller.
-    pub(crate) fn into_any(self) -> Option<Value> {
+    #[doc(hidden)]
+    pub fn into_any(self) -> Option<Value> {
         self.value.map(Contained::into_inner)
     }
 

@@ -1,6 +1,7 @@
 //! Children that are not started yet, whatever their protocol. Their states are made and taken in
 //! `actor/spawning/child.rs`.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use crate::children::arguments::Arguments;
@@ -17,40 +18,49 @@ use crate::util::catch_panic::Contained;
     reason = "it is passed from macro to runtime"
 )]
 pub struct AnyChild {
-    pub(crate) settings: ChildSettings,
-    pub(crate) states: States,
+    #[doc(hidden)]
+    pub settings: ChildSettings,
+    #[doc(hidden)]
+    pub states: States,
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct ChildSettings {
-    pub(crate) name: Option<Arc<str>>,
+#[allow(missing_debug_implementations)]
+pub struct ChildSettings {
+    pub name: Option<Arc<str>>,
     /// The capacity of its mailbox, unless its enum or its supervisor decides that.
-    pub(crate) capacity: Option<usize>,
-    pub(crate) limit: Option<Patience>,
-    pub(crate) restart: Option<Restart>,
-    pub(crate) significant: bool,
-    pub(crate) ends_with_last_handle: bool,
-    pub(crate) stops_concurrently: bool,
+    pub capacity: Option<usize>,
+    pub limit: Option<Patience>,
+    pub restart: Option<Restart>,
+    pub significant: bool,
+    pub ends_with_last_handle: bool,
+    pub stops_concurrently: bool,
     /// The delay of its restarts, in place of its supervisor's.
-    pub(crate) backoff: Option<Arc<Backoff>>,
+    pub backoff: Option<Arc<Backoff>>,
     /// Its factory has left it out.
-    pub(crate) is_ignored: bool,
+    pub is_ignored: bool,
 }
 
 /// A state, as the function that begins an incarnation of an actor with it. It returns None for
 /// an actor of another protocol.
-pub(crate) type State =
-    Contained<Box<dyn FnOnce(&Arc<dyn AnyActor>) -> Option<MessageLoop> + Send>>;
+pub type State = Contained<Box<dyn FnOnce(&Arc<dyn AnyActor>) -> Option<MessageLoop> + Send>>;
 
-pub(crate) enum States {
+#[allow(missing_debug_implementations)]
+pub enum States {
     /// One state, until it is taken.
     One(Option<State>),
     /// A state for each start.
     Many(Contained<Box<dyn FnMut() -> State + Send>>),
 }
 
+/// The declaration of a supervisor. Its code is linked only into programs whose protocols name one.
+pub trait Supervises: Any + Send + Sync {
+    /// Gives a new actor its children. `capacity` is that of the mailbox which its spawn asks for.
+    fn attach(&self, actor: Arc<dyn AnyActor>, capacity: Option<usize>);
+}
+
 /// The factories in the state of a supervisor. It is a trait, so that the engine is compiled once.
-pub(crate) trait Factories {
+pub trait Factories {
     /// Calls the factory of the declaration with this name.
     fn child(&mut self, name: &'static str, index: usize, given: Option<Arguments>) -> AnyChild;
 }

@@ -4,10 +4,11 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::exit::ExitKind;
+use crate::system::shutdown::error::DEFAULT_STOP_LIMIT;
 
 /// The rule for which children a supervisor restarts when one of them exits.
 ///
-/// Set it with `#[supervisor(strategy = rest_for_one)]`, as in the example of [`Tree`](crate::Tree).
+/// Set it with `#[supervisor(strategy = rest_for_one)]`, as in the example of `Tree`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Strategy {
     /// Restarts only the child that exited.
@@ -30,7 +31,7 @@ impl fmt::Display for Strategy {
 
 /// The restart type of a child, which says after which exits it is restarted.
 ///
-/// Set it with `#[child(restart = transient)]`, as in the example of [`Tree`](crate::Tree).
+/// Set it with `#[child(restart = transient)]`, as in the example of `Tree`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Restart {
     /// The child is restarted after any exit.
@@ -43,7 +44,8 @@ pub enum Restart {
 
 impl Restart {
     /// Returns true if a child that has ended in this way is restarted.
-    pub(crate) fn is_after(self, kind: ExitKind) -> bool {
+    #[doc(hidden)]
+    pub fn is_after(self, kind: ExitKind) -> bool {
         match self {
             Restart::Permanent => true,
             Restart::Transient => matches!(kind, ExitKind::Error | ExitKind::Killed),
@@ -74,6 +76,9 @@ pub enum Patience {
     /// The child has no timeout, and is not killed.
     Infinity,
 }
+
+/// The time that a worker may take to stop, unless it has another limit.
+pub const LIMIT: Patience = Patience::Within(DEFAULT_STOP_LIMIT);
 
 impl From<Duration> for Patience {
     fn from(limit: Duration) -> Patience {

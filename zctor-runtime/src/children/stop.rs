@@ -12,9 +12,8 @@ use std::time::Duration;
 use zctor_executor::Executor;
 use zctor_executor::deadline::Deadline;
 
+use crate::children::options::LIMIT;
 use crate::children::options::Patience;
-use crate::children::spec::LIMIT;
-use crate::children::wait_node::plan_key;
 use crate::deadlock::Waiter;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
@@ -32,22 +31,23 @@ const LOOK: Duration = Duration::from_secs(1);
 const FOR_A_JOB: Patience = Patience::Within(Duration::from_secs(60));
 
 /// The [setting](Entry::setting) of a child that is not declared in the enum of a supervisor.
-pub(crate) const ON_THE_CHILD: &str = "`.shutdown(…)` on the `Child`";
+pub const ON_THE_CHILD: &str = "`.shutdown(…)` on the `Child`";
 
 /// A child that is to be stopped.
-pub(crate) struct Entry {
-    pub(crate) child: Arc<dyn AnyActor>,
-    pub(crate) limit: Patience,
+#[allow(missing_debug_implementations)]
+pub struct Entry {
+    pub child: Arc<dyn AnyActor>,
+    pub limit: Patience,
     /// The setting that would raise `limit`, if the program has left that at its default.
-    pub(crate) setting: Option<&'static str>,
-    pub(crate) is_worker: bool,
+    pub setting: Option<&'static str>,
+    pub is_worker: bool,
     /// The child keeps its mail for its next incarnation.
-    pub(crate) keep: bool,
+    pub keep: bool,
     /// The entry counts as a handle, so the child lives without others.
-    pub(crate) is_holder: bool,
+    pub is_holder: bool,
     /// The child was spawned with `stops_concurrently`. Supervised children have
-    /// [`ChildRules::kind`](crate::children::spec::ChildRules::kind) for that.
-    pub(crate) concurrent: bool,
+    /// the `kind` of their rules for that.
+    pub concurrent: bool,
 }
 
 impl Drop for Entry {
@@ -59,7 +59,8 @@ impl Drop for Entry {
 }
 
 /// The next child in the order of a stop.
-pub(crate) enum Next {
+#[allow(missing_debug_implementations)]
+pub enum NextChild {
     /// A child that is stopped when those before it have ended.
     Afterwards(Entry),
     /// A child that is stopped at once with the one before it.
@@ -67,9 +68,10 @@ pub(crate) enum Next {
 }
 
 /// The stop of several children.
-pub(crate) struct StopChildren {
+#[allow(missing_debug_implementations)]
+pub struct StopChildren {
     /// The children that are not told to stop yet.
-    order: Peekable<Box<dyn Iterator<Item = Next> + Send>>,
+    order: Peekable<Box<dyn Iterator<Item = NextChild> + Send>>,
     /// The children that were told to stop, and are waited for.
     stopping: Vec<Stopping>,
     /// The time at which the first child is killed or given up.
@@ -97,8 +99,8 @@ struct Stopping {
 }
 
 impl StopChildren {
-    pub(crate) fn new(
-        order: Box<dyn Iterator<Item = Next> + Send>,
+    pub fn new(
+        order: Box<dyn Iterator<Item = NextChild> + Send>,
         system: &SystemInner,
         is_hurried: bool,
     ) -> StopChildren {
@@ -117,7 +119,7 @@ impl StopChildren {
     }
 
     /// Tells one child to stop now, so that the child ends even if this stop is never polled.
-    pub(crate) fn begin_one(entry: Entry, system: &SystemInner) -> StopChildren {
+    pub fn begin_one(entry: Entry, system: &SystemInner) -> StopChildren {
         let mut children = StopChildren::new(Box::new(std::iter::empty()), system, false);
         children.stop(entry);
         children
@@ -125,15 +127,15 @@ impl StopChildren {
 
     /// Returns some of the children that are stopping and may wait in a handler. The first is the
     /// one whose end is waited for. A supervisor is replaced by the child that it stops.
-    pub(crate) fn waiters(&self) -> Vec<Arc<dyn Waiter>> {
+    pub fn waiters(&self) -> Vec<Arc<dyn Waiter>> {
         let mut waiters = Vec::new();
         for stopping in self.stopping.iter().rev().take(FEW) {
             let mut child = Arc::clone(&stopping.entry.child);
-            while let Some(below) = stopped_child(&*child) {
+            while let Some(below) = child.supervised().and_then(|it| it.stopping_child()) {
                 child = below;
             }
             // A handler that waits may delay the end of a supervised child.
-            if child.parent_link().is_some() && child.has_waited() && !child.is_settled() {
+            if child.supervised_by().is_some() && child.has_waited() && !child.is_settled() {
                 waiters.push(child as Arc<dyn Waiter>);
             }
         }
@@ -154,18 +156,18 @@ impl StopChildren {
     }
 
     /// Ready when all children have stopped.
-    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         loop {
             let is_free = self.brutal || self.stopping.is_empty();
-            let waits = |next: &Next| matches!(next, Next::Afterwards(it) if !it.keep && it.child.waits_for_turn());
+            let waits = |next: &NextChild| matches!(next, NextChild::Afterwards(it) if !it.keep && it.child.waits_for_turn());
             self.is_held =
                 self.stopping.is_empty() && !self.brutal && self.order.peek().is_some_and(waits);
             if self.is_held {
                 // The shutdown wakes the supervisor.
                 return Poll::Pending;
             }
-            let is_due = |next: &Next| is_free || matches!(next, Next::Together(_));
-            if let Some(Next::Afterwards(entry) | Next::Together(entry)) =
+            let is_due = |next: &NextChild| is_free || matches!(next, NextChild::Together(_));
+            if let Some(NextChild::Afterwards(entry) | NextChild::Together(entry)) =
                 self.order.next_if(is_due)
             {
                 self.stop(entry);
@@ -287,14 +289,6 @@ impl StopChildren {
             self.deadline = Deadline::new(Arc::clone(&self.executor), limit);
         }
     }
-}
-
-/// Returns the supervised child for whose end a stopping supervisor waits.
-fn stopped_child(supervisor: &dyn AnyActor) -> Option<Arc<dyn AnyActor>> {
-    let table = supervisor.child_table()?;
-    let child = lock(&table.last_stopped).as_ref()?.upgrade()?;
-    let is_stopping = child.core().is_stopped_by(plan_key(&table.supervisor));
-    is_stopping.then_some(child)
 }
 
 /// Returns the spawned child for whose exit a stopping actor waits.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::children::options::Patience;
-use crate::children::spec::{LIMIT, Supervision};
+use crate::children::factory::Supervises;
+use crate::children::options::{LIMIT, Patience};
 
 /// A stop time. None is unlimited.
 #[doc(hidden)]
@@ -60,7 +60,7 @@ impl StopTime {
 /// constants of their protocol.
 #[doc(hidden)]
 pub const fn stop_time(
-    supervises: Option<&'static Supervision>,
+    supervises: Option<&'static dyn Supervises>,
     needs: StopTime,
     given: Option<Patience>,
     count: usize,
@@ -87,11 +87,8 @@ pub const fn dynamic_stop_time(given: Option<Patience>) -> StopTime {
 /// Returns true if messages can be sent to an actor with these message variants. Those that a pool
 /// gets are for its workers.
 #[doc(hidden)]
-pub const fn gets_messages<V>(variants: &[V], supervises: Option<&'static Supervision>) -> bool {
-    match supervises {
-        Some(supervision) if supervision.is_of_a_pool() => true,
-        _ => !variants.is_empty(),
-    }
+pub const fn gets_messages<V>(variants: &[V], is_pool: bool) -> bool {
+    is_pool || !variants.is_empty()
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use crate::util::ordered_map::OrderedMap;
 /// reported by [`AskError::Deadlock`](crate::AskError::Deadlock),
 /// [`TellError::cycle`](crate::TellError::cycle),
 /// [`StartError::Deadlock`](crate::StartError::Deadlock) and
-/// [`ChildError::Deadlock`](crate::ChildError::Deadlock).
+/// `ChildError::Deadlock`.
 ///
 /// ```
 /// use zctor::prelude::*;

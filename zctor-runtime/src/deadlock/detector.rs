@@ -35,7 +35,7 @@ pub(crate) fn examine(actor: Arc<dyn Waiter>) {
 
 /// Searches for a cycle from `start`, or from an actor that is being stopped and that `start`
 /// waits for. Returns true if it has found one.
-pub(crate) fn search(start: Arc<dyn Waiter>) -> bool {
+pub fn search(start: Arc<dyn Waiter>) -> bool {
     let mut stopping = Vec::new();
     suspect(start, &mut stopping)
         || stopping

@@ -62,7 +62,7 @@
 pub(crate) mod cycle;
 pub(crate) mod detector;
 mod grace;
-pub(crate) mod tracker;
+pub mod tracker;
 
 use std::borrow::Borrow;
 use std::sync::Arc;
@@ -181,7 +181,7 @@ const BY_STATE: u64 = 1 << 63;
 impl Wait {
     /// Returns a wait by state. It has the same number as long as that state lasts, and no other
     /// wait of the actor has it.
-    pub(crate) fn by_state(number: u64, target: Arc<dyn Waiter>, what: Awaited) -> Wait {
+    pub fn by_state(number: u64, target: Arc<dyn Waiter>, what: Awaited) -> Wait {
         Wait {
             id: BY_STATE | number,
             target,

@@ -112,12 +112,12 @@ fn new_id() -> u64 {
 
 /// The recorded wait of one future, which removes it when it is dropped.
 #[derive(Debug, Default)]
-pub(crate) struct Note(u64);
+pub struct Note(u64);
 
 impl Note {
     /// Records that the future stays pending, if an actor polls it in a handler.
     #[inline]
-    pub(crate) fn pending(
+    pub fn pending(
         &mut self,
         cx: &Context<'_>,
         target: &dyn Fn() -> Arc<dyn Waiter>,
@@ -172,7 +172,7 @@ impl Note {
 
     /// Removes the record: the future is ready, or waits for something else.
     #[inline]
-    pub(crate) fn clear(&mut self) {
+    pub fn clear(&mut self) {
         if self.0 != 0 {
             let id = std::mem::take(&mut self.0);
             if has_records() {
@@ -183,7 +183,7 @@ impl Note {
 
     /// Takes the deadlock that this wait is part of, if one was found.
     #[inline]
-    pub(crate) fn verdict(&self) -> Option<WaitCycle> {
+    pub fn verdict(&self) -> Option<WaitCycle> {
         if self.0 == 0 || !has_records() {
             return None;
         }
@@ -337,7 +337,7 @@ pub(crate) fn spawner_in(system: usize) -> Option<ActorId> {
 }
 
 /// Calls `make`, and counts what it spawns in `system` as spawned by `spawner`.
-pub(crate) fn spawn_for<T>(system: usize, spawner: ActorId, make: impl FnOnce() -> T) -> T {
+pub fn spawn_for<T>(system: usize, spawner: ActorId, make: impl FnOnce() -> T) -> T {
     let outer = SPAWNS_FOR.replace(Some((system, spawner)));
     let _restore = scopeguard::guard(outer, |it| SPAWNS_FOR.set(it));
     make()

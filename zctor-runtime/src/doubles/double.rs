@@ -15,7 +15,7 @@ use crate::actor::message_loop::boxed;
 use crate::actor::spawning::child::Child;
 use crate::actor::spawning::launch::spawn;
 use crate::doubles::script::{Script, Scripts};
-use crate::doubles::waitable::{LIMIT, TimedWait, Waitable, block_on_check};
+use crate::doubles::waitable::{TimedWait, WAIT_LIMIT, Waitable, block_on_check};
 use crate::messaging::handle::Handle;
 use crate::protocol::{Kind, Protocol};
 use crate::system::System;
@@ -127,7 +127,7 @@ impl<P: Protocol> Double<P> {
     #[doc(hidden)]
     pub fn verify(&self) -> Verify {
         let executor = in_real_time(&self.handle.cell().system.executor);
-        Verify(TimedWait::new(&self.scripts, LIMIT, executor))
+        Verify(TimedWait::new(&self.scripts, WAIT_LIMIT, executor))
     }
 }
 
@@ -139,7 +139,7 @@ impl<P: Protocol> Drop for Double<P> {
             return;
         }
         let executor = in_real_time(&self.handle.cell().system.executor);
-        let mut limit = Deadline::after(&executor, LIMIT);
+        let mut limit = Deadline::after(&executor, WAIT_LIMIT);
         let mut stopped = self.handle.stopped();
         let end = poll_fn(|cx| match Pin::new(&mut stopped).poll(cx) {
             Poll::Ready(_) => Poll::Ready(()),

@@ -13,7 +13,7 @@ use crate::util::lock::lock;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// How long probes and doubles wait by default.
-pub const LIMIT: Duration = Duration::from_secs(3);
+pub const WAIT_LIMIT: Duration = Duration::from_secs(3);
 
 /// A value behind a lock. Tasks can wait until it has changed.
 #[allow(missing_debug_implementations)]

@@ -29,7 +29,8 @@ pub fn split_at_crash(text: &str) -> (&str, Option<&str>) {
 }
 
 /// Displays a value without the message of a crash, unless the operator reads it.
-pub(crate) struct Brief<T>(pub(crate) T);
+#[allow(missing_debug_implementations)]
+pub struct Brief<T>(pub T);
 
 impl<T: fmt::Display> fmt::Display for Brief<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -64,7 +64,7 @@ pub enum Place {
     Stop,
     /// The start of the actor's dedicated thread.
     Thread,
-    /// The future of a [`Task`](crate::Task).
+    /// The future of a `Task`.
     Task,
 }
 
@@ -105,7 +105,7 @@ const NO_TOKIO: &str = "; a simulation has none, as its time is virtual: use \
      `ctx.system().sleep(…)`, and doubles for what talks to the network";
 
 impl Cause {
-    pub(crate) fn panic(payload: Payload) -> Cause {
+    pub fn panic(payload: Payload) -> Cause {
         let (payload, site) = take_site(payload);
         Cause::Panic(Cause::take_text(payload), site.map(Arc::new))
     }
@@ -199,7 +199,8 @@ pub(crate) fn attach_site(payload: Payload) -> Payload {
 }
 
 impl Crash {
-    pub(crate) fn new(actor: ActorLabel, place: Place, cause: Cause) -> Crash {
+    #[doc(hidden)]
+    pub fn new(actor: ActorLabel, place: Place, cause: Cause) -> Crash {
         Crash(Arc::new(Report {
             actor,
             place,
@@ -280,7 +281,7 @@ impl Crash {
     }
 
     /// Returns the source location of the panic, as `file:line:column`. Returns `None` for a
-    /// returned error, and without [`capture_backtraces`](crate::System::capture_backtraces).
+    /// returned error, and without `capture_backtraces`.
     #[must_use]
     pub fn location(&self) -> Option<&str> {
         Some(&self.site()?.location)

@@ -92,7 +92,8 @@ impl Departure {
 
 impl ExitReason {
     /// Returns the reason of a child for which a factory has returned `Child::ignore`.
-    pub(crate) fn left_out() -> ExitReason {
+    #[doc(hidden)]
+    pub fn left_out() -> ExitReason {
         let why = ShutdownReason::Said("its factory has left it out".into());
         ExitReason::ShutdownFor(Box::new(why))
     }
@@ -118,7 +119,8 @@ impl ExitReason {
 
     /// Returns the `source()` of an error that holds this reason: the panic or the error of a crash,
     /// nothing for a normal exit, and otherwise the reason itself.
-    pub(crate) fn as_source(&self) -> Option<&(dyn Error + 'static)> {
+    #[doc(hidden)]
+    pub fn as_source(&self) -> Option<&(dyn Error + 'static)> {
         match self {
             ExitReason::Normal => None,
             ExitReason::Crashed(crash) => Some(crash.as_source()),

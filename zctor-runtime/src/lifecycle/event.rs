@@ -126,7 +126,7 @@ pub enum EventKind {
         change: CircuitChange,
     },
     /// The actor was too slow for a topic that it had subscribed to with
-    /// [`Slow::Unsubscribe`](crate::Slow::Unsubscribe): its mailbox was full,
+    /// `Slow::Unsubscribe`: its mailbox was full,
     /// and it is not subscribed any more.
     #[non_exhaustive]
     Unsubscribed {

@@ -76,7 +76,8 @@ impl EventKinds {
 
     /// Returns the sets that the end of an actor or of an incarnation is in by its reason.
     #[inline]
-    pub(crate) fn of_reason(reason: &ExitReason) -> EventKinds {
+    #[doc(hidden)]
+    pub fn of_reason(reason: &ExitReason) -> EventKinds {
         match reason {
             ExitReason::Killed | ExitReason::Linked(_) | ExitReason::NodeLeft(_) => {
                 EventKinds::KILLS
@@ -87,7 +88,8 @@ impl EventKinds {
     }
 
     /// Returns the sets of a `ChildExited`.
-    pub(crate) fn of_child_exit(reason: &ExitReason) -> EventKinds {
+    #[doc(hidden)]
+    pub fn of_child_exit(reason: &ExitReason) -> EventKinds {
         match reason.is_orderly() && !gave_up(reason) {
             true => EventKinds::STOPS,
             false => EventKinds::STOPS | EventKinds::RESTARTS,
@@ -95,7 +97,8 @@ impl EventKinds {
     }
 
     /// Returns the sets of a `ChildStarted`.
-    pub(crate) fn of_child_start(restarts: u64) -> EventKinds {
+    #[doc(hidden)]
+    pub fn of_child_start(restarts: u64) -> EventKinds {
         match restarts {
             0 => EventKinds::STARTS,
             _ => EventKinds::STARTS | EventKinds::RESTARTS,

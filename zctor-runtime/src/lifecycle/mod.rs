@@ -8,6 +8,7 @@ pub(crate) mod event;
 pub(crate) mod event_kinds;
 pub(crate) mod event_log;
 pub(crate) mod event_queue;
+pub mod made;
 pub(crate) mod signals;
 pub(crate) mod state;
 pub(crate) mod stats;

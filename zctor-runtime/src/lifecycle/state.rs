@@ -118,7 +118,7 @@ impl Stage {
     }
 
     /// Returns the reason of the end, if the actor has ended.
-    pub(crate) fn ended(&self) -> Option<ExitReason> {
+    pub fn ended(&self) -> Option<ExitReason> {
         lock(&self.0).ended().cloned()
     }
 

@@ -41,8 +41,7 @@ use std::time::Duration;
 #[doc(alias = "ActorStats")]
 #[derive(Clone, Copy, Debug)]
 pub struct Stats {
-    #[doc(hidden)]
-    pub queued: u64,
+    pub(crate) queued: u64,
     pub(crate) handled: u64,
     pub(crate) failed: u64,
     pub(crate) dropped: u64,
@@ -70,7 +69,8 @@ impl fmt::Display for Stats {
 }
 
 impl Stats {
-    pub(crate) const NONE: Stats = Stats {
+    #[doc(hidden)]
+    pub const NONE: Stats = Stats {
         queued: 0,
         handled: 0,
         failed: 0,
@@ -80,8 +80,15 @@ impl Stats {
         age: Duration::ZERO,
     };
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_age(self, age: Duration) -> Stats {
+        Stats { age, ..self }
+    }
+
     /// Adds the counts of another actor, and takes the greater age.
-    pub(crate) fn add(&mut self, other: &Stats) {
+    #[doc(hidden)]
+    pub fn add(&mut self, other: &Stats) {
         self.queued += other.queued;
         self.handled += other.handled;
         self.failed += other.failed;
@@ -93,7 +100,8 @@ impl Stats {
 
     /// Adds the last counts of an actor that has exited. The senders that still wait for its permits are about to be
     /// refused.
-    pub(crate) fn add_exited(&mut self, other: &Stats) {
+    #[doc(hidden)]
+    pub fn add_exited(&mut self, other: &Stats) {
         self.add(&Stats {
             queued: 0,
             returned: other.returned + other.queued,

@@ -38,9 +38,7 @@ use crate::mailbox::taken::Taken;
 pub struct Mailbox<T, Q> {
     /// `None` in an unbounded mailbox. In a box, so that an actor without a bound
     /// stays small.
-    #[doc(hidden)]
     pub room: Option<Box<SendWaiters>>,
-    #[doc(hidden)]
     pub state: MailboxState,
     /// Takes only messages that `state` has counted in.
     pub(crate) queue: Q,
@@ -174,7 +172,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Closes the mailbox: queued messages stay, new ones are refused.
-    #[doc(hidden)]
     pub fn close(&self) {
         if self.state.close()
             && let Some(room) = &self.room
@@ -183,7 +180,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
-    #[doc(hidden)]
     pub fn is_closed(&self) -> bool {
         self.state.is_closed()
     }
@@ -205,7 +201,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Like [`len`](Mailbox::len), but counts the message that is being handled as well.
-    #[doc(hidden)]
     pub fn load(&self) -> usize {
         match &self.room {
             // The length of an unbounded mailbox already includes the message that is being handled.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::failure::NO_HANDLER;
 
-/// The reason why a [`Route`](crate::extend::Route) has not delivered a message or its reply.
+/// The reason why a `Route` has not delivered a message or its reply.
 ///
 /// The caller of an ask gets the [`AskError`](crate::AskError) of the same name, unless the
 /// variant names another.
@@ -19,7 +19,7 @@ pub enum RouteError {
     /// whether the message or its reply has failed reports this too.
     Encoding(String),
     /// Earlier tells were lost. The runtime returns this to the next tell after
-    /// [`record_lost`](crate::extend::remote::Actor::record_lost).
+    /// `record_lost`.
     Lost {
         /// The number of lost tells.
         count: u64,

@@ -73,7 +73,7 @@ const ONE_EXTRA: u64 = 1 << EXTRA_BITS;
 const EXTRA: u64 = ORDINARY << EXTRA_BITS;
 
 /// The largest capacity.
-pub(crate) const MOST: usize = ORDINARY as usize;
+pub const MOST: usize = ORDINARY as usize;
 
 #[derive(Debug)]
 pub struct MailboxState(AtomicU64);
@@ -274,7 +274,7 @@ impl MailboxState {
         word & BUSY == 0 && number(word & ORDINARY) >= capacity
     }
 
-    pub(crate) fn reopen(&self) {
+    pub fn reopen(&self) {
         if self.is_closed() {
             self.0.fetch_and(!CLOSED, SeqCst);
         }

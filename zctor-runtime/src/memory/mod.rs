@@ -1,22 +1,8 @@
-//! Reused memory: arenas for a message or a request (feature `arena`), and object pools.
-//!
-//! It uses only `util`. Begin with `arena` and `object_pool`.
+//! Arenas: memory for the time of a message or a request. Begin with `arena`.
 
-// First, so that rustdoc begins with the constructors of `Pool`.
-pub(crate) mod pool_builder;
-
-#[cfg(feature = "arena")]
 pub mod arena;
-#[cfg(feature = "arena")]
 pub(crate) mod arena_columns;
-#[cfg(feature = "arena")]
 pub(crate) mod arena_handle;
-#[cfg(feature = "arena")]
 pub(crate) mod arena_store;
-#[cfg(feature = "arena")]
 pub(crate) mod message_arena;
-pub(crate) mod object_pool;
-pub(crate) mod pool_stats;
-pub(crate) mod pool_store;
-#[cfg(feature = "arena")]
 pub(crate) mod request_arena;

@@ -18,7 +18,7 @@ use crate::memory::message_arena::LIMIT;
 /// while that data is in use.
 ///
 /// An arena has one owner at a time. After a [`reset`](Arena::reset) its memory serves the next
-/// request. A [`Pool`](crate::Pool) can do that reset, on whichever thread drops the arena.
+/// request. A `Pool` can do that reset, on whichever thread drops the arena.
 ///
 /// ```
 /// use zctor::arena::{Arena, Stored};

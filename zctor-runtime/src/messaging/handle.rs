@@ -28,6 +28,9 @@ use crate::util::lock::lock;
 /// handle is dropped, the actor handles its queued messages and stops, unless a name, a parent or
 /// [`detach`](Handle::detach) keeps it alive.
 ///
+/// The handle of a supervisor also has the methods of [`SupervisorExt`](supervising/trait.SupervisorExt.html), which the
+/// prelude imports.
+///
 /// # Examples
 ///
 /// Give each task a clone of the handle. No `Arc` or `Mutex` is needed:

@@ -95,6 +95,7 @@ impl<T, E> Port<T, E> {
     }
 
     #[cfg(feature = "extend")]
+    #[doc(hidden)]
     pub fn sender(&self) -> Option<&Sender<Outcome<T, E>>> {
         self.0.as_ref()
     }
@@ -114,6 +115,7 @@ impl<T, E> Port<T, E> {
     /// Sends the outcome. If the caller has stopped waiting it is dropped, and a panic in that has
     /// no consequence.
     #[cfg_attr(not(debug_assertions), inline(always))]
+    #[doc(hidden)]
     pub fn settle(self, outcome: Outcome<T, E>) {
         if let Err(unwanted) = self.give(outcome) {
             catch_panic::dispose(unwanted);
@@ -376,6 +378,7 @@ impl<P: TypedPort> AnyPort for P {
 /// The receiving end of a reply channel.
 #[doc(hidden)]
 pub struct AwaitedReply<T, E = Infallible> {
+    #[doc(hidden)]
     pub reply: Receiver<Outcome<T, E>>,
     /// Set only for an ask with a deferred reply.
     pub(crate) handed_over: Option<HandedOver>,

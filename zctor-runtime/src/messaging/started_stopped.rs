@@ -130,9 +130,8 @@ impl<P: Protocol> Future for Started<P> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         ready!(self.watch.unit.poll(cx));
         // The caller may expect a `Task` to run from now on.
-        #[cfg(all(feature = "signals", not(target_family = "wasm")))]
-        if self.watch.cell.is_root_of_tree() {
-            self.watch.cell.system.first_tasks.release();
+        if let Some(children) = self.watch.cell.supervised() {
+            children.is_awaited(&self.watch.cell);
         }
         let cycle = self.watch.note.verdict();
         let started = self.watch.poll_started(cx);
@@ -144,7 +143,10 @@ impl<P: Protocol> Future for Started<P> {
                 return Poll::Ready(Err(StartError::Deadlock { actor, cycle }));
             }
             // A supervisor has started when its children have.
-            let whom = || cell.plan().unwrap_or_else(|| Arc::clone(cell) as _);
+            let whom = || {
+                cell.supervised()
+                    .map_or_else(|| Arc::clone(cell) as _, |it| it.plan())
+            };
             note.pending(cx, &whom, "", Awaited::Start);
             return Poll::Pending;
         };

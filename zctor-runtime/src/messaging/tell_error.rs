@@ -138,7 +138,8 @@ impl<P: Protocol> TellError<P> {
 
     /// Counts the message as returned, and makes the error that gives it back.
     #[cold]
-    pub(crate) fn new(cell: &Arc<Cell<P>>, refused: Refused, envelope: P::Envelope) -> Self {
+    #[doc(hidden)]
+    pub fn new(cell: &Arc<Cell<P>>, refused: Refused, envelope: P::Envelope) -> Self {
         let name = P::kind(&envelope).name();
         let message = Mutex::new(P::open(envelope));
         let refusal = Refusal::new(Arc::clone(cell) as _, refused, Some(name));

@@ -131,7 +131,8 @@ pub struct LastError {
 
 /// The counters of a variant that a message does not touch if a local actor handles it well.
 #[derive(Default)]
-pub(crate) struct Outcomes {
+#[allow(missing_debug_implementations)]
+pub struct Outcomes {
     failures: [AtomicU64; COUNTS],
     pub(crate) skipped: AtomicU64,
     pub(crate) errors: AtomicU64,
@@ -144,7 +145,7 @@ pub(crate) struct Outcomes {
 }
 
 impl Outcomes {
-    pub(crate) fn add_failures(&self, kind: FailureKind, count: u64, has_exited: bool) {
+    pub fn add_failures(&self, kind: FailureKind, count: u64, has_exited: bool) {
         self.failures[kind as usize].fetch_add(count, Relaxed);
         if has_exited && kind == FailureKind::Refused {
             self.failures[KINDS].fetch_add(count, Relaxed);

@@ -32,7 +32,7 @@ const SAMPLE: u32 = 64;
 /// How a system measures its messages: see
 /// [`SystemBuilder::metrics`](crate::SystemBuilder::metrics).
 ///
-/// [`System::metrics`](crate::System::metrics) has an example.
+/// `System::metrics` has an example.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Metrics {

@@ -81,7 +81,8 @@ pub struct MessageMetrics {
     pub waiting: Times,
 }
 
-pub(crate) struct ProtocolMeter {
+#[allow(missing_debug_implementations)]
+pub struct ProtocolMeter {
     name: &'static str,
     pub(super) clock: MeterClock,
     pub(super) ready_wait: Arc<SharedTimes>,
@@ -168,7 +169,7 @@ impl ProtocolMeter {
     }
 
     /// Returns the counters of a variant, or else those of values that never became a message.
-    pub(crate) fn outcomes(&self, message: Option<&str>) -> &Outcomes {
+    pub fn outcomes(&self, message: Option<&str>) -> &Outcomes {
         let mut variants = self.variants.iter();
         let index = variants.position(|variant| Some(variant.name) == message);
         &self.outcomes[index.unwrap_or(self.variants.len())]

@@ -49,7 +49,7 @@ impl SystemMeter {
     }
 
     /// Returns the meter of a protocol that has had an actor.
-    pub(crate) fn find(&self, id: TypeId) -> Option<Arc<ProtocolMeter>> {
+    pub fn find(&self, id: TypeId) -> Option<Arc<ProtocolMeter>> {
         let protocols = lock(&self.protocols);
         let found = protocols.iter().find(|(known, _)| *known == id);
         found.map(|(_, meter)| Arc::clone(meter))

@@ -7,7 +7,7 @@ use crate::metrics::times::Times;
 /// The number of last messages that are kept.
 const RECENT: usize = 32;
 
-/// The messages of one actor since the watch began: see [`System::watch`](crate::System::watch).
+/// The messages of one actor since the watch began: see `System::watch`.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Watched {

@@ -86,7 +86,8 @@ impl Mailbox {
     }
 
     /// Returns the same policy with another capacity.
-    pub(crate) const fn resized(mut self, capacity: usize) -> Mailbox {
+    #[doc(hidden)]
+    pub const fn resized(mut self, capacity: usize) -> Mailbox {
         assert!(
             capacity > 0,
             "a mailbox with a capacity of zero can take no message"

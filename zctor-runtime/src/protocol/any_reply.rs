@@ -28,8 +28,10 @@ pub enum Fault {
 #[derive(Debug)]
 pub struct FailedForward {
     /// Selects the variant of the caller's error. None is the variant of a dropped reply.
+    #[doc(hidden)]
     pub fault: Option<Fault>,
     /// The error of the ask to the other actor.
+    #[doc(hidden)]
     pub error: Failure,
 }
 

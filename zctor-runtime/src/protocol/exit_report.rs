@@ -51,7 +51,7 @@ pub enum ExitOrigin {
 }
 
 /// The reason why a message was refused or got no reply, as plain data.
-/// [`settle`](crate::extend::settle) converts it into the caller's [`AskError`](crate::AskError).
+/// `settle` converts it into the caller's [`AskError`](crate::AskError).
 // Exhaustive, because a transport must encode each variant.
 #[derive(Debug, Clone)]
 pub enum Unanswered {
@@ -122,6 +122,7 @@ impl ExitReport {
         })
     }
 
+    #[doc(hidden)]
     pub fn reason(self, actor: ActorLabel, variants: &[Variant]) -> ExitReason {
         if let Some(linked) = self.linked {
             let linked = foreign_label(&linked);

@@ -23,7 +23,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Duration;
 
-use crate::children::spec::Supervision;
+use crate::children::factory::Supervises;
 use crate::children::stop_time::StopTime;
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::lock_free::LockFreeQueue;
@@ -93,7 +93,10 @@ pub trait Protocol: Sized + Send + 'static {
     const EVERY: &'static [Every<Self>] = &[];
     /// The children of a supervisor.
     #[doc(hidden)]
-    const SUPERVISES: Option<&'static Supervision> = None;
+    const SUPERVISES: Option<&'static dyn Supervises> = None;
+    /// True for the supervisor of a pool, whose messages and mailbox are those of its workers.
+    #[doc(hidden)]
+    const IS_POOL: bool = false;
     /// Time limits for the stop of its children.
     #[doc(hidden)]
     const STOP_TIME: StopTime = StopTime::NONE;
@@ -277,6 +280,16 @@ pub trait Kind: Copy + Eq + Hash + Debug + Send + Sync + 'static {
     fn name(self) -> &'static str;
     /// Returns the variant's position in the enum, from 0.
     fn index(self) -> usize;
+}
+
+impl Kind for std::convert::Infallible {
+    fn name(self) -> &'static str {
+        match self {}
+    }
+
+    fn index(self) -> usize {
+        match self {}
+    }
 }
 
 /// Returns true if the message has high priority. For protocols that use priorities.

@@ -6,7 +6,7 @@ use crate::mailbox::refused::Refused;
 use crate::protocol::{Fault, Protocol};
 use crate::system::registry::AnyActor;
 
-/// The typed side of a [`Simulator`](crate::system::simulator::Simulator). It is called only in a simulated system.
+/// The typed side of a `Simulator`. It is called only in a simulated system.
 ///
 /// Generated code names a tap only with zctor's feature `test`. In other programs the branches that call one are
 /// not compiled.

@@ -57,6 +57,7 @@ impl Terms {
 
     /// Returns true if the caller has stopped waiting.
     #[inline]
+    #[doc(hidden)]
     pub fn is_closed(&self) -> bool {
         self.state() & CLOSED != 0
     }
@@ -98,6 +99,7 @@ impl Terms {
 
     /// Returns the request, and leaves it for a handler.
     #[cfg(feature = "extend")]
+    #[doc(hidden)]
     pub fn request(&self) -> Option<Request> {
         let has_request = self.state() & FOR_REQUEST != 0;
         has_request.then(|| spin_lock(&self.given).request.clone())?

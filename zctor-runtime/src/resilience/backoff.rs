@@ -8,11 +8,13 @@ use crate::util::nanos::duration_from_nanos;
 /// most `max`.
 ///
 /// Set it with `#[supervisor(backoff(min = "200ms", max = "10s"))]`, or for a pool as in the example of
-/// [`pool_builder`](crate::SpawnPool::pool_builder).
+/// `pool_builder`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Backoff {
-    pub(crate) min: Duration,
-    pub(crate) max: Duration,
+    #[doc(hidden)]
+    pub min: Duration,
+    #[doc(hidden)]
+    pub max: Duration,
 }
 
 /// Returns the delay before the restart number `attempt` in a row, from 0.
@@ -20,7 +22,7 @@ pub struct Backoff {
 /// A random part of up to one half is subtracted, so that children that ended together do not restart
 /// together. This is the "equal jitter" of Marc Brooker, "Exponential Backoff And Jitter" (AWS
 /// Architecture Blog, 2015). His "full jitter" allows a restart at once, which would be no backoff.
-pub(crate) fn delay(backoff: Backoff, attempt: u32, random: u64) -> Duration {
+pub fn delay(backoff: Backoff, attempt: u32, random: u64) -> Duration {
     let Backoff { min, max } = backoff;
     let factor = 1u32.checked_shl(attempt).unwrap_or(u32::MAX);
     let whole = min.saturating_mul(factor).min(max);

@@ -95,7 +95,7 @@ pub(super) enum Tokio {
     Borrowed(tokio::runtime::Handle),
 }
 
-/// What [`SystemBuilder::clock`] takes.
+/// The argument of [`SystemBuilder::clock`].
 pub trait Clock {
     /// Returns the clock, as the executor reads it.
     fn manual(&self) -> Arc<ManualClock>;
@@ -148,7 +148,7 @@ impl SystemBuilder {
         self
     }
 
-    /// Counts and times the messages of each protocol and variant, for [`System::metrics`] and the
+    /// Counts and times the messages of each protocol and variant, for `System::metrics` and the
     /// inspector. Metrics are off by default. In production, use [`Metrics::Sampled`].
     pub fn metrics(mut self, metrics: Metrics) -> Self {
         self.metrics = metrics;

@@ -22,8 +22,7 @@ use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::group::Groups;
 use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::callers::Callers;
-#[cfg(all(feature = "signals", not(target_family = "wasm")))]
-use crate::system::first_tasks::FirstTasks;
+use crate::system::extensions::Extensions;
 use crate::system::forward_order::ForwardQueues;
 #[cfg(feature = "extend")]
 use crate::system::key_set::KeySets;
@@ -31,19 +30,17 @@ use crate::system::log::Log;
 #[cfg(feature = "extend")]
 use crate::system::phases::Phases;
 use crate::system::registry::Registry;
-use crate::system::roots::Roots;
 use crate::system::shutdown::state::{ShutdownState, Step};
 use crate::system::simulator::Simulator;
 use crate::system::stacks::Stacks;
 use crate::system::tasks::Tasks;
-use crate::system::topic_names::Names;
 use crate::system::watchers::Watchers;
 
 pub(crate) const DEFAULT_GRACE: Duration = Duration::from_millis(500);
 
 #[allow(missing_debug_implementations)]
 pub struct SystemInner {
-    pub(crate) name: Box<str>,
+    pub name: Box<str>,
     pub executor: Arc<dyn Executor>,
     /// The executor [for services](Executor::for_services).
     pub(crate) services: Arc<dyn Executor>,
@@ -52,16 +49,14 @@ pub struct SystemInner {
     pub registry: CachePadded<Registry>,
     /// The number of actors that are leaving the registry, and are not marked as ended yet.
     pub(crate) ending: CachePadded<AtomicUsize>,
-    pub(crate) shutdown_limit: Duration,
+    pub shutdown_limit: Duration,
     /// The time after which a killed actor that blocks its thread counts as ended.
     pub(crate) grace: Duration,
     pub(crate) shutdown: ShutdownState,
-    pub roots: Roots,
+    pub extensions: Extensions,
     /// A handler has got a `Reply`.
     pub(crate) has_deferred: AtomicBool,
     pub(crate) watchers: Arc<Watchers>,
-    #[cfg(all(feature = "signals", not(target_family = "wasm")))]
-    pub(crate) first_tasks: FirstTasks,
     pub(crate) limits: Groups<RateLimiter>,
     /// Ends when the shutdown has told all actors to stop.
     pub(crate) lifetime: Stage,
@@ -72,7 +67,6 @@ pub struct SystemInner {
     pub meter: Option<SystemMeter>,
     /// The simulation that runs this system, if one does.
     pub simulator: Option<Arc<dyn Simulator>>,
-    pub(crate) topics: Arc<Names>,
     pub tasks: Arc<Tasks>,
     pub(crate) callers: Arc<Callers>,
     /// The names under which this system is a node of a cluster.
@@ -112,11 +106,9 @@ impl SystemInner {
             ticker: executor.ticker(),
             executor,
             shutdown: ShutdownState::default(),
-            roots: Roots::default(),
+            extensions: Extensions::default(),
             has_deferred: AtomicBool::new(false),
             watchers: Arc::default(),
-            #[cfg(all(feature = "signals", not(target_family = "wasm")))]
-            first_tasks: FirstTasks::default(),
             limits: Groups::new(),
             lifetime: Stage::default(),
             breakers: Groups::new(),
@@ -126,7 +118,6 @@ impl SystemInner {
             ending: CachePadded::default(),
             meter: None,
             simulator: None,
-            topics: Arc::default(),
             tasks: Arc::default(),
             callers: Arc::default(),
             #[cfg(feature = "extend")]

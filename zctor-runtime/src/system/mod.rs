@@ -13,8 +13,7 @@ pub(crate) mod blocking;
 pub(crate) mod callers;
 pub(crate) mod clock;
 pub(crate) mod events;
-#[cfg(all(feature = "signals", not(target_family = "wasm")))]
-mod first_tasks;
+pub(crate) mod extensions;
 pub(crate) mod forward_order;
 pub(crate) mod id_map;
 mod idle;
@@ -29,7 +28,6 @@ pub(crate) mod phases;
 mod quiet;
 pub(crate) mod registry;
 mod reports;
-pub(crate) mod roots;
 #[cfg(feature = "extend")]
 pub(crate) mod services;
 pub(crate) mod shutdown;
@@ -37,7 +35,6 @@ pub(crate) mod simulator;
 pub(crate) mod stacks;
 mod stalls;
 pub(crate) mod tasks;
-pub(crate) mod topic_names;
 mod watchers;
 
 use std::fmt;
@@ -68,6 +65,9 @@ pub const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 ///
 /// The values that [`Context::system`](crate::Context::system) returns do not keep the system
 /// running.
+///
+/// Two traits of the prelude add methods: [`SystemExt`](supervising/trait.SystemExt.html) has topics, sends by protocol
+/// and `shutdown_on_signal`, and [`Observe`](observe/trait.Observe.html) has snapshots and metrics.
 ///
 /// ```
 /// use zctor::prelude::*;

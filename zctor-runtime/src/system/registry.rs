@@ -45,7 +45,7 @@ pub trait AnyActor: Any + Waiter {
 
 /// The reason why an actor was not spawned.
 #[derive(Debug)]
-pub(crate) enum NotRegistered {
+pub enum NotRegistered {
     Closed,
     NameTaken(ActorId),
     NoThread(io::Error),
@@ -241,14 +241,14 @@ impl Registry {
     }
 
     /// Returns the next actor of a protocol: they take turns.
-    pub(crate) fn turn(&self, protocol: TypeId) -> Option<Arc<dyn AnyActor>> {
+    pub fn turn(&self, protocol: TypeId) -> Option<Arc<dyn AnyActor>> {
         let mut members = lock(&self.0);
         let id = members.index(protocol).turn()?;
         members.get(id)
     }
 
     /// Returns the actor of a protocol that comes after this one, or the first.
-    pub(crate) fn after(&self, protocol: TypeId, actor: ActorId) -> Option<Arc<dyn AnyActor>> {
+    pub fn after(&self, protocol: TypeId, actor: ActorId) -> Option<Arc<dyn AnyActor>> {
         let mut members = lock(&self.0);
         let id = members.index(protocol).after(Some(actor))?;
         members.get(id)
@@ -256,7 +256,7 @@ impl Registry {
 
     /// Records that `other` has taken the turn of `actor`, so that the next turn is that of the
     /// actor after `other`; unless there was another turn meanwhile.
-    pub(crate) fn had_turn_of(&self, protocol: TypeId, actor: ActorId, other: ActorId) {
+    pub fn had_turn_of(&self, protocol: TypeId, actor: ActorId, other: ActorId) {
         let mut members = lock(&self.0);
         let index = members.index(protocol);
         if index.last == Some(actor) {
@@ -265,7 +265,7 @@ impl Registry {
     }
 
     /// Returns the actors of a protocol, in the order of their numbers.
-    pub(crate) fn of(&self, protocol: TypeId) -> Vec<Arc<dyn AnyActor>> {
+    pub fn of(&self, protocol: TypeId) -> Vec<Arc<dyn AnyActor>> {
         let mut members = lock(&self.0);
         let mut all = Vec::new();
         for id in members.index(protocol).actors.keys() {

@@ -37,7 +37,7 @@ impl SystemInner {
         );
     }
 
-    pub(crate) fn report_gave_up(&self, supervisor: &ActorLabel, why: &ShutdownReason) {
+    pub fn report_gave_up(&self, supervisor: &ActorLabel, why: &ShutdownReason) {
         let (entry, text) = (LogEntry::error("gave_up"), or_else(why, "gave up"));
         self.report(
             entry.actor(supervisor),
@@ -96,7 +96,7 @@ impl SystemInner {
 
     /// Reports a subscriber that has stopped for lack of handles. A service may end each of its sessions that way, so
     /// there is one report for each enum and each type that a topic `carries`.
-    pub(crate) fn report_abandoned_subscriber(
+    pub fn report_abandoned_subscriber(
         &self,
         actor: &ActorLabel,
         topic: &dyn fmt::Display,
@@ -114,7 +114,7 @@ impl SystemInner {
     }
 
     /// Reports the values of a topic that a subscriber has missed so far.
-    pub(crate) fn report_missed_values(&self, actor: &ActorLabel, text: fmt::Arguments<'_>) {
+    pub fn report_missed_values(&self, actor: &ActorLabel, text: fmt::Arguments<'_>) {
         self.report(
             LogEntry {
                 is_per_message: true,
@@ -182,7 +182,7 @@ impl SystemInner {
 
     /// Reports a child that was killed, or did not start or stop.
     #[cold]
-    pub(crate) fn report_child(&self, line: impl Fn() -> String) {
+    pub fn report_child(&self, line: impl Fn() -> String) {
         let line = fmt::from_fn(|f| f.write_str(&line()));
         self.log.report(LogEntry::warn("child"), &line);
     }

@@ -10,7 +10,7 @@ use crate::system::{Role, System};
 use crate::util::lock::lock;
 
 impl System {
-    /// Returns this system for a [service](crate::extend#services). The tasks and the blocking work
+    /// Returns this system for a service of `zctor::extend`. The tasks and the blocking work
     /// that the result spawns never wait behind actors, and its clock runs even if a test has
     /// paused tokio's. Its [`is_shutting_down`](System::is_shutting_down) is true only once the
     /// supervision trees have stopped, because their open requests may need the service.

@@ -1,4 +1,4 @@
-//! What the runtime adds to the tasks and threads of its executor: background futures, and `.wait()`.
+//! Background futures and `.wait()`, which the runtime adds to the tasks and threads of its executor.
 
 #[cfg(feature = "extend")]
 pub mod ask_depth;

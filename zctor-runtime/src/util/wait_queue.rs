@@ -13,7 +13,7 @@ use crate::util::shrink;
 /// The queue is small until a future waits. It is a deque and not a map, since a deque keeps its
 /// memory: a future that waits for a short time, such as an ask, allocates nothing.
 #[derive(Debug, Default)]
-pub(crate) struct WaitQueue(Option<Box<Entries>>);
+pub struct WaitQueue(Option<Box<Entries>>);
 
 #[derive(Debug, Default)]
 struct Entries {
@@ -27,7 +27,7 @@ struct Entries {
 /// All wakers of a queue.
 #[derive(Debug, Default)]
 #[must_use = "the futures are not woken yet"]
-pub(crate) struct Wakers {
+pub struct Wakers {
     first: Option<Waker>,
     rest: Option<VecDeque<(Ticket, Waker)>>,
 }
@@ -35,7 +35,7 @@ pub(crate) struct Wakers {
 impl Wakers {
     /// Wakes them. Called without the lock that guards the queue.
     #[inline]
-    pub(crate) fn wake(self) {
+    pub fn wake(self) {
         if let Some(waker) = self.first {
             catch_panic::wake(waker);
         }
@@ -60,7 +60,7 @@ impl WaitQueue {
     /// that was there, for the caller to drop: wakers are foreign code, so they are cloned, woken and
     /// dropped without the lock that guards this queue.
     #[must_use]
-    pub(crate) fn register(&mut self, ticket: &mut Option<Ticket>, waker: Waker) -> Option<Waker> {
+    pub fn register(&mut self, ticket: &mut Option<Ticket>, waker: Waker) -> Option<Waker> {
         let ticket = self.give_ticket(ticket);
         let entries = self.0.get_or_insert_default();
         if entries.waiting.is_empty() && entries.first.as_ref().is_none_or(|it| it.0 == ticket) {
@@ -115,7 +115,7 @@ impl WaitQueue {
 
     /// Removes `ticket`, and returns its waker for the caller to drop. None if it was woken already.
     #[must_use]
-    pub(crate) fn leave(&mut self, ticket: Ticket) -> Option<Waker> {
+    pub fn leave(&mut self, ticket: Ticket) -> Option<Waker> {
         let entries = self.0.as_mut()?;
         if let Some((_, waker)) = entries.first.take_if(|first| first.0 == ticket) {
             return Some(waker);
@@ -140,7 +140,7 @@ impl WaitQueue {
     }
 
     /// Removes all wakers, for the caller to wake.
-    pub(crate) fn take_all(&mut self) -> Wakers {
+    pub fn take_all(&mut self) -> Wakers {
         let Some(Entries { first, waiting, .. }) = self.0.as_deref_mut() else {
             return Wakers::default();
         };

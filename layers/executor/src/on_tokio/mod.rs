@@ -1,7 +1,7 @@
 //! The [`Executor`](crate::Executor) of `System::on_tokio`: each actor, and each background future, is a
 //! task of the program's tokio runtime.
 //!
-//! A [`ThreadExecutor`](crate::threads::ThreadExecutor) of ours has what must not depend on that runtime.
+//! A `ThreadExecutor` of ours has what must not depend on that runtime.
 //! Its driver thread reports blocked handlers, ends long turns, and fires overdue timers. Its other threads start when
 //! they are needed: for services, dedicated actors, blocking work, and the tasks that have left the runtime.
 //!

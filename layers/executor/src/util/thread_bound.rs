@@ -28,7 +28,7 @@ struct Table {
 }
 
 /// Owns a value of the thread that has made it. If the owner is dropped on another thread, the value stays
-/// until [`drop_orphans`].
+/// until `drop_orphans`.
 pub struct ThreadBound<T>(Key, PhantomData<fn() -> T>);
 
 impl<T: 'static> ThreadBound<T> {

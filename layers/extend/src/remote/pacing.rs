@@ -9,6 +9,7 @@ use zctor_runtime::internals::{
     Cell, FailureKind, Fate, Intake, News, Progress, Recall, Relay, used_options,
 };
 use zctor_runtime::{ExitKind, ExitReason, Handle, Kind, Protocol};
+use zctor_supervision::internals::InTree;
 
 use crate::remote::credit::Credit;
 use crate::remote::inlet::Inlet;

@@ -19,13 +19,16 @@ use zctor_executor::util::lock::lock;
 #[cfg(feature = "tracing")]
 use zctor_runtime::internals::take_trace;
 use zctor_runtime::internals::{
-    AnyActor, Behavior, Cell, Core, Cost, Counters, HookFuture, LoopEnd, MessageLoop, ParentLink,
-    Recall, Request, Restarter, Terms, boxed, caller_waits, scoped, used_options,
+    AnyActor, Behavior, Cell, Core, Counters, HookFuture, LoopEnd, MessageLoop, Parent, Recall,
+    Request, Restarter, Terms, boxed, caller_waits, scoped, used_options,
 };
 use zctor_runtime::{
-    ActorPoolBuilder, Child, Context, Departure, ExitReason, Failure, Handle, Kind, Place,
-    Protocol, Spawn,
+    Child, Context, Departure, ExitReason, Failure, Handle, Kind, Place, Protocol, Spawn,
 };
+use zctor_supervision::ActorPoolBuilder;
+use zctor_supervision::internals::Cost;
+use zctor_supervision::internals::InTree;
+use zctor_supervision::internals::ParentLink;
 
 use crate::remote::actor::Actor;
 use crate::remote::batches::BatchOrders;
@@ -116,8 +119,10 @@ impl Actor {
             .parent_link()
             .and_then(|link| link.supervisor.upgrade());
         // A new pool starts its workers before it tells them to stop.
-        let is_awaited_for_a_stop =
-            supervisor.is_some_and(|it| it.starts_before_stop() && it.mailbox_state().is_closed());
+        let is_awaited_for_a_stop = supervisor.is_some_and(|it| {
+            it.supervised().is_some_and(|it| it.starts_before_stop())
+                && it.mailbox_state().is_closed()
+        });
         let stops = relay.mailbox_state().is_closed() || is_awaited_for_a_stop;
         relay.is_suspended() || stops && relay.queued() == 0
     }

@@ -107,7 +107,7 @@ impl SimExecutor {
     }
 }
 
-/// What the taps of the protocols report.
+/// The reports of the taps.
 impl SimExecutor {
     pub(super) fn on_send(&self, message: &Addressed) -> SendFate {
         self.state().on_send(message)

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_executor::util::ordered_map::OrderedMap;
-use zctor_runtime::internals::{Entities, tree_format};
 use zctor_runtime::{ActorId, ActorLabel, EventKind};
+use zctor_supervision::internals::Entities;
+use zctor_supervision::internals::tree_format;
 
 use crate::sim::fault::Fault;
 use crate::sim::message::SignalSource;

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use zctor::System;
+use zctor::observe::Observe;
 use zctor::sim::SimTask;
 use zctor_cluster::link::Simulated;
 use zctor_cluster::{Cluster, Config};

@@ -20,7 +20,7 @@ use crate::actor::events::stop_wait::{StopWait, has_forwards, report_dropped};
 use crate::actor::events::timers::Timers;
 use crate::cell::ends::MessageEnd;
 use crate::cell::flags::ARRIVED;
-use crate::cell::monitored::watchers::Ticket;
+use crate::cell::monitored::watchers::WatchId;
 use crate::cell::{Cell, Core};
 use crate::exit::ShutdownReason;
 use crate::exit::{Exit, Place};
@@ -514,7 +514,7 @@ impl<P: Protocol> LocalEvents<P> {
 pub(crate) struct Monitoring<P> {
     pub(crate) make: Box<dyn FnOnce(Exit) -> P + Send>,
     /// The monitored actor, and the monitor's number there. None if the actor had ended before.
-    pub(crate) watched: Option<(Weak<dyn AnyActor>, Ticket)>,
+    pub(crate) watched: Option<(Weak<dyn AnyActor>, WatchId)>,
 }
 
 impl<P> Monitoring<P> {

@@ -51,6 +51,7 @@ pub struct AnyTimerName {
 
 impl AnyTimerName {
     /// Returns the name for a test to compare. The text of a `String` is leaked.
+    #[doc(hidden)]
     pub fn leak(self) -> TimerName {
         let text = match self.text {
             Cow::Borrowed(text) => text,

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 /// Receives the messages that handlers send to their own actor, now or by a timer, in place of the
 /// runtime. For example, a durable actor stores them. Install it with
-/// [`set_effects`](crate::extend::set_effects).
+/// `set_effects`.
 ///
 /// It covers [`Context::send`], [`Context::send_after`], [`Context::send_every`],
 /// [`Context::timer`] and [`Context::cancel`].

@@ -27,7 +27,7 @@ pub struct ActorBuilder<P: Protocol, S> {
 /// Makes the first incarnation of an actor.
 pub type Begin<P, S> = Box<dyn FnOnce(&Arc<Cell<P>>, S) -> MessageLoop + Send + Sync>;
 
-/// What [`ActorBuilder::record`] takes.
+/// The argument of [`ActorBuilder::record`].
 pub trait Records<P: Protocol, S> {
     /// Returns a start that wraps the state.
     fn begin(&self) -> Begin<P, S>;

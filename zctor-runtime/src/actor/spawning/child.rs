@@ -18,7 +18,8 @@ use crate::util::catch_panic::Contained;
 // Any `P` is allowed: so the compiler reports a type that is no protocol once, at its use.
 #[must_use = "it does nothing until its parent starts it"]
 pub struct Child<P> {
-    pub(crate) any: AnyChild,
+    #[doc(hidden)]
+    pub any: AnyChild,
     protocol: PhantomData<fn() -> P>,
 }
 
@@ -29,14 +30,16 @@ impl AnyChild {
     }
 
     /// Makes a state, which may call the user's code. None if the only one was taken.
-    pub(crate) fn next_state(&mut self) -> Option<State> {
+    #[doc(hidden)]
+    pub fn next_state(&mut self) -> Option<State> {
         match &mut self.states {
             States::One(state) => state.take(),
             States::Many(make) => Some((**make)()),
         }
     }
 
-    pub(crate) fn typed<P>(self) -> Child<P> {
+    #[doc(hidden)]
+    pub fn typed<P>(self) -> Child<P> {
         Child {
             any: self,
             protocol: PhantomData,
@@ -80,7 +83,7 @@ impl<P: Protocol> Child<P> {
     /// some configurations have.
     ///
     /// The supervisor continues with its next child, and the handle of this one refuses messages. The factory is
-    /// called again by [`restart_child`](crate::Handle::restart_child), and when the child's group is restarted.
+    /// called again by `restart_child`, and when the child's group is restarted.
     #[doc(alias = "none")]
     #[doc(alias = "optional")]
     pub fn ignore() -> Child<P> {
@@ -156,7 +159,7 @@ impl<P: Protocol> Child<P> {
     /// too, so allow more time if the children compete for the CPU or for another resource.
     ///
     /// The option works for [`spawn_child`](crate::Context::spawn_child),
-    /// [`start_child`](crate::Handle::start_child) and the factories of a supervisor. In a group
+    /// `start_child` and the factories of a supervisor. In a group
     /// restart, only children with the same [`Restart`] stop together. The option has no effect on
     /// the dynamic children of one declaration, which always stop concurrently, as the workers of a
     /// pool do.
@@ -201,7 +204,7 @@ impl<P: Protocol> Child<P> {
         self
     }
 
-    /// Sets the restart type of a child for [`start_child`](crate::Handle::start_child). By
+    /// Sets the restart type of a child for `start_child`. By
     /// default, a child made with `child_with` is permanent, and one made with `child` is
     /// temporary. For declared children `#[child]` decides.
     pub fn restart(mut self, restart: Restart) -> Self {
@@ -210,7 +213,7 @@ impl<P: Protocol> Child<P> {
     }
 
     /// Marks the child as significant, so that its exit can shut down the supervisor, according to
-    /// the supervisor's `auto_shutdown`. Use it with [`start_child`](crate::Handle::start_child).
+    /// the supervisor's `auto_shutdown`. Use it with `start_child`.
     pub fn significant(mut self) -> Self {
         self.any.settings.significant = true;
         self

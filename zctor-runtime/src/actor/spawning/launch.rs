@@ -27,7 +27,7 @@ where
 }
 
 /// Spawns an actor that begins with the incarnation that `first` makes.
-pub(crate) fn spawn_with<P: Protocol>(
+pub fn spawn_with<P: Protocol>(
     system: &System,
     first: impl FnOnce(&Arc<Cell<P>>) -> MessageLoop,
 ) -> Handle<P> {
@@ -53,7 +53,7 @@ pub fn start<P: Protocol>(
 }
 
 /// Ends an actor that could not be registered, or has no thread.
-pub(crate) fn end_refused(actor: &dyn AnyActor, refusal: NotRegistered) {
+pub fn end_refused(actor: &dyn AnyActor, refusal: NotRegistered) {
     let reason = match refusal {
         NotRegistered::NoThread(error) => {
             let cause = Cause::Error(Failure::from(error));

@@ -256,7 +256,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// Prepares a child whose state is made with its context: see [`spawn_with_context`](Spawn::spawn_with_context).
     ///
     /// The closure is called once. A supervisor's factory makes a new one for each start, but a child of
-    /// [`start_child`](crate::Handle::start_child) is temporary, like one of [`child`](Spawn::child).
+    /// `start_child` is temporary, like one of [`child`](Spawn::child).
     fn child_with_context<F, S>(state: F) -> Child<Self>
     where
         Self: HandledBy<S>,
@@ -305,7 +305,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     }
 
     /// Prepares a child that its supervisor can restart: `state` is called for each start. Use it
-    /// with [`start_child`](crate::Handle::start_child). A supervisor's factory does not need it,
+    /// with `start_child`. A supervisor's factory does not need it,
     /// because the factory is itself called for each start.
     ///
     /// ```
@@ -341,7 +341,7 @@ pub trait Spawn: Protocol<Handle: From<Handle<Self>>> {
     /// Prepares a child whose state comes from a future, as with [`spawn_from`](Spawn::spawn_from).
     /// `state` is usually the future itself, even in a supervisor's factory, because the factory is
     /// called for each start. For a restartable child of
-    /// [`start_child`](crate::Handle::start_child), pass a closure that returns a new future for
+    /// `start_child`, pass a closure that returns a new future for
     /// each start.
     ///
     /// If the future fails, the child has failed to start. During the supervisor's own start, the

@@ -11,7 +11,7 @@ use crate::actor::spawning::spawn_error::SpawnError;
 use crate::actor::task;
 use crate::cell::Cell;
 use crate::cell::flags::SPAWNED_CHILD;
-use crate::children::spec::LIMIT;
+use crate::children::options::LIMIT;
 use crate::children::stop::Entry;
 use crate::children::stop::ON_THE_CHILD;
 use crate::exit::ExitReason;

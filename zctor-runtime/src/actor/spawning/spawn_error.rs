@@ -4,11 +4,13 @@ use std::fmt;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::children::spec::POOL_SIZES;
 use crate::failure::RefusedByStop;
 use crate::id::ActorId;
 use crate::protocol::Protocol;
 use crate::system::registry::NotRegistered;
+
+/// The reason why [`is_pool_size`] has returned false.
+pub const POOL_SIZES: &str = "a pool has at least one worker, and at most 100,000";
 
 /// The error of a failed spawn. It contains the actor's state.
 ///
@@ -43,7 +45,8 @@ pub enum NotSpawned {
 }
 
 impl<S> SpawnError<S> {
-    pub(crate) fn new<P: Protocol>(
+    #[doc(hidden)]
+    pub fn new<P: Protocol>(
         name: Option<Arc<str>>,
         refusal: NotRegistered,
         state: S,

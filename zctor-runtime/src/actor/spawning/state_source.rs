@@ -79,7 +79,7 @@ where
 }
 
 /// Makes an incarnation that awaits its state, and then runs that of the state.
-pub(crate) fn opening<P, F, S, E>(cell: &Arc<Cell<P>>, state: F) -> MessageLoop
+pub fn opening<P, F, S, E>(cell: &Arc<Cell<P>>, state: F) -> MessageLoop
 where
     P: HandledBy<S>,
     F: Future<Output = Result<S, E>> + Send + 'static,
@@ -112,7 +112,7 @@ where
 /// Ends an incarnation whose state was cancelled.
 pub(super) fn end_unneeded(actor: &Core) -> LoopEnd {
     // Reported as started: its supervisor would retry a start that fails.
-    if let Some(link) = actor.parent_link() {
+    if let Some(link) = actor.supervised_by() {
         link.report_start();
     }
     LoopEnd::Orderly

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::ARRIVED;
-use crate::cell::monitored::watchers::{Monitor, Peer, Scope, Ticket, Watcher, Watchers};
+use crate::cell::monitored::watchers::{Monitor, Peer, Scope, WatchId, Watcher, Watchers};
 use crate::cell::remote::route::Command;
 use crate::exit::Exit;
 use crate::lifecycle::signals::Signal;
@@ -110,7 +110,7 @@ impl Core {
     ///
     /// # Errors
     /// The exit of the actor, if it has ended.
-    pub fn watch(&self, monitor: Monitor) -> Result<Ticket, Exit> {
+    pub fn watch(&self, monitor: Monitor) -> Result<WatchId, Exit> {
         let mut watchers = lock(&self.links().watchers);
         // Checked under the lock, which the end takes after it can be seen.
         match self.exit() {
@@ -119,7 +119,7 @@ impl Core {
         }
     }
 
-    pub(crate) fn unwatch(&self, ticket: Ticket) {
+    pub fn unwatch(&self, ticket: WatchId) {
         let monitor = lock(&self.links().watchers).monitors.remove(&ticket);
         drop(monitor);
     }

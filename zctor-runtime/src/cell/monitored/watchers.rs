@@ -58,19 +58,19 @@ pub trait Observer: Send + Sync {
 }
 
 /// Identifies a monitor of one actor.
-pub(crate) type Ticket = u64;
+pub type WatchId = u64;
 
 /// The monitors and links of one actor, which are told of its end. They hold the watching actors
 /// weakly.
 #[derive(Default)]
 pub struct Watchers {
-    last: Ticket,
-    pub(super) monitors: OrderedMap<Ticket, Monitor>,
+    last: WatchId,
+    pub(super) monitors: OrderedMap<WatchId, Monitor>,
     pub(super) links: OrderedMap<Peer, Weak<dyn AnyActor>>,
 }
 
 impl Watchers {
-    pub(super) fn add(&mut self, monitor: Monitor) -> Ticket {
+    pub(super) fn add(&mut self, monitor: Monitor) -> WatchId {
         self.last += 1;
         self.monitors.insert(self.last, monitor);
         self.last

@@ -10,7 +10,7 @@ use crate::system::log_entry::LogEntry;
 impl Core {
     /// Records an event of this actor, if one of its `sets` is read. There is none after the end.
     #[inline]
-    pub(crate) fn record(&self, sets: EventKinds, kind: impl FnOnce() -> EventKind) {
+    pub fn record(&self, sets: EventKinds, kind: impl FnOnce() -> EventKind) {
         if self.system.events.wants(sets) && !self.stage.is_end_recorded() {
             self.add_event(sets, kind());
         }

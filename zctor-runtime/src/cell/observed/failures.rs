@@ -27,7 +27,7 @@ impl Core {
 
     /// Counts failed requests. `error` is formatted only if a new text is due.
     #[cold]
-    pub(crate) fn count_failures(
+    pub fn count_failures(
         &self,
         message: Option<&str>,
         kind: FailureKind,
@@ -133,6 +133,7 @@ impl Core {
 
 impl FailureKind {
     /// Returns the kind for a request to an actor that has exited for this reason.
+    #[doc(hidden)]
     pub fn of_exit(reason: Option<&ExitReason>) -> FailureKind {
         match reason {
             Some(ExitReason::NodeLeft(_)) => FailureKind::Unreachable,

@@ -16,7 +16,7 @@ use crate::util::lock::lock;
 /// The longest text of a state, in bytes.
 const MAX_STATE: usize = 64 << 10;
 
-/// The state of an actor as text: see [`System::state_of`](crate::System::state_of).
+/// The state of an actor as text: see `System::state_of`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StateText {

@@ -56,7 +56,7 @@ use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::util::wait_queue::Ticket;
 
-/// An [`Activator`](crate::extend::Activator), with the steps that depend on its protocol.
+/// An `Activator`, with the steps that depend on its protocol.
 pub trait AnyActivator: Any + Send + Sync {
     fn key(&self) -> Option<String>;
     fn key_set(&self) -> Option<&KeySet>;

@@ -111,7 +111,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Returns the number of messages that wait anywhere, with the one that is being handled.
-    pub(crate) fn load(&self) -> usize {
+    pub fn load(&self) -> usize {
         self.mailbox.load_without(&self.taken) + self.collected() + self.waiting_outside()
     }
 

@@ -125,12 +125,12 @@ impl Core {
         guards.map_or(&[], |guards| guards)
     }
 
-    pub(crate) fn breakers_are_closed(&self) -> bool {
+    pub fn breakers_are_closed(&self) -> bool {
         self.own_breakers().all(|it| it.member.guard.is_closed())
     }
 
     /// Returns true if each breaker that is not shared would let a call through now.
-    pub(crate) fn breakers_admit(&self) -> bool {
+    pub fn breakers_admit(&self) -> bool {
         self.own_breakers().all(|breaker| breaker.would_admit())
     }
 

@@ -9,12 +9,14 @@ use crate::protocol::exit_report::{ExitReport, Unanswered};
 
 impl ExitReport {
     /// Returns the reason, as that of the proxy `actor`.
+    #[doc(hidden)]
     pub fn reason_of(self, actor: &Core) -> ExitReason {
         self.reason(actor.label(), actor.profile.variants)
     }
 }
 
 impl Unanswered {
+    #[doc(hidden)]
     pub fn refused(refused: Refused, actor: &Core) -> Unanswered {
         match refused {
             Refused::Closed => Unanswered::Stopped(actor.end_reason().as_ref().map(ExitReport::of)),

@@ -178,7 +178,7 @@ impl<P: Protocol> Cell<P> {
     /// Makes the actor the child of a relay. Returns false if it has a relay already, can outlive its state, or has
     /// no field for the numbers.
     pub fn host(self: &Arc<Self>, reader: Waker, relay: Relay) -> bool {
-        if !P::ZCTOR_NUMBERED || self.parent_link().is_some() || self.is_on_demand() {
+        if !P::ZCTOR_NUMBERED || self.supervised_by().is_some() || self.is_on_demand() {
             return false;
         }
         // The relay's own mailbox applies the capacity to the senders. It may have accepted a window of messages

@@ -23,7 +23,7 @@ use crate::protocol::Overflow;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
 
-/// A [`Route`](crate::extend::Route) of any protocol, since the code of senders is not generic.
+/// A `Route` of any protocol, since the code of senders is not generic.
 pub trait AnyRoute: Send + Sync {
     fn has_room(&self, waker: Option<&Waker>) -> Result<bool, RouteError>;
 

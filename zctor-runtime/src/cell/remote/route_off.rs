@@ -13,7 +13,7 @@ pub(crate) enum Outstanding {}
 
 impl Core {
     #[inline]
-    pub(crate) fn is_proxy(&self) -> bool {
+    pub fn is_proxy(&self) -> bool {
         false
     }
 

@@ -1,7 +1,6 @@
-//! An actor in a tree: its link to its supervisor, the time that it has to stop, and the failure of a root.
+//! An actor in a tree: the seam to its supervisor and its children, and the time that it has to stop.
 
 pub(crate) mod as_child;
-pub(crate) mod parent_link;
+pub(crate) mod family;
 mod requests;
-pub(crate) mod root;
 mod stop_time;

@@ -114,9 +114,7 @@ impl Core {
     fn killed_at(&self) -> Option<Duration> {
         let nanos = self.rare.get()?.killed_at.load(Relaxed);
         let own = (nanos > 0).then(|| Duration::from_nanos(nanos));
-        let supervisor = self
-            .parent_link()
-            .and_then(|link| link.supervisor.upgrade());
+        let supervisor = self.supervisor();
         own.into_iter()
             .chain(supervisor.and_then(|it| it.killed_at()))
             .min()

@@ -270,12 +270,14 @@ impl<T> WeakRecipient<T> {
     }
 
     /// Like [`Recipient::tell`], but a refused value does not count as returned.
-    pub(crate) fn tell(&self, value: T) -> Result<(), (Refused, T)> {
+    #[doc(hidden)]
+    pub fn tell(&self, value: T) -> Result<(), (Refused, T)> {
         self.0.tell(value)
     }
 
     /// Returns the actor, unless it has ended and its memory is free.
-    pub(crate) fn actor(&self) -> Option<Arc<dyn AnyActor>> {
+    #[doc(hidden)]
+    pub fn actor(&self) -> Option<Arc<dyn AnyActor>> {
         self.0.actor()
     }
 }

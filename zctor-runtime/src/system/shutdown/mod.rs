@@ -10,7 +10,7 @@ pub(crate) mod losses;
 pub(crate) mod order;
 pub(crate) mod schedule;
 pub(crate) mod state;
-pub(crate) mod turns;
+pub mod turns;
 
 use std::fmt;
 use std::future::poll_fn;
@@ -85,7 +85,8 @@ impl Shutdown {
         })
     }
 
-    pub(crate) fn by(
+    #[doc(hidden)]
+    pub fn by(
         system: &SystemInner,
         end: impl Future<Output = Result<(), Failure>> + Send + 'static,
     ) -> Shutdown {
@@ -134,7 +135,7 @@ impl fmt::Debug for Shutdown {
 }
 
 /// Like [`shut_down`], but another task takes over if this future is dropped.
-pub(crate) async fn shut_down_even_if_dropped(system: Arc<SystemInner>) -> Result<(), Failure> {
+pub async fn shut_down_even_if_dropped(system: Arc<SystemInner>) -> Result<(), Failure> {
     let unfinished = scopeguard::guard(Arc::clone(&system), |it| drop(in_background(it)));
     let result = shut_down(system).await;
     ScopeGuard::into_inner(unfinished);

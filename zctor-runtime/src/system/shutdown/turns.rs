@@ -36,7 +36,7 @@ enum Party {
 }
 
 /// Begins the shutdown, unless it has begun. Its steps divide `time`. The actor `first` stops immediately.
-pub(crate) fn begin(system: &Arc<SystemInner>, time: Duration, first: Option<Actor>) {
+pub fn begin(system: &Arc<SystemInner>, time: Duration, first: Option<Actor>) {
     system.watchers.excuse_this_thread();
     let is_new = system.shutdown.begin(|| begun(system, time, true));
     if let Some(first) = &first {

@@ -1,0 +1,231 @@
+//! Messages that are addressed by their type: to one actor of their protocol, or to all.
+
+use std::any::TypeId;
+use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use zctor_runtime::internals::{
+    AnyActor, Cell, FailureKind, Refused, RefusedByStop, SystemInner, note_undelivered,
+};
+use zctor_runtime::{ActorId, Handle, Kind, Protocol, System};
+
+use crate::routing::broadcast::Broadcast;
+
+pub(crate) fn send<P: Protocol>(system: &System, message: P) -> Result<ActorId, SendError<P>> {
+    let registry = &system.inner().registry;
+    let protocol = TypeId::of::<P>();
+    let mut envelope = message.seal();
+    let mut why = NotSent::NoActor;
+    let mut tried: Option<(ActorId, ActorId)> = None;
+    let mut next = registry.turn(protocol);
+    while let Some(actor) = next {
+        let id = actor.id();
+        if let Some((first, last)) = tried
+            && was_tried(first, last, id)
+        {
+            break;
+        }
+        if let Some(cell) = cell_of::<P>(actor) {
+            envelope = match cell.deliver(envelope) {
+                Ok(()) => {
+                    if let Some((first, _)) = tried {
+                        registry.had_turn_of(protocol, first, id);
+                    }
+                    return Ok(id);
+                }
+                Err((Refused::Full, envelope)) => {
+                    why = NotSent::Full;
+                    envelope
+                }
+                Err((_, envelope)) => envelope,
+            };
+        }
+        tried = Some((tried.map_or(id, |(first, _)| first), id));
+        next = registry.after(protocol, id);
+    }
+    Err(SendError::new(system.inner(), envelope, why))
+}
+
+pub(crate) fn broadcast<P: Protocol + Clone>(
+    system: &System,
+    message: P,
+) -> Result<Broadcast<P>, SendError<P>> {
+    let actors = system.inner().registry.of(TypeId::of::<P>());
+    let cells = actors.into_iter().filter_map(cell_of::<P>);
+    let handles: Vec<_> = cells.map(|cell| Handle::new(&cell)).collect();
+    if handles.is_empty() {
+        let envelope = message.seal();
+        return Err(SendError::new(system.inner(), envelope, NotSent::NoActor));
+    }
+    Ok(Broadcast::to(&handles, message))
+}
+
+fn cell_of<P: Protocol>(actor: Arc<dyn AnyActor>) -> Option<Arc<Cell<P>>> {
+    actor.into_any().downcast().ok()
+}
+
+/// Returns true if `next` had its turn already. The turns began with `first`, and the last one was
+/// that of `last`.
+fn was_tried(first: ActorId, last: ActorId, next: ActorId) -> bool {
+    if last < first {
+        // The turns have continued at the lowest number after the highest.
+        next >= first || next <= last
+    } else {
+        next <= last && next >= first
+    }
+}
+
+/// The error of [`System::send`](crate::SystemExt::send): no actor of the protocol accepted the
+/// message. The error contains the message.
+///
+/// A tell through a handle fails with [`TellError`](zctor_runtime::TellError) instead.
+///
+/// It implements [`Error`](std::error::Error) for every protocol: messages need to be
+/// neither `Debug` nor `Sync`.
+///
+/// ```
+/// use zctor::prelude::*;
+/// use zctor::NotSent;
+///
+/// #[actor] enum Lamp { Dim(u8) }
+/// # fn main() -> zctor::Result<()> {
+/// let system = System::builder().name("house").build()?;
+/// let error = system.send(Lamp::Dim(3)).unwrap_err();
+/// assert_eq!(error.to_string(), "`Dim` was not sent: there is no actor of `Lamp` in the system `house`");
+/// assert_eq!(error.reason(), NotSent::NoActor);
+/// let Lamp::Dim(level) = error.into_message();
+/// assert_eq!(level, 3);
+/// # system.shutdown().wait() }
+/// ```
+#[doc(alias = "RoutingError")]
+pub struct SendError<P>(Box<Inner<P>>);
+
+struct Inner<P> {
+    system: Arc<SystemInner>,
+    protocol: &'static str,
+    kind: &'static str,
+    reason: NotSent,
+    /// Never locked. The mutex makes the error `Sync` for every message.
+    message: Mutex<P>,
+}
+
+/// The kind of a [`SendError`]: the reason why no actor accepted a message.
+#[doc(alias = "SendErrorKind")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum NotSent {
+    /// There is no actor of that protocol, or none that accepts messages.
+    NoActor,
+    /// The mailboxes are full, so a later retry may succeed.
+    Full,
+}
+
+impl<P: Protocol> SendError<P> {
+    #[cold]
+    pub(crate) fn new(
+        system: &Arc<SystemInner>,
+        envelope: P::Envelope,
+        reason: NotSent,
+    ) -> SendError<P> {
+        let error = SendError(Box::new(Inner {
+            system: Arc::clone(system),
+            protocol: P::NAME,
+            kind: P::kind(&envelope).name(),
+            reason,
+            message: Mutex::new(P::open(envelope)),
+        }));
+        count(system, TypeId::of::<P>(), error.0.kind, &error);
+        error
+    }
+}
+
+/// Counts a message that no actor took as refused, if its protocol has ever had an actor.
+fn count(system: &SystemInner, protocol: TypeId, message: &str, error: &dyn fmt::Display) {
+    let Some(meter) = &system.meter else {
+        return;
+    };
+    if let Some(actor) = system.registry.after(protocol, ActorId::new(0)) {
+        actor.count_failures(Some(message), FailureKind::Refused, 1, error);
+    } else if let Some(meter) = meter.find(protocol) {
+        // There is no actor that a text could name.
+        let outcomes = meter.outcomes(Some(message));
+        outcomes.add_failures(FailureKind::Refused, 1, false);
+    }
+}
+
+impl<P> SendError<P> {
+    /// Returns the message.
+    #[must_use]
+    pub fn into_message(self) -> P {
+        let message = self.0.message;
+        message.into_inner().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the reason.
+    #[must_use]
+    pub fn reason(&self) -> NotSent {
+        self.0.reason
+    }
+
+    /// Returns false: the message is in this error, so no handler got it.
+    ///
+    /// Every error of a send has this method: see
+    /// [`AskError::may_have_been_handled`](zctor_runtime::AskError::may_have_been_handled).
+    #[must_use]
+    pub fn may_have_been_handled(&self) -> bool {
+        false
+    }
+}
+
+impl<P> fmt::Display for SendError<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        note_undelivered();
+        let (system, protocol, kind) = (&self.0.system.name, self.0.protocol, self.0.kind);
+        write!(f, "`{kind}` was not sent: ")?;
+        match self.0.reason {
+            NotSent::NoActor => write!(
+                f,
+                "there is no actor of `{protocol}` in the system `{system}`"
+            ),
+            NotSent::Full => write!(
+                f,
+                "the mailboxes of all `{protocol}` in the system `{system}` are full"
+            ),
+        }
+    }
+}
+
+impl<P> fmt::Debug for SendError<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SendError")
+            .field("protocol", &self.0.protocol)
+            .field("message", &self.0.kind)
+            .field("reason", &self.0.reason)
+            .finish()
+    }
+}
+
+impl<P> std::error::Error for SendError<P> {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        // An actor that has exited has left no trace, so the two cases of `NoActor` cannot be told apart.
+        (self.0.reason == NotSent::NoActor).then_some(&RefusedByStop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn round_ends_at_its_first_actor() {
+        let round = |first, last, next| {
+            let [first, last, next] = [first, last, next].map(ActorId::new);
+            was_tried(first, last, next)
+        };
+        assert!(!round(3, 3, 4) && !round(3, 5, 9));
+        assert!(!round(3, 9, 1) && !round(3, 1, 2));
+        assert!(round(3, 3, 3) && round(3, 2, 3) && round(3, 2, 7));
+        // The first actor has ended meanwhile.
+        assert!(round(3, 1, 4) && round(3, 1, 1));
+    }
+}

@@ -1,0 +1,24 @@
+//! Supervisors: actors that restart their children, like those of Erlang/OTP.
+//!
+//! The message loop of a supervisor polls its `engine`. The engine gives reports and commands to
+//! the `planner`, which is pure, and carries out the `actions` of the plan. This folder uses
+//! `actor` and the folders below it. The one import that runs back is that of the message loop,
+//! which calls the engine. Begin with `engine.rs`.
+
+pub(crate) mod actions;
+mod children;
+pub(crate) mod engine;
+pub(crate) mod generated;
+pub(crate) mod handle;
+pub(crate) mod handle_calls;
+mod interruptions;
+mod lone_starts;
+mod node_losses;
+pub(crate) mod plan;
+pub(crate) mod planner;
+#[cfg(all(feature = "signals", not(target_family = "wasm")))]
+pub(crate) mod signals;
+pub(crate) mod starting;
+mod steps;
+pub(crate) mod supervisor;
+pub(crate) mod task;
