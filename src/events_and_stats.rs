@@ -5,6 +5,8 @@
 //! its messages. The measurements themselves, and snapshots of all actors, are in
 //! [`observe`](crate::observe).
 
-pub use zctor_runtime::{
-    DropReason, Event, EventKind, EventKinds, Events, Metrics, NextEvent, Stats,
-};
+pub use zctor_runtime::{DropReason, Event, EventKind, EventKinds, Events, NextEvent, Stats};
+
+#[cfg(feature = "observe")]
+#[doc(no_inline)]
+pub use crate::observe::Metrics;

@@ -85,14 +85,14 @@
 //!
 //! | feature | what it adds |
 //! |---|---|
-//! | `supervision` | [supervisors](guide::supervision), `Task`, [pools and topics](guide::routing). `observe`, `signals`, `extend` and `test` include it |
+//! | `supervision` | [supervisors](guide::supervision), `Task`, [pools and topics](guide::routing). `observe`, `signals` and `extend` include it |
 //! | `observe` | the module `observe`: snapshots, metrics, and the control of actors by their IDs |
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |
 //! | `signals` | `System::shutdown_on_signal` [stops a service](guide::lifecycle#stopping-on-a-signal) at SIGTERM or Ctrl-C; includes `tokio` |
 //! | `anyhow`, `eyre` | `?` converts a [`Failure`] into their errors |
 //! | `arena` | [memory](guide::memory) for the duration of a message or a request |
 //! | `extend` | the module `extend`, for crates that add a [kind of actor](guide::concepts) |
-//! | `test` | [simulation, probes, test clocks](guide::testing); for dev-dependencies |
+//! | `test` | [simulation, probes, test clocks](guide::testing); for dev-dependencies; includes `observe` |
 //! | `proptest` | random messages, compared with a model; includes `test` |
 //! | `tracing` | a [span](guide::tracing) for each handled message; counts of messages between actors |
 
@@ -285,7 +285,7 @@ pub use zctor_supervision::Supervisor;
 // The names that examples import from the root, or that the compiler often prints. Their pages are in the modules.
 #[doc(no_inline)]
 pub use crate::{
-    events_and_stats::{Event, EventKind, EventKinds, Events, Metrics},
+    events_and_stats::{Event, EventKind, EventKinds, Events},
     flow_control::{
         Batch, BreakerSettings, CircuitBreaker, CircuitChange, CircuitState, GuardedError,
         InvalidBatch, InvalidBreaker, InvalidRate, Rate, RateLimiter, Retry,
@@ -306,6 +306,9 @@ pub use crate::{
     supervising::ChildError,
 };
 
+#[cfg(feature = "observe")]
+#[doc(no_inline)]
+pub use crate::observe::Metrics;
 #[cfg(feature = "extend")]
 #[doc(inline)]
 pub use zctor_extend as extend;

@@ -16,7 +16,6 @@ pub use crate::actor::spawning::spawn_error::POOL_SIZES;
 pub use crate::actor::spawning::state_source::{is_cancelled, opening};
 pub use crate::actor::{message_loop, task};
 pub use crate::cell::deliver::lane_of;
-pub use crate::cell::ends::MessageEnd;
 pub use crate::cell::flags::{
     ABANDONED, ENDING, FAILED, FAILED_EARLY, HURRIED, KILLED, KILLED_BELOW, PAUSED, SHUTDOWN,
     SUSPENDED,
@@ -57,11 +56,7 @@ pub use crate::messaging::handle::tell;
 pub use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 pub use crate::messaging::reply_future::crash_reason_limit;
 pub use crate::messaging::send::{AnyDelivery, Delivery};
-pub use crate::metrics::actor::{ActorMeter, ActorMetrics, InHand};
-pub use crate::metrics::failures::{FailureKind, Failures, LastError};
-pub use crate::metrics::protocol::{MessageMetrics, ProtocolMetrics};
-pub use crate::metrics::times::Times;
-pub use crate::metrics::watched::{HandledMessage, Watched};
+pub use crate::meter::{Details, FailureKind, MakeObserver, MessageEnd, Meter, SystemObserver};
 pub use crate::protocol::any_reply::{
     AnswerSlot, AnyAnswer, AnyPort, FailedForward, PortMaker, PortSlot, PortTaker, Received,
     WithoutCaller,

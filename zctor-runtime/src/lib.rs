@@ -57,7 +57,7 @@ mod mailbox;
 #[cfg(feature = "arena")]
 mod memory;
 mod messaging;
-mod metrics;
+mod meter;
 #[doc(hidden)]
 pub mod private;
 mod protocol;
@@ -108,7 +108,6 @@ pub use crate::messaging::retry_ask::{IdempotentAsk, Retrying};
 pub use crate::messaging::started_stopped::{StartError, Started, Stopped};
 pub use crate::messaging::tell::{OrDrop, Tell};
 pub use crate::messaging::tell_error::{TellError, Undelivered};
-pub use crate::metrics::Metrics;
 pub use crate::protocol::{HandleOf, Kind, Mailbox, Overflow, Protocol, Style, Thread, Variant};
 pub use crate::resilience::backoff::Backoff;
 pub use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};

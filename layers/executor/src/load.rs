@@ -33,7 +33,7 @@ pub(crate) fn set_worker_index(index: usize) {
 }
 
 /// The work of an executor for the metrics of its system.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub struct Measuring {
     pub load: bool,
     pub coarse_clock: bool,

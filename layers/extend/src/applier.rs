@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{
-    ActorMeter, Cell, EntryValues, MessageEnd, Replicated, Role, SystemInner, dispatch, scoped,
+    Cell, EntryValues, MessageEnd, Meter, Replicated, Role, SystemInner, dispatch, scoped,
 };
 use zctor_runtime::{Context, Failure, HandledBy, Kind, Protocol, System};
 
@@ -110,7 +110,7 @@ impl<P: Protocol> Applier<P> {
             if has_failed {
                 cell.count_end(Some(kind.name()), MessageEnd::Failed);
             }
-            cell.measure(ActorMeter::end);
+            cell.measure(Meter::end);
         });
         #[cfg(feature = "tracing")]
         let (scope, envelope) = {

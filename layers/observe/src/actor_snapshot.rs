@@ -3,8 +3,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use zctor_runtime::internals::ActorMetrics;
 use zctor_runtime::{ActorId, ActorLabel, ChildName, CircuitState, Stats};
+
+use crate::meters::actor::ActorMetrics;
 
 /// One actor in a [`Snapshot`](crate::Snapshot). It displays as one line.
 #[derive(Clone, Debug)]

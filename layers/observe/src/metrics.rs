@@ -3,8 +3,13 @@
 use std::time::Duration;
 
 use zctor_executor::load::WorkerMetrics;
-use zctor_runtime::internals::{MessageMetrics, ProtocolMetrics, Times};
-use zctor_runtime::{Metrics, System};
+use zctor_runtime::System;
+
+use crate::meters::Metrics;
+use crate::meters::protocol::MessageMetrics;
+use crate::meters::protocol::ProtocolMetrics;
+use crate::meters::system::SystemMeter;
+use crate::meters::times::Times;
 
 /// The counts and times of a system since its start: see [`System::metrics`](crate::Observe::metrics).
 #[derive(Clone, Debug)]
@@ -69,7 +74,7 @@ impl SystemMetrics {
 pub(crate) fn metrics(system: &System) -> Option<SystemMetrics> {
     let actors = system.actor_count() as u64;
     let system = system.inner();
-    let meter = system.meter.as_ref()?;
+    let meter = SystemMeter::of(system)?;
     Some(SystemMetrics {
         mode: meter.mode,
         actors,

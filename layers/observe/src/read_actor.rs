@@ -16,6 +16,7 @@ use zctor_supervision::internals::QueueState;
 use zctor_supervision::internals::Supervision;
 
 use crate::actor_snapshot::{ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor};
+use crate::meters::actor::ActorMeter;
 
 /// The most waits of one handler that are listed.
 const MAX_WAITS: usize = 64;
@@ -36,7 +37,7 @@ pub(crate) fn read<'a>(
     let own_budget = || Some(budget(supervisor.as_ref()?.child_table()?, Some(link?.key)));
     let charged_budget = parent.and_then(|parent| parent.restart_budget.or_else(own_budget));
     let state = state(&**actor);
-    let metrics = core.metrics();
+    let metrics = ActorMeter::of(core).map(ActorMeter::read);
     let mut queued = metrics.iter().flat_map(|metrics| &metrics.mail);
     let asks = || core.variants().iter().filter(|variant| variant.is_ask());
     ActorSnapshot {
@@ -88,7 +89,7 @@ pub(crate) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
     }
     // An actor with a stream or a deferred reply never rests, but is idle between its messages.
     state(&**actor) == ActorState::Running
-        && core.metrics().is_none_or(|it| it.in_hand.is_none())
+        && ActorMeter::of(core).is_none_or(|it| it.read().in_hand.is_none())
         && waits(actor).is_empty()
 }
 

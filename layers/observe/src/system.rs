@@ -115,7 +115,7 @@ pub trait Observe: Borrow<System> {
 
     /// Records separate histograms for one actor, and a list of its last messages, until all of its
     /// [`Watch`]es are dropped. Meanwhile each of its messages is timed, as with
-    /// [`Metrics::Exact`](zctor_runtime::Metrics::Exact).
+    /// [`Metrics::Exact`](crate::Metrics::Exact).
     ///
     /// Returns `None` if there is no such actor, or the system has no metrics.
     #[must_use]

@@ -1,10 +1,13 @@
 //! Histograms and last messages of a single actor, for as long as they are read.
 
+use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
-use zctor_runtime::internals::{ActorMeter, Watched};
 use zctor_runtime::{ActorId, System};
+
+use crate::meters::actor::ActorMeter;
+use crate::meters::watched::Watched;
 
 /// Keeps an actor's histograms and last messages: see [`System::watch`](crate::Observe::watch). It does not keep the
 /// actor alive.
@@ -12,7 +15,8 @@ use zctor_runtime::{ActorId, System};
 pub struct Watch(Arc<ActorMeter>);
 
 pub(crate) fn watch(system: &System, actor: ActorId) -> Option<Watch> {
-    let meter = system.inner().registry.find(actor)?.meter.clone()?;
+    let meter: Arc<dyn Any + Send + Sync> = system.inner().registry.find(actor)?.meter.clone()?;
+    let meter = meter.downcast::<ActorMeter>().ok()?;
     meter.add_watcher();
     Some(Watch(meter))
 }

@@ -21,7 +21,7 @@ use crate::exit::{Exit, ExitKind, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::reply_channel;
-use crate::metrics::actor::ActorMeter;
+use crate::meter::Meter;
 use crate::protocol::Protocol;
 use crate::util::catch_panic;
 
@@ -148,7 +148,7 @@ where
 fn begin_restart(core: &Core) -> Option<Exit> {
     let previous = core.restarter()?.previous(core)?;
     core.at_restart();
-    core.measure(ActorMeter::restarted);
+    core.measure(Meter::restarted);
     Some(previous)
 }
 

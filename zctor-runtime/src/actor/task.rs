@@ -28,7 +28,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::task::{Context, Poll, Waker, ready};
+use std::task::{Context, Poll, ready};
 
 use async_task::{ScheduleInfo, WithInfo};
 use zctor_executor::hosted::{BoxedFuture, Host};
@@ -48,7 +48,7 @@ use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::messaging::reply_channel;
-use crate::metrics::actor::ActorMeter;
+use crate::meter::Meter;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
@@ -104,7 +104,7 @@ pub fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
         builder.spawn(|_| task, WithInfo(schedule))
     } else {
         let task = poll_fn(move |cx| {
-            task.actor.measure(ActorMeter::polled);
+            task.actor.measure(Meter::polled);
             Pin::new(&mut task).poll(cx)
         });
         let (executor, meter) = (Arc::clone(executor), core.meter.clone());
@@ -119,7 +119,7 @@ pub fn start(actor: Arc<dyn AnyActor>, first: MessageLoop) {
     task.detach();
     core.set_waker(runnable.waker());
     // Not by `Runnable::schedule`, which clones and drops a waker.
-    core.measure(ActorMeter::scheduled);
+    core.measure(Meter::scheduled);
     core.before_wake();
     executor.schedule(runnable, false);
 }
@@ -129,15 +129,15 @@ fn start_hosted(core: &Core, host: &dyn Host, tag: TaskTag, mut task: ActorTask)
     let future: BoxedFuture = match core.meter {
         None => Box::pin(task),
         Some(_) => Box::pin(poll_fn(move |cx| {
-            task.actor.measure(ActorMeter::polled);
+            task.actor.measure(Meter::polled);
             let polled = Pin::new(&mut task).poll(cx);
-            task.actor.measure(ActorMeter::after_poll);
+            task.actor.measure(Meter::after_poll);
             polled
         })),
     };
-    let task = host.task(tag, future, core.meter.clone().map(Waker::from));
+    let task = host.task(tag, future, core.meter.clone().map(Meter::waker));
     core.set_waker(Arc::clone(&task).waker());
-    core.measure(ActorMeter::scheduled);
+    core.measure(Meter::scheduled);
     core.before_wake();
     task.start();
 }
@@ -408,7 +408,7 @@ fn report_lost_queue(actor: &dyn AnyActor) {
 /// Takes the state of the task, so that a panic in its drop leaves nothing behind.
 #[inline(always)]
 fn take_state(core: &Core, state: &mut State) -> State {
-    core.measure(ActorMeter::end);
+    core.measure(Meter::end);
     if core.is_halted() {
         core.set_halted(false);
     }

@@ -26,7 +26,7 @@ use crate::lifecycle::signals::Arrivals;
 use crate::lifecycle::state::Stage;
 use crate::lifecycle::stats::Tally;
 use crate::mailbox::taken::Taken;
-use crate::metrics::actor::ActorMeter;
+use crate::meter::Meter;
 use crate::protocol::{Overflow, Variant};
 use crate::system::inner::SystemInner;
 
@@ -87,7 +87,7 @@ pub struct Core {
     #[cfg(feature = "extend")]
     pub(crate) demand: Option<Box<crate::cell::on_demand::demand::Demand>>,
     /// Set in a system with metrics, and so in a simulation.
-    pub meter: Option<Arc<ActorMeter>>,
+    pub meter: Option<Arc<dyn Meter>>,
     /// Tells if an on-demand or hosted actor is idle. It is written for each message, so it is beside the
     /// counter of the mailbox, whose cache line the actor has anyway.
     #[cfg(feature = "extend")]
@@ -150,10 +150,14 @@ impl Core {
     ) -> Core {
         let spawned = system.events.since_start().as_nanos();
         let id = system.next_id();
-        let meter = system.meter.as_ref().map(|meter| {
-            let messages = &mut profile.variants.iter().map(Variant::name);
-            let protocol = meter.protocol(profile.id(), profile.name, messages);
-            Arc::new(ActorMeter::new(protocol, id.get(), overflow.evicts()))
+        let meter = system.observer.as_ref().map(|observer| {
+            let variants = &mut profile.variants.iter().map(Variant::name);
+            observer.meter(
+                id,
+                (profile.id(), profile.name),
+                variants,
+                overflow.evicts(),
+            )
         });
         Core {
             id,

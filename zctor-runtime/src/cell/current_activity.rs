@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
-use crate::cell::ends::MessageEnd;
 use crate::exit::Place;
+use crate::meter::MessageEnd;
 use crate::protocol::{Kind, Variant};
 
 // `Core::place` is the index of the variant that is handled, or one of these.

@@ -7,14 +7,13 @@
 //! since losing messages is what they are for. The caller of an ask gets `Full`.
 
 use crate::cell::Cell;
-use crate::cell::ends::MessageEnd;
 #[cfg(feature = "tracing")]
 use crate::cell::observed::traces::take_trace;
 use crate::cell::remote::route_calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
-use crate::metrics::sent::Run;
+use crate::meter::MessageEnd;
 use crate::protocol::tap::Tap;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, is_high, is_unawaited};
@@ -49,14 +48,6 @@ impl Retries {
     }
 }
 
-/// The way in which the metrics count a message.
-pub(super) enum Counting<'a> {
-    /// Inline, in the sender's run. None in a system without metrics.
-    Inline(Option<Run<'a>>),
-    /// By a call of the meter, which may time the message.
-    ByMeter,
-}
-
 /// Returns the lane of the mailbox that a message takes.
 #[inline]
 pub fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
@@ -74,20 +65,9 @@ impl<P: Protocol> Cell<P> {
     pub fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         #[cfg(feature = "tracing")]
         let kind = self.add_trace(&mut envelope);
-        let run = self
-            .meter
-            .as_ref()
-            .map(|it| it.current_run(P::kind(&envelope).index()));
-        let mut delivered = match run {
-            Some(None) => self.deliver_measured(envelope),
-            run => match self.push(envelope, Counting::Inline(run.flatten())) {
-                Ok(()) => {
-                    #[cfg(feature = "tracing")]
-                    self.count_flow(Sender::current, kind);
-                    return Ok(());
-                }
-                Err(refusal) => self.apply_policy(refusal),
-            },
+        let mut delivered = match self.tap() {
+            Some(tap) => tap.deliver(self, envelope),
+            None => self.deliver_unobserved(envelope),
         };
         #[cfg(feature = "tracing")]
         match &mut delivered {
@@ -115,16 +95,6 @@ impl<P: Protocol> Cell<P> {
         P::kind(envelope).index()
     }
 
-    /// Delivers a message that the metrics may time, as they do each one in a simulation.
-    #[cold]
-    #[inline(never)]
-    fn deliver_measured(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        match self.tap() {
-            Some(tap) => tap.deliver(self, envelope),
-            None => self.deliver_unobserved(envelope),
-        }
-    }
-
     /// Returns the tap of the protocol, if the system is simulated.
     #[inline(always)]
     pub(crate) fn tap(&self) -> Option<&'static dyn Tap<P>> {
@@ -144,17 +114,13 @@ impl<P: Protocol> Cell<P> {
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(super) fn push(
-        &self,
-        envelope: P::Envelope,
-        counting: Counting<'_>,
-    ) -> Result<(), (Refused, P::Envelope)> {
+    pub(super) fn push(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         let was_idle = if const { used_options(P::VARIANTS).latest }
             && let Some(key) = P::latest(&envelope)
         {
             self.push_latest(key, envelope)?
         } else {
-            self.enqueue(envelope, counting)?
+            self.enqueue(envelope)?
         };
         if was_idle {
             self.wake();
@@ -164,21 +130,13 @@ impl<P: Protocol> Cell<P> {
 
     /// Counts a message in, and then queues it. Returns true if the caller must wake the actor.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(super) fn enqueue(
-        &self,
-        envelope: P::Envelope,
-        counting: Counting<'_>,
-    ) -> Result<bool, (Refused, P::Envelope)> {
+    pub(super) fn enqueue(&self, envelope: P::Envelope) -> Result<bool, (Refused, P::Envelope)> {
         let (mailbox, lane) = (&self.mailbox, lane_of::<P>(&envelope));
         let was_idle = match mailbox.state.enter(lane, self.slots()) {
             Ok(was_idle) => was_idle,
             Err(refused) => return Err((refused, envelope)),
         };
-        match counting {
-            Counting::Inline(None) => {}
-            Counting::Inline(Some(run)) => run.add(),
-            Counting::ByMeter => self.count_queued(P::kind(&envelope).index()),
-        }
+        self.count_queued(P::kind(&envelope).index());
         if const { used_options(P::VARIANTS).high } && lane == Lane::High {
             mailbox.high().push(envelope);
         } else {
@@ -187,10 +145,13 @@ impl<P: Protocol> Cell<P> {
         Ok(was_idle)
     }
 
-    /// Like [`deliver`](Cell::deliver), but without the hooks of simulations.
+    /// Like [`deliver`](Cell::deliver), but a simulation does not see the message.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub fn deliver_unobserved(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        let pushed = self.push(envelope, Counting::ByMeter);
-        pushed.or_else(|refusal| self.apply_policy(refusal))
+        match self.push(envelope) {
+            Ok(()) => Ok(()),
+            Err(refusal) => self.apply_policy(refusal),
+        }
     }
 
     /// Applies the overflow policy to a message that a full mailbox has refused. A closed mailbox starts an actor that is
@@ -213,7 +174,7 @@ impl<P: Protocol> Cell<P> {
                 self.discard(refusal.1, Fault::Full);
                 return Ok(());
             }
-            refusal = match self.push(refusal.1, Counting::ByMeter) {
+            refusal = match self.push(refusal.1) {
                 Ok(()) => return Ok(()),
                 Err(refusal) => refusal,
             };

@@ -11,34 +11,8 @@ use crate::cell::core::Core;
 use crate::cell::flags::HOSTED;
 use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
-use crate::metrics::actor::ActorMeter;
+use crate::meter::{MessageEnd, Meter};
 use crate::protocol::Fault;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum MessageEnd {
-    /// The handler has crashed, or the reply is the declared error.
-    Failed,
-    /// The ask was withdrawn when its turn came.
-    Skipped,
-    /// The sender has got an error in place of a handler's work.
-    Returned,
-    /// The mailbox was full, and its policy drops messages.
-    Overflowed,
-    /// The actor has exited.
-    Outlived,
-    /// Like `Outlived`, for a message that the actor has sent to itself.
-    Abandoned,
-    /// A newer message with `#[latest]` has taken its place.
-    Replaced,
-    /// Like `Replaced`, for a message of `ctx.send` or of a stream, which was never in the mailbox.
-    ReplacedOwn,
-    /// It comes from a stream or a pipe that the actor has ended, which is no loss for the metrics.
-    Unwanted,
-    /// It has not reached the mailbox, and its sender does not learn that.
-    Lost,
-    /// It goes back to the relay that has sent it, which counts its real end.
-    HandedBack,
-}
 
 impl MessageEnd {
     /// Returns the end of a message that the runtime has refused with `fault`.
@@ -62,7 +36,10 @@ impl Core {
             _ => &tally.dropped,
         };
         count.fetch_add(1, Relaxed);
-        self.measure(|meter| self.measure_end(meter, message, end));
+        // A hosted actor gets its messages from a relay, usually on another node, which counts this loss in its metrics.
+        if !(matches!(end, MessageEnd::Outlived) && self.has_flag(HOSTED)) {
+            self.measure(|meter| meter.message_ended(message, end));
+        }
 
         let reason = match end {
             MessageEnd::Failed
@@ -89,36 +66,8 @@ impl Core {
 
     /// Counts the message whose turn has begun as skipped. That is no run of a handler, so it is not timed.
     pub(crate) fn count_skipped(&self) {
-        self.measure(ActorMeter::cancel);
+        self.measure(Meter::cancel);
         self.count_end(self.place_name(), MessageEnd::Skipped);
-    }
-
-    fn measure_end(&self, meter: &ActorMeter, message: Option<&str>, end: MessageEnd) {
-        let variant = || {
-            self.variants()
-                .iter()
-                .position(|it| Some(it.name()) == message)
-        };
-        let outcomes = || meter.protocol().outcomes(message);
-        match end {
-            MessageEnd::Failed => variant().into_iter().for_each(|it| meter.failed(it)),
-            MessageEnd::Skipped => _ = outcomes().skipped.fetch_add(1, Relaxed),
-            MessageEnd::Returned => meter.returned(),
-            MessageEnd::Overflowed => {
-                meter.dropped(message);
-                outcomes().overflowed.fetch_add(1, Relaxed);
-            }
-            // A hosted actor gets its messages from a relay, usually on another node, which counts this loss in its
-            // metrics.
-            MessageEnd::Outlived if self.has_flag(HOSTED) => {}
-            MessageEnd::Outlived | MessageEnd::Abandoned | MessageEnd::Lost => {
-                meter.dropped(message)
-            }
-            MessageEnd::Replaced | MessageEnd::ReplacedOwn => {
-                variant().into_iter().for_each(|it| meter.replaced(it));
-            }
-            MessageEnd::Unwanted | MessageEnd::HandedBack => {}
-        }
     }
 
     /// Adds the ends of a relay's messages to its `Stats`. They have happened at its target, whose metrics have them.

@@ -5,12 +5,12 @@
 
 use crate::cell::Cell;
 use crate::cell::deliver::Retries;
-use crate::cell::ends::MessageEnd;
 #[cfg(feature = "extend")]
 use crate::cell::on_demand::demand::{Demand, Entry};
 use crate::cell::remote::route::Proxy;
 use crate::mailbox::Lane;
 use crate::mailbox::refused::Refused;
+use crate::meter::MessageEnd;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
 #[cfg(feature = "tracing")]

@@ -7,7 +7,7 @@ use crate::cell::core::{Core, Links};
 use crate::cell::flags::RESERVED;
 use crate::cell::monitored::watchers::Scope;
 use crate::exit::{Exit, ExitReason, ShutdownReason};
-use crate::metrics::actor::ActorMeter;
+use crate::meter::Meter;
 use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::lock::lock;
 
@@ -87,7 +87,7 @@ impl Core {
     /// Ends the actor: frees its id and name, ends its own thread, records the end, and tells those
     /// that wait for it.
     pub(crate) fn finish(&self, reason: ExitReason) {
-        self.measure(ActorMeter::ended);
+        self.measure(Meter::ended);
         self.note_exit(&reason);
         if let Some(children) = self.supervised() {
             children.exited(self, &reason);
@@ -137,7 +137,7 @@ impl dyn AnyActor {
         let core = self.core();
         core.system.registry.add(Arc::clone(self))?;
         core.start_thread()?;
-        core.measure(ActorMeter::spawned);
+        core.measure(Meter::spawned);
         if let Some(children) = core.supervised() {
             children.registered(core);
         }

@@ -12,7 +12,6 @@ use std::time::Duration;
 use zctor_executor::budget::Delayed;
 
 use crate::cell::Cell;
-use crate::cell::ends::MessageEnd;
 use crate::deadlock::tracker;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::{Guard, has_guards};
@@ -23,6 +22,7 @@ use crate::messaging::judge::Ignores;
 use crate::messaging::reply_channel::{AwaitedReply, Reply};
 use crate::messaging::reply_future::Answer;
 use crate::messaging::send::{AnyDelivery, Delivery};
+use crate::meter::MessageEnd;
 use crate::protocol::{Kind, Overflow, Protocol};
 use crate::request::Request;
 use crate::system::forward_order::Parties;

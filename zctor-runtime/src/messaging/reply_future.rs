@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use zctor_executor::deadline::{Deadline, Expiry};
 
-use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::{Caller, Outstanding};
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
@@ -21,6 +20,7 @@ use crate::messaging::reply_channel::{AwaitedReply, NoReply, Outcome};
 use crate::messaging::reply_slot::{PassedOn, Receiver};
 use crate::messaging::send::AnyDelivery;
 use crate::messaging::timeout::Timeout;
+use crate::meter::MessageEnd;
 use crate::protocol::terms::Terms;
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;

@@ -7,13 +7,13 @@ use std::task::{Context, Poll, Waker, ready};
 use zctor_executor::budget::Unit;
 
 use crate::cell::Core;
-use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route::Caller;
 use crate::mailbox::refused::Refused;
 use crate::messaging::admission::{Call, has_guards};
 use crate::messaging::handle::{Handle, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
+use crate::meter::MessageEnd;
 use crate::protocol::Protocol;
 use crate::tasks::wait::wait;
 use crate::util::cold_option::ColdOption;

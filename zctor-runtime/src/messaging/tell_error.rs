@@ -11,7 +11,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::cell::Cell;
-use crate::cell::ends::MessageEnd;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::ExitReason;
 #[cfg(feature = "extend")]
@@ -22,7 +21,8 @@ use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
 #[cfg(feature = "extend")]
 use crate::mailbox::route_error::RouteError;
-use crate::metrics::failures::FailureKind;
+use crate::meter::FailureKind;
+use crate::meter::MessageEnd;
 use crate::protocol::{Kind, Protocol};
 use crate::system::registry::AnyActor;
 

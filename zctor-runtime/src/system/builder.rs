@@ -10,7 +10,7 @@ use zctor_executor::tokio_context::TokioContext;
 use zctor_executor::{Executor, StallHandler};
 
 use crate::failure::Failure;
-use crate::metrics::Metrics;
+use crate::meter::MakeObserver;
 use crate::system::inner::{DEFAULT_GRACE, SystemInner};
 use crate::system::stacks::{self, Stacks};
 use crate::system::{DEFAULT_LIMIT, System};
@@ -33,7 +33,7 @@ impl System {
             workers: None,
             limit: DEFAULT_LIMIT,
             quiet: false,
-            metrics: Metrics::Off,
+            metrics: None,
             stack_size: None,
             threads: StallLimits {
                 grace: DEFAULT_GRACE,
@@ -71,7 +71,7 @@ pub struct SystemBuilder {
     workers: Option<usize>,
     limit: Duration,
     quiet: bool,
-    metrics: Metrics,
+    metrics: Option<Arc<dyn MakeObserver>>,
     stack_size: Option<usize>,
     threads: StallLimits,
     /// The clock of a test, if it has one.
@@ -149,9 +149,9 @@ impl SystemBuilder {
     }
 
     /// Counts and times the messages of each protocol and variant, for `System::metrics` and the
-    /// inspector. Metrics are off by default. In production, use [`Metrics::Sampled`].
-    pub fn metrics(mut self, metrics: Metrics) -> Self {
-        self.metrics = metrics;
+    /// inspector. Metrics are off by default. In production, use `zctor::Metrics::Sampled`.
+    pub fn metrics(mut self, metrics: impl MakeObserver) -> Self {
+        self.metrics = Some(Arc::new(metrics));
         self
     }
 
@@ -306,10 +306,11 @@ impl SystemBuilder {
         if self.clock.is_none() {
             return Ok(zctor_executor::browser::start());
         }
-        let measuring = Measuring {
-            load: self.metrics != Metrics::Off,
-            coarse_clock: self.metrics == Metrics::Sampled && self.clock.is_none(),
-        };
+        let mut measuring = self
+            .metrics
+            .as_ref()
+            .map_or_else(Measuring::default, |it| it.measuring());
+        measuring.coarse_clock &= self.clock.is_none();
         let (name, limits, clock) = (&self.name, self.threads, self.clock.clone());
         let workers = match self.on_tokio {
             true => WorkerThreads::AtFirstTask(worker_count),
@@ -363,7 +364,7 @@ impl SystemBuilder {
             grace: self.threads.grace,
             stacks: Stacks::new(stack_size, self.on_tokio),
             ..SystemInner::new(&self.name, executor, self.limit, self.quiet)
-                .with_metrics(self.metrics)
+                .observed_by(self.metrics.as_deref())
         };
         if self.census {
             system.registry.remember_actors();

@@ -15,9 +15,7 @@ use zctor_executor::ticker::Ticker;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
 use crate::lifecycle::state::Stage;
-use crate::metrics::Metrics;
-use crate::metrics::clock::MeterClock;
-use crate::metrics::system::SystemMeter;
+use crate::meter::{MakeObserver, SystemObserver};
 use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::group::Groups;
 use crate::resilience::rate_limiter::RateLimiter;
@@ -64,7 +62,7 @@ pub struct SystemInner {
     #[cfg(feature = "extend")]
     pub(crate) phases: Arc<Phases>,
     pub events: Arc<EventLog>,
-    pub meter: Option<SystemMeter>,
+    pub observer: Option<Box<dyn SystemObserver>>,
     /// The simulation that runs this system, if one does.
     pub simulator: Option<Arc<dyn Simulator>>,
     pub tasks: Arc<Tasks>,
@@ -116,7 +114,7 @@ impl SystemInner {
             phases: Arc::default(),
             registry: CachePadded::default(),
             ending: CachePadded::default(),
-            meter: None,
+            observer: None,
             simulator: None,
             tasks: Arc::default(),
             callers: Arc::default(),
@@ -136,11 +134,8 @@ impl SystemInner {
         }
     }
 
-    pub fn with_metrics(mut self, mode: Metrics) -> SystemInner {
-        if mode != Metrics::Off {
-            let clock = MeterClock::new(&self.executor, self.events.began());
-            self.meter = Some(SystemMeter::new(mode, clock, self.executor.workers().len()));
-        }
+    pub fn observed_by(mut self, maker: Option<&dyn MakeObserver>) -> SystemInner {
+        self.observer = maker.and_then(|it| it.observer(&self.executor, self.events.began()));
         self
     }
 

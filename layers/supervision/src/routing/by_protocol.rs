@@ -141,15 +141,13 @@ impl<P: Protocol> SendError<P> {
 
 /// Counts a message that no actor took as refused, if its protocol has ever had an actor.
 fn count(system: &SystemInner, protocol: TypeId, message: &str, error: &dyn fmt::Display) {
-    let Some(meter) = &system.meter else {
+    let Some(observer) = &system.observer else {
         return;
     };
     if let Some(actor) = system.registry.after(protocol, ActorId::new(0)) {
         actor.count_failures(Some(message), FailureKind::Refused, 1, error);
-    } else if let Some(meter) = meter.find(protocol) {
-        // There is no actor that a text could name.
-        let outcomes = meter.outcomes(Some(message));
-        outcomes.add_failures(FailureKind::Refused, 1, false);
+    } else {
+        observer.refused(protocol, message);
     }
 }
 

@@ -9,8 +9,9 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use zctor_executor::test_waits::{ActiveSimulation, Simulation};
+use zctor_observe::Metrics;
 use zctor_runtime::internals::{DEFAULT_LIMIT, SystemInner, shut_down, skip_order};
-use zctor_runtime::{Metrics, System, wait};
+use zctor_runtime::{System, wait};
 
 use crate::sim::executor::{SimExecutor, Step};
 use crate::sim::faults::Faults;
@@ -160,7 +161,7 @@ impl Sim {
         let executor = SimExecutor::new(setup);
         let mut system = SystemInner::new("sim", Arc::clone(&executor) as _, DEFAULT_LIMIT, quiet);
         system.simulator = Some(Arc::clone(&executor) as _);
-        let system = Arc::new(system.with_metrics(Metrics::Exact));
+        let system = Arc::new(system.observed_by(Some(&Metrics::Exact)));
         executor.set_system(&system);
         let driver = Rc::new(Driver(Arc::clone(&executor)));
         Sim {

@@ -18,7 +18,6 @@ use crate::actor::events::pipes::{Pipes, Role};
 use crate::actor::events::signal_queue::SignalQueue;
 use crate::actor::events::stop_wait::{StopWait, has_forwards, report_dropped};
 use crate::actor::events::timers::Timers;
-use crate::cell::ends::MessageEnd;
 use crate::cell::flags::ARRIVED;
 use crate::cell::monitored::watchers::WatchId;
 use crate::cell::{Cell, Core};
@@ -26,6 +25,7 @@ use crate::exit::ShutdownReason;
 use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
+use crate::meter::MessageEnd;
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::system::registry::AnyActor;
 #[cfg(feature = "tracing")]

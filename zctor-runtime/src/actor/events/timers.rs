@@ -15,8 +15,8 @@ use zctor_executor::timer_queue::{TimerId, never};
 
 use crate::actor::events::timer_name::AnyTimerName;
 use crate::cell::Cell;
-use crate::cell::ends::MessageEnd;
 use crate::deadlock::tracker;
+use crate::meter::MessageEnd;
 use crate::protocol::{Protocol, with_kind};
 use crate::request::Request;
 #[cfg(feature = "tracing")]

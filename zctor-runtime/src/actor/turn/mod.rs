@@ -30,7 +30,7 @@ use crate::cell::{Cell, Core};
 use crate::deadlock::tracker;
 use crate::mailbox::receiver::Inbox;
 use crate::mailbox::selective_receive::NotReady;
-use crate::metrics::actor::ActorMeter;
+use crate::meter::Meter;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, QueueOf};
 
@@ -59,7 +59,7 @@ const fn takes_singles<P: Protocol, S: Behavior<P>>() -> bool {
 pub(super) struct Turn<'a, P: Protocol> {
     inbox: Inbox<'a, P::Envelope, QueueOf<P>>,
     /// The actor's meter. The cell's pointer shares a cache line with the senders' counter.
-    meter: Option<&'a ActorMeter>,
+    meter: Option<&'a dyn Meter>,
     /// The system's ticker. The cell's pointer to the system is in that cache line too.
     ticker: &'a Ticker,
     /// The batches that are being collected. Boxed twice, so that other actors pay one word.

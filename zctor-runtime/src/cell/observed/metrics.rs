@@ -7,14 +7,14 @@ use crate::cell::core::Core;
 use crate::exit::poll_errors::FailedAsk;
 
 use crate::lifecycle::stats::{Stats, Tally};
-use crate::metrics::actor::{ActorMeter, ActorMetrics};
+use crate::meter::Meter;
 
 impl Core {
     /// Calls the meter, if the system has metrics.
     #[inline]
-    pub fn measure(&self, call: impl FnOnce(&ActorMeter)) {
+    pub fn measure(&self, call: impl FnOnce(&(dyn Meter + 'static))) {
         if let Some(meter) = &self.meter {
-            call(meter);
+            call(&**meter);
         }
     }
 
@@ -25,10 +25,6 @@ impl Core {
 
     pub(crate) fn count_evicted(&self, variant: usize) {
         self.measure(|meter| meter.evicted(variant));
-    }
-
-    pub fn metrics(&self) -> Option<ActorMetrics> {
-        self.meter.as_deref().map(ActorMeter::read)
     }
 
     /// Returns an ask that this actor has answered with an error, for the report of a handler that

@@ -6,8 +6,7 @@ use std::sync::MutexGuard;
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
-use crate::cell::deliver::{Counting, Retries, lane_of};
-use crate::cell::ends::MessageEnd;
+use crate::cell::deliver::{Retries, lane_of};
 use crate::cell::flags::SHUTDOWN;
 use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
 use crate::exit::ExitReason;
@@ -15,6 +14,7 @@ use crate::mailbox::Lane;
 use crate::mailbox::conflate::Put;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
+use crate::meter::MessageEnd;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::tasks::ask_depth;
@@ -115,7 +115,7 @@ impl<P: Protocol> Cell<P> {
             }
             let refusal = match entry {
                 Entry::Open(begun) => {
-                    let pushed = self.push(envelope, Counting::ByMeter);
+                    let pushed = self.push(envelope);
                     drop(begun);
                     pushed.err()
                 }

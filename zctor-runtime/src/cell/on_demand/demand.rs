@@ -48,7 +48,7 @@ use crate::lifecycle::event_kinds::EventKinds;
 use crate::lifecycle::state::MessageLoop;
 use crate::mailbox::refused::Refused;
 use crate::mailbox::route_error::RouteError;
-use crate::metrics::actor::ActorMeter;
+use crate::meter::Meter;
 use crate::system::key_set::KeySet;
 use crate::system::registry::{AnyActor, NotRegistered};
 use crate::tasks::ask_depth;
@@ -361,7 +361,7 @@ impl Demand {
         } else {
             state.phase = Phase::Inactive;
             self.depth.store(0, Relaxed);
-            actor.measure(ActorMeter::ended);
+            actor.measure(Meter::ended);
             actor.system.registry.remove(actor.id, None);
         }
         drop(state);
@@ -498,7 +498,7 @@ impl Demand {
 fn register(actor: &Arc<dyn AnyActor>, has_task: bool) -> Result<(), Refused> {
     let registered = if has_task {
         let added = actor.system.registry.add(Arc::clone(actor));
-        added.map(|()| actor.measure(ActorMeter::spawned))
+        added.map(|()| actor.measure(Meter::spawned))
     } else {
         actor.register()
     };

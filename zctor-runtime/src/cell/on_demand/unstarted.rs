@@ -3,12 +3,12 @@
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
-use crate::cell::ends::MessageEnd;
 use crate::cell::on_demand::demand::Demand;
 use crate::exit::ExitReason;
 use crate::mailbox::Lane;
 use crate::mailbox::route_error::RouteError;
-use crate::metrics::failures::FailureKind;
+use crate::meter::FailureKind;
+use crate::meter::MessageEnd;
 use crate::protocol::any_reply::{AnyPort, PortTaker};
 use crate::protocol::exit_report::Unanswered;
 use crate::protocol::{Kind, Protocol, is_unawaited, is_withdrawn};

@@ -7,11 +7,10 @@ use std::any::Any;
 use std::convert::Infallible;
 
 use crate::cell::Cell;
-use crate::cell::deliver::Counting;
-use crate::cell::ends::MessageEnd;
 use crate::cell::remote::route_calls::Mark;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
+use crate::meter::MessageEnd;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::util::catch_panic;
@@ -37,7 +36,7 @@ impl<P: Protocol> Cell<P> {
         }
         let kind = P::kind(&envelope);
         let observed = self.observed(Some(&key));
-        let push = |envelope| self.enqueue(envelope, Counting::ByMeter);
+        let push = |envelope| self.enqueue(envelope);
         let admission = P::pass(&mut envelope).and_then(|pass| pass.0.clone());
         let mut oldest = None;
         // Room is made under the lock of the keys: of two senders with the same key, the second only

@@ -4,7 +4,7 @@ use crate::cell::Core;
 use crate::exit::ExitReason;
 use crate::mailbox::refused::Refused;
 use crate::mailbox::route_error::RouteError;
-use crate::metrics::failures::FailureKind;
+use crate::meter::FailureKind;
 use crate::protocol::exit_report::{ExitReport, Unanswered};
 
 impl ExitReport {

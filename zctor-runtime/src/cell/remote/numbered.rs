@@ -4,13 +4,13 @@
 
 use crate::cell::Cell;
 use crate::cell::core::Core;
-use crate::cell::ends::MessageEnd;
 use crate::cell::flags::HOSTED;
 use crate::cell::remote::hosted::Hosted;
 use crate::cell::remote::journal::number_in;
 use crate::cell::remote::route_calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::state::MOST;
+use crate::meter::MessageEnd;
 use crate::protocol::{Fault, Kind, Protocol, caller_waits};
 use crate::util::catch_panic;
 use crate::util::lock::lock;

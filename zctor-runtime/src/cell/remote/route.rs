@@ -8,7 +8,6 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Poll, Waker, ready};
 
 use crate::cell::Core;
-use crate::cell::ends::MessageEnd;
 use crate::cell::remote::credit_window::CreditWindow;
 use crate::cell::remote::feed::Feed;
 use crate::cell::remote::role::Role;
@@ -18,7 +17,8 @@ use crate::lifecycle::event::{DropReason, EventKind};
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::mailbox::refused::Refused;
 use crate::mailbox::route_error::RouteError;
-use crate::metrics::failures::FailureKind;
+use crate::meter::FailureKind;
+use crate::meter::MessageEnd;
 use crate::protocol::Overflow;
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::exit::Exit;
 use crate::id::{ActorId, ActorLabel};
-use crate::metrics::failures::FailureKind;
+use crate::meter::FailureKind;
 use crate::util::platform::Instant;
 
 /// The way in which a message was sent to a proxy.

@@ -2,7 +2,7 @@
 
 use crate::cell::Core;
 use crate::messaging::ask_error::AskError;
-use crate::metrics::failures::FailureKind;
+use crate::meter::FailureKind;
 
 impl<E> AskError<E> {
     /// Counts the error as a failed request, and returns it. Each ask calls this at most once.

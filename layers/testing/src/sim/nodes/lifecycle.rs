@@ -8,8 +8,9 @@ use zctor_executor::Executor;
 use zctor_executor::block_on::as_worker;
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::lock;
+use zctor_observe::Metrics;
+use zctor_runtime::System;
 use zctor_runtime::internals::{DEFAULT_LIMIT, SystemInner, shut_down, skip_order};
-use zctor_runtime::{Metrics, System};
 
 use crate::sim::executor::SimExecutor;
 use crate::sim::models::disk::DiskState;
@@ -74,8 +75,8 @@ impl SimExecutor {
         let name = self.node_name(id.node);
         let root = self.system();
         let quiet = root.as_ref().is_some_and(|root| root.log.is_quiet());
-        let mut inner =
-            SystemInner::new(&name, executor, DEFAULT_LIMIT, quiet).with_metrics(Metrics::Exact);
+        let mut inner = SystemInner::new(&name, executor, DEFAULT_LIMIT, quiet)
+            .observed_by(Some(&Metrics::Exact));
         inner.simulator = Some(Arc::clone(self) as _);
         if let Some(root) = root {
             inner.spawned = Arc::clone(&root.spawned);

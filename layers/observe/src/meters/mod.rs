@@ -1,8 +1,8 @@
 //! Counts and times of messages, for systems with [`Metrics`].
 //!
 //! A *meter* is the set of counters of a system, a protocol or an actor. Histograms belong to the
-//! variants of a protocol, so an actor that ends leaves nothing behind. Begin with `actor.rs`, whose
-//! methods the message loop calls. The folder uses `util` and `executor`.
+//! variants of a protocol, so an actor that ends leaves nothing behind. Begin with `actor.rs`, which
+//! implements the runtime's `Meter`.
 //!
 //! **Sampling.** A reading of the clock costs more than a tell. So a message is timed
 //!
@@ -30,13 +30,13 @@ pub(crate) mod watched;
 const SAMPLE: u32 = 64;
 
 /// How a system measures its messages: see
-/// [`SystemBuilder::metrics`](crate::SystemBuilder::metrics).
+/// [`SystemBuilder::metrics`](zctor_runtime::SystemBuilder::metrics).
 ///
-/// `System::metrics` has an example.
+/// [`System::metrics`](crate::Observe::metrics) has an example.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Metrics {
-    /// Nothing is measured but the [`Stats`](crate::Stats) of each actor.
+    /// Nothing is measured but the [`Stats`](zctor_runtime::Stats) of each actor.
     Off,
     /// Every message is counted. One in 64 is timed, and so are the first 64 of each variant and
     /// handlers that take longer than a millisecond.

@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use zctor_executor::coarse_clock::nanos;
 use zctor_executor::load::worker_index;
-
-use crate::util::lock::{SpinMutex, spin_lock};
-use crate::util::nanos::duration_from_nanos;
+use zctor_executor::util::lock::{SpinMutex, spin_lock};
+use zctor_runtime::internals::duration_from_nanos;
 
 /// The number of bits after the leading one that decide the bucket.
 const PRECISION: u32 = 4;

@@ -1,20 +1,23 @@
 //! The meter of an actor, which senders, the message loop and the task call.
 
+use std::any::Any;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex};
-use std::task::Wake;
+use std::task::{Wake, Waker};
 use std::time::Duration;
 
 use zctor_executor::coarse_clock::{CoarseClock, STOPPED};
+use zctor_executor::util::lock::lock;
+use zctor_runtime::internals::{Core, Details, FailureKind, MessageEnd, Meter};
 
-use crate::metrics::handled::HandledCounts;
-use crate::metrics::protocol::{Countdown, ProtocolMeter};
-use crate::metrics::sent::Run;
-use crate::metrics::stamps::{ReadAhead, Stamps};
-use crate::metrics::watched::{WatchLog, Watched};
-use crate::metrics::{SAMPLE, is_sample, spread};
-use crate::util::lock::lock;
+use crate::meters::failures::LastError;
+use crate::meters::handled::HandledCounts;
+use crate::meters::protocol::{Countdown, ProtocolMeter};
+use crate::meters::sent::Run;
+use crate::meters::stamps::{ReadAhead, Stamps};
+use crate::meters::watched::{WatchLog, Watched};
+use crate::meters::{SAMPLE, is_sample, spread};
 
 /// A handler that takes so many nanoseconds is timed in any case.
 const SLOW: u64 = 1_000_000;
@@ -75,8 +78,7 @@ fn add(counter: &AtomicU64, more: u64) -> u64 {
 /// The fields keep their order: senders read the first four for each message, and the actor writes
 /// the last seven, a cache line further.
 #[repr(C)]
-#[allow(missing_debug_implementations)]
-pub struct ActorMeter {
+pub(crate) struct ActorMeter {
     protocol: Arc<ProtocolMeter>,
     /// The protocol's coarse clock, kept here to save a load.
     coarse: Arc<CoarseClock>,
@@ -114,7 +116,204 @@ impl Wake for ActorMeter {
     }
 }
 
+impl Meter for ActorMeter {
+    /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
+    fn queued(&self, variant: usize) {
+        if let Some(run) = self.current_run(variant) {
+            return run.add();
+        }
+        let clock = &self.protocol.clock;
+        let countdown = &self.protocol.variants[variant].waits_to_time;
+        match self.times_each(self.coarse.read(), countdown) {
+            true => self.queued_timed(variant),
+            false => self.stamps.send_sampled(variant, clock),
+        }
+    }
+
+    /// Called when a message leaves the mailbox to be dropped.
+    fn evicted(&self, variant: usize) {
+        if let Some(number) = self.stamps.take(variant) {
+            self.stamps.remove(variant, number, &self.read_ahead);
+        }
+    }
+
+    /// Called when an actor with batches takes a message out of its mailbox.
+    fn collected(&self, variant: usize) {
+        if let Some(number) = self.stamps.take(variant) {
+            self.end_wait(variant, number, self.now());
+        }
+    }
+
+    /// Called before a handler gets one message, which `leaves_mailbox` now or has not been there.
+    fn begin(&self, variant: usize, leaves_mailbox: bool) {
+        let coarse = self.coarse.read();
+        if leaves_mailbox
+            && coarse != STOPPED
+            && !self.is_watched.load(Relaxed)
+            && let Some(handled) = self.by_workers.own(variant)
+            && handled.is_next_untimed()
+            && self.stamps.take_unstamped(variant)
+        {
+            handled.add(1);
+            self.variant.store(variant, Relaxed);
+            self.began.store(coarse, Relaxed);
+        } else {
+            self.begin_slowly(variant, leaves_mailbox);
+        }
+    }
+
+    /// Called before a handler gets a batch, unless all of its messages are `skipped`.
+    fn begin_batch(&self, variant: usize, messages: u64, skipped: u64) {
+        if messages > skipped {
+            self.start_handler(variant, messages, None);
+        } else {
+            self.protocol.count_handled(variant, messages);
+        }
+    }
+
+    /// Called after [`begin`](Self::begin) if no handler runs.
+    fn cancel(&self) {
+        self.began.store(NONE, Relaxed);
+        self.log(|log| log.waited = None);
+    }
+
+    /// Marks the message that began last as failed, in the log of a watched actor.
+    fn mark_failed(&self) {
+        let in_hand = self.began.load(Relaxed) != NONE;
+        self.log(|log| match log.watched.recent.last_mut() {
+            _ if in_hand => log.failed = true,
+            Some(last) => last.failed = true,
+            None => {}
+        });
+    }
+
+    /// Called after a handler, and at the end of an incarnation, which may have been in one.
+    fn end(&self) {
+        let start = self.began.load(Relaxed);
+        self.began.store(NONE, Relaxed);
+        if start != self.coarse.read() {
+            self.end_with_clock(start);
+        }
+    }
+
+    fn message_ended(&self, message: Option<&str>, end: MessageEnd) {
+        let outcomes = self.protocol.outcomes(message);
+        let mut variants = self.protocol.variants.iter();
+        let variant = variants.find(|variant| Some(variant.name) == message);
+        let counter = match end {
+            MessageEnd::Failed => variant.map(|it| &it.failed),
+            MessageEnd::Skipped => Some(&outcomes.skipped),
+            MessageEnd::Returned => Some(&self.protocol.returned),
+            MessageEnd::Overflowed
+            | MessageEnd::Outlived
+            | MessageEnd::Abandoned
+            | MessageEnd::Lost => {
+                self.lost.fetch_add(1, Relaxed);
+                let dropped = variant.map_or(&self.protocol.dropped_values, |it| &it.dropped);
+                dropped.fetch_add(1, Relaxed);
+                matches!(end, MessageEnd::Overflowed).then_some(&outcomes.overflowed)
+            }
+            MessageEnd::Replaced | MessageEnd::ReplacedOwn => variant.map(|it| &it.replaced),
+            MessageEnd::Unwanted | MessageEnd::HandedBack => None,
+        };
+        if let Some(counter) = counter {
+            counter.fetch_add(1, Relaxed);
+        }
+    }
+
+    fn failed(
+        &self,
+        message: Option<&str>,
+        kind: Option<FailureKind>,
+        count: u64,
+        details: Details<'_>,
+    ) {
+        let outcomes = self.protocol.outcomes(message);
+        // The text comes first, so that a reader who sees the first failure also finds a text.
+        if let Some(describe) = details.describe.filter(|_| message.is_some())
+            && let now = self.now()
+            && outcomes.wants_text(kind, now)
+            && let Some((actor, text)) = describe()
+        {
+            let at = Duration::from_nanos(now);
+            outcomes.keep(LastError {
+                kind,
+                actor,
+                text,
+                at,
+            });
+        }
+        match kind {
+            Some(kind) => outcomes.add_failures(kind, count, details.has_exited),
+            None => _ = outcomes.errors.fetch_add(count, Relaxed),
+        }
+    }
+
+    fn forwarded(&self, message: &str) {
+        self.protocol
+            .outcomes(Some(message))
+            .forwarded
+            .fetch_add(1, Relaxed);
+    }
+
+    /// Called before the task goes to the run queue.
+    fn scheduled(&self) {
+        let start = if self.coarse.read() == STOPPED {
+            TIMED
+        } else if is_sample(add(&self.schedules, 1)) {
+            TIMED | SAMPLED
+        } else {
+            return;
+        };
+        self.scheduled.store(start | self.now(), Relaxed);
+    }
+
+    fn waker(self: Arc<Self>) -> Waker {
+        Waker::from(self)
+    }
+
+    /// Called before the task is polled.
+    fn polled(&self) {
+        let start = self.scheduled.load(Relaxed);
+        if start != NONE {
+            self.scheduled.store(NONE, Relaxed);
+            let waited = self.now().saturating_sub(start & TIME);
+            self.protocol.ready_wait.record(waited, weight_of(start));
+        }
+    }
+
+    /// Called after a poll of a hosted task. If it was woken meanwhile, its wait for a worker begins only now.
+    fn after_poll(&self) {
+        let start = self.scheduled.load(Relaxed);
+        if start != NONE {
+            self.scheduled.store(start & !TIME | self.now(), Relaxed);
+        }
+    }
+
+    fn spawned(&self) {
+        self.protocol.spawned.fetch_add(1, Relaxed);
+        self.protocol.actors.fetch_add(1, Relaxed);
+        self.is_alive.store(true, Relaxed);
+    }
+
+    fn restarted(&self) {
+        self.protocol.restarts.fetch_add(1, Relaxed);
+    }
+
+    /// Called at the end of the actor, perhaps twice, and also if it was never spawned.
+    fn ended(&self) {
+        if self.is_alive.swap(false, Relaxed) {
+            self.protocol.actors.fetch_sub(1, Relaxed);
+        }
+    }
+}
+
 impl ActorMeter {
+    /// Returns the meter of an actor, if its system has metrics.
+    pub(crate) fn of(actor: &Core) -> Option<&ActorMeter> {
+        (actor.meter.as_deref()? as &dyn Any).downcast_ref()
+    }
+
     /// Returns the meter of the actor with this number. With `evicts`, senders drop its oldest mail.
     pub(crate) fn new(protocol: Arc<ProtocolMeter>, number: u64, evicts: bool) -> ActorMeter {
         ActorMeter {
@@ -138,10 +337,6 @@ impl ActorMeter {
         }
     }
 
-    pub(crate) fn protocol(&self) -> &ProtocolMeter {
-        &self.protocol
-    }
-
     fn now(&self) -> u64 {
         self.protocol.clock.now().min(TIME)
     }
@@ -155,22 +350,9 @@ impl ActorMeter {
     /// Returns the counter for a message that needs nothing else of [`queued`](Self::queued).
     /// Runs begin only while the coarse clock ticks, so never in exact mode or in a simulation.
     #[inline]
-    pub(crate) fn current_run(&self, variant: usize) -> Option<Run<'_>> {
+    fn current_run(&self, variant: usize) -> Option<Run<'_>> {
         let run = self.stamps.sent.run(variant)?;
         (!self.is_watched.load(Relaxed)).then_some(run)
-    }
-
-    /// Called by a sender after its message was counted into the mailbox, and before it is pushed.
-    pub(crate) fn queued(&self, variant: usize) {
-        if let Some(run) = self.current_run(variant) {
-            return run.add();
-        }
-        let clock = &self.protocol.clock;
-        let countdown = &self.protocol.variants[variant].waits_to_time;
-        match self.times_each(self.coarse.read(), countdown) {
-            true => self.queued_timed(variant),
-            false => self.stamps.send_sampled(variant, clock),
-        }
     }
 
     #[cold]
@@ -178,20 +360,6 @@ impl ActorMeter {
     fn queued_timed(&self, variant: usize) {
         self.protocol.variants[variant].waits_to_time.step();
         self.stamps.send_timed(variant, self.now());
-    }
-
-    /// Called when a message leaves the mailbox to be dropped.
-    pub(crate) fn evicted(&self, variant: usize) {
-        if let Some(number) = self.stamps.take(variant) {
-            self.stamps.remove(variant, number, &self.read_ahead);
-        }
-    }
-
-    /// Called when an actor with batches takes a message out of its mailbox.
-    pub fn collected(&self, variant: usize) {
-        if let Some(number) = self.stamps.take(variant) {
-            self.end_wait(variant, number, self.now());
-        }
     }
 
     fn end_wait(&self, variant: usize, number: u32, now: u64) -> Option<u64> {
@@ -203,25 +371,6 @@ impl ActorMeter {
         Some(waited)
     }
 
-    /// Called before a handler gets one message, which `leaves_mailbox` now or has not been there.
-    #[inline]
-    pub fn begin(&self, variant: usize, leaves_mailbox: bool) {
-        let coarse = self.coarse.read();
-        if leaves_mailbox
-            && coarse != STOPPED
-            && !self.is_watched.load(Relaxed)
-            && let Some(handled) = self.by_workers.own(variant)
-            && handled.is_next_untimed()
-            && self.stamps.take_unstamped(variant)
-        {
-            handled.add(1);
-            self.variant.store(variant, Relaxed);
-            self.began.store(coarse, Relaxed);
-        } else {
-            self.begin_slowly(variant, leaves_mailbox);
-        }
-    }
-
     #[cold]
     #[inline(never)]
     fn begin_slowly(&self, variant: usize, leaves_mailbox: bool) {
@@ -230,15 +379,6 @@ impl ActorMeter {
             false => None,
         };
         self.start_handler(variant, 1, stamped);
-    }
-
-    /// Called before a handler gets a batch, unless all of its messages are `skipped`.
-    pub(crate) fn begin_batch(&self, variant: usize, messages: u64, skipped: u64) {
-        if messages > skipped {
-            self.start_handler(variant, messages, None);
-        } else {
-            self.protocol.count_handled(variant, messages);
-        }
     }
 
     fn start_handler(&self, variant: usize, messages: u64, stamped: Option<u32>) {
@@ -272,22 +412,6 @@ impl ActorMeter {
         self.began.store(start, Relaxed);
     }
 
-    /// Called after [`begin`](Self::begin) if no handler runs.
-    pub(crate) fn cancel(&self) {
-        self.began.store(NONE, Relaxed);
-        self.log(|log| log.waited = None);
-    }
-
-    /// Called after a handler, and at the end of an incarnation, which may have been in one.
-    #[inline]
-    pub fn end(&self) {
-        let start = self.began.load(Relaxed);
-        self.began.store(NONE, Relaxed);
-        if start != self.coarse.read() {
-            self.end_with_clock(start);
-        }
-    }
-
     #[cold]
     fn end_with_clock(&self, start: u64) {
         let Some(began) = self.time_of(start) else {
@@ -318,90 +442,6 @@ impl ActorMeter {
             TIMED.. => Some(start & TIME),
             reading => Some(self.protocol.clock.time_of(reading)),
         }
-    }
-
-    /// Called before the task goes to the run queue.
-    #[inline]
-    pub(crate) fn scheduled(&self) {
-        let start = if self.coarse.read() == STOPPED {
-            TIMED
-        } else if is_sample(add(&self.schedules, 1)) {
-            TIMED | SAMPLED
-        } else {
-            return;
-        };
-        self.scheduled.store(start | self.now(), Relaxed);
-    }
-
-    /// Called before the task is polled.
-    #[inline]
-    pub(crate) fn polled(&self) {
-        let start = self.scheduled.load(Relaxed);
-        if start != NONE {
-            self.scheduled.store(NONE, Relaxed);
-            let waited = self.now().saturating_sub(start & TIME);
-            self.protocol.ready_wait.record(waited, weight_of(start));
-        }
-    }
-
-    /// Called after a poll of a hosted task. If it was woken meanwhile, its wait for a worker begins only now.
-    #[inline]
-    pub(crate) fn after_poll(&self) {
-        let start = self.scheduled.load(Relaxed);
-        if start != NONE {
-            self.scheduled.store(start & !TIME | self.now(), Relaxed);
-        }
-    }
-
-    pub(crate) fn spawned(&self) {
-        self.protocol.spawned.fetch_add(1, Relaxed);
-        self.protocol.actors.fetch_add(1, Relaxed);
-        self.is_alive.store(true, Relaxed);
-    }
-
-    /// Called at the end of the actor, perhaps twice, and also if it was never spawned.
-    pub(crate) fn ended(&self) {
-        if self.is_alive.swap(false, Relaxed) {
-            self.protocol.actors.fetch_sub(1, Relaxed);
-        }
-    }
-
-    pub(crate) fn restarted(&self) {
-        self.protocol.restarts.fetch_add(1, Relaxed);
-    }
-
-    /// Counts a message of this variant as failed.
-    pub(crate) fn failed(&self, variant: usize) {
-        self.protocol.variants[variant].failed.fetch_add(1, Relaxed);
-    }
-
-    /// Marks the message that began last as failed, in the log of a watched actor.
-    pub(crate) fn mark_failed(&self) {
-        let in_hand = self.began.load(Relaxed) != NONE;
-        self.log(|log| match log.watched.recent.last_mut() {
-            _ if in_hand => log.failed = true,
-            Some(last) => last.failed = true,
-            None => {}
-        });
-    }
-
-    /// Counts a dropped message, or a value that was to become one.
-    pub(crate) fn dropped(&self, message: Option<&str>) {
-        self.lost.fetch_add(1, Relaxed);
-        let mut variants = self.protocol.variants.iter();
-        match variants.find(|variant| Some(variant.name) == message) {
-            Some(variant) => variant.dropped.fetch_add(1, Relaxed),
-            None => self.protocol.dropped_values.fetch_add(1, Relaxed),
-        };
-    }
-
-    pub(crate) fn replaced(&self, variant: usize) {
-        let variant = &self.protocol.variants[variant];
-        variant.replaced.fetch_add(1, Relaxed);
-    }
-
-    pub(crate) fn returned(&self) {
-        self.protocol.returned.fetch_add(1, Relaxed);
     }
 
     pub(crate) fn read(&self) -> ActorMetrics {
@@ -440,13 +480,13 @@ impl ActorMeter {
         }
     }
 
-    pub fn add_watcher(&self) {
+    pub(crate) fn add_watcher(&self) {
         let mut log = lock(&self.watch);
         log.get_or_insert_default().watchers += 1;
         self.is_watched.store(true, Relaxed);
     }
 
-    pub fn remove_watcher(&self) {
+    pub(crate) fn remove_watcher(&self) {
         let mut log = lock(&self.watch);
         log.take_if(|log| {
             log.watchers -= 1;
@@ -455,7 +495,7 @@ impl ActorMeter {
         self.is_watched.store(log.is_some(), Relaxed);
     }
 
-    pub fn watched(&self) -> Watched {
+    pub(crate) fn watched(&self) -> Watched {
         let log = lock(&self.watch);
         log.as_ref()
             .map(|it| it.watched.clone())

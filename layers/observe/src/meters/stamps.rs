@@ -9,10 +9,11 @@ use std::collections::VecDeque;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
-use crate::metrics::clock::MeterClock;
-use crate::metrics::sent::SentCounts;
-use crate::util::lock::{SpinMutex, spin_lock};
-use crate::util::shrink;
+use zctor_executor::util::lock::{SpinMutex, spin_lock};
+use zctor_runtime::internals::shrink;
+
+use crate::meters::clock::MeterClock;
+use crate::meters::sent::SentCounts;
 
 /// The number of unused counters that keep the actor's in a cache line of their own.
 const GAP: usize = 8;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::metrics::times::Times;
+use crate::meters::times::Times;
 
 /// The number of last messages that are kept.
 const RECENT: usize = 32;

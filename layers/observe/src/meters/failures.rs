@@ -9,8 +9,9 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use crate::id::ActorLabel;
-use crate::util::lock::lock;
+use zctor_executor::util::lock::lock;
+use zctor_runtime::ActorLabel;
+use zctor_runtime::internals::FailureKind;
 
 const KINDS: usize = FailureKind::ALL.len();
 /// The counts of the kinds, and then the count of [`Failures::after_exit`].
@@ -19,49 +20,6 @@ const COUNTS: usize = KINDS + 1;
 /// The nanoseconds between two texts of one variant and kind. An outage fails every request, and
 /// formatting each error would add to the load.
 const TEXT_INTERVAL: u64 = 1_000_000_000;
-
-/// The way in which a request failed for its caller: see [`Failures`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
-pub enum FailureKind {
-    /// The timeout of an ask expired, while the ask waited for its reply or for a slot in the
-    /// mailbox.
-    TimedOut,
-    /// The caller dropped an ask that was waiting, as `tokio::time::timeout` does, or a web server
-    /// whose client has disconnected.
-    Cancelled,
-    /// An ask failed, or a tell was returned or lost, for a reason that no other kind covers. For
-    /// example, the mailbox was full, a circuit breaker was open, the actor had stopped, or a handler
-    /// with `on_error = resume` failed.
-    Refused,
-    /// The handler of the request crashed.
-    Crashed,
-    /// The actor's node had left the cluster, or its replica group was unavailable.
-    Unreachable,
-}
-
-impl FailureKind {
-    /// All kinds, in ascending order.
-    pub const ALL: [FailureKind; 5] = [
-        FailureKind::TimedOut,
-        FailureKind::Cancelled,
-        FailureKind::Refused,
-        FailureKind::Crashed,
-        FailureKind::Unreachable,
-    ];
-
-    /// Returns the name in snake case, such as `timed_out`.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            FailureKind::TimedOut => "timed_out",
-            FailureKind::Cancelled => "cancelled",
-            FailureKind::Refused => "refused",
-            FailureKind::Crashed => "crashed",
-            FailureKind::Unreachable => "unreachable",
-        }
-    }
-}
 
 /// The number of failed requests of each [`FailureKind`]. A request is counted at most once.
 ///
@@ -114,7 +72,7 @@ impl Failures {
 }
 
 /// A recent error of a variant: see
-/// [`MessageMetrics::last_errors`](crate::observe::MessageMetrics::last_errors).
+/// [`MessageMetrics::last_errors`](crate::MessageMetrics::last_errors).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct LastError {
@@ -131,8 +89,7 @@ pub struct LastError {
 
 /// The counters of a variant that a message does not touch if a local actor handles it well.
 #[derive(Default)]
-#[allow(missing_debug_implementations)]
-pub struct Outcomes {
+pub(crate) struct Outcomes {
     failures: [AtomicU64; COUNTS],
     pub(crate) skipped: AtomicU64,
     pub(crate) errors: AtomicU64,
@@ -145,7 +102,7 @@ pub struct Outcomes {
 }
 
 impl Outcomes {
-    pub fn add_failures(&self, kind: FailureKind, count: u64, has_exited: bool) {
+    pub(crate) fn add_failures(&self, kind: FailureKind, count: u64, has_exited: bool) {
         self.failures[kind as usize].fetch_add(count, Relaxed);
         if has_exited && kind == FailureKind::Refused {
             self.failures[KINDS].fetch_add(count, Relaxed);

@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
-use crate::metrics::SAMPLE;
+use crate::meters::SAMPLE;
 
 /// One message in so many is a sample at a high rate, where each costs the sender cache misses.
 const SPARSE_SAMPLE: u32 = 1024;

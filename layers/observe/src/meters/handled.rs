@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use zctor_executor::load::worker_index;
 
-use crate::metrics::next_sample;
+use crate::meters::next_sample;
 
 /// The number of unused counters that keep two rows in different cache lines.
 const GAP: usize = 8;

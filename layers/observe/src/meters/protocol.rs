@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicU32, AtomicU64};
 
 use crossbeam_utils::CachePadded;
 
-use crate::metrics::SAMPLE;
-use crate::metrics::clock::MeterClock;
-use crate::metrics::failures::{Failures, LastError, Outcomes};
-use crate::metrics::handled::HandledCounts;
-use crate::metrics::times::{SharedTimes, Times};
+use crate::meters::SAMPLE;
+use crate::meters::clock::MeterClock;
+use crate::meters::failures::{Failures, LastError, Outcomes};
+use crate::meters::handled::HandledCounts;
+use crate::meters::times::{SharedTimes, Times};
 
 /// The totals of all actors of a protocol, live or exited.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub struct ProtocolMetrics {
     /// The number of messages that were refused, and returned to their senders, including those
     /// that `or_drop` then discarded.
     pub returned: u64,
-    /// The failed requests of all variants, and the values that a [`Recipient`](crate::Recipient)
+    /// The failed requests of all variants, and the values that a [`Recipient`](zctor_runtime::Recipient)
     /// returned before a message was made of them.
     pub failures: Failures,
     /// One entry for each variant, in the order of the enum.
@@ -44,7 +44,7 @@ pub struct MessageMetrics {
     /// The name of the variant.
     pub name: &'static str,
     /// The number of messages that the actor has processed: see
-    /// [`Stats::handled`](crate::Stats::handled).
+    /// [`Stats::handled`](zctor_runtime::Stats::handled).
     pub handled: u64,
     /// The number of handlers that crashed, or answered with their declared error.
     pub failed: u64,
@@ -57,7 +57,7 @@ pub struct MessageMetrics {
     /// is counted in `errors` instead.
     ///
     /// A returned tell is counted when its error is dropped or taken apart, because until then
-    /// [`or_drop`](crate::OrDrop::or_drop) can declare that its loss is not a failure.
+    /// [`or_drop`](zctor_runtime::OrDrop::or_drop) can declare that its loss is not a failure.
     pub failures: Failures,
     /// The part of `handled` that were asks whose handler was not called, because the caller had
     /// gone.
@@ -81,8 +81,7 @@ pub struct MessageMetrics {
     pub waiting: Times,
 }
 
-#[allow(missing_debug_implementations)]
-pub struct ProtocolMeter {
+pub(crate) struct ProtocolMeter {
     name: &'static str,
     pub(super) clock: MeterClock,
     pub(super) ready_wait: Arc<SharedTimes>,
@@ -169,7 +168,7 @@ impl ProtocolMeter {
     }
 
     /// Returns the counters of a variant, or else those of values that never became a message.
-    pub fn outcomes(&self, message: Option<&str>) -> &Outcomes {
+    pub(crate) fn outcomes(&self, message: Option<&str>) -> &Outcomes {
         let mut variants = self.variants.iter();
         let index = variants.position(|variant| Some(variant.name) == message);
         &self.outcomes[index.unwrap_or(self.variants.len())]

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use zctor_executor::Executor;
 use zctor_executor::coarse_clock::{CoarseClock, nanos};
-
-use crate::util::platform::Instant;
+use zctor_executor::util::platform::Instant;
 
 #[derive(Clone)]
 pub(crate) struct MeterClock {
