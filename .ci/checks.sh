@@ -56,7 +56,7 @@ runtime_imports_run_one_way() {
     done
   done
   # The modules that the table lacks.
-  grep -P "^(pub\S* )?mod (?!($lower|internals|private);)\w+;" zctor-runtime/src/lib.rs && status=1
+  grep -P "^(pub\S* )?mod (?!($lower|internals|passed_on|private);)\w+;" zctor-runtime/src/lib.rs && status=1
   return "$status"
 }
 

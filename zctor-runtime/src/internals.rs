@@ -21,12 +21,9 @@ pub use crate::cell::flags::{
     SUSPENDED,
 };
 pub use crate::cell::holder::Holder;
-pub use crate::cell::monitored::watchers::{Monitor, Observer, Scope, WatchId, Watcher};
-pub use crate::cell::observed::inspection::{StateError, StateResult, StateText};
+pub use crate::cell::monitored::watchers::{Monitor, Scope, WatchId, Watcher};
+pub use crate::cell::observed::inspection::StateResult;
 pub use crate::cell::remote::route::Proxy;
-pub use crate::cell::remote::route_calls::{
-    Caller, Command, Intake, Mark, Marks, Progress, Recall, RelayReply, Run,
-};
 pub use crate::cell::restarter::Restarter;
 pub use crate::cell::supervised::family::{Children, Parent};
 pub use crate::cell::{Cell, Core};
@@ -39,11 +36,11 @@ pub use crate::deadlock::detector::search;
 pub use crate::deadlock::tracker::Note;
 pub use crate::deadlock::{Wait, Waiter, Waits, tracker};
 pub use crate::doubles::waitable::{TimedWait, WAIT_LIMIT, Waitable, block_on_check};
-pub use crate::exit::brief::{Brief, split_at_crash};
+pub use crate::exit::brief::Brief;
 pub use crate::exit::crash::{PanicSite, keep_site, truncate};
 pub use crate::exit::poll_errors::{AnyError, Declared};
 pub use crate::exit::{Cause, Fate};
-pub use crate::failure::{NO_HANDLER, RefusedByStop, note_undelivered};
+pub use crate::failure::{RefusedByStop, note_undelivered};
 pub use crate::lifecycle::event_log::ReaderId;
 pub use crate::lifecycle::made;
 pub use crate::lifecycle::signals::Signal;
@@ -56,7 +53,8 @@ pub use crate::messaging::handle::tell;
 pub use crate::messaging::reply_channel::{AwaitedReply, NoReply, Port, TypedPort, open};
 pub use crate::messaging::reply_future::crash_reason_limit;
 pub use crate::messaging::send::{AnyDelivery, Delivery};
-pub use crate::meter::{Details, FailureKind, MakeObserver, MessageEnd, Meter, SystemObserver};
+pub use crate::meter::{Details, MakeObserver, MessageEnd, Meter, SystemObserver};
+pub use crate::passed_on::*;
 pub use crate::protocol::any_reply::{
     AnswerSlot, AnyAnswer, AnyPort, FailedForward, PortMaker, PortSlot, PortTaker, Received,
     WithoutCaller,
@@ -69,17 +67,15 @@ pub use crate::request::Request;
 pub use crate::resilience::backoff::delay;
 pub use crate::resilience::breaker::OpenWatch;
 pub use crate::resilience::pass::{ActorBreaker, HasAdmission};
-pub use crate::system::DEFAULT_LIMIT;
 pub use crate::system::builder::Clock;
 pub use crate::system::inner::SystemInner;
-pub use crate::system::log_entry::LogEntry;
 pub use crate::system::registry::{AnyActor, NotRegistered};
 pub use crate::system::shutdown::implicit::shut_down_here;
 pub use crate::system::shutdown::turns::skip_order;
 pub use crate::system::shutdown::{shut_down, shut_down_even_if_dropped, turns};
 pub use crate::system::simulator::{Parcel, Replicated, Shown, Simulator};
+pub use crate::system::{DEFAULT_LIMIT, Sealed};
 pub use crate::tasks::background::spawn_background;
-pub use crate::trace::records::{Flow, FlowCounts, Followed, Step};
 pub use crate::trace::scoped;
 pub use crate::util::in_full::in_full;
 pub use crate::util::nanos::duration_from_nanos;
@@ -88,24 +84,15 @@ pub use crate::util::wait_queue::{Ticket, WaitQueue};
 
 #[cfg(feature = "extend")]
 pub use crate::{
-    actor::kinds::effects::{Effects, Timer},
     cell::on_demand::demand::{ASKED, AWAKE, AnyActivator, Demand, IDLE, Parked},
     cell::remote::credit_window::{CreditWindow, overshoot_limit},
     cell::remote::feed::News,
     cell::remote::hosted::{Hosted, Relay},
-    cell::remote::role::{DirectCall, EntryValues, Role},
+    cell::remote::role::{EntryValues, Role},
     cell::remote::route::AnyRoute,
-    mailbox::route_error::RouteError,
-    protocol::exit_report::{ExitOrigin, ExitReport, Unanswered, foreign_label},
-    system::key_set::{KeySet, Spawner},
-    system::phases::{ShutdownHook, ShutdownPhase},
-    system::services::ReservedName,
+    protocol::exit_report::foreign_label,
     tasks::ask_depth,
-    tasks::blocking_work::BlockingWork,
 };
 
 #[cfg(feature = "tracing")]
-pub use crate::{
-    cell::observed::traces::{put_trace, take_trace},
-    trace::scope::{at_trace_depth, trace_depth},
-};
+pub use crate::cell::observed::traces::{put_trace, take_trace};

@@ -59,6 +59,8 @@ mod memory;
 mod messaging;
 mod meter;
 #[doc(hidden)]
+pub mod passed_on;
+#[doc(hidden)]
 pub mod private;
 mod protocol;
 pub mod queue;

@@ -16,11 +16,15 @@ use crate::id::{ActorId, ActorLabel};
 use crate::util::platform::Instant;
 
 /// The argument of [`SystemBuilder::metrics`](crate::SystemBuilder::metrics).
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is no `zctor::Metrics`",
+    label = "pass `Metrics::Sampled`, for example"
+)]
 pub trait MakeObserver: Debug + RefUnwindSafe + Send + Sync + 'static {
     /// Returns what the executor has to measure.
     fn measuring(&self) -> Measuring;
 
-    /// Returns the observer of a system that `began` at this time, if it is to have one.
+    /// Returns the observer of a system, if it is to have one. `began` is the start of that system.
     fn observer(
         &self,
         executor: &Arc<dyn Executor>,
@@ -30,7 +34,7 @@ pub trait MakeObserver: Debug + RefUnwindSafe + Send + Sync + 'static {
 
 /// Watches a system.
 pub trait SystemObserver: Any + Send + Sync {
-    /// Returns the meter of a new actor. Its senders drop queued messages if it `evicts`.
+    /// Returns the meter of a new actor. If `evicts` is true, its senders may drop queued messages.
     fn meter(
         &self,
         actor: ActorId,
@@ -57,7 +61,7 @@ pub trait Meter: Any + Send + Sync {
     /// A handler begins.
     fn begin(&self, variant: usize, leaves_mailbox: bool);
 
-    /// The handler of a batch begins, unless all its messages are `skipped`.
+    /// The handler of a batch begins, unless `skipped` counts all its messages.
     fn begin_batch(&self, variant: usize, messages: u64, skipped: u64);
 
     /// The message whose turn has begun is skipped, so no handler runs.

@@ -113,8 +113,7 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
-// Begin with `proxy.rs`, and `cell/remote/route.rs` for the senders' side. The folder uses all up to
-// `routing`.
+// Begin with `proxy.rs`, and with the runtime's `cell/remote/route.rs` for the senders' side.
 
 mod activation;
 mod applier;

@@ -3,6 +3,7 @@
 use std::borrow::Borrow;
 use std::time::Duration;
 
+use zctor_runtime::internals::Sealed;
 use zctor_runtime::{ActorId, System};
 
 use crate::{
@@ -15,7 +16,7 @@ impl Observe for System {}
 
 /// The methods of a [`System`] for tools: snapshots, metrics, and the control of an actor by its ID. The prelude
 /// imports this trait.
-pub trait Observe: Borrow<System> {
+pub trait Observe: Borrow<System> + Sealed {
     /// Returns all live actors, with their parents, states, counts and waits.
     ///
     /// This method sends no message and waits for no handler, so it also works in a handler, and on

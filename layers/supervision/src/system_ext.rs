@@ -2,6 +2,7 @@
 
 use std::borrow::Borrow;
 
+use zctor_runtime::internals::Sealed;
 use zctor_runtime::{ActorId, Protocol, System};
 
 use crate::routing::broadcast::Broadcast;
@@ -13,7 +14,7 @@ use crate::routing::topic::{Topic, TopicError};
 impl SystemExt for System {}
 
 /// The methods of a [`System`] for topics, sends by protocol, and signals. The prelude imports this trait.
-pub trait SystemExt: Borrow<System> {
+pub trait SystemExt: Borrow<System> + Sealed {
     /// Sends a message to any one actor of its protocol, without waiting, and returns the ID of
     /// that actor. The live actors take turns, in the order in which they were spawned. An actor is
     /// skipped if it refuses the message, because it is stopping or its mailbox is full. If the

@@ -383,10 +383,13 @@ fn reason_of(core: &Core, end: std::thread::Result<LoopEnd>) -> ExitReason {
         .filter(|_| core.may_go_on(ExitKind::Error))
     {
         // Before the caller learns of the crash, because it may retry or choose a worker immediately.
-        link.will_restart(
-            core.end_request()
-                .is_some_and(|request| request.count_crash()),
-        );
+        link.will_restart(false);
+        if core
+            .end_request()
+            .is_some_and(|request| request.count_crash())
+        {
+            link.will_restart(true);
+        }
     }
     core.system.report_crash(&crash);
     core.record(EventKinds::CRASHES, || EventKind::Crashed(crash.clone()));

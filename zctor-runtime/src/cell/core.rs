@@ -1,6 +1,7 @@
 //! The part of an actor that does not depend on its protocol, so it is compiled once.
 
 use std::any::{Any, TypeId};
+use std::mem::ManuallyDrop;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU64, AtomicUsize};
@@ -80,7 +81,7 @@ pub struct Core {
     pub id: ActorId,
     pub profile: &'static Profile,
     waker: OnceLock<Waker>,
-    pub rare: OnceLock<Box<Rare>>,
+    pub rare: ManuallyDrop<OnceLock<Box<Rare>>>,
     pub system: Arc<SystemInner>,
     /// Set if the first message starts the actor. Not in `rare`, which would add a third to the
     /// memory of such an actor.
@@ -140,6 +141,14 @@ pub struct Links {
     pub kill_reason: Mutex<Option<ExitReason>>,
 }
 
+impl Drop for Core {
+    /// Drops `rare` here, because the compiler copies its own code for a drop into each unit that needs it.
+    #[inline(never)]
+    fn drop(&mut self) {
+        drop(self.rare.take());
+    }
+}
+
 impl Core {
     /// Returns the core of an actor with one holder.
     pub(crate) fn new(
@@ -174,12 +183,12 @@ impl Core {
             place: AtomicU16::new(0),
             taken: Taken::default(),
             handled: AtomicU64::new(0),
-            rare: name.map_or_else(OnceLock::new, |name| {
+            rare: ManuallyDrop::new(name.map_or_else(OnceLock::new, |name| {
                 OnceLock::from(Box::new(Rare {
                     name: OnceLock::from(name),
                     ..Rare::default()
                 }))
-            }),
+            })),
             #[cfg(feature = "extend")]
             demand: None,
             #[cfg(feature = "extend")]

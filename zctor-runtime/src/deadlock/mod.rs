@@ -29,7 +29,7 @@
 //! begun, or pauses between two incarnations, for the plan of its supervisor; a plan for the child
 //! that it starts or stops, or else for the supervisor, which carries its plan out between two
 //! messages. Such waits are not recorded, but computed when a search comes to them. Their numbers
-//! are not used again either. ([`PlanNode`](crate::children::wait_node::PlanNode) is the plan.)
+//! are not used again either. (The plan is the `PlanNode` of `layers/supervision/`.)
 //!
 //! **Search.** An actor that comes to rest publishes its waits, and then searches for a cycle
 //! from itself ([`knot`](crate::deadlock::cycle::knot)). So the last actor of a cycle that comes

@@ -1,8 +1,7 @@
 //! The life of an actor as others see it: its state, the signals and notices that it gets, the
 //! event log of a system, counters of messages.
 //!
-//! Begin with `state.rs`. The folder uses `util`, `id`, `exit`, `deadlock`, `resilience` and
-//! `executor`.
+//! Begin with `state.rs`. The folder uses `util`, `id`, `exit`, `deadlock` and `resilience`.
 
 pub(crate) mod event;
 pub(crate) mod event_kinds;

@@ -18,6 +18,7 @@ use crate::messaging::tell_error::TellError;
 use crate::protocol::{Kind, Protocol};
 use crate::resilience::breaker::CircuitBreaker;
 use crate::resilience::rate_limiter::RateLimiter;
+use crate::system::Sealed;
 use crate::system::System;
 use crate::util::lock::lock;
 
@@ -490,6 +491,8 @@ impl System {
         Some(P::Handle::from(Handle::new(&cell)))
     }
 }
+
+impl<P: Protocol> Sealed for Handle<P> {}
 
 impl<P: Protocol> Clone for Handle<P> {
     fn clone(&self) -> Self {

@@ -131,7 +131,7 @@ impl<P: Protocol> Future for Started<P> {
         ready!(self.watch.unit.poll(cx));
         // The caller may expect a `Task` to run from now on.
         if let Some(children) = self.watch.cell.supervised() {
-            children.is_awaited(&self.watch.cell);
+            children.start_awaited(&self.watch.cell);
         }
         let cycle = self.watch.note.verdict();
         let started = self.watch.poll_started(cx);

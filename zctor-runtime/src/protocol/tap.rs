@@ -6,7 +6,7 @@ use crate::mailbox::refused::Refused;
 use crate::protocol::{Fault, Protocol};
 use crate::system::registry::AnyActor;
 
-/// The typed side of a `Simulator`. It is called only in a simulated system.
+/// The typed side of a `Simulator`. It is called only in a simulated system, but on any thread that sends to one.
 ///
 /// Generated code names a tap only with zctor's feature `test`. In other programs the branches that call one are
 /// not compiled.
@@ -30,7 +30,8 @@ pub trait Tap<P: Protocol>: Sync {
     /// A newer message has replaced the one with this key.
     fn replaced(&self, actor: &dyn AnyActor, kind: P::Kind, key: u64);
 
-    /// The actor begins to handle a message, which is its `own` if it is no mail. This may panic, to inject a crash.
+    /// The actor begins to handle a message, which does not come from the mailbox if `own` is true. This may panic, to
+    /// inject a crash.
     fn begins(&self, actor: &dyn AnyActor, envelope: &P::Envelope, own: bool);
 
     /// These messages are the next batch.

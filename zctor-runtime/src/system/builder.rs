@@ -96,6 +96,10 @@ pub(super) enum Tokio {
 }
 
 /// The argument of [`SystemBuilder::clock`].
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is no `zctor::test::TestClock`",
+    label = "pass a reference to a `TestClock`"
+)]
 pub trait Clock {
     /// Returns the clock, as the executor reads it.
     fn manual(&self) -> Arc<ManualClock>;

@@ -1,6 +1,6 @@
 //! Systems: the registry, the settings, the events and the shutdown of a set of actors. Begin
 //! with `inner.rs`, the state that all handles and actors of a system share. The folder uses
-//! `util`, `id`, `failure`, `exit`, `executor`, `deadlock`, `resilience`, `lifecycle` and
+//! `util`, `id`, `failure`, `exit`, `deadlock`, `resilience`, `lifecycle` and
 //! `mailbox`, and in `registry.rs` the core of an actor.
 
 // First, so that rustdoc begins with the constructors of `System`.
@@ -138,6 +138,11 @@ enum Role {
 
 /// Shuts the system down when the last owned [`System`] is dropped.
 struct Owner(Arc<SystemInner>);
+
+/// Keeps users from implementing the traits by which layers add methods.
+pub trait Sealed {}
+
+impl Sealed for System {}
 
 impl System {
     /// Returns a system that is shut down when its last clone is dropped.

@@ -1,8 +1,8 @@
 //! Messages to one of many actors, or to all: pools, topics, and messages addressed by protocol.
 //!
 //! A pool is a supervisor (`pool/supervisor.rs`) whose handle chooses a worker for each message
-//! (`pool/routing.rs`, `pool/selection.rs`). A topic delivers values to its subscribers. This folder may
-//! use all others but `testing`. Begin with `pool` or `topic`.
+//! (`pool/routing.rs`, `pool/selection.rs`). A topic delivers values to its subscribers. Begin with
+//! `pool` or `topic`.
 
 pub(crate) mod broadcast;
 pub(crate) mod by_protocol;

@@ -189,7 +189,7 @@ impl Engine {
             && let Some(last) = self.last.clone().filter(|it| !it.reason.is_orderly())
         {
             // The plan continues, as if the child had crashed just after its start.
-            self.step = Step::NextChild;
+            self.step = Step::Next;
             let cost = Cost::Charged;
             return self.inputs.push_back(Input::Exited {
                 child,

@@ -43,7 +43,7 @@ impl Children for Supervised {
         }
     }
 
-    fn is_awaited(&self, _actor: &Core) {
+    fn start_awaited(&self, _actor: &Core) {
         #[cfg(all(feature = "signals", not(target_family = "wasm")))]
         if _actor.is_root_of_tree() {
             let first_tasks: Arc<crate::system::first_tasks::FirstTasks> =

@@ -77,7 +77,7 @@ impl AnyEngine for Engine {
     fn waits(&self, home: &Arc<dyn Waiter>, of_command: bool) -> Vec<Wait> {
         const STOP: u64 = 1 << 62;
         match &self.step {
-            Step::NextChild => Vec::new(),
+            Step::Next => Vec::new(),
             _ if self.may_be_interrupted && !of_command => Vec::new(),
             Step::Start { child, start } => {
                 // The low half of a key tells the children of a supervisor apart.
@@ -148,7 +148,7 @@ impl Engine {
         let waits = !engine.orderly.is_empty();
         // An `on_start` has no timeout, so the stop does not wait for another child's.
         if waits && let Step::Start { .. } = engine.step {
-            engine.step = Step::NextChild;
+            engine.step = Step::Next;
             supervisor.wake();
         }
         engine.put();
@@ -179,7 +179,7 @@ impl Engine {
                 false => Planner::new(supervision.rules),
             },
             plan: Vec::new().into_iter(),
-            step: Step::NextChild,
+            step: Step::Next,
             may_be_interrupted: false,
             interrupted: None,
             postponed: VecDeque::new(),
@@ -231,7 +231,7 @@ impl Engine {
             self.take_retries(cx);
             self.enforce_timeouts(cx);
             let waits = match &mut self.step {
-                Step::NextChild => false,
+                Step::Next => false,
                 &mut Step::Start { child, start } => {
                     let has_started = |child: &ChildRecord| {
                         let link = child.actor.parent_link();
@@ -247,7 +247,7 @@ impl Engine {
                     false => return true,
                 }
             }
-            self.step = Step::NextChild;
+            self.step = Step::Next;
             if let Some(action) = self.plan.next() {
                 self.act(action, supervisor, factories);
             } else if self.resume(supervisor) {
@@ -284,7 +284,7 @@ impl Engine {
         if has_started {
             // The workers of a pool start in the order of their keys.
             self.table.list_below(key + 1);
-            self.step = Step::NextChild;
+            self.step = Step::Next;
         }
         has_started
     }
@@ -395,7 +395,7 @@ impl Engine {
                 }
                 // The child exits now, because a queued message of the supervisor may ask it.
                 self.planner.set(child, State::Stopped);
-                self.step = Step::NextChild;
+                self.step = Step::Next;
                 self.plan = vec![Action::Release(child)].into_iter();
                 self.report_kill(supervisor);
             }
@@ -438,7 +438,7 @@ impl Engine {
     }
 
     pub(crate) fn plan(&mut self, event: Event) {
-        self.step = Step::NextChild;
+        self.step = Step::Next;
         let now = self.table.system.events.since_start();
         self.plan = self.planner.handle(event, now).into_iter();
         let mut copy = lock(&self.table.restart_times);

@@ -2,7 +2,7 @@
 
 use std::borrow::Borrow;
 
-use zctor_runtime::internals::States;
+use zctor_runtime::internals::{Sealed, States};
 use zctor_runtime::{ActorLabel, AutoShutdown, Child, ChildName, Handle, Protocol, Restart};
 
 use crate::children::error::ChildError;
@@ -20,7 +20,7 @@ use crate::supervision::supervisor::Supervisor;
 impl<P: Supervisor> SupervisorExt<P> for Handle<P> {}
 
 /// The methods that the [`Handle`] of a supervisor has for its children. The prelude imports this trait.
-pub trait SupervisorExt<P: Supervisor>: Borrow<Handle<P>> {
+pub trait SupervisorExt<P: Supervisor>: Borrow<Handle<P>> + Sealed {
     /// Returns the children in the order in which they start, each with its state. Like OTP's
     /// `supervisor:which_children/1`, but it does not wait for the supervisor.
     ///

@@ -20,7 +20,7 @@ impl Engine {
             return false;
         };
         self.interrupted = Some(Box::new(Interrupted {
-            step: replace(&mut self.step, Step::NextChild),
+            step: replace(&mut self.step, Step::Next),
             plan: take(&mut self.plan),
             unfinished: self.planner.take_unfinished(),
             command: self.command.take(),

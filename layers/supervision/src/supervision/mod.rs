@@ -1,9 +1,7 @@
 //! Supervisors: actors that restart their children, like those of Erlang/OTP.
 //!
-//! The message loop of a supervisor polls its `engine`. The engine gives reports and commands to
-//! the `planner`, which is pure, and carries out the `actions` of the plan. This folder uses
-//! `actor` and the folders below it. The one import that runs back is that of the message loop,
-//! which calls the engine. Begin with `engine.rs`.
+//! The message loop of a supervisor polls its `engine` through `children.rs`. The engine gives reports and commands to
+//! the `planner`, which is pure, and carries out the `actions` of the plan. Begin with `engine.rs`.
 
 pub(crate) mod actions;
 mod children;

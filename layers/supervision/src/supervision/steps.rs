@@ -12,7 +12,7 @@ use crate::supervision::planner::Unfinished;
 
 /// The action that is carried out.
 pub(crate) enum Step {
-    NextChild,
+    Next,
     Start { child: Key, start: u64 },
     Stop(StopChildren),
 }

@@ -28,6 +28,10 @@ pub struct ActorBuilder<P: Protocol, S> {
 pub type Begin<P, S> = Box<dyn FnOnce(&Arc<Cell<P>>, S) -> MessageLoop + Send + Sync>;
 
 /// The argument of [`ActorBuilder::record`].
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is no `zctor::test::Recording` of `{P}`",
+    label = "pass a reference to a `Recording` of an enum that is `Clone`"
+)]
 pub trait Records<P: Protocol, S> {
     /// Returns a start that wraps the state.
     fn begin(&self) -> Begin<P, S>;

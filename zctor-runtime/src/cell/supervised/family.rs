@@ -29,7 +29,7 @@ pub trait Parent: Restarter + Any + Send + Sync {
     /// Returns the time that the child has to stop. None if its supervisor has forgotten it.
     fn patience(&self) -> Option<Patience>;
 
-    /// The incarnation ends, and another may follow. The restart `is_free` if its cause was charged before.
+    /// The incarnation ends, and another may follow. If `is_free` is true, the cause was charged to the budget before.
     fn will_restart(&self, is_free: bool);
 
     /// Returns true while the handlers of an incarnation that will be restarted still run.
@@ -47,7 +47,7 @@ pub trait Parent: Restarter + Any + Send + Sync {
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
     fn report_start(&self);
 
-    /// The actor has ended permanently: `by_itself`, or because its supervisor has stopped it.
+    /// The actor has exited permanently. `by_itself` is false if its supervisor has stopped it.
     fn report_end(&self, reason: &ExitReason, by_itself: bool);
 
     /// Returns the wait of the child for its next state, if it has none.
@@ -80,7 +80,7 @@ pub trait Children: Any + Send + Sync {
     fn registered(&self, actor: &Core);
 
     /// A caller waits for the start of the actor.
-    fn is_awaited(&self, actor: &Core);
+    fn start_awaited(&self, actor: &Core);
 
     /// Returns the plan of starts and stops, as a node of the wait-for graph.
     fn plan(&self) -> Arc<dyn Waiter>;
@@ -89,8 +89,8 @@ pub trait Children: Any + Send + Sync {
     /// factories, and so no children.
     fn start(&self, actor: &Core, has_factories: bool);
 
-    /// Starts, restarts and stops children, before each message. Each step takes one of the messages that are `left`
-    /// in the turn. Ready if the actor is to end.
+    /// Starts, restarts and stops children, before each message. Each step lowers `left`, the number of
+    /// messages that the turn may still have. Ready if the actor is to end.
     fn poll(&self, actor: &Core, factories: &mut dyn Factories, left: &mut u8) -> Poll<()>;
 
     /// Returns true if all children must start before the actor takes a message or stops.
@@ -105,7 +105,7 @@ pub trait Children: Any + Send + Sync {
     /// Returns the end of the incarnation, if the children have decided it.
     fn loop_end(&self, actor: &Core) -> Option<LoopEnd>;
 
-    /// The incarnation has ended. Returns the children to stop, which keep their messages if the actor `goes_on`.
+    /// The incarnation has ended. Returns the children to stop, which keep their messages if `goes_on` is true.
     fn begin_stop(&self, goes_on: bool) -> Vec<NextChild>;
 
     /// The stop waits for this child.
@@ -114,13 +114,13 @@ pub trait Children: Any + Send + Sync {
     /// Returns that child, if it is a supervised one and still stops.
     fn stopping_child(&self) -> Option<Arc<dyn AnyActor>>;
 
-    /// The stop is over. Unless the actor `goes_on`, this ends the children that are left, without waiting for them.
+    /// The stop has finished. Unless `goes_on` is true, this ends the children that are left, without waiting for them.
     fn end_stop(&self, goes_on: bool);
 
     /// The next incarnation begins.
     fn resume(&self);
 
-    /// The actor has ended permanently, and still has its name.
+    /// The actor has exited permanently, and still has its name.
     fn exited(&self, actor: &Core, reason: &ExitReason);
 }
 
