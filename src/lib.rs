@@ -292,7 +292,7 @@ pub use crate::{
     },
     object_pooling::{Pool, PoolError, Pooled},
     protocol_info::{HandleOf, HandledBy, Output, Overflow, Protocol, Thread, Variant},
-    sending::{Ask, Tell, wait},
+    sending::{Ask, NotSent, Tell, wait},
     spawning::{ActorId, NotSpawned},
     stopping::{ExitReason, ShutdownError, Stopped},
     supervising::{Backoff, ChildName, Patience, Strategy},
@@ -302,7 +302,6 @@ pub use crate::{
 #[doc(no_inline)]
 pub use crate::{
     pools_and_topics::{ActorPool, PoolOf, ResizeError, Slow, Subscription, Topic},
-    sending::NotSent,
     supervising::ChildError,
 };
 
@@ -310,11 +309,9 @@ pub use crate::{
 #[doc(no_inline)]
 pub use crate::observe::Metrics;
 #[cfg(feature = "extend")]
-#[doc(inline)]
-pub use zctor_extend as extend;
+pub use zctor_extend::extend;
 #[cfg(feature = "observe")]
-#[doc(inline)]
-pub use zctor_observe as observe;
+pub use zctor_observe::observe;
 pub use zctor_runtime::queue;
 #[cfg(feature = "arena")]
 pub use zctor_runtime::{arena, bumpalo};

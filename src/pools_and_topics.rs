@@ -4,7 +4,8 @@
 //! if every subscriber should get it. The guide to [routing](crate::guide::routing) explains both.
 //! For pools of buffers, see [`object_pooling`](crate::object_pooling).
 
+pub use zctor_runtime::Broadcast;
 pub use zctor_supervision::{
-    ActorPool, ActorPoolBuilder, Broadcast, PoolOf, Published, Resize, ResizeError, Slow,
-    SpawnPool, Subscription, Topic, TopicError,
+    ActorPool, ActorPoolBuilder, PoolOf, Published, Resize, ResizeError, Slow, SpawnPool,
+    Subscription, Topic, TopicError,
 };

@@ -9,8 +9,7 @@
 //! in the crate root.
 
 pub use zctor_runtime::{
-    Ask, AskRecipient, IdempotentAsk, Nested, OrDrop, RecipientAsk, RecipientError, RecipientTell,
-    Sent, Tell, Undelivered, WaitCycle, WaitInHandler, WeakHandle, WeakRecipient, wait,
+    Ask, AskRecipient, IdempotentAsk, Nested, NotSent, OrDrop, RecipientAsk, RecipientError,
+    RecipientTell, SendError, Sent, Tell, Undelivered, WaitCycle, WaitInHandler, WeakHandle,
+    WeakRecipient, wait,
 };
-#[cfg(feature = "supervision")]
-pub use zctor_supervision::{NotSent, SendError};

@@ -213,7 +213,7 @@ thread_local! {
 }
 
 /// Called by the `Display` of each error that contains an undelivered message.
-pub fn note_undelivered() {
+pub(crate) fn note_undelivered() {
     HAS_SHOWN_UNDELIVERED.set(true);
 }
 

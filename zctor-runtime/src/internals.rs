@@ -40,7 +40,7 @@ pub use crate::exit::brief::Brief;
 pub use crate::exit::crash::{PanicSite, keep_site, truncate};
 pub use crate::exit::poll_errors::{AnyError, Declared};
 pub use crate::exit::{Cause, Fate};
-pub use crate::failure::{RefusedByStop, note_undelivered};
+pub use crate::failure::RefusedByStop;
 pub use crate::lifecycle::event_log::ReaderId;
 pub use crate::lifecycle::made;
 pub use crate::lifecycle::signals::Signal;

@@ -100,6 +100,8 @@ pub use crate::messaging::any_handle::AnyHandle;
 pub use crate::messaging::ask::{Ask, Sent};
 pub use crate::messaging::ask_error::AskError;
 pub use crate::messaging::ask_error::passing_on::Nested;
+pub use crate::messaging::broadcast::Broadcast;
+pub use crate::messaging::by_protocol::{NotSent, SendError};
 pub use crate::messaging::flush::FlushError;
 pub use crate::messaging::handle::{Handle, WeakHandle};
 pub use crate::messaging::recipient::ask::{AskRecipient, RecipientAsk};

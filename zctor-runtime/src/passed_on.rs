@@ -21,5 +21,7 @@ pub use crate::{
     system::phases::{ShutdownHook, ShutdownPhase},
     system::services::ReservedName,
     tasks::blocking_work::BlockingWork,
-    trace::scope::{at_trace_depth, trace_depth},
 };
+
+#[cfg(feature = "tracing")]
+pub use crate::trace::scope::{at_trace_depth, trace_depth};

@@ -230,8 +230,8 @@ where
         self.state.ready(next)
     }
 
-    fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
-        self.state.inspect(text)
+    fn write_state(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+        self.state.write_state(text)
     }
 
     #[inline]

@@ -70,7 +70,7 @@ pub(crate) struct Custom<H>(pub(crate) H);
 impl<P: Protocol, H: Handler<P>> Behavior<P> for Custom<H> {
     const WHOLE: bool = true;
 
-    fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+    fn write_state(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
         self.0.inspect(text)
     }
 

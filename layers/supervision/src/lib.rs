@@ -19,8 +19,6 @@ mod system_ext;
 pub use crate::children::error::{ChildError, StartArguments};
 pub use crate::children::info::{ChildCounts, ChildInfo, ChildState};
 pub use crate::children::tree::{Node, Tree};
-pub use crate::routing::broadcast::Broadcast;
-pub use crate::routing::by_protocol::{NotSent, SendError};
 pub use crate::routing::pool::ActorPool;
 pub use crate::routing::pool::PoolOf;
 pub use crate::routing::pool::builder::{ActorPoolBuilder, SpawnPool};

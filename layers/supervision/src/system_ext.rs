@@ -2,86 +2,16 @@
 
 use std::borrow::Borrow;
 
+use zctor_runtime::System;
 use zctor_runtime::internals::Sealed;
-use zctor_runtime::{ActorId, Protocol, System};
 
-use crate::routing::broadcast::Broadcast;
-use crate::routing::by_protocol;
-use crate::routing::by_protocol::SendError;
 use crate::routing::topic;
 use crate::routing::topic::{Topic, TopicError};
 
 impl SystemExt for System {}
 
-/// The methods of a [`System`] for topics, sends by protocol, and signals. The prelude imports this trait.
+/// The methods of a [`System`] for topics and signals. The prelude imports this trait.
 pub trait SystemExt: Borrow<System> + Sealed {
-    /// Sends a message to any one actor of its protocol, without waiting, and returns the ID of
-    /// that actor. The live actors take turns, in the order in which they were spawned. An actor is
-    /// skipped if it refuses the message, because it is stopping or its mailbox is full. If the
-    /// message is an ask, its reply is discarded.
-    ///
-    /// Supervised children and the workers of [pools](crate::ActorPool) can receive the message
-    /// too. This method keeps no actor alive.
-    ///
-    /// For a service that the whole program uses, a name ([`whereis`](System::whereis)) or a pool
-    /// is often better, because a handle is faster and identifies the receiver. The first call
-    /// builds an index of the actors by protocol, so a program that never sends this way pays
-    /// nothing.
-    ///
-    /// # Errors
-    /// If there is no such actor, or all refuse the message. The error contains the message.
-    ///
-    /// ```
-    /// use zctor::prelude::*;
-    ///
-    /// #[actor] enum Counter { Add { by: i64 }, #[reply(i64)] Get }
-    /// struct CounterState(i64);
-    /// #[handlers] impl CounterActor for CounterState {
-    ///     fn add(&mut self, by: i64) { self.0 += by }
-    ///     fn get(&self) -> i64 { self.0 }
-    /// }
-    /// # fn main() -> zctor::Result<()> {
-    /// let system = System::new()?;
-    /// let counter = Counter::spawn(&system, CounterState(0));
-    /// let to = system.send(Counter::Add { by: 1 })?;
-    /// assert_eq!(to, counter.id());
-    /// assert_eq!(counter.get().wait()?, 1);
-    /// # system.shutdown().wait() }
-    /// ```
-    fn send<P: Protocol>(&self, message: P) -> Result<ActorId, SendError<P>> {
-        by_protocol::send(self.borrow(), message)
-    }
-
-    /// Sends a clone of a message to each actor of its protocol that is alive,
-    /// without waiting.
-    ///
-    /// # Errors
-    /// If there is no such actor. The error contains the message. Refusals by individual actors are
-    /// reported in the [`Broadcast`].
-    ///
-    /// ```
-    /// use zctor::prelude::*;
-    ///
-    /// #[actor]
-    /// #[derive(Clone)]
-    /// enum Lamp { Dim(u8), #[reply(u8)] Level }
-    /// struct LampState(u8);
-    /// #[handlers] impl LampActor for LampState {
-    ///     fn dim(&mut self, value: u8) { self.0 = value }
-    ///     fn level(&self) -> u8 { self.0 }
-    /// }
-    /// # fn main() -> zctor::Result<()> {
-    /// let system = System::new()?;
-    /// let (hall, attic) = (Lamp::spawn(&system, LampState(1)), Lamp::spawn(&system, LampState(2)));
-    /// let report = system.broadcast(Lamp::Dim(9))?;
-    /// assert_eq!(report.delivered(), 2);
-    /// assert_eq!((hall.level().wait()?, attic.level().wait()?), (9, 9));
-    /// # system.shutdown().wait() }
-    /// ```
-    fn broadcast<P: Protocol + Clone>(&self, message: P) -> Result<Broadcast<P>, SendError<P>> {
-        by_protocol::broadcast(self.borrow(), message)
-    }
-
     /// Returns the topic of this system with this name, for values of the type `T`. The first call
     /// creates the topic, whether it comes from a publisher or a subscriber.
     ///
@@ -144,7 +74,7 @@ pub trait SystemExt: Borrow<System> + Sealed {
     /// If `root` has given up, crashed or been killed; if the [shutdown](System::shutdown) fails; or if
     /// the handlers cannot be installed. The system has shut down in each case.
     #[cfg(all(feature = "signals", not(target_family = "wasm")))]
-    fn shutdown_on_signal<P: Protocol>(
+    fn shutdown_on_signal<P: zctor_runtime::Protocol>(
         &self,
         root: &zctor_runtime::Handle<P>,
     ) -> zctor_runtime::Shutdown {

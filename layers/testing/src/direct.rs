@@ -4,8 +4,8 @@ use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor_runtime::HandledBy;
 use zctor_runtime::internals::with_kind;
+use zctor_runtime::{HandledBy, Protocol};
 
 use crate::handled::Handled;
 use crate::handler_harness::{HandlerHarness, without_waiting};
@@ -39,7 +39,7 @@ use crate::handler_harness::{HandlerHarness, without_waiting};
 /// ```
 #[doc(alias = "call_handler")]
 #[doc(alias = "unit_test")]
-pub trait Direct: zctor_runtime::Protocol {
+pub trait Direct: Protocol {
     /// Calls the handler of `message`. A `#[batch]` handler gets a batch of this one message. No
     /// hook is called, not even `ready`.
     ///
@@ -168,4 +168,4 @@ where
     handled
 }
 
-impl<P: zctor_runtime::Protocol> Direct for P {}
+impl<P: Protocol> Direct for P {}

@@ -62,7 +62,7 @@ pub trait Behavior<P: Protocol>: Send + 'static {
     }
 
     /// Writes the state as text. None if it is not inspectable.
-    fn inspect(&self, _text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+    fn write_state(&self, _text: &mut dyn fmt::Write) -> Option<fmt::Result> {
         None
     }
 
@@ -154,7 +154,7 @@ where
         P::ready(&self.0, next)
     }
 
-    fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+    fn write_state(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
         Some(const { P::HOLDS.inspector() }?(&self.0, text))
     }
 

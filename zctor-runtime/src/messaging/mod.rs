@@ -16,6 +16,8 @@ pub(crate) mod admission;
 pub(crate) mod any_handle;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
+pub(crate) mod broadcast;
+pub(crate) mod by_protocol;
 mod configure;
 pub(crate) mod error_text;
 pub(crate) mod flush;

@@ -66,8 +66,8 @@ pub const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 /// The values that [`Context::system`](crate::Context::system) returns do not keep the system
 /// running.
 ///
-/// Two traits of the prelude add methods: [`SystemExt`](supervising/trait.SystemExt.html) has topics, sends by protocol
-/// and `shutdown_on_signal`, and [`Observe`](observe/trait.Observe.html) has snapshots and metrics.
+/// Two traits of the prelude add methods: [`SystemExt`](supervising/trait.SystemExt.html) has topics and
+/// `shutdown_on_signal`, and [`Observe`](observe/trait.Observe.html) has snapshots and metrics.
 ///
 /// ```
 /// use zctor::prelude::*;

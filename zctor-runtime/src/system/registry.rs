@@ -256,7 +256,7 @@ impl Registry {
 
     /// Records that `other` has taken the turn of `actor`, so that the next turn is that of the
     /// actor after `other`; unless there was another turn meanwhile.
-    pub fn had_turn_of(&self, protocol: TypeId, actor: ActorId, other: ActorId) {
+    pub(crate) fn had_turn_of(&self, protocol: TypeId, actor: ActorId, other: ActorId) {
         let mut members = lock(&self.0);
         let index = members.index(protocol);
         if index.last == Some(actor) {

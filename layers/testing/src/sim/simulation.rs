@@ -9,7 +9,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use zctor_executor::test_waits::{ActiveSimulation, Simulation};
-use zctor_observe::Metrics;
+use zctor_observe::observe::Metrics;
 use zctor_runtime::internals::{DEFAULT_LIMIT, SystemInner, shut_down, skip_order};
 use zctor_runtime::{System, wait};
 

@@ -30,7 +30,7 @@ pub type Begin<P, S> = Box<dyn FnOnce(&Arc<Cell<P>>, S) -> MessageLoop + Send + 
 /// The argument of [`ActorBuilder::record`].
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no `zctor::test::Recording` of `{P}`",
-    label = "pass a reference to a `Recording` of an enum that is `Clone`"
+    label = "pass a reference to a `Recording`"
 )]
 pub trait Records<P: Protocol, S> {
     /// Returns a start that wraps the state.
@@ -89,12 +89,6 @@ where
         self
     }
 
-    /// Records copies of the actor's messages in a `zctor::test::Recording`, which needs the feature `test`.
-    pub fn record(mut self, recording: &impl Records<P, S>) -> Self {
-        self.begin = recording.begin();
-        self
-    }
-
     /// Spawns the actor.
     ///
     /// # Errors
@@ -128,6 +122,14 @@ where
         // would wait for it forever.
         actor.end_unstarted(ExitReason::Shutdown);
         Err(SpawnError::new::<P>(self.name, refusal, self.state))
+    }
+}
+
+impl<P: Protocol + Clone, S> ActorBuilder<P, S> {
+    /// Records copies of the actor's messages in a `zctor::test::Recording`, which needs the feature `test`.
+    pub fn record(mut self, recording: &impl Records<P, S>) -> Self {
+        self.begin = recording.begin();
+        self
     }
 }
 

@@ -113,8 +113,8 @@ impl<P: HandledBy<S>, S: Send + 'static> Behavior<P> for WithContext<P, S> {
         Behavior::<P>::ready(&self.state, next)
     }
 
-    fn inspect(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
-        Behavior::<P>::inspect(&self.state, text)
+    fn write_state(&self, text: &mut dyn fmt::Write) -> Option<fmt::Result> {
+        Behavior::<P>::write_state(&self.state, text)
     }
 
     fn child(&mut self, call: FactoryCall<P>) -> AnyChild {

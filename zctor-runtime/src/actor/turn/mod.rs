@@ -318,7 +318,7 @@ fn must_end<P: Protocol, S: Behavior<P>>(state: &S, cell: &Cell<P>) -> Poll<bool
             Poll::Ready(true)
         };
     }
-    let is_halted = cell.serve_inspection(&|text| state.inspect(text));
+    let is_halted = cell.serve_inspection(&|text| state.write_state(text));
     // A halt ends with a stop or with the last handle, or the actor could never exit.
     if is_halted && cell.has_holders() && !cell.mailbox.is_closed() {
         cell.set_doing(Doing::Nothing);

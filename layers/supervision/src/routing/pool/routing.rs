@@ -3,9 +3,8 @@
 use std::hash::Hash;
 use std::sync::atomic::Ordering::Relaxed;
 
-use zctor_runtime::{Spawn, TellError};
+use zctor_runtime::{Broadcast, Spawn, TellError};
 
-use crate::routing::broadcast::Broadcast;
 use crate::routing::pool::ActorPool;
 use crate::routing::pool::selection::{at_random, hash_of, in_turn, least_loaded, of_key};
 

@@ -8,7 +8,7 @@ use zctor_executor::Executor;
 use zctor_executor::block_on::as_worker;
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::lock;
-use zctor_observe::Metrics;
+use zctor_observe::observe::Metrics;
 use zctor_runtime::System;
 use zctor_runtime::internals::{DEFAULT_LIMIT, SystemInner, shut_down, skip_order};
 

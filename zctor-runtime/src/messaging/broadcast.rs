@@ -2,11 +2,13 @@
 
 use std::fmt;
 
-use zctor_runtime::{Handle, Protocol, TellError};
+use crate::messaging::handle::Handle;
+use crate::messaging::tell_error::TellError;
+use crate::protocol::Protocol;
 
 /// The report of a message that was sent to many actors: see
-/// [`ActorPool::broadcast`](crate::ActorPool::broadcast) and
-/// [`System::broadcast`](crate::SystemExt::broadcast).
+/// `ActorPool::broadcast` and
+/// [`System::broadcast`](crate::System::broadcast).
 ///
 /// The copy of each actor that refused the message is returned in the report.
 ///
@@ -44,7 +46,8 @@ pub struct Broadcast<P> {
 
 impl<P: Protocol> Broadcast<P> {
     /// Sends a clone of the message to each actor, and the message itself to the last.
-    pub(crate) fn to(actors: &[Handle<P>], message: P) -> Broadcast<P>
+    #[doc(hidden)]
+    pub fn to(actors: &[Handle<P>], message: P) -> Broadcast<P>
     where
         P: Clone,
     {

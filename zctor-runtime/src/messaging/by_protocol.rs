@@ -4,60 +4,123 @@ use std::any::TypeId;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use zctor_runtime::internals::{
-    AnyActor, Cell, FailureKind, Refused, RefusedByStop, SystemInner, note_undelivered,
-};
-use zctor_runtime::{ActorId, Handle, Kind, Protocol, System};
+use crate::cell::Cell;
+use crate::failure::{RefusedByStop, note_undelivered};
+use crate::id::ActorId;
+use crate::mailbox::refused::Refused;
+use crate::messaging::broadcast::Broadcast;
+use crate::messaging::handle::Handle;
+use crate::meter::FailureKind;
+use crate::protocol::{Kind, Protocol};
+use crate::system::System;
+use crate::system::inner::SystemInner;
+use crate::system::registry::AnyActor;
 
-use crate::routing::broadcast::Broadcast;
-
-pub(crate) fn send<P: Protocol>(system: &System, message: P) -> Result<ActorId, SendError<P>> {
-    let registry = &system.inner().registry;
-    let protocol = TypeId::of::<P>();
-    let mut envelope = message.seal();
-    let mut why = NotSent::NoActor;
-    let mut tried: Option<(ActorId, ActorId)> = None;
-    let mut next = registry.turn(protocol);
-    while let Some(actor) = next {
-        let id = actor.id();
-        if let Some((first, last)) = tried
-            && was_tried(first, last, id)
-        {
-            break;
-        }
-        if let Some(cell) = cell_of::<P>(actor) {
-            envelope = match cell.deliver(envelope) {
-                Ok(()) => {
-                    if let Some((first, _)) = tried {
-                        registry.had_turn_of(protocol, first, id);
+impl System {
+    /// Sends a message to any one actor of its protocol, without waiting, and returns the ID of
+    /// that actor. The live actors take turns, in the order in which they were spawned. An actor is
+    /// skipped if it refuses the message, because it is stopping or its mailbox is full. If the
+    /// message is an ask, its reply is discarded.
+    ///
+    /// Supervised children and the workers of pools can receive the message
+    /// too. This method keeps no actor alive.
+    ///
+    /// For a service that the whole program uses, a name ([`whereis`](System::whereis)) or a pool
+    /// is often better, because a handle is faster and identifies the receiver. The first call
+    /// builds an index of the actors by protocol, so a program that never sends this way pays
+    /// nothing.
+    ///
+    /// # Errors
+    /// If there is no such actor, or all refuse the message. The error contains the message.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor] enum Counter { Add { by: i64 }, #[reply(i64)] Get }
+    /// struct CounterState(i64);
+    /// #[handlers] impl CounterActor for CounterState {
+    ///     fn add(&mut self, by: i64) { self.0 += by }
+    ///     fn get(&self) -> i64 { self.0 }
+    /// }
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = System::new()?;
+    /// let counter = Counter::spawn(&system, CounterState(0));
+    /// let to = system.send(Counter::Add { by: 1 })?;
+    /// assert_eq!(to, counter.id());
+    /// assert_eq!(counter.get().wait()?, 1);
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn send<P: Protocol>(&self, message: P) -> Result<ActorId, SendError<P>> {
+        let registry = &self.inner().registry;
+        let protocol = TypeId::of::<P>();
+        let mut envelope = message.seal();
+        let mut why = NotSent::NoActor;
+        let mut tried: Option<(ActorId, ActorId)> = None;
+        let mut next = registry.turn(protocol);
+        while let Some(actor) = next {
+            let id = actor.id();
+            if let Some((first, last)) = tried
+                && was_tried(first, last, id)
+            {
+                break;
+            }
+            if let Some(cell) = cell_of::<P>(actor) {
+                envelope = match cell.deliver(envelope) {
+                    Ok(()) => {
+                        if let Some((first, _)) = tried {
+                            registry.had_turn_of(protocol, first, id);
+                        }
+                        return Ok(id);
                     }
-                    return Ok(id);
-                }
-                Err((Refused::Full, envelope)) => {
-                    why = NotSent::Full;
-                    envelope
-                }
-                Err((_, envelope)) => envelope,
-            };
+                    Err((Refused::Full, envelope)) => {
+                        why = NotSent::Full;
+                        envelope
+                    }
+                    Err((_, envelope)) => envelope,
+                };
+            }
+            tried = Some((tried.map_or(id, |(first, _)| first), id));
+            next = registry.after(protocol, id);
         }
-        tried = Some((tried.map_or(id, |(first, _)| first), id));
-        next = registry.after(protocol, id);
+        Err(SendError::new(self.inner(), envelope, why))
     }
-    Err(SendError::new(system.inner(), envelope, why))
-}
 
-pub(crate) fn broadcast<P: Protocol + Clone>(
-    system: &System,
-    message: P,
-) -> Result<Broadcast<P>, SendError<P>> {
-    let actors = system.inner().registry.of(TypeId::of::<P>());
-    let cells = actors.into_iter().filter_map(cell_of::<P>);
-    let handles: Vec<_> = cells.map(|cell| Handle::new(&cell)).collect();
-    if handles.is_empty() {
-        let envelope = message.seal();
-        return Err(SendError::new(system.inner(), envelope, NotSent::NoActor));
+    /// Sends a clone of a message to each actor of its protocol that is alive,
+    /// without waiting.
+    ///
+    /// # Errors
+    /// If there is no such actor. The error contains the message. Refusals by individual actors are
+    /// reported in the [`Broadcast`].
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor]
+    /// #[derive(Clone)]
+    /// enum Lamp { Dim(u8), #[reply(u8)] Level }
+    /// struct LampState(u8);
+    /// #[handlers] impl LampActor for LampState {
+    ///     fn dim(&mut self, value: u8) { self.0 = value }
+    ///     fn level(&self) -> u8 { self.0 }
+    /// }
+    /// # fn main() -> zctor::Result<()> {
+    /// let system = System::new()?;
+    /// let (hall, attic) = (Lamp::spawn(&system, LampState(1)), Lamp::spawn(&system, LampState(2)));
+    /// let report = system.broadcast(Lamp::Dim(9))?;
+    /// assert_eq!(report.delivered(), 2);
+    /// assert_eq!((hall.level().wait()?, attic.level().wait()?), (9, 9));
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn broadcast<P: Protocol + Clone>(&self, message: P) -> Result<Broadcast<P>, SendError<P>> {
+        let actors = self.inner().registry.of(TypeId::of::<P>());
+        let cells = actors.into_iter().filter_map(cell_of::<P>);
+        let handles: Vec<_> = cells.map(|cell| Handle::new(&cell)).collect();
+        if handles.is_empty() {
+            let envelope = message.seal();
+            return Err(SendError::new(self.inner(), envelope, NotSent::NoActor));
+        }
+        Ok(Broadcast::to(&handles, message))
     }
-    Ok(Broadcast::to(&handles, message))
 }
 
 fn cell_of<P: Protocol>(actor: Arc<dyn AnyActor>) -> Option<Arc<Cell<P>>> {
@@ -75,10 +138,10 @@ fn was_tried(first: ActorId, last: ActorId, next: ActorId) -> bool {
     }
 }
 
-/// The error of [`System::send`](crate::SystemExt::send): no actor of the protocol accepted the
+/// The error of [`System::send`](crate::System::send): no actor of the protocol accepted the
 /// message. The error contains the message.
 ///
-/// A tell through a handle fails with [`TellError`](zctor_runtime::TellError) instead.
+/// A tell through a handle fails with [`TellError`](crate::TellError) instead.
 ///
 /// It implements [`Error`](std::error::Error) for every protocol: messages need to be
 /// neither `Debug` nor `Sync`.
@@ -168,7 +231,7 @@ impl<P> SendError<P> {
     /// Returns false: the message is in this error, so no handler got it.
     ///
     /// Every error of a send has this method: see
-    /// [`AskError::may_have_been_handled`](zctor_runtime::AskError::may_have_been_handled).
+    /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {
         false
