@@ -59,7 +59,7 @@ const fn takes_singles<P: Protocol, S: Behavior<P>>() -> bool {
 pub(super) struct Turn<'a, P: Protocol> {
     inbox: Inbox<'a, P::Envelope, QueueOf<P>>,
     /// The actor's meter. The cell's pointer shares a cache line with the senders' counter.
-    meter: Option<&'a dyn Meter>,
+    meter: Option<&'a Arc<dyn Meter>>,
     /// The system's ticker. The cell's pointer to the system is in that cache line too.
     ticker: &'a Ticker,
     /// The batches that are being collected. Boxed twice, so that other actors pay one word.
@@ -85,7 +85,7 @@ impl<'a, P: Protocol> Turn<'a, P> {
     pub(super) fn new<S: Behavior<P>>(cell: &'a Arc<Cell<P>>) -> Turn<'a, P> {
         Turn {
             inbox: Inbox::new(&cell.mailbox, &cell.taken),
-            meter: cell.meter.as_deref(),
+            meter: cell.meter.as_ref(),
             ticker: &cell.system.ticker,
             refusals: NotReady::new(),
             batches: if const { collects::<P, S>() } {
