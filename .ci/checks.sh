@@ -112,6 +112,25 @@ strict_crate_has_no_warnings() {
   ! grep -rlE '__(private|[zZ]ctor)' "$pages"
 }
 
+missing_feature_is_named() {
+  # Without default features a local actor compiles, and a supervisor gets one error.
+  local crate=$logs/without-defaults errors
+  mkdir -p "$crate/src" && cp Cargo.lock "$crate" || return 1
+  printf '[package]\nname = "house"\nedition = "2024"\n[dependencies]\nzctor = { path = "%s", default-features = false }\n[workspace]\n' \
+    "$PWD" >"$crate/Cargo.toml"
+  cat >"$crate/src/lib.rs" <<'END'
+use zctor::prelude::*;
+#[actor(thread = local)] pub enum Lamp { On }
+#[supervisor] pub enum House { #[child] Hall(Lamp) }
+pub fn hall(house: &HouseHandle) -> LampHandle { house.hall() }
+END
+  errors=$(cargo check -q --manifest-path "$crate/Cargo.toml" --target-dir "$target" --message-format short 2>&1 | grep '^src/')
+  echo "$errors"
+  [[ $errors == *'needs the feature `supervision`'* && $errors != *$'\n'* ]] || return 1
+  sed -i '/House/d' "$crate/src/lib.rs"
+  cargo check -q --manifest-path "$crate/Cargo.toml" --target-dir "$target"
+}
+
 expects() { # LINE COMMAND...
   local line=$1 output status=0
   shift
