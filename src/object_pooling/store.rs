@@ -8,9 +8,10 @@
 
 use std::sync::Mutex;
 
-use crate::object_pooling::stats::PoolStats;
 use zctor_executor::util::catch_panic::{catch, dispose, drop_each};
 use zctor_executor::util::lock::lock;
+
+use crate::object_pooling::stats::PoolStats;
 
 pub(crate) type Make<T> = Box<dyn Fn() -> T + Send + Sync>;
 pub(crate) type Reset<T> = Box<dyn Fn(&mut T) + Send + Sync>;

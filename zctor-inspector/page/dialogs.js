@@ -21,7 +21,8 @@ const CONTROLS = {
 };
 
 /** Matches a frame of the standard library or of the runtime. */
-const LIBRARY_FRAME = /^ *\d+: <?(std|core|alloc|__rustc|zctor_(executor|extend|runtime|supervision))::|at \/rustc\/|zctor-(executor|extend|runtime|supervision)|layers\/(executor|extend|supervision)\/src|async[-_]task/;
+const LIBRARY_FRAME =
+  /^ *\d+: <?(std|core|alloc|__rustc|zctor_(executor|extend|runtime|supervision))::|at \/rustc\/|zctor-(executor|extend|runtime|supervision)|layers\/(executor|extend|supervision)\/src|async[-_]task/;
 
 const close = () => update({ dialog: null });
 

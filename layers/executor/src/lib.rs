@@ -25,7 +25,7 @@
 pub mod background;
 pub mod block_on;
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
-pub(crate) mod browser;
+pub mod browser;
 pub mod budget;
 pub mod coarse_clock;
 pub mod deadline;

@@ -8,4 +8,4 @@ mod executor;
 pub(crate) mod host;
 
 pub(crate) use self::event_loop::{must_yield, slice_has_expired};
-pub(crate) use self::executor::start;
+pub use self::executor::start;

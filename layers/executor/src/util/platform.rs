@@ -6,7 +6,7 @@ pub use std::time::Instant;
 use crossbeam_utils::sync::Parker;
 // In a browser, `std` has no clock.
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
-pub(crate) use web_time::Instant;
+pub use web_time::Instant;
 
 /// True if the program has one thread, which must never block.
 pub const IN_BROWSER: bool = cfg!(all(target_family = "wasm", target_os = "unknown"));
