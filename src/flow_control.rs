@@ -6,8 +6,12 @@
 //! control](crate::guide::flow_control), because you can declare most of these with an attribute on
 //! a message.
 
+#[cfg(feature = "flow-control")]
+pub use zctor_flow::{
+    Acquire, BreakerMetrics, CircuitBreaker, GuardedCall, GuardedError, HandleGuards, RateLimiter,
+    Retry, Retrying, SystemGuards,
+};
 pub use zctor_runtime::{
-    Acquire, Batch, BatchPlan, BreakerMetrics, BreakerSettings, CircuitBreaker, CircuitChange,
-    CircuitOpen, CircuitState, FlushError, GuardedCall, GuardedError, InvalidBatch, InvalidBreaker,
-    InvalidRate, Limited, Rate, RateLimiter, Retry, Retrying,
+    Batch, BatchPlan, BreakerSettings, CircuitChange, CircuitOpen, CircuitState, FlushError,
+    InvalidBatch, InvalidBreaker, InvalidRate, Limited, Rate,
 };

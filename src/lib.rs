@@ -287,8 +287,8 @@ pub use zctor_supervision::Supervisor;
 pub use crate::{
     events_and_stats::{Event, EventKind, EventKinds, Events},
     flow_control::{
-        Batch, BreakerSettings, CircuitBreaker, CircuitChange, CircuitState, GuardedError,
-        InvalidBatch, InvalidBreaker, InvalidRate, Rate, RateLimiter, Retry,
+        Batch, BreakerSettings, CircuitChange, CircuitState, InvalidBatch, InvalidBreaker,
+        InvalidRate, Rate,
     },
     object_pooling::{Pool, PoolError, Pooled},
     protocol_info::{HandleOf, HandledBy, Output, Overflow, Protocol, Thread, Variant},
@@ -305,6 +305,9 @@ pub use crate::{
     supervising::ChildError,
 };
 
+#[cfg(feature = "flow-control")]
+#[doc(no_inline)]
+pub use crate::flow_control::{CircuitBreaker, GuardedError, RateLimiter, Retry};
 #[cfg(feature = "observe")]
 #[doc(no_inline)]
 pub use crate::observe::Metrics;
@@ -323,6 +326,9 @@ pub use zctor_testing::{sim, test_kit as test};
 /// The items that generated code uses.
 #[doc(hidden)]
 pub mod __private {
+    #[cfg(feature = "flow-control")]
+    #[doc(no_inline)]
+    pub use zctor_flow::private::*;
     #[doc(no_inline)]
     pub use zctor_macros::__documented as documented;
     #[doc(no_inline)]
@@ -363,6 +369,9 @@ pub mod prelude {
     #[doc(hidden)]
     pub use zctor_runtime::habits::*;
 
+    #[cfg(feature = "flow-control")]
+    #[doc(no_inline)]
+    pub use crate::flow_control::{HandleGuards as _, SystemGuards as _};
     #[cfg(feature = "observe")]
     #[doc(no_inline)]
     pub use crate::observe::Observe as _;

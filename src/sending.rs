@@ -8,8 +8,9 @@
 //! [`Handle`](crate::Handle), [`AskError`](crate::AskError) and [`TellError`](crate::TellError) are
 //! in the crate root.
 
+#[cfg(feature = "flow-control")]
+pub use zctor_flow::IdempotentAsk;
 pub use zctor_runtime::{
-    Ask, AskRecipient, IdempotentAsk, Nested, NotSent, OrDrop, RecipientAsk, RecipientError,
-    RecipientTell, SendError, Sent, Tell, Undelivered, WaitCycle, WaitInHandler, WeakHandle,
-    WeakRecipient, wait,
+    Ask, AskRecipient, Nested, NotSent, OrDrop, RecipientAsk, RecipientError, RecipientTell,
+    SendError, Sent, Tell, Undelivered, WaitCycle, WaitInHandler, WeakHandle, WeakRecipient, wait,
 };

@@ -7,7 +7,7 @@ use crate::diag::Report;
 use crate::editor::hints;
 use crate::model::declared::Options;
 use crate::syntax::constants::Constants;
-use crate::{expand, parse, validate};
+use crate::{expand, parse, validate, wording};
 
 /// `#[actor(options)] item`
 pub(crate) fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
@@ -61,7 +61,8 @@ fn actor_of(written: TokenStream, item: TokenStream) -> TokenStream {
 /// `#[supervisor(options)] item`
 pub(crate) fn supervisor(options: TokenStream, item: TokenStream) -> TokenStream {
     if !crate::HAS_SUPERVISION {
-        return quote!(::core::compile_error!("`#[supervisor]` needs the feature `supervision` of zctor, which `default-features = false` turns off: add `features = [\"supervision\"]`"););
+        let message = wording::marks::needs_feature("supervisor", "supervision").to_string();
+        return quote!(::core::compile_error!(#message););
     }
     let mut all = hints::supervisor(&options, &item);
     all.extend(with_constants(options, item, BRACES_OF_ENUM, supervisor_of));

@@ -35,8 +35,7 @@
 // Rustdoc does not see `internals`, so it demands documentation only of what users see.
 #![cfg_attr(doc, warn(missing_docs))]
 
-// Rustdoc lists methods in the order of their modules, and this one has the constructors of `System`,
-// `CircuitBreaker` and `RateLimiter`.
+// Rustdoc lists methods in the order of their modules, and this one has the constructors of `System`.
 mod system;
 
 mod actor;
@@ -48,6 +47,7 @@ mod deadlock;
 pub mod doubles;
 mod exit;
 mod failure;
+mod gate;
 mod id;
 #[cfg(not(doc))]
 #[doc(hidden)]
@@ -65,7 +65,6 @@ pub mod private;
 mod protocol;
 pub mod queue;
 mod request;
-mod resilience;
 mod tasks;
 mod trace;
 mod util;
@@ -84,10 +83,17 @@ pub use crate::actor::spawning::spawn::Spawn;
 pub use crate::actor::spawning::spawn_error::{NotSpawned, SpawnError};
 pub use crate::actor::spawning::state_source::StateSource;
 pub use crate::child_name::ChildName;
+pub use crate::children::backoff::Backoff;
 pub use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
 pub use crate::deadlock::cycle::WaitCycle;
 pub use crate::exit::{Crash, Departure, Exit, ExitKind, ExitReason, Place, ShutdownReason};
 pub use crate::failure::{Failure, Result};
+pub use crate::gate::breaker_settings::{BreakerSettings, InvalidBreaker};
+pub use crate::gate::rate::{InvalidRate, Rate};
+pub use crate::gate::refusals::CircuitChange;
+pub use crate::gate::refusals::CircuitOpen;
+pub use crate::gate::refusals::CircuitState;
+pub use crate::gate::refusals::Limited;
 pub use crate::id::{ActorId, ActorLabel};
 pub use crate::lifecycle::event::{DropReason, Event, EventKind};
 pub use crate::lifecycle::event_kinds::EventKinds;
@@ -108,21 +114,10 @@ pub use crate::messaging::recipient::ask::{AskRecipient, RecipientAsk};
 pub use crate::messaging::recipient::tell::RecipientTell;
 pub use crate::messaging::recipient::{Recipient, RecipientError, WeakRecipient};
 pub use crate::messaging::reply_channel::Reply;
-pub use crate::messaging::retry_ask::{IdempotentAsk, Retrying};
 pub use crate::messaging::started_stopped::{StartError, Started, Stopped};
 pub use crate::messaging::tell::{OrDrop, Tell};
 pub use crate::messaging::tell_error::{TellError, Undelivered};
 pub use crate::protocol::{HandleOf, Kind, Mailbox, Overflow, Protocol, Style, Thread, Variant};
-pub use crate::resilience::backoff::Backoff;
-pub use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
-pub use crate::resilience::breaker::state::{
-    BreakerMetrics, CircuitChange, CircuitOpen, CircuitState, GuardedError,
-};
-pub use crate::resilience::breaker::{CircuitBreaker, GuardedCall};
-pub use crate::resilience::rate::{InvalidRate, Rate};
-pub use crate::resilience::rate_limiter::Limited;
-pub use crate::resilience::rate_limiter::{Acquire, RateLimiter};
-pub use crate::resilience::retry::Retry;
 pub use crate::system::System;
 pub use crate::system::actor_list::{ActorInfo, Actors};
 pub use crate::system::blocking::{Blocking, BlockingError};

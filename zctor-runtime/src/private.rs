@@ -47,22 +47,25 @@ pub use crate::children::stop_time::{StopTime, dynamic_stop_time, gets_messages,
 pub use crate::doubles::{Double, Script, Verify};
 pub use crate::exit::Exit;
 pub use crate::failure::Failure;
+pub use crate::gate::breaker_settings::BreakerSettings;
+pub use crate::gate::pass::Pass;
+pub use crate::gate::rate::Rate;
 pub use crate::id::ActorId;
 pub use crate::mailbox::batch::Batch;
 pub use crate::mailbox::batch_gathered::{Gathered, NoBatch};
 pub use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 pub use crate::mailbox::conflate::NoLatest;
-pub use crate::messaging::ask::{Ask, ask, guard, guard_strictly};
+pub use crate::messaging::ask::{Ask, ask};
 pub use crate::messaging::ask_error::AskError;
 pub use crate::messaging::error_text::{
     ErrorOf, NoText, TextByBox, TextByDebug, TextByDisplay, TextByError,
 };
 pub use crate::messaging::flush::{FlushError, configure, flush};
+pub use crate::messaging::gate::NoGate;
 pub use crate::messaging::handle::{Handle, tell};
 pub use crate::messaging::reply_channel::{
     AwaitedReply, DeferredPort, Port, Reply, TypedPort, open, open_deferred,
 };
-pub use crate::messaging::retry_ask::{IdempotentAsk, idempotent};
 pub use crate::messaging::tell::{Tell, limit, tell_wait};
 pub use crate::messaging::tell_error::TellError;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
@@ -81,10 +84,6 @@ pub use crate::protocol::{
     Every, Fault, HandleOf, Kind, LockFree, Locked, Mailbox, Overflow, Protocol, Style, Thread,
     Variant,
 };
-pub use crate::resilience::breaker::settings::BreakerSettings;
-pub use crate::resilience::pass::Pass;
-pub use crate::resilience::rate::Rate;
-pub use crate::resilience::rate_limiter::RateLimiter;
 pub use crate::system::System;
 pub use crate::trace::Trace;
 pub use crate::util::holds::{Awaiting, Handlers, Holds, Inspect, Part, inspect_by_debug};

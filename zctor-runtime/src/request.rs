@@ -33,11 +33,13 @@ struct Attempts {
     free: Option<Arc<AtomicU32>>,
 }
 
-impl Request {
-    pub(crate) fn new() -> Request {
+impl Default for Request {
+    fn default() -> Request {
         Request(Arc::new(Asks::One(Mutex::default())))
     }
+}
 
+impl Request {
     /// Returns the request of a handler that works for all of `requests`.
     pub fn of_all(requests: &[Request]) -> Option<Request> {
         if requests.len() < 2 {
@@ -81,7 +83,7 @@ impl Request {
     /// Notes that the caller makes no further attempt. Those that it has made may still crash actors: behind a forward,
     /// or because a panic in background work reaches the caller before its actor. So the free crashes stay, and one
     /// more charge leaves new ones, unless the ask `has_succeeded`.
-    pub(crate) fn end(&self, has_succeeded: bool) {
+    pub fn end(&self, has_succeeded: bool) {
         for ask in self.asks() {
             let mut attempts = lock(ask);
             attempts.has_ended = true;
@@ -124,14 +126,14 @@ mod tests {
     #[test]
     fn one_of_four_crashes_is_charged() {
         assert_eq!(
-            [1, 4, 5, 8, 9].map(|it| charges(&Request::new(), it)),
+            [1, 4, 5, 8, 9].map(|it| charges(&Request::default(), it)),
             [1, 1, 2, 2, 3]
         );
     }
 
     #[test]
     fn requests_of_a_batch_share_the_free_crashes() {
-        let requests = [Request::new(), Request::new(), Request::new()];
+        let requests = [Request::default(), Request::default(), Request::default()];
         assert_eq!(charges(&Request::of_all(&requests).unwrap(), 1), 1);
         assert_eq!(requests.each_ref().map(|it| charges(it, 2)), [0, 1, 1]);
     }
@@ -139,7 +141,7 @@ mod tests {
     #[test]
     fn free_crashes_of_an_ended_request_run_out() {
         for (has_succeeded, charged) in [(false, 4), (true, 10)] {
-            let request = Request::new();
+            let request = Request::default();
             request.count_crash();
             request.end(has_succeeded);
             assert_eq!(charges(&request, 10), charged);
@@ -148,14 +150,14 @@ mod tests {
 
     #[test]
     fn attempts_that_crash_after_the_end_are_charged_once() {
-        let request = Request::new();
+        let request = Request::default();
         request.end(false);
         assert_eq!([4, 4].map(|it| charges(&request, it)), [1, 4]);
     }
 
     #[test]
     fn end_before_the_crashes_of_the_last_attempt_costs_no_charge() {
-        let request = Request::new();
+        let request = Request::default();
         let before = charges(&request, 12);
         request.end(false);
         assert_eq!(before + charges(&request, 2), 4);
@@ -163,9 +165,9 @@ mod tests {
 
     #[test]
     fn chain_of_batches_keeps_only_open_requests() {
-        let mut chain = Request::new();
+        let mut chain = Request::default();
         for _ in 0..100 {
-            let next = Request::new();
+            let next = Request::default();
             chain = Request::of_all(&[chain.clone(), chain, next.clone()]).unwrap();
             next.end(true);
         }

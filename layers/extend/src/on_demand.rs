@@ -345,7 +345,10 @@ impl Unused<'_> {
         let is_unused =
             || !self.core.has_holders() && demand.is_some_and(|demand| !demand.is_active());
         if !self.has_ended && !self.core.refuses_starts() && !executor.is_terminated() {
-            let matters_for = self.core.guards_matter_for();
+            let matters_for = self
+                .core
+                .guards()
+                .map_or(Duration::ZERO, |it| it.matter_for());
             if !matters_for.is_zero() {
                 self.kept_for = if is_unused() {
                     matters_for

@@ -68,11 +68,24 @@ pub(crate) fn read<'a>(
             .filter(|_| is_restarted)
             .map(|budget| budget.left),
         waits_for: waits(actor),
-        breakers: core.breaker_states(),
+        breakers: breaker_states(core),
         waiting_senders: actor.room().map_or(0, |room| room.count()),
         has_queued_ask: queued.any(|(name, _)| asks().any(|ask| ask.name() == *name)),
         metrics,
     }
+}
+
+/// Returns the state of each variant's breaker, without making one.
+fn breaker_states(core: &zctor_runtime::internals::Core) -> Vec<(&'static str, CircuitState)> {
+    let state = |index| {
+        core.guards()
+            .map_or(CircuitState::Closed, |it| it.state(index))
+    };
+    let variants = core.variants().iter().enumerate();
+    let guarded = variants.filter(|(_, variant)| variant.breaker().is_some());
+    guarded
+        .map(|(index, variant)| (variant.name(), state(index)))
+        .collect()
 }
 
 /// Returns true if an on-demand actor only waits for a message.
@@ -80,7 +93,7 @@ pub(crate) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
     let core = actor.core();
     let is_open = |(_, state): &(_, CircuitState)| *state == CircuitState::Open;
     let has_work = actor.mail(1) + core.collected() + core.waiting_outside() > 0;
-    if has_work || core.breaker_states().iter().any(is_open) {
+    if has_work || breaker_states(core).iter().any(is_open) {
         return false;
     }
     #[cfg(feature = "extend")]

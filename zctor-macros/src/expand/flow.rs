@@ -134,6 +134,15 @@ fn with_span_in_groups(tokens: TokenStream, at: Span) -> TokenStream {
     })
 }
 
+/// Returns the name of the type that messages pass before the mailbox.
+pub(super) fn gate(actor: &Actor) -> TokenStream {
+    let is_guarded = |it: &Variant| it.breaker.is_some() || it.limit.is_some();
+    match actor.variants.iter().any(is_guarded) {
+        true => quote!(Guard),
+        false => quote!(NoGate),
+    }
+}
+
 /// Returns the call that makes an ask of its `parts`, with its circuit breaker and its rate limit.
 pub(super) fn ask(actor: &Actor, variant: &Variant, parts: TokenStream) -> TokenStream {
     let (zp, kind, ident) = (&actor.names.private, &actor.names.kind, &variant.ident);

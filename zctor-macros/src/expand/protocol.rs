@@ -112,6 +112,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
         }
     });
     let ticks = ticks(actor);
+    let gate = super::flow::gate(actor);
     let latest = super::latest::key(actor, vouching);
     let gather = super::batches::gather(actor);
     let constants = super::flow::constants(actor);
@@ -157,6 +158,7 @@ pub(super) fn protocol(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             type Queue = #zp::#queue;
             #gather
             #latest
+            type Gate = #zp::#gate;
             type Kind = #kind;
             type Handle = #handle #arguments;
             fn seal_with<__ZctorPorts: #zp::PortMaker>(self, #ports: &mut __ZctorPorts) -> #envelope #arguments {

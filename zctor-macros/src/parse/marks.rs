@@ -43,6 +43,12 @@ fn mark(attr: &Attribute, marks: &mut Marks, report: &mut Report) -> bool {
     };
     let name = name.to_string();
     match name.as_str() {
+        "breaker" | "limit" | "idempotent" if !crate::HAS_FLOW_CONTROL => {
+            report.at(
+                attr.path().span(),
+                say::needs_feature(&name, "flow-control"),
+            );
+        }
         "reply" => set(&mut marks.reply, attr, report, reply),
         "timeout" => set(&mut marks.timeout, attr, report, |attr, report| {
             let paste = |value: &str| format!("#[timeout(\"{value}\")]");

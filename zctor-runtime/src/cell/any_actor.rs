@@ -97,7 +97,7 @@ impl<P: Protocol> AnyActor for Cell<P> {
     fn close(&self) {
         self.mailbox.close();
         if const { used_options(P::VARIANTS).limit } {
-            self.interrupt_senders();
+            self.interrupt_senders(false);
         }
     }
 

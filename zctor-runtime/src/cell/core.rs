@@ -77,7 +77,7 @@ pub struct Core {
     /// It is not in the mailbox, whose cache line the senders write.
     pub taken: Taken,
     /// Written by the actor alone, so counting needs no atomic read-modify-write.
-    pub(crate) handled: AtomicU64,
+    pub handled: AtomicU64,
     pub id: ActorId,
     pub profile: &'static Profile,
     waker: OnceLock<Waker>,

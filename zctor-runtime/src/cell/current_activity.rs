@@ -116,7 +116,7 @@ impl Core {
     }
 
     /// Returns the variant that the actor handles, if it handles a message.
-    pub(crate) fn variant_in_hand(&self) -> Option<&'static Variant> {
+    pub fn variant_in_hand(&self) -> Option<&'static Variant> {
         self.variants().get(usize::from(self.activity()))
     }
 

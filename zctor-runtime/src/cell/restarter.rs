@@ -74,7 +74,7 @@ impl Core {
 
     /// Returns true if an actor that has stopped may have another incarnation: false once it is
     /// known to exit permanently.
-    pub(crate) fn may_be_back(&self) -> bool {
+    pub fn may_be_back(&self) -> bool {
         self.stage.reason().is_none() && self.may_go_on(ExitKind::Killed)
     }
 }

@@ -6,9 +6,9 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::Cell;
 use crate::cell::options::open_reply::OpenReply;
+use crate::gate::pass::Pass;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, caller_waits, is_withdrawn};
-use crate::resilience::pass::Pass;
 use crate::util::catch_panic;
 
 /// Returns true if the messages of a protocol have to pass [`Cell::start`].

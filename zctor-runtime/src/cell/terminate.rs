@@ -111,7 +111,7 @@ impl Core {
         if let Some(simulator) = &self.system.simulator {
             simulator.on_actor_end(self.id);
         }
-        self.end_limits();
+        self.interrupt_senders(true);
         if self.is_watched()
             && let Some(exit) = self.exit()
         {

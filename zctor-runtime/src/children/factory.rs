@@ -5,9 +5,9 @@ use std::any::Any;
 use std::sync::Arc;
 
 use crate::children::arguments::Arguments;
+use crate::children::backoff::Backoff;
 use crate::children::options::{Patience, Restart};
 use crate::lifecycle::state::MessageLoop;
-use crate::resilience::backoff::Backoff;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic::Contained;
 

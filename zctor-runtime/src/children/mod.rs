@@ -3,6 +3,7 @@
 //! Restarts are in `layers/supervision/`.
 
 pub(crate) mod arguments;
+pub(crate) mod backoff;
 pub(crate) mod factory;
 pub(crate) mod options;
 pub(crate) mod spawned;

@@ -7,8 +7,8 @@ use std::time::Duration;
 use crate::child_name::ChildName;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::{Crash, ExitReason, Place};
+use crate::gate::refusals::CircuitChange;
 use crate::id::ActorLabel;
-use crate::resilience::breaker::state::CircuitChange;
 use crate::util::platform::Instant;
 
 /// An event of a system: see [`System::events`](crate::System::events).
@@ -49,9 +49,9 @@ pub struct Event {
 
 /// The actor of an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Source {
-    pub(crate) actor: ActorLabel,
-    pub(crate) incarnation: u64,
+pub struct Source {
+    pub actor: ActorLabel,
+    pub incarnation: u64,
 }
 
 /// The kind of an event, with its details.
@@ -349,8 +349,8 @@ impl Write for OneLine<'_, '_> {
 mod tests {
     use super::*;
     use crate::exit::{Cause, Exit, ShutdownReason};
+    use crate::gate::refusals::CircuitState;
     use crate::id::ActorId;
-    use crate::resilience::breaker::state::CircuitState;
 
     const EACH_KIND: &str = r#"Shop#1 started
 Shop#1 stopped

@@ -62,13 +62,13 @@ impl EventLog {
 
     /// Returns true if an event that is in these sets has a reader.
     #[inline]
-    pub(crate) fn wants(&self, sets: EventKinds) -> bool {
+    pub fn wants(&self, sets: EventKinds) -> bool {
         EventKinds(self.wanted.load(Relaxed)).intersects(sets)
     }
 
     /// Adds an event for the readers of any of these sets.
     #[cold]
-    pub(crate) fn record(&self, sets: EventKinds, source: Option<Source>, mut kind: EventKind) {
+    pub fn record(&self, sets: EventKinds, source: Option<Source>, mut kind: EventKind) {
         let mut log = lock(&self.log);
         if !self.wants(sets) || log.merge(sets, source.as_ref(), &mut kind) {
             return;

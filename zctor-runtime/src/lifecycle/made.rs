@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::child_name::ChildName;
 use crate::exit::{ExitReason, ShutdownReason};
+use crate::gate::refusals::CircuitChange;
 use crate::id::ActorLabel;
 use crate::lifecycle::event::EventKind;
 
@@ -30,6 +31,10 @@ pub fn child_not_started(child: ChildName, actor: ActorLabel, reason: ExitReason
 
 pub fn unsubscribed(topic: Option<Arc<str>>, carries: &'static str) -> EventKind {
     EventKind::Unsubscribed { topic, carries }
+}
+
+pub fn circuit(message: &'static str, change: CircuitChange) -> EventKind {
+    EventKind::Circuit { message, change }
 }
 
 pub fn gave_up(

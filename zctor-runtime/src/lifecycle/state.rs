@@ -73,7 +73,7 @@ impl Stage {
     }
 
     /// Ready when `look` finds something. It runs under the lock of the stage.
-    pub(crate) fn poll_until<T>(
+    pub fn poll_until<T>(
         &self,
         ticket: &mut Option<Ticket>,
         cx: &Context<'_>,
@@ -113,7 +113,7 @@ impl Stage {
         lock(&self.0).started
     }
 
-    pub(crate) fn has_ended(&self) -> bool {
+    pub fn has_ended(&self) -> bool {
         lock(&self.0).ended
     }
 
@@ -181,7 +181,7 @@ impl Stage {
         Poll::Pending
     }
 
-    pub(crate) fn stop_watching(&self, ticket: Ticket) {
+    pub fn stop_watching(&self, ticket: Ticket) {
         let waker = lock(&self.0).watchers.leave(ticket);
         drop(waker);
     }

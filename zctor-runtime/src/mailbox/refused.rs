@@ -1,10 +1,10 @@
 //! The reason why a message was not queued.
 
 use crate::deadlock::cycle::WaitCycle;
+use crate::gate::refusals::CircuitOpen;
+use crate::gate::refusals::Limited;
 #[cfg(feature = "extend")]
 use crate::mailbox::route_error::RouteError;
-use crate::resilience::breaker::state::CircuitOpen;
-use crate::resilience::rate_limiter::Limited;
 use crate::tasks::wait::WaitInHandler;
 
 /// Reason why a message was not queued. Functions return it beside the message, or leave the

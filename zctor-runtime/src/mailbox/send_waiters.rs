@@ -38,7 +38,7 @@ impl SendWaiters {
 
     /// Returns the number of messages that the mailbox of a relay takes now.
     #[inline]
-    pub(crate) fn slots(&self) -> usize {
+    pub fn slots(&self) -> usize {
         let taken = self.held_elsewhere.load(SeqCst);
         self.capacity.saturating_sub(taken as usize)
     }

@@ -11,14 +11,12 @@ use std::time::Duration;
 
 use zctor_executor::budget::Delayed;
 
-use crate::cell::Cell;
 use crate::deadlock::tracker;
 use crate::mailbox::refused::Refused;
-use crate::messaging::admission::{Guard, has_guards};
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::passing_on::ForwardedError;
+use crate::messaging::gate::{Ending, Gate, has_gate};
 use crate::messaging::handle::Handle;
-use crate::messaging::judge::Ignores;
 use crate::messaging::reply_channel::{AwaitedReply, Reply};
 use crate::messaging::reply_future::Answer;
 use crate::messaging::send::{AnyDelivery, Delivery};
@@ -73,8 +71,7 @@ use crate::util::cold_option::ColdOption;
 pub struct Ask<P: Protocol, T, E: 'static = Infallible> {
     /// Has the message until it is queued, and keeps the actor alive.
     delivery: Delivery<P>,
-    /// Its circuit breaker and its rate limit.
-    guard: ColdOption<Guard<E>>,
+    guard: ColdOption<P::Gate>,
     delayed: Delayed<Result<T, AskError<E>>>,
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
@@ -91,58 +88,23 @@ pub fn ask<P: Protocol, T, E>(
     envelope: P::Envelope,
     awaited: AwaitedReply<T, E>,
 ) -> Ask<P, T, E> {
+    gated(handle, limit, envelope, awaited, None)
+}
+
+/// Like [`ask`], for an ask that first passes a gate. It is built in the caller's future, and never copied.
+#[cfg_attr(not(debug_assertions), inline(always))]
+pub fn gated<P: Protocol, T, E>(
+    handle: &Handle<P>,
+    limit: Option<Duration>,
+    envelope: P::Envelope,
+    awaited: AwaitedReply<T, E>,
+    gate: Option<P::Gate>,
+) -> Ask<P, T, E> {
     let answer = Answer::new(awaited, P::kind(&envelope).name(), limit);
     Ask {
         delivery: Delivery::new(handle, envelope),
         answer: ManuallyDrop::new(answer),
-        guard: ColdOption::NONE,
-        delayed: Delayed::NONE,
-    }
-}
-
-/// Like [`ask`], for an ask that first passes the circuit breaker and the rate limit of its variant.
-#[inline]
-pub fn guard<P: Protocol, T: 'static, E: 'static>(
-    handle: &Handle<P>,
-    limit: Option<Duration>,
-    envelope: P::Envelope,
-    awaited: AwaitedReply<T, E>,
-    kind: P::Kind,
-    ignores: fn(&AskError<E>) -> bool,
-) -> Ask<P, T, E> {
-    guarded(handle, limit, envelope, awaited, kind, Some(ignores))
-}
-
-/// Like [`guard`], for a circuit breaker that ignores no error.
-#[inline]
-pub fn guard_strictly<P: Protocol, T: 'static, E: 'static>(
-    handle: &Handle<P>,
-    limit: Option<Duration>,
-    envelope: P::Envelope,
-    awaited: AwaitedReply<T, E>,
-    kind: P::Kind,
-) -> Ask<P, T, E> {
-    guarded(handle, limit, envelope, awaited, kind, None)
-}
-
-/// Makes the guard before the ask, which is then built in the caller's future and never copied.
-#[cfg_attr(not(debug_assertions), inline(always))]
-fn guarded<P: Protocol, T, E: 'static>(
-    handle: &Handle<P>,
-    limit: Option<Duration>,
-    mut envelope: P::Envelope,
-    awaited: AwaitedReply<T, E>,
-    kind: P::Kind,
-    ignores: Ignores<E>,
-) -> Ask<P, T, E> {
-    let cell = handle.cell();
-    let actor = || Arc::<Cell<P>>::downgrade(cell) as _;
-    let pass = P::pass(&mut envelope).map(|pass| (pass, actor));
-    let guard = Guard::new(cell.gate(kind), pass, &awaited, kind.name(), ignores);
-    Ask {
-        delivery: Delivery::new(handle, envelope),
-        answer: ManuallyDrop::new(Answer::new(awaited, kind.name(), limit)),
-        guard: ColdOption::new(Some(guard)),
+        guard: ColdOption::new(gate),
         delayed: Delayed::NONE,
     }
 }
@@ -165,12 +127,14 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     }
 
     /// Returns the name of the message's variant.
-    pub(crate) fn message(&self) -> &'static str {
+    #[doc(hidden)]
+    pub fn message(&self) -> &'static str {
         self.answer.message
     }
 
     /// Marks this ask as an attempt of a retried one.
-    pub(crate) fn attempt_of(self, request: &Request) -> Self {
+    #[doc(hidden)]
+    pub fn attempt_of(self, request: &Request) -> Self {
         if let Some(terms) = self.answer.terms() {
             terms.work_for(request.clone());
         }
@@ -178,7 +142,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     }
 
     /// Limits the time until the reply, unless that has a shorter limit.
-    pub(crate) fn at_most(mut self, limit: Duration) -> Self {
+    #[doc(hidden)]
+    pub fn at_most(mut self, limit: Duration) -> Self {
         let own = self.answer.limit;
         self.answer.limit = Some(own.map_or(limit, |own| own.min(limit)));
         self
@@ -362,7 +327,9 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         Sent {
             answer: ManuallyDrop::new(self.answer.take()),
             // A refused ask has nothing to report, and must not keep a trial slot until it is read.
-            guard: ColdOption::new(self.guard.take().filter(|_| is_queued)),
+            guard: ColdOption::new(
+                (self.guard.take().filter(|_| is_queued)).map(|it| Box::new(it) as _),
+            ),
             actor,
             refused,
             delayed,
@@ -371,7 +338,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 
     /// Returns the line that this ask waits in if it is forwarded.
     fn parties(&self) -> Parties {
-        let limited = self.guard.as_ref().is_some_and(Guard::may_wait);
+        let limited = self.guard.as_ref().is_some_and(Gate::may_wait);
         Parties {
             from: tracker::current_actor(),
             to: self.delivery.handle().cell().id,
@@ -380,7 +347,8 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     }
 
     /// Queues the message now. Pending if it must wait, which it does when this is polled.
-    pub(crate) fn hand_over(&mut self) -> Poll<Result<(), AskError<E>>> {
+    #[doc(hidden)]
+    pub fn hand_over(&mut self) -> Poll<Result<(), AskError<E>>> {
         // If this is pending, a task with a waker polls the ask again.
         let cx = &mut Context::from_waker(Waker::noop());
         let (guard, delivery, answer) = (self.guard.as_mut(), &mut self.delivery, &mut self.answer);
@@ -402,7 +370,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 || guard.is_none() && answer.try_begin(delivery) && delivery.queue_unbounded());
         if !is_queued {
             let queued = match &mut **guard {
-                Some(guard) if const { has_guards::<P>() } && delayed.is_none() => {
+                Some(guard) if const { has_gate::<P>() } && delayed.is_none() => {
                     queue_guarded(guard, delivery, answer, Patience::Await, cx)
                 }
                 _ => match delayed.take() {
@@ -411,12 +379,33 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 },
             };
             if let Err(error) = ready!(queued) {
-                return end(Err(error), guard, delayed, cx);
+                return end(Err(error), guard.as_mut(), delayed, cx);
             }
         }
         let cell = delivery.handle().cell();
         let result = ready!(answer.poll(&**cell, &|| Arc::clone(cell) as _, cx));
-        end(result, guard, delayed, cx)
+        end(result, guard.as_mut(), delayed, cx)
+    }
+}
+
+/// Ask that can be retried. It exists for the compiler's message about those that cannot.
+#[doc(hidden)]
+#[diagnostic::on_unimplemented(
+    message = "this ask cannot be retried: its message may not be handled twice",
+    label = "not the ask of a variant with `#[idempotent]`",
+    note = "if it does no harm to handle the message twice, mark its variant `#[idempotent]`"
+)]
+pub trait MayBeRepeated {}
+
+impl<P: Protocol, T, E> Ask<P, T, E> {
+    #[doc(hidden)]
+    pub fn retry<R>(self, policy: R) -> Ask<P, T, E>
+    where
+        Self: MayBeRepeated,
+    {
+        // No `Ask` has that bound, so this is never called.
+        let _ = policy;
+        self
     }
 }
 
@@ -424,14 +413,12 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
 #[inline(never)]
 fn end<T, E>(
     mut result: Result<T, AskError<E>>,
-    guard: &mut Option<Guard<E>>,
+    guard: Option<&mut (impl Ending<E> + ?Sized)>,
     delayed: &mut Delayed<Result<T, AskError<E>>>,
     cx: &mut Context<'_>,
 ) -> Poll<Result<T, AskError<E>>> {
-    match (guard, &mut result) {
-        (Some(guard), Ok(_)) => guard.succeed(),
-        (Some(guard), Err(error)) => guard.fail(error),
-        (None, _) => {}
+    if let Some(guard) = guard {
+        guard.end(result.as_mut().err());
     }
     delayed.pass(result, cx)
 }
@@ -449,7 +436,7 @@ enum Patience {
 /// Queues the message, after it has passed its circuit breaker and its rate limit.
 #[inline(never)]
 fn queue<T, E>(
-    guard: Option<&mut Guard<E>>,
+    guard: Option<&mut impl Gate>,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
     patience: Patience,
@@ -464,7 +451,7 @@ fn queue<T, E>(
 
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn queue_guarded<T, E>(
-    guard: &mut Guard<E>,
+    guard: &mut impl Gate,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
     patience: Patience,
@@ -472,7 +459,7 @@ fn queue_guarded<T, E>(
 ) -> Poll<Result<(), AskError<E>>> {
     ready!(pass(guard, delivery, answer, patience, cx))?;
     let queued = enter(delivery, answer, patience, cx);
-    match guard.call().offered(&queued, delivery.actor(), cx.waker()) {
+    match guard.offered(&queued, delivery.actor(), cx.waker()) {
         Ok(()) => queued,
         Err(open) => Poll::Ready(Err(answer.refused(open, delivery))),
     }
@@ -501,14 +488,14 @@ fn enter<T, E>(
 
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn pass<T, E>(
-    guard: &mut Guard<E>,
+    guard: &mut impl Gate,
     delivery: &mut dyn AnyDelivery,
     answer: &mut Answer<T, E>,
     patience: Patience,
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), AskError<E>>> {
     // The timeout counts from here. It shares one reading of the clock with the limit and the breaker.
-    let needs_clock = answer.limit.is_some() || guard.call().needs_clock();
+    let needs_clock = answer.limit.is_some() || guard.needs_clock();
     let now = needs_clock.then(|| delivery.actor().executor().now());
     if let Some(now) = now {
         answer.begin_at(now, delivery)?;
@@ -520,7 +507,7 @@ fn pass<T, E>(
         answer.limit.zip(answer.deadline()),
         (patience != Patience::None).then_some(&*cx),
     );
-    match guard.call().poll(now, timeout, delivery, waker) {
+    match guard.poll(now, timeout, delivery, waker) {
         Poll::Ready(passed) => {
             Poll::Ready(passed.map_err(|refused| answer.refused(refused, delivery)))
         }
@@ -557,8 +544,8 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
 /// behind a stuck actor with a full mailbox, every caller gives up there.
 #[cold]
 #[inline(never)]
-fn abandon<T, E>(guard: Option<&Guard<E>>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
-    let waits_for_permit = guard.is_some_and(Guard::waits_for_permit);
+fn abandon<T, E>(guard: Option<&impl Gate>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
+    let waits_for_permit = guard.is_some_and(Gate::waits_for_permit);
     if waits_for_permit && delivery.is_pending() {
         // The ask was counted as queued while it waited for its permit. It is now counted as returned, as after a
         // timeout, so that it does not vanish from the counts.
@@ -588,7 +575,7 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 pub struct Sent<T, E: 'static = Infallible> {
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
-    guard: ColdOption<Guard<E>>,
+    guard: ColdOption<Box<dyn Ending<E>>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
     delayed: Delayed<Result<T, AskError<E>>>,
@@ -630,7 +617,7 @@ impl<T, E> Future for Sent<T, E> {
             Some(value) => Ok(value),
             None => ready!(this.answer.poll(&**actor, &|| Arc::clone(actor) as _, cx)),
         };
-        end(result, &mut this.guard, &mut this.delayed, cx)
+        end(result, this.guard.as_deref_mut(), &mut this.delayed, cx)
     }
 }
 

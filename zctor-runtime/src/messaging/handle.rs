@@ -16,8 +16,6 @@ use crate::messaging::any_handle;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::{Kind, Protocol};
-use crate::resilience::breaker::CircuitBreaker;
-use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::Sealed;
 use crate::system::System;
 use crate::util::lock::lock;
@@ -378,47 +376,6 @@ impl<P: Protocol> Handle<P> {
     /// Keeps the actor alive without handles, until it is stopped or its system shuts down.
     pub fn detach(&self) {
         self.cell.add_holder();
-    }
-
-    /// Returns the circuit breaker of a variant with `#[breaker]`, or `None` for other variants.
-    /// Use it to inspect the breaker, or to open or close it manually. All handles of this actor
-    /// share the breaker, and it survives restarts.
-    ///
-    /// ```
-    /// use zctor::prelude::*;
-    /// use zctor::CircuitState;
-    ///
-    /// #[actor]
-    /// enum Oracle {
-    ///     #[reply(u32)]
-    ///     #[breaker(failures = 3)]
-    ///     Answer,
-    /// }
-    /// struct OracleState;
-    /// #[handlers]
-    /// impl OracleActor for OracleState { fn answer(&self) -> u32 { 42 } }
-    ///
-    /// # fn main() -> zctor::Result<()> {
-    /// let system = System::new()?;
-    /// let oracle = Oracle::spawn(&system, OracleState);
-    /// let breaker = oracle.breaker(OracleKind::Answer).expect("it has one");
-    /// breaker.force_open();
-    /// assert!(oracle.answer().wait().unwrap_err().is_circuit_open());
-    /// breaker.force_close();
-    /// assert_eq!(oracle.answer().wait()?, 42);
-    /// assert_eq!(breaker.state(), CircuitState::Closed);
-    /// # system.shutdown().wait() }
-    /// ```
-    #[must_use]
-    pub fn breaker(&self, message: P::Kind) -> Option<CircuitBreaker> {
-        Some(self.cell.breaker(message)?.member.guard.clone())
-    }
-
-    /// Returns the rate limiter of a variant with `#[limit]`, or `None` for other variants. All
-    /// handles of this actor share the limiter, and with `shared` so do all actors of its enum.
-    #[must_use]
-    pub fn limiter(&self, message: P::Kind) -> Option<RateLimiter> {
-        Some(self.cell.limit(message)?.member.guard.clone())
     }
 
     /// Returns a handle that does not keep the actor alive.

@@ -12,25 +12,20 @@
 // First, so that rustdoc begins with the main methods of `Handle`.
 pub(crate) mod handle;
 
-pub(crate) mod admission;
 pub(crate) mod any_handle;
 pub(crate) mod ask;
 pub(crate) mod ask_error;
 pub(crate) mod broadcast;
 pub(crate) mod by_protocol;
-mod configure;
 pub(crate) mod error_text;
 pub(crate) mod flush;
-mod judge;
+pub(crate) mod gate;
 pub(crate) mod recipient;
-pub(crate) mod reply_channel;
+pub mod reply_channel;
 pub(crate) mod reply_future;
 pub(crate) mod reply_slot;
-pub(crate) mod retry_ask;
-mod retry_delay;
 pub(crate) mod send;
 pub(crate) mod started_stopped;
 pub(crate) mod tell;
 pub(crate) mod tell_error;
-mod throttle;
 mod timeout;

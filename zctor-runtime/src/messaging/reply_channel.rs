@@ -28,7 +28,7 @@ use crate::protocol::terms::Terms;
 use crate::util::catch_panic;
 
 /// The content of a reply channel.
-pub(crate) type Outcome<T, E> = Result<T, NoReply<E>>;
+pub type Outcome<T, E> = Result<T, NoReply<E>>;
 
 /// Reason why there is no reply.
 // With a tag of one byte each reply is copied in overlapping pieces, which stalls the processor.

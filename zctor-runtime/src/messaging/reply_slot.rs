@@ -50,7 +50,7 @@ struct Content<V> {
 }
 
 /// A hook that gets the value on the sender's thread, before the receiver does.
-pub(crate) trait Inspector<V>: Send + Sync {
+pub trait Inspector<V>: Send + Sync {
     /// Returns the value for the receiver. `has_left` is true if the receiver has gone, and `is_late` if its timeout has expired.
     fn inspect(&self, value: Option<V>, has_left: bool, is_late: bool) -> Option<V>;
 }
@@ -211,7 +211,7 @@ impl<V> Receiver<V> {
     pub(crate) const DONE: Receiver<V> = Receiver(None);
 
     /// Sets the inspector. Called before the sender can finish.
-    pub(crate) fn inspect_with(&self, inspector: Arc<dyn Inspector<V>>) {
+    pub fn inspect_with(&self, inspector: Arc<dyn Inspector<V>>) {
         if let Some(slot) = &self.0 {
             spin_lock(&slot.content).inspector = Some(inspector);
             slot.terms.add_state(HOOKED);

@@ -9,7 +9,7 @@ use zctor_executor::budget::Unit;
 use crate::cell::Core;
 use crate::cell::remote::route::Caller;
 use crate::mailbox::refused::Refused;
-use crate::messaging::admission::{Call, has_guards};
+use crate::messaging::gate::{Gate, has_gate};
 use crate::messaging::handle::{Handle, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
@@ -56,7 +56,7 @@ use crate::util::cold_option::ColdOption;
 #[must_use = "it does nothing unless it is awaited, waited for with `.wait()`, or tried with `.try_now()`"]
 pub struct Tell<P: Protocol> {
     delivery: Delivery<P>,
-    guards: ColdOption<Call>,
+    guards: ColdOption<P::Gate>,
     unit: Unit,
     was_polled: bool,
 }
@@ -78,7 +78,7 @@ pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell
 /// circuit breaker too.
 pub fn limit<P: Protocol>(mut tell: Tell<P>, kind: P::Kind) -> Tell<P> {
     let (cell, pass) = tell.delivery.cell_and_pass();
-    *tell.guards = Some(Call::of_tell(&cell.gate(kind), pass));
+    *tell.guards = P::Gate::of_tell(cell, kind, pass);
     tell
 }
 
@@ -166,7 +166,7 @@ impl<P: Protocol> Tell<P> {
     /// If the mailbox is full, a rate limit has no permit, or the actor has exited or is stopping.
     /// The error contains the message.
     pub fn try_now(mut self) -> Result<(), TellError<P>> {
-        let told = if const { has_guards::<P>() } && self.guards.is_some() {
+        let told = if const { has_gate::<P>() } && self.guards.is_some() {
             self.poll_guarded(None)
         } else {
             self.poll_queue(None)
@@ -185,7 +185,7 @@ impl<P: Protocol> Future for Tell<P> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.was_polled = true;
         ready!(self.unit.poll_after_timers(cx));
-        if const { has_guards::<P>() } && self.guards.is_some() {
+        if const { has_gate::<P>() } && self.guards.is_some() {
             self.poll_guarded(Some(cx))
         } else {
             self.poll_queue(Some(cx))
@@ -201,7 +201,7 @@ impl<P: Protocol> Drop for Tell<P> {
         let actor = self.delivery.handle().cell();
         if !self.was_polled {
             count_ignored(actor, message);
-        } else if self.guards.as_ref().is_some_and(Call::waits_for_permit) {
+        } else if self.guards.as_ref().is_some_and(Gate::waits_for_permit) {
             // The tell was counted as queued while it waited for its permit, so it must not vanish from the counts.
             actor.count_end(Some(message), MessageEnd::Lost);
         }

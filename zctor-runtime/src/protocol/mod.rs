@@ -25,15 +25,16 @@ use std::time::Duration;
 
 use crate::children::factory::Supervises;
 use crate::children::stop_time::StopTime;
+use crate::gate::pass::Pass;
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::lock_free::LockFreeQueue;
 use crate::mailbox::queue::{FlumeQueue, MailQueue};
+use crate::messaging::gate::Gate;
 pub use crate::protocol::actor_options::{Mailbox, Overflow, Thread};
 pub use crate::protocol::any_reply::Fault;
 use crate::protocol::any_reply::{Discarded, PortMaker, PortTaker};
 use crate::protocol::terms::Terms;
 pub use crate::protocol::variant::{Style, Variant};
-use crate::resilience::pass::Pass;
 use crate::trace::Trace;
 
 /// The deadline of an ask, which waits with it in the mailbox of a remote child.
@@ -115,6 +116,9 @@ pub trait Protocol: Sized + Send + 'static {
     /// The keys of messages with `#[latest]`; `NoLatest` if there are none.
     #[doc(hidden)]
     type Latest: Eq + Hash + Send + 'static;
+    /// What messages pass before the mailbox; `NoGate` if no variant has a guard.
+    #[doc(hidden)]
+    type Gate: Gate;
     /// The variants without their fields.
     type Kind: Kind;
     /// The typed handle.

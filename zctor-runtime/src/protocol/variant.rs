@@ -1,9 +1,9 @@
 //! [`Variant`]: the row of a message in the table of its protocol.
 
 use crate::exit::poll_errors::ErrorText;
+use crate::gate::breaker_settings::BreakerSettings;
+use crate::gate::rate::Rate;
 use crate::mailbox::batch_settings::BatchPlan;
-use crate::resilience::breaker::settings::BreakerSettings;
-use crate::resilience::rate::Rate;
 
 /// The description of one message type, which is a variant of an actor's enum.
 ///
@@ -34,9 +34,12 @@ pub struct Variant {
     high: bool,
     breaker: Option<BreakerSettings>,
     limit: Option<Rate>,
-    pub(crate) waits_for_permit: bool,
-    pub(crate) shares_limit: bool,
-    pub(crate) shares_breaker: bool,
+    #[doc(hidden)]
+    pub waits_for_permit: bool,
+    #[doc(hidden)]
+    pub shares_limit: bool,
+    #[doc(hidden)]
+    pub shares_breaker: bool,
     batch: Option<BatchPlan>,
     latest: bool,
     idempotent: bool,
@@ -44,7 +47,8 @@ pub struct Variant {
     stale: bool,
     pub(super) view: bool,
     /// An undeclared error of its handler does not crash the actor.
-    pub(crate) resumes: bool,
+    #[doc(hidden)]
+    pub resumes: bool,
     error_text: Option<ErrorText>,
 }
 

@@ -11,10 +11,6 @@ use zctor_executor::budget::Unit;
 use zctor_executor::deadline::Deadline;
 
 use crate::deadlock::tracker;
-use crate::resilience::breaker::CircuitBreaker;
-use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
-use crate::resilience::rate::{InvalidRate, Rate};
-use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::System;
 use crate::util::platform::Instant;
 
@@ -142,33 +138,6 @@ impl Future for Sleep {
             tracker::limit();
         }
         passed
-    }
-}
-
-impl CircuitBreaker {
-    /// Returns a closed circuit breaker that uses the clock of this system.
-    ///
-    /// # Errors
-    /// If the settings are invalid.
-    pub fn new(settings: BreakerSettings, system: &System) -> Result<Self, InvalidBreaker> {
-        settings.check()?;
-        if settings.lacks_window() {
-            system
-                .inner()
-                .report_rate_without_window("a `CircuitBreaker`", false);
-        }
-        Ok(CircuitBreaker::checked(settings, &system.inner().executor))
-    }
-}
-
-impl RateLimiter {
-    /// Returns a rate limiter that starts with all its permits, and uses the clock of this system.
-    ///
-    /// # Errors
-    /// If the rate is invalid.
-    pub fn new(rate: Rate, system: &System) -> Result<RateLimiter, InvalidRate> {
-        rate.check()?;
-        Ok(RateLimiter::checked(rate, &system.inner().executor))
     }
 }
 

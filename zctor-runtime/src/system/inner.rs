@@ -16,9 +16,6 @@ use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
 use crate::lifecycle::state::Stage;
 use crate::meter::{MakeObserver, SystemObserver};
-use crate::resilience::breaker::CircuitBreaker;
-use crate::resilience::group::Groups;
-use crate::resilience::rate_limiter::RateLimiter;
 use crate::system::callers::Callers;
 use crate::system::extensions::Extensions;
 use crate::system::forward_order::ForwardQueues;
@@ -55,10 +52,8 @@ pub struct SystemInner {
     /// A handler has got a `Reply`.
     pub(crate) has_deferred: AtomicBool,
     pub(crate) watchers: Arc<Watchers>,
-    pub(crate) limits: Groups<RateLimiter>,
     /// Ends when the shutdown has told all actors to stop.
-    pub(crate) lifetime: Stage,
-    pub(crate) breakers: Groups<CircuitBreaker>,
+    pub lifetime: Stage,
     #[cfg(feature = "extend")]
     pub(crate) phases: Arc<Phases>,
     pub events: Arc<EventLog>,
@@ -107,9 +102,7 @@ impl SystemInner {
             extensions: Extensions::default(),
             has_deferred: AtomicBool::new(false),
             watchers: Arc::default(),
-            limits: Groups::new(),
             lifetime: Stage::default(),
-            breakers: Groups::new(),
             #[cfg(feature = "extend")]
             phases: Arc::default(),
             registry: CachePadded::default(),

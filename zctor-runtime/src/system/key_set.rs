@@ -111,7 +111,7 @@ impl KeySet {
     pub(crate) fn close(&self, system: &SystemInner) {
         if !self.is_closed() && !self.is_closed.swap(true, SeqCst) {
             // No stop comes to a key without a state, so its senders would wait on for a permit or a retry.
-            system.limits.interrupt();
+            system.extensions.interrupt_senders();
             system.lifetime.notify();
         }
     }

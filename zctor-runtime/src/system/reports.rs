@@ -15,7 +15,7 @@ use crate::util::catch_panic;
 use crate::util::lock::lock;
 
 impl SystemInner {
-    pub(crate) fn report(&self, entry: LogEntry<'_>, text: fmt::Arguments<'_>) {
+    pub fn report(&self, entry: LogEntry<'_>, text: fmt::Arguments<'_>) {
         self.log.report(entry, &text);
     }
 
@@ -121,18 +121,6 @@ impl SystemInner {
                 ..LogEntry::warn("subscriber").actor(actor)
             },
             format_args!("actor {actor} {text}"),
-        );
-    }
-
-    /// Reports settings of a breaker that have a failure rate but no window.
-    pub(crate) fn report_rate_without_window(&self, breaker: &str, keeps_declared: bool) {
-        let effect = match keeps_declared {
-            true => "the window of its attribute stays",
-            false => "it opens only by consecutive failures",
-        };
-        self.report(
-            LogEntry::warn("breaker_settings"),
-            format_args!("the settings for {breaker} have a `rate` but no window, so {effect}; add `.calls(…)` or `.time(…)`"),
         );
     }
 

@@ -74,7 +74,7 @@ pub fn trim<T>(queue: &mut VecDeque<T>) {
 
 /// Takes the first item, and trims the queue.
 #[inline]
-pub(crate) fn pop<T>(queue: &mut VecDeque<T>) -> Option<T> {
+pub fn pop<T>(queue: &mut VecDeque<T>) -> Option<T> {
     let item = queue.pop_front();
     trim(queue);
     item

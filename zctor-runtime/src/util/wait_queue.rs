@@ -86,7 +86,7 @@ impl WaitQueue {
     }
 
     /// Fills an empty `ticket` with the next one, and returns it.
-    pub(crate) fn give_ticket(&mut self, ticket: &mut Option<Ticket>) -> Ticket {
+    pub fn give_ticket(&mut self, ticket: &mut Option<Ticket>) -> Ticket {
         *ticket.get_or_insert_with(|| {
             let entries = self.0.get_or_insert_default();
             let ticket = Ticket::MIN.saturating_add(entries.given);
@@ -96,7 +96,7 @@ impl WaitQueue {
     }
 
     /// Returns the waker of `ticket`. None if it was woken.
-    pub(crate) fn waker_mut(&mut self, ticket: Ticket) -> Option<&mut Waker> {
+    pub fn waker_mut(&mut self, ticket: Ticket) -> Option<&mut Waker> {
         let entries = self.0.as_mut()?;
         let position = entries.find(ticket).ok();
         let first = entries.first.as_mut().filter(|first| first.0 == ticket);
@@ -105,7 +105,7 @@ impl WaitQueue {
     }
 
     /// Moves all wakers to `taken`. Their tickets stay in the queue, until their futures leave new wakers.
-    pub(crate) fn take_wakers(&mut self, taken: &mut Vec<Waker>) {
+    pub fn take_wakers(&mut self, taken: &mut Vec<Waker>) {
         if let Some(Entries { first, waiting, .. }) = self.0.as_deref_mut() {
             for (_, waker) in first.iter_mut().chain(waiting) {
                 taken.push(std::mem::replace(waker, Waker::noop().clone()));
@@ -126,14 +126,14 @@ impl WaitQueue {
         left.map(|(_, waker)| waker)
     }
 
-    pub(crate) fn first(&self) -> Option<Ticket> {
+    pub fn first(&self) -> Option<Ticket> {
         let entries = self.0.as_ref()?;
         let (ticket, _) = entries.first.as_ref().or(entries.waiting.front())?;
         Some(*ticket)
     }
 
     /// Removes the first waker, for the caller to wake.
-    pub(crate) fn pop(&mut self) -> Option<(Ticket, Waker)> {
+    pub fn pop(&mut self) -> Option<(Ticket, Waker)> {
         let entries = self.0.as_mut()?;
         let first = entries.first.take();
         first.or_else(|| shrink::pop(&mut entries.waiting))
@@ -150,7 +150,8 @@ impl WaitQueue {
         }
     }
 
-    pub(crate) fn len(&self) -> usize {
+    #[expect(clippy::len_without_is_empty, reason = "no caller needs it")]
+    pub fn len(&self) -> usize {
         let len = |it: &Entries| usize::from(it.first.is_some()) + it.waiting.len();
         self.0.as_deref().map_or(0, len)
     }

@@ -175,7 +175,7 @@ impl Actor {
             scope = Scope::Actor;
             core.begin_end(&reason);
             core.stage.set_ended(reason.clone());
-            core.end_limits();
+            core.interrupt_senders(true);
         }
         let exit = Exit::new(core.label(), incarnation, reason);
         core.announce(scope, &exit);

@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use zctor_executor::util::catch_panic;
+use zctor_flow::internals::{ActorBreaker, OpenWatch, breaker};
 use zctor_runtime::internals::{
-    ActorBreaker, Cell, FailureKind, Fault, HasAdmission, Hosted, Intake, Mark, MessageEnd, News,
-    OpenWatch, Progress, Recall, used_options,
+    Cell, FailureKind, Fault, Hosted, Intake, Mark, MessageEnd, News, Passage, Progress, Recall,
+    used_options,
 };
 use zctor_runtime::{CircuitState, Handle, Kind, Protocol};
 
@@ -23,7 +24,7 @@ pub(super) struct Sent<P: Protocol> {
     /// None if the target is in this process, and has the envelope itself.
     pub(super) kept: Option<Kept<P>>,
     /// Its pass, so that its breaker is asked again if it comes back.
-    pub(super) admission: Option<Arc<dyn HasAdmission>>,
+    pub(super) admission: Option<Arc<dyn Passage>>,
 }
 
 /// The breaker of a variant that was passed on.
@@ -93,7 +94,7 @@ impl<P: Protocol> Numbers<P> {
             .add((kind.index(), variant.is_high()), (sent, bytes), now);
         relay.set_own_waiting(self.window.len());
         if const { used_options(P::VARIANTS).breaker }
-            && let Some(breaker) = variant.breaker().and_then(|_| relay.breaker(kind))
+            && let Some(breaker) = variant.breaker().and_then(|_| breaker(relay, kind))
         {
             let watched = self
                 .breakers
@@ -212,7 +213,7 @@ impl<P: Protocol> Numbers<P> {
     }
 }
 
-fn admission_of<P: Protocol>(entry: &Entry<Sent<P>>) -> Option<&Arc<dyn HasAdmission>> {
+fn admission_of<P: Protocol>(entry: &Entry<Sent<P>>) -> Option<&Arc<dyn Passage>> {
     entry.kept.as_ref()?.admission.as_ref()
 }
 

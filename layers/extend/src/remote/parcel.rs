@@ -6,8 +6,8 @@ use std::task::{Context, Poll, ready};
 
 use zctor_runtime::Protocol;
 use zctor_runtime::internals::{
-    AnyDelivery, Caller, Command, Delivery, FailureKind, HasAdmission, MessageEnd, Refused,
-    RouteError, Unanswered,
+    AnyDelivery, Caller, Command, Delivery, FailureKind, MessageEnd, Passage, Refused, RouteError,
+    Unanswered,
 };
 
 use crate::remote::inlet::refuse;
@@ -24,7 +24,7 @@ pub(super) struct Parcel<'a, P: Protocol> {
     pacing: &'a mut Pacing<P>,
     kind: P::Kind,
     caller: Caller,
-    admission: Option<Arc<dyn HasAdmission>>,
+    admission: Option<Arc<dyn Passage>>,
     why: Unanswered,
 }
 

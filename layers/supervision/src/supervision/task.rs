@@ -156,6 +156,7 @@ impl Protocol for Task {
     type Queue = Locked;
     type Batch = Infallible;
     type Latest = Infallible;
+    type Gate = zctor_runtime::private::NoGate;
     type Kind = Infallible;
     type Handle = Handle<Task>;
 

@@ -24,6 +24,8 @@ pub(crate) struct FirstTasks {
     hold: Stage,
 }
 
+impl zctor_runtime::internals::Extension for FirstTasks {}
+
 impl FirstTasks {
     /// Called when the handlers are installed, and when the program waits for a start instead.
     pub(crate) fn release(&self) {

@@ -73,6 +73,8 @@ impl OfProtocol {
     }
 }
 
+impl zctor_runtime::internals::Extension for Roots {}
+
 impl Roots {
     fn update(&self, protocol: TypeId, change: impl FnOnce(&mut OfProtocol)) {
         let mut all = lock(&self.0);

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::cell::Cell;
+use crate::children::backoff::Backoff;
 use crate::children::factory::{AnyChild, ChildSettings, State, States};
 use crate::children::options::{Patience, Restart};
 use crate::lifecycle::state::MessageLoop;
 use crate::protocol::{Mailbox, Protocol};
-use crate::resilience::backoff::Backoff;
 use crate::util::catch_panic::Contained;
 
 /// A child actor that has not been started yet. `Counter::child(state)` makes one, for

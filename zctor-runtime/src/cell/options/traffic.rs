@@ -17,7 +17,7 @@ use crate::util::ordered_map::OrderedMap;
 #[derive(Default)]
 pub(crate) struct Traffic {
     /// The circuit breaker and the rate limit of each variant.
-    pub(super) guards: OnceLock<Box<[Guards]>>,
+    pub(super) guards: OnceLock<Box<dyn Guards>>,
     outside: Mutex<Outside>,
     /// See `open_reply.rs`.
     pub(super) open_replies: AtomicU32,
@@ -46,7 +46,7 @@ struct Outside {
 }
 
 /// Counts one message as waiting outside the mailbox, until this is dropped.
-pub(crate) struct Waiting {
+pub struct Waiting {
     traffic: Arc<Traffic>,
     arrival: u64,
 }
@@ -67,7 +67,7 @@ impl Core {
         Some(self.rare.get()?.traffic.get()?)
     }
 
-    pub(crate) fn wait_outside(&self) -> Waiting {
+    pub fn wait_outside(&self) -> Waiting {
         let (traffic, now) = (self.traffic(), self.system.events.since_start());
         let mut outside = lock(&traffic.outside);
         outside.arrived += 1;

@@ -35,10 +35,21 @@ impl<E> AskError<E> {
         }
     }
 
-    pub(crate) fn no_reply(actor: ActorLabel, message: &'static str) -> Self {
+    #[doc(hidden)]
+    pub fn no_reply(actor: ActorLabel, message: &'static str) -> Self {
         AskError::NoReply {
             actor,
             message,
+            details: Details::NONE,
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn handler_failed(actor: ActorLabel, message: &'static str, cause: &str) -> Self {
+        AskError::HandlerFailed {
+            actor,
+            message,
+            cause: cause.into(),
             details: Details::NONE,
         }
     }
@@ -111,16 +122,12 @@ impl<E> AskError<E> {
     }
 
     /// Returns the error of an ask whose handler has failed.
-    pub(crate) fn of_crash(crash: Option<Crash>, actor: ActorLabel, message: &'static str) -> Self {
+    #[doc(hidden)]
+    pub fn of_crash(crash: Option<Crash>, actor: ActorLabel, message: &'static str) -> Self {
         match crash {
             Some(failed) if failed.is_resumed() => {
                 let cause = failed.cause();
-                let error = AskError::HandlerFailed {
-                    actor,
-                    message,
-                    cause: cause.as_str().into(),
-                    details: Details::NONE,
-                };
+                let error = AskError::handler_failed(actor, message, cause.as_str());
                 error.caused_by(&cause)
             }
             crash => AskError::Crashed {
@@ -148,7 +155,8 @@ impl<E> AskError<E> {
 
 impl AskError {
     /// Returns the same error for an ask with a declared error.
-    pub(in crate::messaging) fn widen<E>(self) -> AskError<E> {
+    #[doc(hidden)]
+    pub fn widen<E>(self) -> AskError<E> {
         self.without_failed().unwrap_or_else(|never| match never {})
     }
 
@@ -171,7 +179,8 @@ impl AskError {
 
     /// Converts the failure of an ask that `actor` has passed on. The error keeps its kind.
     #[cold]
-    pub(crate) fn of_forward(
+    #[doc(hidden)]
+    pub fn of_forward(
         failed: FailedForward,
         actor: &dyn AnyActor,
         message: &'static str,

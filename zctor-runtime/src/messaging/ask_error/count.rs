@@ -8,7 +8,8 @@ impl<E> AskError<E> {
     /// Counts the error as a failed request, and returns it. Each ask calls this at most once.
     #[cold]
     #[inline(never)]
-    pub(in crate::messaging) fn counted(self, actor: &Core) -> Self {
+    #[doc(hidden)]
+    pub fn counted(self, actor: &Core) -> Self {
         if actor.meter.is_none() {
             return self;
         }

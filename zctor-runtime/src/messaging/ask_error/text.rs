@@ -9,11 +9,11 @@ use crate::exit::ExitReason;
 use crate::exit::brief::{Brief, HasExited};
 use crate::exit::poll_errors::Declared;
 use crate::failure::{NO_HANDLER, RefusedByStop};
+use crate::gate::refusals::CircuitOpen;
+use crate::gate::refusals::Limited;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::name::name_of;
 use crate::protocol::declared_errors::with_display;
-use crate::resilience::breaker::state::CircuitOpen;
-use crate::resilience::rate_limiter::Limited;
 use crate::tasks::wait::WaitInHandler;
 use crate::util::in_full::{ForOperator, in_full, is_in_full};
 

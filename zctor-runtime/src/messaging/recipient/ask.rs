@@ -15,7 +15,6 @@ use crate::messaging::ask::{Ask, Sent};
 use crate::messaging::ask_error::AskError;
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::Reply;
-use crate::messaging::retry_ask::IdempotentAsk;
 use crate::protocol::Protocol;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic::Contained;
@@ -193,12 +192,5 @@ pub trait AnAsk<R, E> {
 impl<P: Protocol, R: Send + 'static, E: Send + 'static> AnAsk<R, E> for Ask<P, R, E> {
     fn erase(self) -> RecipientAsk<R, E> {
         RecipientAsk(Box::new(self))
-    }
-}
-
-#[diagnostic::do_not_recommend]
-impl<P: Protocol, R: Send + 'static, E: Send + 'static> AnAsk<R, E> for IdempotentAsk<P, R, E> {
-    fn erase(self) -> RecipientAsk<R, E> {
-        self.once().erase()
     }
 }

@@ -104,7 +104,7 @@ pub(super) fn close(system: &SystemInner) {
         }
     }
     // A key without a state refuses messages from now on, and no stop comes to it.
-    system.limits.interrupt();
+    system.extensions.interrupt_senders();
     system.lifetime.set_ended(ExitReason::Shutdown);
 }
 

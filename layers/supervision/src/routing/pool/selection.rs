@@ -100,7 +100,9 @@ fn rank<P: Protocol>(worker: &Handle<P>) -> Rank {
         Rank::Closed
     } else if cell.is_over() || cell.parent_link().is_some_and(is_away) {
         Rank::Restarts
-    } else if has_tripped(worker) && (!cell.breakers_admit() || choices::unsent(&**cell) > 0) {
+    } else if has_tripped(worker)
+        && (cell.guards().is_some_and(|it| !it.admit()) || choices::unsent(&**cell) > 0)
+    {
         // An ask is lazy, so the choice that is to become the trial may not have reached the breaker yet.
         Rank::Refuses
     } else {
@@ -110,7 +112,8 @@ fn rank<P: Protocol>(worker: &Handle<P>) -> Rank {
 
 /// Returns true if a breaker of the worker is open or half-open.
 fn has_tripped<P: Protocol>(worker: &Handle<P>) -> bool {
-    (const { used_options(P::VARIANTS).breaker }) && !worker.cell().breakers_are_closed()
+    (const { used_options(P::VARIANTS).breaker })
+        && worker.cell().guards().is_some_and(|it| !it.are_closed())
 }
 
 /// Returns the worker whose turn it is. The turns of workers that cannot serve are shared by the others.

@@ -49,6 +49,7 @@ impl<P: Spawn> Protocol for PoolOf<P> {
     type Queue = Locked;
     type Batch = Infallible;
     type Latest = Infallible;
+    type Gate = zctor_runtime::private::NoGate;
     type Kind = Infallible;
     type Handle = ActorPool<P>;
 

@@ -20,10 +20,11 @@
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
-use crate::resilience::breaker::settings::{BreakerSettings, Window};
-use crate::resilience::breaker::state::{BreakerMetrics, CircuitChange, CircuitOpen, CircuitState};
-use crate::resilience::breaker::window::{CallWindow, Tally};
-use crate::util::platform::Instant;
+use crate::breaker::state::BreakerMetrics;
+use crate::breaker::window::{CallWindow, Tally};
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::Window;
+use zctor_runtime::{BreakerSettings, CircuitChange, CircuitOpen, CircuitState};
 
 /// The outcome of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -300,7 +301,6 @@ impl BreakerMachine {
 
     /// Returns how much longer this breaker must be kept, because a new one would act differently. Failures
     /// are kept for the recovery time or the window, and an open state for a recovery time beyond its end.
-    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     pub(crate) fn matters_for(&self, now: Instant) -> Duration {
         let recovery = self.settings.recovery;
         let (since, lasts) = match (&self.state, self.settings.window) {

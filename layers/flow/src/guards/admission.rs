@@ -1,12 +1,5 @@
-//! [`Pass`]: what a message takes along from its guards to its handler.
-//!
-//! A sender passes the breaker and the limit of its message before it queues it (`messaging/admission.rs`).
-//! The message may then wait for long, so the actor looks at the pass again before it starts the handler
-//! (`cell/start.rs`). Sender and actor share the [`Admission`] behind the pass, because either of them may
-//! be the first to know how the call has ended.
+//! [`Admission`]: the state of one message at its guards, which its sender and its actor share.
 
-use std::fmt;
-use std::ops::Deref;
 use std::ptr::NonNull;
 use std::sync::Arc;
 use std::task::Waker;
@@ -15,63 +8,14 @@ use std::time::Duration;
 use zctor_executor::Executor;
 use zctor_executor::timer_queue::TimerId;
 
-use crate::resilience::breaker::machine::{Admitted, LastRuns, Outcome, Queue};
-use crate::resilience::breaker::state::CircuitOpen;
-use crate::resilience::breaker::{CircuitBreaker, OpenWatch};
-use crate::resilience::group::Member;
-use crate::resilience::rate_limiter::LimitSlot;
-use crate::util::lock::{SpinMutex, spin_lock};
-use crate::util::platform::Instant;
-
-/// The hidden field of a message with `#[breaker]`, or with a `#[limit]` that waits. It is empty
-/// if the message has bypassed its guards.
-#[doc(hidden)]
-pub struct Pass(pub Option<Arc<dyn HasAdmission>>);
-
-impl Pass {
-    pub const NONE: Pass = Pass(None);
-
-    /// Frees the message's slot at its rate limit.
-    #[inline]
-    pub(crate) fn leave_backlog(&self) {
-        if let Some(admission) = &self.0 {
-            admission.leave_backlog();
-        }
-    }
-}
-
-impl Drop for Pass {
-    #[inline]
-    fn drop(&mut self) {
-        self.leave_backlog();
-    }
-}
-
-impl fmt::Debug for Pass {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Pass")
-    }
-}
-
-/// An [`Admission`], or a value that contains one. A guarded ask thus needs only one allocation that its sender
-/// and its actor share.
-pub trait HasAdmission: Send + Sync {
-    fn admission(&self) -> &Admission;
-}
-
-impl HasAdmission for Admission {
-    fn admission(&self) -> &Admission {
-        self
-    }
-}
-
-impl Deref for dyn HasAdmission {
-    type Target = Admission;
-
-    fn deref(&self) -> &Admission {
-        self.admission()
-    }
-}
+use crate::breaker::machine::{Admitted, LastRuns, Outcome, Queue};
+use crate::breaker::{CircuitBreaker, OpenWatch};
+use crate::guards::group::Member;
+use crate::limiter::LimitSlot;
+use zctor_executor::util::lock::{SpinMutex, spin_lock};
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::CircuitOpen;
+use zctor_runtime::internals::Passage;
 
 /// The breaker of one variant, as one actor uses it.
 #[repr(C)]
@@ -97,8 +41,7 @@ impl ActorBreaker {
 }
 
 /// The state of one message at its guards.
-#[allow(missing_debug_implementations)]
-pub struct Admission {
+pub(crate) struct Admission {
     breaker: Option<Arc<ActorBreaker>>,
     /// No step of the breaker begins under this lock, because a step may call the breaker's listeners.
     state: SpinMutex<State>,
@@ -204,71 +147,6 @@ impl Admission {
 
     pub(crate) fn enter_backlog(&self, slot: Option<LimitSlot>) {
         spin_lock(&self.state).slot = slot;
-    }
-
-    pub(crate) fn leave_backlog(&self) {
-        let slot = spin_lock(&self.state).slot.take();
-        drop(slot);
-    }
-
-    /// Asks the breaker again, because the handler is about to start. From now on the call is judged by its own time.
-    /// `batch` is the run of a batch. The message frees its slot at its limit, even if the breaker refuses it.
-    pub(crate) fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
-        // Declared before the lock's guard, so that its drop wakes senders without the lock.
-        let _slot;
-        let mut state = spin_lock(&self.state);
-        _slot = state.slot.take();
-        if let Some(own) = &self.breaker {
-            let breaker = &own.member.guard;
-            if !state.call.is_some_and(|call| breaker.is_closed_since(call)) {
-                drop(state);
-                breaker.step(|machine, now| {
-                    let state = &mut *spin_lock(&self.state);
-                    let confirmed = match state.call {
-                        Some(call) => machine.confirm(call, own.queue(), now).map(Some),
-                        None if state.has_caller_left => machine.admit_abandoned(now).map(Some),
-                        // A message that was sent without a reply has no outcome, and so is no call.
-                        None => machine.refuse_if_open(now).map(|()| None),
-                    };
-                    (state.call, state.rare().refusal) =
-                        (confirmed.ok().flatten(), confirmed.err());
-                    confirmed
-                })?;
-                state = spin_lock(&self.state);
-            }
-            state.time_from_now(breaker);
-        }
-        (state.has_started, state.run) = (true, batch);
-        Ok(())
-    }
-
-    /// Notes that a call which a relay has started waits on the other node, as in a mailbox.
-    #[cfg(feature = "extend")]
-    pub fn wait_elsewhere(&self) {
-        let state = &mut *spin_lock(&self.state);
-        if std::mem::take(&mut state.has_started) {
-            state.rare().behind_since = state.call.as_mut().and_then(|call| call.began.take());
-        }
-    }
-
-    /// Ends [that wait](Admission::wait_elsewhere). A call that `begins_now` is timed from now, even if its start was
-    /// guessed before.
-    #[cfg(feature = "extend")]
-    pub fn start_elsewhere(&self, begins_now: bool) {
-        let mut state = spin_lock(&self.state);
-        if let Some(breaker) = self.breaker()
-            && (!std::mem::replace(&mut state.has_started, true) || begins_now)
-        {
-            state.time_from_now(breaker);
-        }
-    }
-
-    /// Counts a started call as refused, because the breaker has opened before another node has begun it.
-    #[cfg(feature = "extend")]
-    pub fn refuse(&self) {
-        let refusal = self.breaker().and_then(|it| it.refuse_if_open().err());
-        let mut state = spin_lock(&self.state);
-        (state.call, state.rare().refusal) = (None, refusal);
     }
 
     pub(crate) fn has_started(&self) -> bool {
@@ -386,6 +264,66 @@ impl Admission {
                 machine.settle(call, in_run.unwrap_or(outcome), now);
             });
         }
+    }
+}
+
+impl Passage for Admission {
+    fn leave_backlog(&self) {
+        let slot = spin_lock(&self.state).slot.take();
+        drop(slot);
+    }
+
+    /// From now on the call is judged by its own time. The message frees its slot at its limit, even if the breaker
+    /// refuses it.
+    fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
+        // Declared before the lock's guard, so that its drop wakes senders without the lock.
+        let _slot;
+        let mut state = spin_lock(&self.state);
+        _slot = state.slot.take();
+        if let Some(own) = &self.breaker {
+            let breaker = &own.member.guard;
+            if !state.call.is_some_and(|call| breaker.is_closed_since(call)) {
+                drop(state);
+                breaker.step(|machine, now| {
+                    let state = &mut *spin_lock(&self.state);
+                    let confirmed = match state.call {
+                        Some(call) => machine.confirm(call, own.queue(), now).map(Some),
+                        None if state.has_caller_left => machine.admit_abandoned(now).map(Some),
+                        // A message that was sent without a reply has no outcome, and so is no call.
+                        None => machine.refuse_if_open(now).map(|()| None),
+                    };
+                    (state.call, state.rare().refusal) =
+                        (confirmed.ok().flatten(), confirmed.err());
+                    confirmed
+                })?;
+                state = spin_lock(&self.state);
+            }
+            state.time_from_now(breaker);
+        }
+        (state.has_started, state.run) = (true, batch);
+        Ok(())
+    }
+
+    fn wait_elsewhere(&self) {
+        let state = &mut *spin_lock(&self.state);
+        if std::mem::take(&mut state.has_started) {
+            state.rare().behind_since = state.call.as_mut().and_then(|call| call.began.take());
+        }
+    }
+
+    fn start_elsewhere(&self, begins_now: bool) {
+        let mut state = spin_lock(&self.state);
+        if let Some(breaker) = self.breaker()
+            && (!std::mem::replace(&mut state.has_started, true) || begins_now)
+        {
+            state.time_from_now(breaker);
+        }
+    }
+
+    fn refuse(&self) {
+        let refusal = self.breaker().and_then(|it| it.refuse_if_open().err());
+        let mut state = spin_lock(&self.state);
+        (state.call, state.rare().refusal) = (None, refusal);
     }
 }
 

@@ -8,12 +8,12 @@ use std::sync::{Arc, Mutex};
 
 use zctor_executor::Executor;
 
-use crate::resilience::breaker::CircuitBreaker;
-use crate::resilience::breaker::settings::BreakerSettings;
-use crate::resilience::rate::Rate;
-use crate::resilience::rate_limiter::RateLimiter;
-use crate::util::lock::lock;
-use crate::util::ordered_map::OrderedMap;
+use crate::breaker::CircuitBreaker;
+use crate::limiter::RateLimiter;
+use zctor_executor::util::lock::lock;
+use zctor_executor::util::ordered_map::OrderedMap;
+use zctor_runtime::internals::Extension;
+use zctor_runtime::{BreakerSettings, Rate};
 
 /// A rate limiter or a circuit breaker. All settings were checked.
 pub trait Configurable: Clone {
@@ -67,11 +67,13 @@ pub(crate) type VariantId = (TypeId, usize);
 /// The groups of a system. A program declares few, and an actor looks for each once, so a list will do.
 pub(crate) struct Groups<G: Configurable>(Mutex<Vec<Arc<Group<G>>>>);
 
-impl<G: Configurable> Groups<G> {
-    pub(crate) fn new() -> Groups<G> {
+impl<G: Configurable> Default for Groups<G> {
+    fn default() -> Groups<G> {
         Groups(Mutex::default())
     }
+}
 
+impl<G: Configurable> Groups<G> {
     /// Returns the group of a variant. A new one has these settings.
     pub(crate) fn of(
         &self,
@@ -98,9 +100,10 @@ impl<G: Configurable> Groups<G> {
     }
 }
 
-impl Groups<RateLimiter> {
-    /// [Interrupts](RateLimiter::interrupt) all limits.
-    pub(crate) fn interrupt(&self) {
+impl Extension for Groups<CircuitBreaker> {}
+
+impl Extension for Groups<RateLimiter> {
+    fn interrupt_senders(&self) {
         let groups = lock(&self.0).clone();
         for group in &groups {
             let limiters = lock(&group.state).members.pick(|it| Some(it.guard.clone()));

@@ -23,7 +23,8 @@ use std::time::Duration;
 pub struct Rate {
     pub(crate) count: u32,
     pub(crate) per: Duration,
-    pub(crate) burst: u32,
+    #[doc(hidden)]
+    pub burst: u32,
 }
 
 impl Rate {

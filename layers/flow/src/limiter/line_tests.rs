@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::resilience::rate::Rate;
+use zctor_runtime::Rate;
 
 const MS: Nanos = 1_000_000;
 const LANES: usize = 3;

@@ -16,9 +16,8 @@
 use std::collections::VecDeque;
 use std::task::Waker;
 
-use crate::resilience::token_bucket::{Bucket, Nanos, TOLERANCE};
-use crate::util::shrink;
-use crate::util::wait_queue::{Ticket, WaitQueue};
+use crate::limiter::token_bucket::{Bucket, Nanos, TOLERANCE};
+use zctor_runtime::internals::{Ticket, WaitQueue, shrink};
 
 /// The lane of the senders to which only the rate applies. It is never passed over.
 pub(crate) const OPEN_LANE: usize = 0;

@@ -1,7 +1,6 @@
 //! Circuit breakers: the state machine with a clock, a lock and listeners.
 
 pub(crate) mod machine;
-pub(crate) mod settings;
 pub(crate) mod state;
 pub(crate) mod window;
 
@@ -14,15 +13,17 @@ use std::task::Waker;
 use zctor_executor::Executor;
 use zctor_executor::budget;
 
-use crate::resilience::breaker::machine::{Admitted, BreakerMachine, Outcome, Queue};
-use crate::resilience::breaker::settings::{BreakerSettings, InvalidBreaker};
-use crate::resilience::breaker::state::{
-    BreakerMetrics, CircuitChange, CircuitOpen, CircuitState, GuardedError,
+use crate::breaker::machine::{Admitted, BreakerMachine, Outcome, Queue};
+use crate::breaker::state::BreakerMetrics;
+use crate::breaker::state::GuardedError;
+use zctor_executor::util::catch_panic;
+use zctor_executor::util::catch_panic::Contained;
+use zctor_executor::util::lock::lock;
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::{LogEntry, SystemInner, Ticket, WaitQueue};
+use zctor_runtime::{
+    BreakerSettings, CircuitChange, CircuitOpen, CircuitState, InvalidBreaker, System,
 };
-use crate::util::catch_panic::{self, Contained};
-use crate::util::lock::lock;
-use crate::util::platform::Instant;
-use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// A circuit breaker: it lets calls through while they succeed, and refuses them immediately when
 /// too many have failed. So callers do not wait for a service that is down, and the service can
@@ -112,6 +113,18 @@ struct State {
 }
 
 impl CircuitBreaker {
+    /// Returns a closed circuit breaker that uses the clock of this system.
+    ///
+    /// # Errors
+    /// If the settings are invalid.
+    pub fn new(settings: BreakerSettings, system: &System) -> Result<Self, InvalidBreaker> {
+        settings.check()?;
+        if settings.lacks_window() {
+            report_rate_without_window(system.inner(), "a `CircuitBreaker`", false);
+        }
+        Ok(CircuitBreaker::checked(settings, &system.inner().executor))
+    }
+
     /// Makes a breaker from settings that were checked.
     pub(crate) fn checked(settings: BreakerSettings, executor: &Arc<dyn Executor>) -> Self {
         let executor = Arc::clone(executor);
@@ -479,4 +492,20 @@ impl fmt::Debug for CircuitBreaker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "CircuitBreaker({})", self.state())
     }
+}
+
+/// Reports settings of a breaker that have a failure rate but no window.
+pub(crate) fn report_rate_without_window(
+    system: &SystemInner,
+    breaker: &str,
+    keeps_declared: bool,
+) {
+    let effect = match keeps_declared {
+        true => "the window of its attribute stays",
+        false => "it opens only by consecutive failures",
+    };
+    system.report(
+            LogEntry::warn("breaker_settings"),
+            format_args!("the settings for {breaker} have a `rate` but no window, so {effect}; add `.calls(…)` or `.time(…)`"),
+        );
 }

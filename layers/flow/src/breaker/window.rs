@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use crate::resilience::breaker::settings::Window;
-use crate::util::platform::Instant;
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::Window;
 
 /// The numbers of calls of each kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

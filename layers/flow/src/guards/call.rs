@@ -5,37 +5,24 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use crate::cell::options::guards::Gate;
-use crate::mailbox::refused::Refused;
-use crate::messaging::ask_error::AskError;
-use crate::messaging::judge::{
-    AnyJudge, Ignores, Judge, caller_left, caller_timed_out, outcome_of,
+use crate::breaker::OpenWatch;
+use crate::breaker::machine::Outcome;
+use crate::guards::admission::{Admission, Sent};
+use crate::guards::judge::{
+    AnyJudge, Ignores, Judge, caller_left, caller_timed_out, ignores_of, outcome_of,
 };
-use crate::messaging::reply_channel::AwaitedReply;
-use crate::messaging::send::AnyDelivery;
-use crate::messaging::throttle::Throttle;
-use crate::protocol::Protocol;
-use crate::protocol::variant::used_options;
-use crate::resilience::breaker::OpenWatch;
-use crate::resilience::breaker::machine::Outcome;
-use crate::resilience::pass::{Admission, Pass, Sent};
-use crate::system::registry::AnyActor;
-use crate::util::cold_option::ColdOption;
-use crate::util::platform::Instant;
+use crate::guards::of_actor::{OfMessage, of_message};
+use crate::guards::throttle::Throttle;
+use zctor_executor::util::cold_option::ColdOption;
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::{
+    AnyActor, AnyDelivery, AwaitedReply, Cell, Gate, Pass, Passage, Refused,
+};
+use zctor_runtime::{AskError, Protocol};
 
-/// Lets the compiler leave out the code for guards.
-pub(crate) const fn has_guards<P: Protocol>() -> bool {
-    used_options(P::VARIANTS).limit || used_options(P::VARIANTS).breaker
-}
-
-/// The circuit breaker and the rate limit of one ask.
-pub(crate) struct Guard<E: 'static> {
-    call: Call,
-    ignores: Ignores<E>,
-}
-
-/// The passage of one message through its guards. A tell needs no more than this.
-pub(crate) struct Call {
+/// The passage of one message through its circuit breaker and its rate limit.
+#[allow(missing_debug_implementations)]
+pub struct Guard {
     shared: Shared,
     throttle: Option<Throttle>,
     /// Set while the message waits to be queued.
@@ -54,7 +41,7 @@ enum Shared {
 
 impl Shared {
     #[inline]
-    fn unjudged(gate: &Gate<'_>, pass: Option<&mut Pass>) -> Shared {
+    fn unjudged(gate: &OfMessage<'_>, pass: Option<&mut Pass>) -> Shared {
         pass.map_or(Shared::Nothing, |pass| {
             let admission = Arc::new(Admission::new(gate.breaker));
             pass.0 = Some(Arc::clone(&admission) as _);
@@ -87,19 +74,16 @@ enum AskStep {
     Ended,
 }
 
-impl<E> Guard<E> {
+impl Guard {
     /// Returns the guard of an ask that is not queued yet, and fills the ask's pass if it has one.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn new<T>(
-        gate: Gate<'_>,
+    pub(crate) fn of_ask<T, E: 'static>(
+        gate: OfMessage<'_>,
         pass: Option<(&mut Pass, impl FnOnce() -> Weak<dyn AnyActor>)>,
         awaited: &AwaitedReply<T, E>,
         message: &'static str,
         ignores: Ignores<E>,
-    ) -> Guard<E>
-    where
-        E: 'static,
-    {
+    ) -> Guard {
         let shared = match pass {
             Some((pass, actor)) if gate.breaker.is_some() => {
                 let judge = Arc::new(Judge {
@@ -114,30 +98,64 @@ impl<E> Guard<E> {
             }
             pass => Shared::unjudged(&gate, pass.map(|(pass, _)| pass)),
         };
-        let call = Call {
+        Guard {
             throttle: Throttle::new(&gate),
             shared,
             watch: ColdOption::NONE,
             stage: AskStep::Unpolled,
-        };
-        Guard { call, ignores }
+        }
     }
 
+    /// Returns the permit. A sender that waits for the mailbox has a `waker`.
+    #[cold]
+    fn bounce(&mut self, actor: &dyn AnyActor, waker: Option<&Waker>) -> Result<(), Refused> {
+        if let Some(throttle) = &mut self.throttle {
+            throttle.bounce(self.shared.admission(), actor, waker);
+        }
+        self.watch_breaker(waker)
+    }
+
+    /// Has a sender that waits fail as soon as its breaker opens.
+    #[cold]
+    fn watch_breaker(&mut self, waker: Option<&Waker>) -> Result<(), Refused> {
+        let Some((admission, waker)) = self.shared.admission().zip(waker) else {
+            return Ok(());
+        };
+        let watched = admission.watch_breaker(&mut self.watch, waker);
+        watched.map_err(Refused::CircuitOpen)
+    }
+
+    /// Ends the wait for a permit or for the breaker, because the caller waits no longer. Returns the judge.
+    fn end_waits(&mut self) -> Option<&Arc<dyn AnyJudge>> {
+        self.watch.clear();
+        let waited_for_permit = self.throttle.take().is_some_and(|it| it.is_waiting());
+        let Shared::Judge(judge) = &self.shared else {
+            return None;
+        };
+        if waited_for_permit {
+            // The breaker may have admitted it before, when it found the mailbox full.
+            judge.admission().settle(|| Outcome::Ignored);
+        }
+        Some(judge)
+    }
+}
+
+impl Gate for Guard {
     /// Ends an ask that has its reply. The actor has counted the success when it sent the reply, and the message has
     /// freed its slot at the rate limit.
     #[inline]
-    pub(crate) fn succeed(&mut self) {
-        self.call.stage = AskStep::Ended;
+    fn succeed(&mut self) {
+        self.stage = AskStep::Ended;
     }
 
     /// Reports the error of the ask to the circuit breaker, unless the actor has done so.
-    pub(crate) fn fail(&mut self, error: &mut AskError<E>) {
-        self.call.stage = AskStep::Ended;
+    fn fail<E: 'static>(&mut self, error: &mut AskError<E>) {
+        self.stage = AskStep::Ended;
         // The ask is withdrawn. One whose caller merely leaves still runs, and so keeps its slot.
-        if let Some(admission) = self.call.shared.admission() {
+        if let Some(admission) = self.shared.admission() {
             admission.leave_backlog();
         }
-        let Some(judge) = self.call.end_waits() else {
+        let Some(judge) = self.end_waits() else {
             return;
         };
         let admission = judge.admission();
@@ -151,42 +169,34 @@ impl<E> Guard<E> {
             }
             _ => {}
         }
-        admission.settle(|| outcome_of(error, self.ignores));
+        admission.settle(|| outcome_of(error, ignores_of(&**judge)));
     }
 
-    pub(crate) fn call(&mut self) -> &mut Call {
-        &mut self.call
+    fn may_wait(&self) -> bool {
+        self.throttle.as_ref().is_some_and(Throttle::may_wait)
     }
 
-    pub(crate) fn waits_for_permit(&self) -> bool {
-        self.call.waits_for_permit()
-    }
-
-    /// Returns true if the ask may wait for a permit.
-    pub(crate) fn may_wait(&self) -> bool {
-        self.call.throttle.as_ref().is_some_and(Throttle::may_wait)
-    }
-}
-
-impl Call {
-    /// Returns the call of a message without a reply, and fills the message's pass if it has one.
-    pub(crate) fn of_tell(gate: &Gate<'_>, pass: Option<&mut Pass>) -> Call {
-        Call {
+    fn of_tell<P: Protocol>(
+        cell: &Arc<Cell<P>>,
+        kind: P::Kind,
+        pass: Option<&mut Pass>,
+    ) -> Option<Guard> {
+        let gate = &of_message(cell, kind);
+        Some(Guard {
             shared: Shared::unjudged(gate, pass),
             throttle: Throttle::new(gate),
             watch: ColdOption::NONE,
             stage: AskStep::Told,
-        }
+        })
     }
 
-    /// Returns true while the message waits for a permit.
-    pub(crate) fn waits_for_permit(&self) -> bool {
+    #[inline]
+    fn waits_for_permit(&self) -> bool {
         self.throttle.as_ref().is_some_and(Throttle::is_waiting)
     }
 
-    /// Returns true if the guards need the time, even if the ask has no timeout.
     #[inline]
-    pub(crate) fn needs_clock(&self) -> bool {
+    fn needs_clock(&self) -> bool {
         self.throttle.is_some()
             || self
                 .shared
@@ -195,10 +205,8 @@ impl Call {
                 .is_some_and(|it| it.times_calls())
     }
 
-    /// Lets the message pass, which must then be offered to its mailbox in the same poll: see [`offered`](Call::offered).
-    /// Without `cx` it does not wait for a permit. `now` is None only without a timeout, and unless [`needs_clock`](Call::needs_clock).
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn poll(
+    fn poll(
         &mut self,
         now: Option<Instant>,
         timeout: Option<(Duration, Instant)>,
@@ -251,7 +259,7 @@ impl Call {
 
     /// Takes the mailbox's answer to a message that has passed. Unless the message is queued, its permit is returned.
     #[inline]
-    pub(crate) fn offered<E>(
+    fn offered<E>(
         &mut self,
         answer: &Poll<Result<(), E>>,
         actor: &dyn AnyActor,
@@ -265,42 +273,9 @@ impl Call {
             _ => self.bounce(actor, answer.is_pending().then_some(waker)),
         }
     }
-
-    /// Returns the permit. A sender that waits for the mailbox has a `waker`.
-    #[cold]
-    fn bounce(&mut self, actor: &dyn AnyActor, waker: Option<&Waker>) -> Result<(), Refused> {
-        if let Some(throttle) = &mut self.throttle {
-            throttle.bounce(self.shared.admission(), actor, waker);
-        }
-        self.watch_breaker(waker)
-    }
-
-    /// Has a sender that waits fail as soon as its breaker opens.
-    #[cold]
-    fn watch_breaker(&mut self, waker: Option<&Waker>) -> Result<(), Refused> {
-        let Some((admission, waker)) = self.shared.admission().zip(waker) else {
-            return Ok(());
-        };
-        let watched = admission.watch_breaker(&mut self.watch, waker);
-        watched.map_err(Refused::CircuitOpen)
-    }
-
-    /// Ends the wait for a permit or for the breaker, because the caller waits no longer. Returns the judge.
-    fn end_waits(&mut self) -> Option<&Arc<dyn AnyJudge>> {
-        self.watch.clear();
-        let waited_for_permit = self.throttle.take().is_some_and(|it| it.is_waiting());
-        let Shared::Judge(judge) = &self.shared else {
-            return None;
-        };
-        if waited_for_permit {
-            // The breaker may have admitted it before, when it found the mailbox full.
-            judge.admission().settle(|| Outcome::Ignored);
-        }
-        Some(judge)
-    }
 }
 
-impl Drop for Call {
+impl Drop for Guard {
     #[inline]
     fn drop(&mut self) {
         if !matches!(self.stage, AskStep::Ended | AskStep::Told) {

@@ -6,9 +6,8 @@ use std::task::{Context, Poll};
 
 use zctor_executor::deadline::Deadline;
 
-use crate::cell::Cell;
-use crate::protocol::Protocol;
-use crate::util::wait_queue::Ticket;
+use zctor_runtime::Protocol;
+use zctor_runtime::internals::{Cell, Ticket};
 
 pub(super) struct Delay<P: Protocol> {
     deadline: Deadline,

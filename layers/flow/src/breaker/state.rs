@@ -1,35 +1,8 @@
-//! The states, errors and counts of a circuit breaker.
+//! The errors and counts of a circuit breaker.
 
 use std::fmt;
-use std::time::Duration;
 
-/// The state of a circuit breaker.
-///
-/// [`CircuitBreaker::on_change`](crate::CircuitBreaker::on_change) has an example.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum CircuitState {
-    /// All calls are let through.
-    Closed,
-    /// All calls are refused.
-    Open,
-    /// A limited number of trial calls are let through.
-    HalfOpen,
-}
-
-/// A change of a circuit breaker's state.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct CircuitChange {
-    /// The state before.
-    pub from: CircuitState,
-    /// The state now.
-    pub to: CircuitState,
-}
-
-/// The error of a call that a circuit breaker has refused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct CircuitOpen {
-    pub(crate) retry_after: Option<Duration>,
-}
+use zctor_runtime::{CircuitOpen, CircuitState};
 
 /// The error of a call behind a circuit breaker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,31 +53,10 @@ impl BreakerMetrics {
     };
 }
 
-impl CircuitOpen {
-    /// Returns how much longer the breaker stays open. Returns `None` if that is unknown, because
-    /// the breaker was opened manually or is waiting for its trial calls.
-    #[must_use]
-    pub fn retry_after(&self) -> Option<Duration> {
-        self.retry_after
-    }
-}
-
-impl fmt::Display for CircuitOpen {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the circuit breaker is open")?;
-        match self.retry_after {
-            Some(time) => write!(f, " for another {time:?}"),
-            None => Ok(()),
-        }
-    }
-}
-
-impl std::error::Error for CircuitOpen {}
-
 impl<E> GuardedError<E> {
     /// Returns false if the breaker has refused the call, and true if the call was made. The error
     /// in `Failed` may know more: see
-    /// [`AskError::may_have_been_handled`](crate::AskError::may_have_been_handled).
+    /// [`AskError::may_have_been_handled`](zctor_runtime::AskError::may_have_been_handled).
     #[must_use]
     pub fn may_have_been_handled(&self) -> bool {
         !matches!(self, GuardedError::Open(_))
@@ -129,21 +81,5 @@ impl<E: fmt::Debug> std::error::Error for GuardedError<E> {
             // `E` need not be an error.
             GuardedError::Failed(_) => None,
         }
-    }
-}
-
-impl fmt::Display for CircuitState {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            CircuitState::Closed => "closed",
-            CircuitState::Open => "open",
-            CircuitState::HalfOpen => "half-open",
-        })
-    }
-}
-
-impl fmt::Display for CircuitChange {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "from {} to {}", self.from, self.to)
     }
 }

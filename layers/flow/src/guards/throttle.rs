@@ -5,17 +5,14 @@
 
 use std::task::{Context, Poll, Waker, ready};
 
-use crate::cell::options::guards::{Gate, Limit};
-use crate::cell::options::traffic::Waiting;
-use crate::deadlock::cycle::Awaited;
-use crate::deadlock::tracker::Note;
-use crate::mailbox::refused::Refused;
-use crate::messaging::send::AnyDelivery;
-use crate::resilience::pass::Admission;
-use crate::resilience::rate_limiter::{LimitSlot, Limited, Waiter};
-use crate::system::registry::AnyActor;
-use crate::util::cold_option::ColdOption;
-use crate::util::platform::Instant;
+use crate::guards::admission::Admission;
+use crate::guards::of_actor::{Limit, OfMessage, limit_if_made};
+use crate::limiter::LimitSlot;
+use crate::limiter::Waiter;
+use zctor_executor::util::cold_option::ColdOption;
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::{AnyActor, AnyDelivery, Awaited, Note, Passage, Refused, Waiting};
+use zctor_runtime::{Limited, Overflow};
 
 /// The rate limit of one message.
 pub(crate) struct Throttle {
@@ -58,7 +55,7 @@ impl Wait {
         }
         let room = match self.waiter.is_in_open_lane() {
             true => 0,
-            false => actor.free_slots(),
+            false => free_slots(actor),
         };
         let polled = self.waiter.poll(takes_slot, room, now, cx);
         self.counted = polled
@@ -79,7 +76,7 @@ impl Wait {
 impl Throttle {
     /// Returns None without a limit.
     #[inline]
-    pub(crate) fn new(gate: &Gate<'_>) -> Option<Throttle> {
+    pub(crate) fn new(gate: &OfMessage<'_>) -> Option<Throttle> {
         let may_wait = gate.limit?.lane.is_some();
         Some(Throttle {
             variant: gate.variant,
@@ -116,7 +113,7 @@ impl Throttle {
             Poll::Ready(Ok(_)) => return polled,
             // The sender has joined the line before this check, so it is interrupted if the actor stops later.
             Poll::Ready(Err(Refused::Limited(_))) | Poll::Pending
-                if delivery.actor().refuses_senders() =>
+                if refuses_senders(delivery.actor()) =>
             {
                 Refused::Closed
             }
@@ -140,7 +137,7 @@ impl Throttle {
         cx: Option<&Context<'_>>,
     ) -> Poll<Result<Option<LimitSlot>, Refused>> {
         let actor = delivery.actor();
-        let Some(limit) = actor.limit_if_made(self.variant) else {
+        let Some(limit) = limit_if_made(actor, self.variant) else {
             return Poll::Ready(Ok(None));
         };
         let (limiter, takes_slot) = (&limit.member.guard, admission.is_some());
@@ -172,7 +169,7 @@ impl Throttle {
     /// Returns the permit of a message that its breaker has refused.
     #[cold]
     pub(crate) fn put_back(&self, actor: &dyn AnyActor) {
-        if let Some(limit) = actor.limit_if_made(self.variant) {
+        if let Some(limit) = limit_if_made(actor, self.variant) {
             limit.member.guard.put_back();
         }
     }
@@ -186,7 +183,7 @@ impl Throttle {
         actor: &dyn AnyActor,
         waker: Option<&Waker>,
     ) {
-        match actor.limit_if_made(self.variant).filter(|_| self.may_wait) {
+        match limit_if_made(actor, self.variant).filter(|_| self.may_wait) {
             Some(limit) => self
                 .wait
                 .get_or_insert_with(|| Wait::new(limit))
@@ -204,9 +201,35 @@ impl Throttle {
         admission: Option<&Admission>,
         delivery: &mut dyn AnyDelivery,
     ) {
-        if delivery.actor().would_drop(self.variant) {
+        if would_drop(delivery.actor(), self.variant) {
             self.bounce(admission, delivery.actor(), None);
             delivery.drop_as_newest();
         }
     }
+}
+
+/// Returns true if the actor would refuse a message as stopped, so that a wait for a permit is useless.
+fn refuses_senders(actor: &dyn AnyActor) -> bool {
+    // The mailbox of a proxy is always closed, and so is the mailbox of a key without a state.
+    let is_stopping = !actor.is_proxy() && (!actor.is_on_demand() || actor.refuses_starts());
+    actor.stage.has_ended() || is_stopping && actor.mailbox_state().is_closed()
+}
+
+/// Returns true if the mailbox is full, and would drop a new message of this variant.
+#[inline]
+fn would_drop(actor: &dyn AnyActor, variant: usize) -> bool {
+    actor.overflow == Overflow::DropNewest && {
+        let (variant, state) = (&actor.variants()[variant], actor.mailbox_state());
+        let is_full = actor
+            .room()
+            .is_some_and(|room| state.ordinary() >= room.capacity);
+        is_full && !state.is_closed() && !variant.is_high() && !variant.is_latest()
+    }
+}
+
+/// Returns the number of messages that a bounded mailbox would take now, or 0 for an unbounded one.
+fn free_slots(actor: &dyn AnyActor) -> usize {
+    let state = actor.mailbox_state();
+    let room = actor.room().filter(|_| !state.is_closed());
+    room.map_or(0, |room| room.slots().saturating_sub(state.ordinary()))
 }

@@ -9,22 +9,18 @@
 //! A breaker ignores results that say nothing about the health of the service: the actor has stopped, or its mailbox
 //! is full. A dropped reply is a failure, and so is any error of a forwarded ask.
 
+use std::any::Any;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 
-use crate::id::ActorLabel;
-use crate::messaging::ask_error::AskError;
-use crate::messaging::ask_error::details::Details;
-use crate::messaging::reply_channel::{self, NoReply};
-use crate::messaging::reply_slot::Inspector;
-use crate::protocol::Fault;
-use crate::resilience::breaker::machine::Outcome;
-use crate::resilience::pass::{Admission, HasAdmission, Silence};
-use crate::system::registry::AnyActor;
-use crate::util::catch_panic;
-use crate::util::platform::Instant;
+use crate::breaker::machine::Outcome;
+use crate::guards::admission::{Admission, Silence};
+use zctor_executor::util::catch_panic;
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::{AnyActor, Fault, Inspector, NoReply, Passage, reply_channel};
+use zctor_runtime::{ActorLabel, AskError, CircuitOpen};
 
 /// Returns true for errors that do not count as failures.
 pub(crate) type Ignores<E> = Option<fn(&AskError<E>) -> bool>;
@@ -37,7 +33,8 @@ pub(super) struct Judge<E: 'static> {
     pub(super) ignores: Ignores<E>,
 }
 
-pub(super) trait AnyJudge: HasAdmission {
+pub(super) trait AnyJudge: Any + Send + Sync {
+    fn admission(&self) -> &Admission;
     fn actor(&self) -> Option<Arc<dyn AnyActor>>;
     /// Returns the outcome of a call that has failed in this way, unless the predicate `ignore` accepts the error.
     fn outcome_of(&self, failed: Failed, actor: ActorLabel) -> Outcome;
@@ -52,13 +49,33 @@ pub(super) enum Failed {
     NoReply,
 }
 
-impl<E> HasAdmission for Judge<E> {
-    fn admission(&self) -> &Admission {
-        &self.admission
+impl<E> Passage for Judge<E> {
+    fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
+        self.admission.start(batch)
+    }
+
+    fn leave_backlog(&self) {
+        self.admission.leave_backlog();
+    }
+
+    fn wait_elsewhere(&self) {
+        self.admission.wait_elsewhere();
+    }
+
+    fn start_elsewhere(&self, begins_now: bool) {
+        self.admission.start_elsewhere(begins_now);
+    }
+
+    fn refuse(&self) {
+        self.admission.refuse();
     }
 }
 
 impl<E> AnyJudge for Judge<E> {
+    fn admission(&self) -> &Admission {
+        &self.admission
+    }
+
     fn actor(&self) -> Option<Arc<dyn AnyActor>> {
         self.actor.upgrade()
     }
@@ -68,12 +85,7 @@ impl<E> AnyJudge for Judge<E> {
         let error = match failed {
             Failed::Timeout => AskError::timeout(actor, message, limit),
             Failed::Crashed => AskError::of_crash(None, actor, message),
-            Failed::Resumed => AskError::HandlerFailed {
-                actor,
-                message,
-                cause: "".into(),
-                details: Details::NONE,
-            },
+            Failed::Resumed => AskError::handler_failed(actor, message, ""),
             Failed::NoReply => AskError::no_reply(actor, message),
         };
         outcome_of(&error, self.ignores)
@@ -177,6 +189,11 @@ fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
         Err(Silence::Other(outcome)) => return admission.settle(|| outcome),
     };
     admission.settle(|| judge.outcome_of(failed, actor.label()));
+}
+
+/// Returns the predicate of a judge whose ask declares the error `E`.
+pub(super) fn ignores_of<E: 'static>(judge: &dyn AnyJudge) -> Ignores<E> {
+    (judge as &dyn Any).downcast_ref::<Judge<E>>()?.ignores
 }
 
 pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {

@@ -11,18 +11,11 @@ use std::time::Duration;
 use zctor_executor::Executor;
 use zctor_executor::deadline::Deadline;
 
-use crate::mailbox::refused::Refused;
-use crate::messaging::ask::{Ask, Sent};
-use crate::messaging::ask_error::AskError;
-use crate::messaging::ask_error::passing_on::ForwardedError;
-use crate::messaging::handle::Handle;
-use crate::messaging::reply_channel::Reply;
-use crate::messaging::retry_delay::Delay;
-use crate::protocol::Protocol;
-use crate::request::Request;
-use crate::resilience::retry::Retry;
-use crate::tasks::wait::wait;
-use crate::util::platform::Instant;
+use crate::retry::delay::Delay;
+use crate::retry::policy::Retry;
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::{AnAsk, ForwardedError, Refused, Request};
+use zctor_runtime::{Ask, AskError, Handle, Protocol, RecipientAsk, Reply, Sent, wait};
 
 /// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to
 /// handle twice.
@@ -142,24 +135,10 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
     }
 }
 
-/// Ask that can be retried. It exists for the compiler's message about those that cannot.
-#[doc(hidden)]
-#[diagnostic::on_unimplemented(
-    message = "this ask cannot be retried: its message may not be handled twice",
-    label = "not the ask of a variant with `#[idempotent]`",
-    note = "if it does no harm to handle the message twice, mark its variant `#[idempotent]`"
-)]
-pub trait MayBeRepeated {}
-
-impl<P: Protocol, T, E> Ask<P, T, E> {
-    #[doc(hidden)]
-    pub fn retry(self, policy: Retry) -> Ask<P, T, E>
-    where
-        Self: MayBeRepeated,
-    {
-        // No `Ask` has that bound, so this is never called.
-        let _ = policy;
-        self
+#[diagnostic::do_not_recommend]
+impl<P: Protocol, R: Send + 'static, E: Send + 'static> AnAsk<R, E> for IdempotentAsk<P, R, E> {
+    fn erase(self) -> RecipientAsk<R, E> {
+        self.once().erase()
     }
 }
 
@@ -256,7 +235,7 @@ impl<P: Protocol, T, E> IdempotentAsk<P, T, E> {
             also: Vec::new(),
             began: None,
             failed: 0,
-            request: Retried(Request::new()),
+            request: Retried(Request::default()),
             state: State::Before,
         }
     }

@@ -37,15 +37,22 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[must_use = "settings do nothing until a breaker is made of them"]
 pub struct BreakerSettings {
-    pub(crate) failures: u32,
-    pub(crate) window: Option<Window>,
+    #[doc(hidden)]
+    pub failures: u32,
+    #[doc(hidden)]
+    pub window: Option<Window>,
     pub(crate) minimum: Option<u32>,
     rate: Percent,
-    pub(crate) slow: Option<Duration>,
-    pub(crate) slow_rate: u8,
-    pub(crate) recovery: Duration,
-    pub(crate) successes: u32,
-    pub(crate) trials: u32,
+    #[doc(hidden)]
+    pub slow: Option<Duration>,
+    #[doc(hidden)]
+    pub slow_rate: u8,
+    #[doc(hidden)]
+    pub recovery: Duration,
+    #[doc(hidden)]
+    pub successes: u32,
+    #[doc(hidden)]
+    pub trials: u32,
 }
 
 /// The failure rate, which knows whether the program has set it. That makes no difference to a comparison.
@@ -69,7 +76,7 @@ impl fmt::Debug for Percent {
 
 /// The calls among which the share of failures is counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Window {
+pub enum Window {
     /// This number of the latest calls.
     Calls(u32),
     /// The calls that ended in this time.
@@ -231,17 +238,20 @@ impl BreakerSettings {
         }
     }
 
-    pub(crate) fn failure_rate(&self) -> u8 {
+    #[doc(hidden)]
+    pub fn failure_rate(&self) -> u8 {
         self.rate.value
     }
 
     /// Returns true if the program has set a failure rate, but no window in which it would apply.
-    pub(crate) fn lacks_window(&self) -> bool {
+    #[doc(hidden)]
+    pub fn lacks_window(&self) -> bool {
         self.rate.is_set && self.window.is_none()
     }
 
     /// Returns these settings with the window of `declared`, and with its minimum unless they have one.
-    pub(crate) fn with_window_of(mut self, declared: &BreakerSettings) -> BreakerSettings {
+    #[doc(hidden)]
+    pub fn with_window_of(mut self, declared: &BreakerSettings) -> BreakerSettings {
         (self.window, self.minimum) = (declared.window, self.minimum.or(declared.minimum));
         if let Some(Window::Calls(calls)) = self.window {
             self.minimum = self.minimum.map(|minimum| minimum.min(calls));
@@ -250,7 +260,8 @@ impl BreakerSettings {
     }
 
     /// Returns the minimum number of calls in the window.
-    pub(crate) fn minimum_calls(&self, window: Window) -> u64 {
+    #[doc(hidden)]
+    pub fn minimum_calls(&self, window: Window) -> u64 {
         u64::from(match (self.minimum, window) {
             (Some(minimum), _) => minimum,
             (None, Window::Calls(calls)) => calls,

@@ -1,5 +1,8 @@
 //! Rate limits: a [`Line`] with a lock, a clock and one timer.
 
+mod line;
+mod token_bucket;
+
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,13 +13,13 @@ use zctor_executor::Executor;
 use zctor_executor::budget::Unit;
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 
-use crate::resilience::line::{Line, OPEN_LANE};
-use crate::resilience::rate::Rate;
-use crate::resilience::token_bucket::{Bucket, Nanos};
-use crate::util::catch_panic;
-use crate::util::lock::{SpinMutex, spin_lock};
-use crate::util::platform::Instant;
-use crate::util::wait_queue::Ticket;
+use crate::limiter::line::{Line, OPEN_LANE};
+use crate::limiter::token_bucket::{Bucket, Nanos};
+use zctor_executor::util::catch_panic;
+use zctor_executor::util::lock::{SpinMutex, spin_lock};
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::Ticket;
+use zctor_runtime::{InvalidRate, Limited, Rate, System};
 
 /// A rate limiter, which grants a number of permits per period. Clones share the permits.
 ///
@@ -68,6 +71,15 @@ impl Shared {
 }
 
 impl RateLimiter {
+    /// Returns a rate limiter that starts with all its permits, and uses the clock of this system.
+    ///
+    /// # Errors
+    /// If the rate is invalid.
+    pub fn new(rate: Rate, system: &System) -> Result<RateLimiter, InvalidRate> {
+        rate.check()?;
+        Ok(RateLimiter::checked(rate, &system.inner().executor))
+    }
+
     /// Makes a limiter from a rate that was checked.
     pub(crate) fn checked(rate: Rate, executor: &Arc<dyn Executor>) -> RateLimiter {
         RateLimiter(Arc::new(Shared {
@@ -204,7 +216,6 @@ impl RateLimiter {
     }
 
     /// Returns the time until this limiter is like a new one.
-    #[cfg(feature = "extend")]
     pub(crate) fn refills_in(&self) -> Duration {
         let now = self.now();
         Duration::from_nanos(spin_lock(&self.0.state).line.bucket.refills_in(now))
@@ -487,31 +498,3 @@ impl fmt::Debug for Acquire {
         write!(f, "Acquire({})", self.0.limiter.rate())
     }
 }
-
-/// The error of a rate limit that has no free permit.
-#[doc(alias = "RateLimitError")]
-#[doc(alias = "Throttled")]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Limited {
-    pub(crate) retry_after: Duration,
-}
-
-impl Limited {
-    /// Returns the time until there is a permit, unless another caller takes it first.
-    #[must_use]
-    pub fn retry_after(&self) -> Duration {
-        self.retry_after
-    }
-}
-
-impl fmt::Display for Limited {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "the rate limit is reached for another {:?}",
-            self.retry_after
-        )
-    }
-}
-
-impl std::error::Error for Limited {}

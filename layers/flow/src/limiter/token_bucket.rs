@@ -5,7 +5,7 @@
 //! `thiserror` and with that a second `syn`, a quarter of the time of a clean build. `governor` 0.10.4
 //! brings thirteen crates, and does not compile without its standard clock.
 
-use crate::resilience::rate::Rate;
+use zctor_runtime::Rate;
 
 /// A time since the start of a limiter, or a duration, in nanoseconds. `Rate::check` keeps the time in which a bucket
 /// fills below 2⁶², and a limiter's clock stops at 2⁶³, so their sums fit.
@@ -167,7 +167,6 @@ impl Bucket {
     }
 
     /// Returns the time until the bucket is full.
-    #[cfg(feature = "extend")]
     pub(crate) fn refills_in(&self, now: Nanos) -> Nanos {
         self.level.full_at.saturating_sub(now)
     }
