@@ -23,6 +23,7 @@ pub use crate::cell::flags::{
 pub use crate::cell::holder::Holder;
 pub use crate::cell::monitored::watchers::{Monitor, Scope, WatchId, Watcher};
 pub use crate::cell::observed::inspection::StateResult;
+pub use crate::cell::observed::traces::{Follower, put_trace, take_trace};
 pub use crate::cell::options::guards::Guards;
 pub use crate::cell::options::traffic::Waiting;
 pub use crate::cell::remote::route::Proxy;
@@ -47,7 +48,7 @@ pub use crate::failure::RefusedByStop;
 pub use crate::gate::breaker_settings::Window;
 pub use crate::gate::pass::{Pass, Passage};
 pub use crate::lifecycle::event::Source;
-pub use crate::lifecycle::event_log::ReaderId;
+pub use crate::lifecycle::event_log::{EventLog, ReaderId};
 pub use crate::lifecycle::made;
 pub use crate::lifecycle::signals::Signal;
 pub use crate::lifecycle::state::{LoopEnd, MessageLoop, Stage};
@@ -86,7 +87,6 @@ pub use crate::system::shutdown::{shut_down, shut_down_even_if_dropped, turns};
 pub use crate::system::simulator::{Parcel, Replicated, Shown, Simulator};
 pub use crate::system::{DEFAULT_LIMIT, Sealed};
 pub use crate::tasks::background::spawn_background;
-pub use crate::trace::scoped;
 pub use crate::util::in_full::in_full;
 pub use crate::util::nanos::duration_from_nanos;
 pub use crate::util::shrink;
@@ -103,6 +103,3 @@ pub use crate::{
     protocol::exit_report::foreign_label,
     tasks::ask_depth,
 };
-
-#[cfg(feature = "tracing")]
-pub use crate::cell::observed::traces::{put_trace, take_trace};

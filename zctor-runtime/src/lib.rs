@@ -66,7 +66,6 @@ mod protocol;
 pub mod queue;
 mod request;
 mod tasks;
-mod trace;
 mod util;
 
 pub use crate::actor::context::Context;

@@ -9,7 +9,6 @@ pub use crate::exit::brief::split_at_crash;
 pub use crate::failure::NO_HANDLER;
 pub use crate::meter::FailureKind;
 pub use crate::system::log_entry::LogEntry;
-pub use crate::trace::records::{Flow, FlowCounts, Followed, Step};
 
 #[cfg(feature = "extend")]
 pub use crate::{
@@ -22,6 +21,3 @@ pub use crate::{
     system::services::ReservedName,
     tasks::blocking_work::BlockingWork,
 };
-
-#[cfg(feature = "tracing")]
-pub use crate::trace::scope::{at_trace_depth, trace_depth};

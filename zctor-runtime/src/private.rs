@@ -85,9 +85,9 @@ pub use crate::protocol::{
     Variant,
 };
 pub use crate::system::System;
-pub use crate::trace::Trace;
 pub use crate::util::holds::{Awaiting, Handlers, Holds, Inspect, Part, inspect_by_debug};
 pub use crate::util::ready::{CalledHandler, ready, ready_with};
+pub use zctor_trace::Trace;
 
 /// Returns the option `thread = dedicated`.
 #[must_use]

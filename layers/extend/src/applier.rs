@@ -8,9 +8,10 @@ use std::time::SystemTime;
 
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{
-    Cell, EntryValues, MessageEnd, Meter, Replicated, Role, SystemInner, dispatch, scoped,
+    Cell, EntryValues, MessageEnd, Meter, Replicated, Role, SystemInner, dispatch,
 };
 use zctor_runtime::{Context, Failure, HandledBy, Kind, Protocol, System};
+use zctor_trace::scoped;
 
 use crate::envelope::Envelope;
 use crate::remote::actor::Actor;
@@ -86,7 +87,7 @@ impl<P: Protocol> Applier<P> {
     pub fn call<S>(
         &mut self,
         state: &mut S,
-        envelope: Envelope<P>,
+        mut envelope: Envelope<P>,
         time: SystemTime,
         seed: u64,
     ) -> Poll<Result<(), Failure>>
@@ -112,12 +113,9 @@ impl<P: Protocol> Applier<P> {
             }
             cell.measure(Meter::end);
         });
-        #[cfg(feature = "tracing")]
-        let (scope, envelope) = {
-            let mut envelope = envelope;
-            (cell.message_scope(&mut envelope), envelope)
-        };
-        let result = pin!(scoped!(scope, dispatch(state, envelope, &mut self.context))).poll(cx);
+        let scope = cell.message_scope(&mut envelope);
+        let result =
+            pin!(scoped!(scope, polls dispatch(state, envelope, &mut self.context))).poll(cx);
         *has_failed = !matches!(result, Poll::Ready(Ok(())));
         result
     }

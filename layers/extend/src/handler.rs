@@ -3,10 +3,9 @@
 use std::fmt;
 use std::future::ready;
 
-#[cfg(feature = "tracing")]
-use zctor_runtime::internals::scoped;
 use zctor_runtime::internals::{Behavior, Counters, HookFuture, dispatch};
 use zctor_runtime::{Context, Failure, HandledBy, Protocol, Variant};
+use zctor_trace::scoped;
 
 use crate::envelope::Envelope;
 
@@ -81,18 +80,12 @@ impl<P: Protocol, H: Handler<P>> Behavior<P> for Custom<H> {
         }
     }
 
-    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     fn dispatch<'a>(
         &'a mut self,
         mut envelope: P::Envelope,
         ctx: &'a mut Context<P>,
         _: Counters<'a>,
     ) -> impl HookFuture + 'a {
-        #[cfg(feature = "tracing")]
-        return scoped!(ctx.cell().message_scope(&mut envelope), async move {
-            self.0.handle(envelope, ctx).await
-        });
-        #[cfg(not(feature = "tracing"))]
-        self.0.handle(envelope, ctx)
+        scoped!(ctx.cell().message_scope(&mut envelope), awaits self.0.handle(envelope, ctx))
     }
 }

@@ -10,8 +10,6 @@ pub mod observe;
 mod actor_snapshot;
 mod backtraces;
 mod control;
-mod flows;
-mod follow;
 mod keys;
 mod meters;
 mod metrics;
@@ -19,6 +17,7 @@ mod read_actor;
 mod snapshot;
 mod state;
 mod system;
+mod traffic;
 mod watch;
 
 #[allow(unused_imports, reason = "links in the documentation use these names")]

@@ -8,8 +8,6 @@ pub use crate::actor_snapshot::{
 };
 pub use crate::backtraces::Backtraces;
 pub use crate::control::RestartError;
-pub use crate::flows::Flows;
-pub use crate::follow::Follow;
 pub use crate::keys::ActiveKey;
 pub use crate::meters::Metrics;
 pub use crate::meters::actor::ActorMetrics;
@@ -25,11 +23,13 @@ pub use crate::metrics::SystemMetrics;
 pub use crate::snapshot::Snapshot;
 pub use crate::state::StateRequest;
 pub use crate::system::Observe;
+pub use crate::traffic::flows::Flows;
+pub use crate::traffic::follow::Follow;
+pub use crate::traffic::records::{Flow, FlowCounts, Followed, Step};
 pub use crate::watch::Watch;
 pub use zctor_executor::load::WorkerMetrics;
 #[doc(no_inline)]
 pub use zctor_runtime::EventKinds;
 pub use zctor_runtime::internals::FailureKind;
-pub use zctor_runtime::internals::{Flow, FlowCounts, Followed, Step};
 pub use zctor_runtime::internals::{StateError, StateText};
 pub use zctor_supervision::internals::FailedRoot;

@@ -76,7 +76,7 @@ pub(crate) fn read<'a>(
 }
 
 /// Returns the state of each variant's breaker, without making one.
-fn breaker_states(core: &zctor_runtime::internals::Core) -> Vec<(&'static str, CircuitState)> {
+fn breaker_states(core: &Core) -> Vec<(&'static str, CircuitState)> {
     let state = |index| {
         core.guards()
             .map_or(CircuitState::Closed, |it| it.state(index))

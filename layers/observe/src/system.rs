@@ -6,11 +6,12 @@ use std::time::Duration;
 use zctor_runtime::internals::Sealed;
 use zctor_runtime::{ActorId, System};
 
+use crate::traffic::{flows, follow};
 use crate::{
     ActiveKey, Backtraces, Flows, Follow, RestartError, Snapshot, StateRequest, SystemMetrics,
     Watch,
 };
-use crate::{backtraces, control, flows, follow, keys, metrics, snapshot, state, watch};
+use crate::{backtraces, control, keys, metrics, snapshot, state, watch};
 
 impl Observe for System {}
 

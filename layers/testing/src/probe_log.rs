@@ -153,19 +153,14 @@ impl<P: Protocol> Behavior<P> for ProbeBehavior<P> {
     const WHOLE: bool = true;
     const SUPERVISES: bool = false;
 
-    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     async fn dispatch(
         &mut self,
         mut envelope: P::Envelope,
         ctx: &mut Context<P>,
         _: Counters<'_>,
     ) -> Result<(), Failure> {
-        #[cfg(feature = "tracing")]
         let scope = ctx.cell().message_scope(&mut envelope);
-        let kept = self.keep(envelope, ctx);
-        #[cfg(feature = "tracing")]
-        let kept = scope.around(kept);
-        kept.await
+        zctor_trace::scoped!(scope, polls self.keep(envelope, ctx)).await
     }
 }
 

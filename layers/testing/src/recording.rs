@@ -11,7 +11,6 @@ use zctor_runtime::internals::{
     AnyChild, Batched, Begin, Behavior, Counters, FactoryCall, Plain, PortSlot, Records, boxed,
     used_options,
 };
-#[cfg(feature = "tracing")]
 use zctor_runtime::internals::{put_trace, take_trace};
 use zctor_runtime::{Child, Context, Exit, Failure, HandledBy, Kind, Protocol};
 
@@ -261,7 +260,6 @@ struct Recorder<P: Protocol, S> {
 impl<P: Protocol + Clone, S> Recorder<P, S> {
     /// Records a message. Returns it with the same reply channel.
     fn record(&self, mut envelope: P::Envelope, ctx: &Context<P>) -> P::Envelope {
-        #[cfg(feature = "tracing")]
         let trace = take_trace::<P>(&mut envelope);
         let kind = P::kind(&envelope);
         let mut port = PortSlot::default();
@@ -271,7 +269,6 @@ impl<P: Protocol + Clone, S> Recorder<P, S> {
             self.recording.push(message.clone(), kind, ctx);
         }
         envelope = message.seal_with(&mut port);
-        #[cfg(feature = "tracing")]
         put_trace::<P>(&mut envelope, trace);
         envelope
     }

@@ -117,8 +117,7 @@ where
 #[cold]
 #[inline(never)]
 fn counted<E: 'static>(error: E, counters: Counters<'_>) -> E {
-    #[cfg(feature = "tracing")]
-    crate::trace::scope::mark_failed();
+    zctor_trace::mark_failed();
     counters.0.count_error(&error);
     error
 }

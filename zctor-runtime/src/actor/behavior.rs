@@ -16,7 +16,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
-use crate::trace::{scoped, scoped_hook};
+use zctor_trace::{HandlerScope, Trace, scoped};
 
 /// The future of a handler or a hook.
 pub trait HookFuture: Future<Output = Result<(), Failure>> + Send {}
@@ -160,7 +160,7 @@ where
 
     #[inline]
     fn on_start<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
-        scoped_hook!(ctx, P::on_start(&mut self.0, ctx))
+        scoped!(ctx.cell().scope_with(Trace::NONE), calls P::on_start(&mut self.0, ctx))
     }
 
     #[inline]
@@ -169,7 +169,7 @@ where
         previous: Exit,
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
-        scoped_hook!(ctx, P::on_restart(&mut self.0, previous, ctx))
+        scoped!(ctx.cell().scope_with(Trace::NONE), calls P::on_restart(&mut self.0, previous, ctx))
     }
 
     #[inline]
@@ -179,7 +179,7 @@ where
 
     #[inline]
     fn on_stop<'a>(&'a mut self, ctx: &'a mut Context<P>) -> impl HookFuture + 'a {
-        scoped_hook!(ctx, P::on_stop(&mut self.0, ctx))
+        scoped!(ctx.cell().scope_with(Trace::NONE), calls P::on_stop(&mut self.0, ctx))
     }
 
     #[inline]
@@ -189,13 +189,12 @@ where
         ctx: &'a mut Context<P>,
     ) -> impl HookFuture + 'a {
         scoped!(
-            ctx.cell().batch_scope(batch.causes),
-            P::dispatch_batch(&mut self.0, batch.items, ctx)
+            HandlerScope::of_batch(&ctx.cell().core, batch.causes),
+            polls P::dispatch_batch(&mut self.0, batch.items, ctx)
         )
     }
 
     #[inline]
-    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     fn dispatch<'a>(
         &'a mut self,
         mut envelope: P::Envelope,
@@ -203,11 +202,6 @@ where
         counters: Counters<'a>,
     ) -> impl HookFuture + 'a {
         // The span is entered for each poll, so a handler without `async` has to run in one.
-        #[cfg(feature = "tracing")]
-        return scoped!(ctx.cell().message_scope(&mut envelope), async move {
-            P::call_handler(&mut self.0, envelope, ctx, counters).await
-        });
-        #[cfg(not(feature = "tracing"))]
-        P::call_handler(&mut self.0, envelope, ctx, counters)
+        scoped!(ctx.cell().message_scope(&mut envelope), awaits P::call_handler(&mut self.0, envelope, ctx, counters))
     }
 }

@@ -22,9 +22,8 @@ use crate::messaging::handle::Handle;
 use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
 use crate::system::System;
-#[cfg(feature = "tracing")]
-use crate::trace::scope;
 use crate::util::platform::Instant;
+use zctor_trace::Trace;
 
 /// A handler's access to its own actor and system: timers, background work, children and monitors.
 ///
@@ -277,8 +276,7 @@ impl<P: Protocol> Context<P> {
         self.cell.note_failure(&error);
         self.parts().1.failure.get_or_insert(error);
         self.cell.set_failed();
-        #[cfg(feature = "tracing")]
-        scope::mark_failed();
+        zctor_trace::mark_failed();
     }
 
     /// Sends `message` to this actor. Use it to split long work into steps, for example with an
@@ -326,14 +324,12 @@ impl<P: Protocol> Context<P> {
             effects.send(message);
             return Ok(());
         }
-        #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
         let mut envelope = message.seal();
         if self.cell.mailbox.is_closed() && !self.takes_own_message() {
             return Err(TellError::new(&self.cell, Refused::Closed, envelope));
         }
-        #[cfg(feature = "tracing")]
         self.cell
-            .stamp_own(&mut envelope, scope::current_trace().linked());
+            .stamp_own(&mut envelope, Trace::current().linked());
         let (cell, own) = self.parts();
         own.sent.push(cell, envelope);
         cell.set_own_waiting(own.sent.len());

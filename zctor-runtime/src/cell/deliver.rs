@@ -7,7 +7,6 @@
 //! since losing messages is what they are for. The caller of an ask gets `Full`.
 
 use crate::cell::Cell;
-#[cfg(feature = "tracing")]
 use crate::cell::observed::traces::take_trace;
 use crate::cell::remote::route_calls::Mark;
 use crate::mailbox::Lane;
@@ -17,8 +16,6 @@ use crate::meter::MessageEnd;
 use crate::protocol::tap::Tap;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, is_high, is_unawaited};
-#[cfg(feature = "tracing")]
-use crate::trace::scope::Sender;
 use crate::util::catch_panic;
 
 /// Limits how often a sender looks for the oldest message of a full mailbox.
@@ -61,17 +58,14 @@ impl<P: Protocol> Cell<P> {
     /// Queues a message without waiting. In a full mailbox the overflow policy is applied.
     // Without optimization, inlining would only add up the stack frames of large messages.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     pub fn deliver(&self, mut envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
-        #[cfg(feature = "tracing")]
-        let kind = self.add_trace(&mut envelope);
+        let kind = self.stamp(&mut envelope);
         let mut delivered = match self.tap() {
             Some(tap) => tap.deliver(self, envelope),
             None => self.deliver_unobserved(envelope),
         };
-        #[cfg(feature = "tracing")]
         match &mut delivered {
-            Ok(()) => self.count_flow(Sender::current, kind),
+            Ok(()) => self.count_flow(kind),
             // A refused message leaves no step and no count, since its sender may try again.
             Err((_, envelope)) => take_trace::<P>(envelope).withdraw(),
         }
@@ -85,14 +79,6 @@ impl<P: Protocol> Cell<P> {
             true => self.mailbox.room.as_ref().map(|room| room.slots()),
             false => self.mailbox.capacity(),
         }
-    }
-
-    /// Puts the sender's trace into an envelope. Returns the index of its variant.
-    #[cfg(feature = "tracing")]
-    #[inline]
-    pub(super) fn add_trace(&self, envelope: &mut P::Envelope) -> usize {
-        self.stamp(envelope);
-        P::kind(envelope).index()
     }
 
     /// Returns the tap of the protocol, if the system is simulated.

@@ -43,7 +43,7 @@ use crate::system::stacks::ALWAYS_FITS;
 
 #[repr(C)]
 pub struct Cell<P: Protocol> {
-    core: Core,
+    pub(crate) core: Core,
     pub mailbox: Mailbox<P::Envelope, QueueOf<P>>,
 }
 

@@ -13,8 +13,6 @@ use crate::mailbox::refused::Refused;
 use crate::meter::MessageEnd;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol};
-#[cfg(feature = "tracing")]
-use crate::trace::scope::Sender;
 use crate::util::catch_panic;
 
 /// A reserved slot. Its drop frees a slot that was not filled, and wakes the actor.
@@ -103,11 +101,9 @@ impl<P: Protocol> Cell<P> {
 }
 
 impl<P: Protocol> Reservation<'_, P> {
-    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     fn fill(mut self, mut envelope: P::Envelope) {
         let cell = self.cell;
-        #[cfg(feature = "tracing")]
-        cell.count_flow(Sender::current, cell.add_trace(&mut envelope));
+        cell.count_flow(cell.stamp(&mut envelope));
         if let Some(Slot::Remote(proxy)) = self.slot {
             return cell.send_admitted(proxy, P::kind(&envelope).name(), &mut Some(envelope));
         }

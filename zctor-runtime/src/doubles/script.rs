@@ -14,9 +14,9 @@ use crate::actor::kinds::local_state::LocalState;
 use crate::doubles::waitable::Waitable;
 use crate::failure::Failure;
 use crate::protocol::{Kind, Protocol, Variant};
-use crate::trace::scoped;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
+use zctor_trace::scoped;
 
 /// The state of a double, which answers each message with a script. Generated code
 /// implements the trait of its actor for it.
@@ -210,7 +210,6 @@ impl<P: Protocol> fmt::Debug for Script<P> {
 impl<P: HandledBy<Script<P>>> Behavior<P> for Script<P> {
     const WHOLE: bool = true;
 
-    #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
     async fn dispatch(
         &mut self,
         mut envelope: P::Envelope,
@@ -219,7 +218,7 @@ impl<P: HandledBy<Script<P>>> Behavior<P> for Script<P> {
     ) -> Result<(), Failure> {
         scoped!(
             ctx.cell().message_scope(&mut envelope),
-            dispatch(self, envelope, ctx)
+            polls dispatch(self, envelope, ctx)
         )
         .await
     }

@@ -264,8 +264,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 Err(error) => self.end_forward(error.map_err(convert), reply),
             }
         };
-        #[cfg(feature = "tracing")]
-        let forwarded = crate::trace::scope::Scope::current().around(forwarded);
+        let forwarded = zctor_trace::scoped!(zctor_trace::Scope::current(), polls forwarded);
         spawn_detached(Arc::clone(&system.executor), forwarded);
     }
 

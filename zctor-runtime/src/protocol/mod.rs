@@ -35,7 +35,7 @@ pub use crate::protocol::any_reply::Fault;
 use crate::protocol::any_reply::{Discarded, PortMaker, PortTaker};
 use crate::protocol::terms::Terms;
 pub use crate::protocol::variant::{Style, Variant};
-use crate::trace::Trace;
+use zctor_trace::Trace;
 
 /// The deadline of an ask, which waits with it in the mailbox of a remote child.
 pub type AskDeadline = Option<crate::util::platform::Instant>;

@@ -2,16 +2,16 @@
 
 #[cfg(feature = "extend")]
 use std::collections::BTreeSet;
-use std::sync::Arc;
-use std::sync::Mutex;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use crossbeam_utils::CachePadded;
 use zctor_executor::Executor;
 use zctor_executor::ticker::Ticker;
 
+use crate::cell::observed::traces::Follower;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
 use crate::lifecycle::state::Stage;
@@ -67,10 +67,8 @@ pub struct SystemInner {
     pub(crate) service_names: Mutex<BTreeSet<String>>,
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
-    #[cfg(feature = "tracing")]
-    pub flows: crate::trace::flow_tables::FlowTables,
-    #[cfg(feature = "tracing")]
-    pub follows: Arc<crate::trace::follow_logs::FollowLogs>,
+    /// Set once flows are counted, or a message is followed.
+    pub follower: OnceLock<Arc<dyn Follower>>,
     pub log: Arc<Log>,
     pub(crate) stacks: Stacks,
     /// The enums, each with a variant or a type, that have had a report which is made only once.
@@ -114,10 +112,7 @@ impl SystemInner {
             #[cfg(feature = "extend")]
             service_names: Mutex::default(),
             forwarded: Arc::default(),
-            #[cfg(feature = "tracing")]
-            flows: Default::default(),
-            #[cfg(feature = "tracing")]
-            follows: Arc::default(),
+            follower: OnceLock::new(),
             shutdown_limit,
             grace: DEFAULT_GRACE,
             stacks: Stacks::default(),

@@ -13,8 +13,9 @@ use std::time::Duration;
 use zctor_executor::threads::Outlet;
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use zctor_executor::{Executor, Job, in_real_time, write_report};
+use zctor_trace::Level;
 
-use crate::system::log_entry::{Level, LogEntry, printable};
+use crate::system::log_entry::{LogEntry, printable};
 use crate::util::catch_panic;
 use crate::util::in_full::in_full;
 use crate::util::line_limit::LineLimit;
@@ -40,8 +41,7 @@ pub struct Log {
     began: Instant,
     /// None in a quiet system.
     stderr: Option<Destination>,
-    #[cfg(feature = "tracing")]
-    tracing: Destination,
+    tracing: Option<Destination>,
     limits: Mutex<BTreeMap<(&'static str, bool), LineLimit>>,
     /// A timer is set that writes the numbers of the reports that were left out.
     has_timer: AtomicBool,
@@ -84,8 +84,7 @@ impl Log {
             began: clock.now(),
             clock,
             stderr: (!quiet).then(|| destination("stderr")),
-            #[cfg(feature = "tracing")]
-            tracing: destination("tracing"),
+            tracing: zctor_trace::IS_ON.then(|| destination("tracing")),
             limits: Mutex::default(),
             has_timer: AtomicBool::new(false),
         })
@@ -98,9 +97,7 @@ impl Log {
     /// Reports `text`, unless its kind has used up its allowance. It never blocks for long.
     pub(crate) fn report(self: &Arc<Log>, entry: LogEntry<'_>, text: &dyn fmt::Display) {
         let is_read = self.stderr.is_some() && entry.on_stderr;
-        #[cfg(feature = "tracing")]
-        let is_read = is_read || entry.is_traced();
-        if !is_read {
+        if !is_read && !zctor_trace::is_read(entry.level) {
             return;
         }
         let second = self
@@ -136,9 +133,7 @@ impl Log {
     }
 
     fn outlets(&self) -> impl Iterator<Item = &Arc<Outlet>> {
-        let all = self.stderr.iter();
-        #[cfg(feature = "tracing")]
-        let all = all.chain([&self.tracing]);
+        let all = self.stderr.iter().chain(&self.tracing);
         all.filter_map(|destination| destination.outlet.as_ref())
     }
 
@@ -175,8 +170,9 @@ impl Log {
             };
             is_complete &= stderr.write(text.as_deref().map(line), |it| line(&left_out(it)));
         }
-        #[cfg(feature = "tracing")]
-        if entry.is_traced() {
+        if zctor_trace::is_read(entry.level)
+            && let Some(tracing) = &self.tracing
+        {
             let count = |count| {
                 let entry = LogEntry {
                     left_out: Some(count),
@@ -185,7 +181,7 @@ impl Log {
                 entry.event(&self.system, left_out(count))
             };
             let event = text.map(|text| entry.event(&self.system, text));
-            is_complete &= self.tracing.write(event, count);
+            is_complete &= tracing.write(event, count);
         }
         if !is_complete {
             self.count_later();

@@ -1,6 +1,9 @@
 //! The level and the fields of a report, and its forms as a line and as an event of `tracing`.
 
 use std::fmt::{self, Write};
+use std::sync::Arc;
+
+use zctor_trace::{Level, Report};
 
 use crate::id::ActorLabel;
 use crate::util::catch_panic;
@@ -8,20 +11,12 @@ use crate::util::catch_panic;
 /// The most bytes of a report's text. The rest is cut off.
 const MAX_TEXT: usize = 64 << 10;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Level {
-    Error,
-    Warn,
-    Info,
-}
-
 /// The level and the fields of a report, for `System::report`.
 ///
 /// Each constructor takes the report's `kind`: a fixed word such as `"lease"`, by which programs
 /// filter reports and by which the rate of reports is limited.
 #[derive(Debug, Clone, Copy)]
 #[must_use]
-#[cfg_attr(not(feature = "tracing"), allow(dead_code))]
 pub struct LogEntry<'a> {
     pub(crate) level: Level,
     /// The word by which programs filter, and by which reports are limited.
@@ -92,46 +87,19 @@ impl<'a> LogEntry<'a> {
         self.name = Some(name);
         self
     }
-}
 
-#[cfg(feature = "tracing")]
-impl LogEntry<'_> {
-    /// Returns true if this thread has a subscriber that may want the event.
-    pub(crate) fn is_traced(&self) -> bool {
-        use tracing::subscriber::NoSubscriber;
-        let level = match self.level {
-            Level::Error => tracing::Level::ERROR,
-            Level::Warn => tracing::Level::WARN,
-            Level::Info => tracing::Level::INFO,
-        };
-        tracing::level_enabled!(level)
-            && !tracing::dispatcher::get_default(|it| it.is::<NoSubscriber>())
-    }
-
-    /// Returns a job that gives the event to this thread's subscriber.
-    pub(crate) fn event(&self, system: &std::sync::Arc<str>, text: String) -> zctor_executor::Job {
-        let subscriber = tracing::dispatcher::get_default(Clone::clone);
-        let (system, level, kind, left_out) =
-            (system.clone(), self.level, self.kind, self.left_out);
-        let (actor, protocol) = self.actor.map(|it| (it.to_string(), it.protocol())).unzip();
-        let (node, name) = (self.node.map(str::to_owned), self.name.map(str::to_owned));
-        macro_rules! event {
-            ($level:ident) => {
-                tracing::event!(
-                    target: "zctor",
-                    parent: None,
-                    tracing::Level::$level,
-                    system = &*system, kind, actor, protocol, node, name, left_out,
-                    "{text}"
-                )
-            };
-        }
-        Box::new(move || {
-            tracing::dispatcher::with_default(&subscriber, || match level {
-                Level::Error => event!(ERROR),
-                Level::Warn => event!(WARN),
-                Level::Info => event!(INFO),
-            });
+    /// Returns a job that gives the report to this thread's subscriber of `tracing`.
+    pub(crate) fn event(&self, system: &Arc<str>, text: String) -> zctor_executor::Job {
+        zctor_trace::event(Report {
+            level: self.level,
+            system: Arc::clone(system),
+            kind: self.kind,
+            actor: self.actor.map(ActorLabel::to_string),
+            protocol: self.actor.map(ActorLabel::protocol),
+            node: self.node.map(str::to_owned),
+            name: self.name.map(str::to_owned),
+            left_out: self.left_out,
+            text,
         })
     }
 }

@@ -43,6 +43,5 @@ pub use crate::remote::kept::{Kept, KeptAsk, caller_waits};
 pub use crate::remote::relay::{NoTarget, Site, placed_child};
 #[doc(hidden)]
 pub use zctor_runtime::internals::{Intake, Mark, Marks, Progress, Recall, Run};
-#[cfg(feature = "tracing")]
 #[doc(hidden)]
-pub use zctor_runtime::internals::{at_trace_depth, trace_depth};
+pub use zctor_trace::{at_trace_depth, trace_depth};

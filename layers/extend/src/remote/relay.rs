@@ -16,11 +16,10 @@ use std::time::Duration;
 
 use scopeguard::ScopeGuard;
 use zctor_executor::util::lock::lock;
-#[cfg(feature = "tracing")]
 use zctor_runtime::internals::take_trace;
 use zctor_runtime::internals::{
     AnyActor, Behavior, Cell, Core, Counters, HookFuture, LoopEnd, MessageLoop, Parent, Recall,
-    Request, Restarter, Terms, boxed, caller_waits, scoped, used_options,
+    Request, Restarter, Terms, boxed, caller_waits, used_options,
 };
 use zctor_runtime::{
     Child, Context, Departure, ExitReason, Failure, Handle, Kind, Place, Protocol, Spawn,
@@ -29,6 +28,7 @@ use zctor_supervision::ActorPoolBuilder;
 use zctor_supervision::internals::Cost;
 use zctor_supervision::internals::InTree;
 use zctor_supervision::internals::ParentLink;
+use zctor_trace::scoped;
 
 use crate::remote::actor::Actor;
 use crate::remote::batches::BatchOrders;
@@ -368,12 +368,11 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
 
     fn dispatch<'a>(
         &'a mut self,
-        #[cfg_attr(not(feature = "tracing"), expect(unused_mut))] mut envelope: P::Envelope,
+        mut envelope: P::Envelope,
         _: &'a mut Context<P>,
         _: Counters<'a>,
     ) -> impl HookFuture + 'a {
         let kind = P::kind(&envelope);
-        #[cfg(feature = "tracing")]
         let scope = self.cell.scope_with(take_trace::<P>(&mut envelope));
         self.batches.taken += 1;
         let parcel = if caller_waits::<P>(&envelope) == Some(false) {
@@ -386,7 +385,7 @@ impl<P: Protocol> Behavior<P> for Relay<P> {
             }
             Some(Parcel::new(envelope, &mut self.pacing))
         };
-        scoped!(scope, async move {
+        scoped!(scope, polls async move {
             if let Some(parcel) = parcel {
                 parcel.send().await;
             }

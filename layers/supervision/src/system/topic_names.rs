@@ -22,6 +22,8 @@ pub(crate) struct Name {
     names: Arc<Names>,
 }
 
+impl zctor_runtime::internals::Extension for Names {}
+
 impl Names {
     /// Returns the topic of this name, which `make` makes if there is none.
     ///

@@ -214,14 +214,8 @@ impl<P: Protocol> Context<P> {
     ) -> PipeKey {
         not_replicated!("spawn_blocking", effect);
         not_durable!("spawn_blocking", task);
-        #[cfg(feature = "tracing")]
-        let work = {
-            let mut scope = crate::trace::scope::Scope::current();
-            move || {
-                let _entered = scope.enter();
-                work()
-            }
-        };
+        let scope = zctor_trace::Scope::current();
+        let work = move || scope.run(work);
         let blocking = System::of(&self.cell().system).spawn_blocking(work);
         self.pipe(blocking, done)
     }

@@ -28,11 +28,10 @@ use crate::lifecycle::signals::{Signal, Tag};
 use crate::meter::MessageEnd;
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::system::registry::AnyActor;
-#[cfg(feature = "tracing")]
-use crate::trace::Trace;
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 use crate::util::shrink;
+use zctor_trace::Trace;
 
 /// The signals that an actor makes messages of. Messages to itself are handled in any case.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -97,7 +96,6 @@ pub struct LocalEvents<P: Protocol> {
     /// delay those.
     signal_last: bool,
     /// The cause of the signal whose message was made last, until that message is sealed.
-    #[cfg(feature = "tracing")]
     cause: Trace,
 }
 
@@ -165,10 +163,9 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
             };
             self.signal_last = message.is_some();
             next = message.map(P::seal);
-            #[cfg(feature = "tracing")]
-            match (&mut next, std::mem::take(&mut self.cause)) {
-                (Some(envelope), cause) => cell.stamp_own(envelope, cause),
-                (None, cause) => drop(cause),
+            let cause = std::mem::take(&mut self.cause);
+            if let Some(envelope) = &mut next {
+                cell.stamp_own(envelope, cause);
             }
         }
         let next = next.or_else(|| self.next_sent(cell, &mut ready))?;
@@ -271,7 +268,6 @@ impl<P: Protocol> LocalEvents<P> {
             mails: 0,
             active: false,
             signal_last: false,
-            #[cfg(feature = "tracing")]
             cause: Trace::NONE,
         })
     }
@@ -370,9 +366,7 @@ impl<P: Protocol> LocalEvents<P> {
     ) -> Option<P> {
         // The message of a notice is made once, and then stashed like one to itself.
         while let Some(message) = self.next_notice(cell, &mut no_mail) {
-            #[cfg_attr(not(feature = "tracing"), expect(unused_mut))]
             let mut envelope = message.seal();
-            #[cfg(feature = "tracing")]
             cell.stamp_own(&mut envelope, Trace::NONE);
             self.sent.stash(envelope);
         }
@@ -424,7 +418,6 @@ impl<P: Protocol> LocalEvents<P> {
         {
             simulator.on_signal(&signal);
         }
-        #[cfg(feature = "tracing")]
         self.keep_cause(&signal);
         // Before the message is made, because that may resume the panic of a future.
         cell.begin_request(match &signal {
@@ -490,7 +483,6 @@ impl<P: Protocol> LocalEvents<P> {
     }
 
     /// Copies the cause of a signal, since its timer or pipe is removed when the message is taken.
-    #[cfg(feature = "tracing")]
     fn keep_cause(&mut self, signal: &Signal) {
         let cause = match signal {
             Signal::TimerFired(timer) => self.timers.cause_of(*timer),

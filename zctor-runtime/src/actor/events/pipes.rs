@@ -26,10 +26,9 @@ use crate::lifecycle::signals::{Signal, Tag};
 use crate::protocol::variant::used_options;
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::request::Request;
-#[cfg(feature = "tracing")]
-use crate::trace::{Trace, scope::current_trace, spans::Source};
 use crate::util::catch_panic::{self, Contained};
 use crate::util::ordered_map::OrderedMap;
+use zctor_trace::Trace;
 
 /// The pipes of one incarnation.
 pub(crate) struct Pipes<P: Protocol> {
@@ -61,7 +60,6 @@ struct Running<P: Protocol> {
     then: Option<P>,
     request: Option<Request>,
     /// The cause of its messages.
-    #[cfg(feature = "tracing")]
     cause: Trace,
 }
 
@@ -131,11 +129,10 @@ impl<P: Protocol> Pipes<P> {
                 Err(panic) => Some(Signal::Panicked(tag, panic)),
             }
         };
-        #[cfg(feature = "tracing")]
-        let work = cell.scope_with(current_trace()).around(work);
+        let scope = cell.scope_with(Trace::current());
+        let work = zctor_trace::scoped!(scope, polls work);
         self.run(new, results, None, signalling(cell, work));
-        #[cfg(feature = "tracing")]
-        self.set_cause(tag, current_trace());
+        self.set_cause(tag, Trace::current());
     }
 
     /// Runs a future in the background that has no result but its panic.
@@ -145,11 +142,8 @@ impl<P: Protocol> Pipes<P> {
     {
         let results = Arc::new(Results::new());
         let future = Contained::new(future);
-        #[cfg(feature = "tracing")]
-        let future = new
-            .cell
-            .scope_with(current_trace().without_span())
-            .around(future);
+        let scope = new.cell.scope_with(Trace::current().without_span());
+        let future = zctor_trace::scoped!(scope, polls future);
         let work = signalling(new.cell, finished(new.tag, future));
         self.run(new, results, None, work);
     }
@@ -185,21 +179,17 @@ impl<P: Protocol> Pipes<P> {
                 }
             }
         };
-        #[cfg(feature = "tracing")]
-        let items = cell
-            .scope_with(current_trace().without_span().unfollowed())
-            .around(items);
+        let scope = cell.scope_with(Trace::current().without_span().unfollowed());
+        let items = zctor_trace::scoped!(scope, polls items);
         // The stream reads ahead once this handler has returned or waits. Further handlers may follow in this poll.
         self.unreturned.push((tag, false));
         cell.wake_after_poll(Waker::from(Arc::clone(&results)));
         let work = signalling(cell, finished(tag, items));
         let work = self.readers.count(Arc::clone(cell) as _, work);
         self.run(new, results, Some(then), work);
-        #[cfg(feature = "tracing")]
-        self.set_cause(tag, cell.source_trace(Source::Stream, None));
+        self.set_cause(tag, Trace::of_stream(&cell.core));
     }
 
-    #[cfg(feature = "tracing")]
     fn set_cause(&mut self, tag: Tag, cause: Trace) {
         if let Some(running) = self.running.get_mut(&tag) {
             running.cause = cause;
@@ -207,7 +197,6 @@ impl<P: Protocol> Pipes<P> {
     }
 
     /// Returns the cause of the messages of a pipe or a stream.
-    #[cfg(feature = "tracing")]
     pub(crate) fn cause_of(&self, tag: Tag) -> Option<&Trace> {
         Some(&self.running.get(&tag)?.cause)
     }
@@ -239,7 +228,6 @@ impl<P: Protocol> Pipes<P> {
             ends_after_items: false,
             then: stream.flatten(),
             request: tracker::request(),
-            #[cfg(feature = "tracing")]
             cause: Trace::NONE,
         };
         self.insert(tag, running);

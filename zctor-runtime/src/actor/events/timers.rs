@@ -19,11 +19,10 @@ use crate::deadlock::tracker;
 use crate::meter::MessageEnd;
 use crate::protocol::{Protocol, with_kind};
 use crate::request::Request;
-#[cfg(feature = "tracing")]
-use crate::trace::{Trace, spans::Source};
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 use crate::util::platform::Instant;
+use zctor_trace::Trace;
 
 /// Identifies a timer of an actor, for [`Context::cancel`](crate::Context::cancel).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -64,7 +63,6 @@ struct Timer<P> {
     message: Option<P>,
     repeat: Option<Repeat<P>>,
     request: Option<Request>,
-    #[cfg(feature = "tracing")]
     cause: Trace,
 }
 
@@ -78,7 +76,6 @@ struct Repeat<P> {
 /// A receive timeout. Its timer is not moved at each message: if it fires too early it is set
 /// again.
 struct ReceiveTimeout<P> {
-    #[cfg(feature = "tracing")]
     cause: Trace,
     timer: TimerId,
     limit: Duration,
@@ -117,8 +114,7 @@ impl<P: Protocol> Timers<P> {
         let timer = Timer {
             name,
             message: Some(message),
-            #[cfg(feature = "tracing")]
-            cause: cell.source_trace(Source::Timer, Some(delay)),
+            cause: Trace::of_timer(&cell.core, Some(delay)),
             repeat: None,
             request: tracker::request(),
         };
@@ -137,8 +133,7 @@ impl<P: Protocol> Timers<P> {
         let timer = Timer {
             name,
             message: None,
-            #[cfg(feature = "tracing")]
-            cause: cell.source_trace(Source::Timer, None),
+            cause: Trace::of_timer(&cell.core, None),
             request: tracker::request(),
             repeat: Some(Repeat {
                 key: TimerKey(id),
@@ -188,7 +183,6 @@ impl<P: Protocol> Timers<P> {
     }
 
     /// Returns the cause of the messages of a timer.
-    #[cfg(feature = "tracing")]
     pub(crate) fn cause_of(&self, id: TimerId) -> Option<&Trace> {
         let timeout = self.receive_timeout.as_ref().filter(|it| it.timer == id);
         let timer = self.set.get(&id).map(|timer| &timer.cause);
@@ -236,8 +230,7 @@ impl<P: Protocol> Timers<P> {
         self.clear_receive_timeout(cell);
         let since = cell.system.executor.now();
         self.receive_timeout = Some(ReceiveTimeout {
-            #[cfg(feature = "tracing")]
-            cause: cell.source_trace(Source::Timer, None),
+            cause: Trace::of_timer(&cell.core, None),
             timer: cell.set_timer(later(since, limit)),
             limit,
             since,

@@ -30,8 +30,7 @@ use zctor_executor::deadline::Deadline;
 use crate::actor::events::local_events::Source;
 use crate::actor::events::stop_wait::report_dropped;
 use crate::cell::Cell;
-#[cfg(feature = "tracing")]
-use crate::cell::observed::traces::BatchCauses;
+use crate::cell::observed::traces::take_trace;
 use crate::cell::remote::route_calls::Mark;
 use crate::cell::start::{Start, needs_start};
 use crate::mailbox::batch_gathered::Gathered;
@@ -40,6 +39,7 @@ use crate::mailbox::batch_shared::{Kept, Open};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
 use crate::util::shrink;
+use zctor_trace::BatchCauses;
 
 /// The number of messages that are taken before the clock is read again.
 const MESSAGES_PER_CLOCK_READ: u32 = 16;
@@ -67,7 +67,6 @@ pub(crate) enum Work<P: Protocol> {
 #[allow(missing_debug_implementations)]
 pub struct Batched<P: Protocol> {
     pub(crate) items: P::Batch,
-    #[cfg(feature = "tracing")]
     pub(crate) causes: BatchCauses,
 }
 
@@ -372,8 +371,10 @@ impl<P: Protocol> Collecting<P> {
         if let Some(tap) = self.cell.tap() {
             tap.gathers(&*self.cell, &self.items);
         }
-        #[cfg(feature = "tracing")]
-        let causes = BatchCauses::take::<P>(open.kind, &mut self.items);
+        let causes = BatchCauses::new(
+            open.kind.index(),
+            self.items.iter_mut().map(take_trace::<P>),
+        );
         let mut gathered = Gathered::new(&mut self.items);
         let batch = P::gather(open.kind, &mut gathered);
         self.counts = Some(Counts {
@@ -385,11 +386,7 @@ impl<P: Protocol> Collecting<P> {
         self.count();
         let items = batch?;
         self.cell.begin_request(Request::of_all(&requests));
-        Some(Work::Batch(Batched {
-            items,
-            #[cfg(feature = "tracing")]
-            causes,
-        }))
+        Some(Work::Batch(Batched { items, causes }))
     }
 
     fn count(&self) {

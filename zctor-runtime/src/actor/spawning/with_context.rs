@@ -20,8 +20,8 @@ use crate::exit::{Exit, Place};
 use crate::failure::Failure;
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::protocol::Protocol;
-use crate::trace::scoped_hook;
 use crate::util::catch_panic;
+use zctor_trace::{Trace, scoped};
 
 /// An async closure whose future is `Send`. `AsyncFnOnce` cannot name that future on stable Rust.
 #[diagnostic::on_unimplemented(
@@ -55,7 +55,8 @@ where
     Box::pin(async move {
         let mut ctx = Context::new(Arc::clone(&cell));
         // In a separate box, whose memory is free when there is a state.
-        let mut making = Box::pin(scoped_hook!(ctx, make(&mut ctx)));
+        let mut making =
+            Box::pin(scoped!(ctx.cell().scope_with(Trace::NONE), calls make(&mut ctx)));
         let made = poll_fn(|cx| match is_cancelled(&cell) {
             true => Poll::Ready(None),
             false => making.as_mut().poll(cx).map(Some),

@@ -4,5 +4,4 @@ pub(crate) mod events;
 mod failures;
 pub(crate) mod inspection;
 pub(crate) mod metrics;
-#[cfg(feature = "tracing")]
 pub(crate) mod traces;

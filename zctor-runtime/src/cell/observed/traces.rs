@@ -1,20 +1,24 @@
-//! `Cell` methods of the feature `tracing`: from the scope of a sender to the trace of an envelope,
-//! and from that trace to the scope of its handler.
+//! From the scope of a sender to the trace of an envelope, and from that trace to the scope of its handler.
+//! `layers/trace/` has both, and without the feature `tracing` all this compiles to nothing.
 
-use std::collections::VecDeque;
+use std::any::Any;
+use std::fmt::Display;
 use std::sync::Arc;
-use std::time::Duration;
+
+use zctor_trace::{Actor, HandlerScope, IS_ON, Scope, Sender, Step, Steps, Trace};
 
 use crate::cell::{Cell, Core};
 use crate::protocol::{Kind, Protocol, Variant};
-use crate::trace::cause::{Cause, Trace};
-use crate::trace::records::Flow;
-use crate::trace::sampler::{self, Sample};
-use crate::trace::scope::{self, HandlerScope, Scope, Sender};
-use crate::trace::spans::{self, Fields, MAX_DEPTH, MAX_LINKS, OwnedSpan, Source};
 
-/// The longest delay of a timer that a followed message waits for.
-const FOLLOWED_DELAY: Duration = Duration::from_secs(10);
+/// Watches the messages between the actors of a system. A variant is named by its index.
+pub trait Follower: Any + Send + Sync {
+    /// Returns true if it may want to follow a message whose sender has no step.
+    fn waits(&self) -> bool;
+    /// Returns the steps of a message whose sender has the steps `parents`.
+    fn steps(&self, parents: &[Arc<dyn Step>], to: &Core, variant: usize) -> Steps;
+    /// A message was accepted.
+    fn count(&self, from: Sender, to: &Core, variant: usize);
+}
 
 #[inline]
 pub fn take_trace<P: Protocol>(envelope: &mut P::Envelope) -> Trace {
@@ -29,189 +33,91 @@ pub fn put_trace<P: Protocol>(envelope: &mut P::Envelope, trace: Trace) {
 }
 
 impl<P: Protocol> Cell<P> {
-    /// Gives a message to this actor the trace of the running code.
+    /// Gives a message to this actor the trace of the running code. Returns the index of its variant.
     #[inline]
-    pub(crate) fn stamp(&self, envelope: &mut P::Envelope) {
-        if scope::may_have_cause() || self.system.follows.any_waits() {
-            let trace = self.trace_of_mail(P::kind(envelope).index());
-            put_trace::<P>(envelope, trace);
+    pub(crate) fn stamp(&self, envelope: &mut P::Envelope) -> usize {
+        let variant = P::kind(envelope).index();
+        if IS_ON && (zctor_trace::may_have_cause() || self.follower_waits()) {
+            put_trace::<P>(
+                envelope,
+                self.with_steps(Trace::of_mail(&self.core), variant),
+            );
         }
+        variant
     }
 
     /// Gives a trace to a message that does not come through the mailbox, and counts the message.
+    #[inline]
     pub(crate) fn stamp_own(&self, envelope: &mut P::Envelope, cause: Trace) {
-        let kind = P::kind(envelope).index();
-        if cause.0.is_some() || self.system.follows.any_waits() {
-            put_trace::<P>(envelope, self.with_own_steps(cause, kind));
+        if IS_ON {
+            let variant = P::kind(envelope).index();
+            if !cause.is_empty() || self.follower_waits() {
+                put_trace::<P>(envelope, self.with_steps(cause, variant));
+            }
+            if let Some(follower) = self.system.follower.get() {
+                follower.count(self.as_sender(), self, variant);
+            }
         }
-        self.count_flow(|| self.as_sender(), kind);
     }
 
     /// Begins the span and the steps of a message.
     #[inline]
     pub fn message_scope(&self, envelope: &mut P::Envelope) -> HandlerScope {
-        let mut trace = take_trace::<P>(envelope);
-        if trace.0.is_some() || spans::are_enabled() {
-            trace = self.begin_message(trace, P::kind(envelope).index());
-        }
-        HandlerScope(self.scope_with(trace))
-    }
-}
-
-/// The causes of the messages of a batch.
-pub(crate) struct BatchCauses {
-    kind: usize,
-    len: usize,
-    traces: Vec<Trace>,
-}
-
-impl BatchCauses {
-    pub(crate) fn take<P: Protocol>(kind: P::Kind, items: &mut VecDeque<P::Envelope>) -> Self {
-        let len = items.len();
-        let traces = items.iter_mut().map(take_trace::<P>);
-        BatchCauses {
-            kind: kind.index(),
-            len,
-            traces: traces.filter(|trace| trace.0.is_some()).collect(),
-        }
+        HandlerScope::of_message(
+            &self.core,
+            P::kind(envelope).index(),
+            take_trace::<P>(envelope),
+        )
     }
 }
 
 impl Core {
     #[inline]
-    fn as_sender(&self) -> Sender {
-        Sender {
-            system: Arc::as_ptr(&self.system).addr(),
-            protocol: std::ptr::from_ref(self.profile).addr(),
-            id: self.id,
-        }
-    }
-
-    fn name_of_kind(&self, kind: usize) -> &'static str {
-        self.profile.variants.get(kind).map_or("", Variant::name)
+    pub fn scope_with(&self, trace: Trace) -> Scope {
+        Scope::new(self, trace)
     }
 
     #[inline]
-    pub fn scope_with(&self, trace: Trace) -> Scope {
-        let sender = self.as_sender();
-        Scope { sender, trace }
+    fn follower_waits(&self) -> bool {
+        self.system.follower.get().is_some_and(|it| it.waits())
     }
 
-    /// Returns the cause of the messages of a timer or a stream that the running code starts.
-    /// `once` is the delay of a timer that does not repeat.
-    pub(crate) fn source_trace(&self, source: Source, once: Option<Duration>) -> Trace {
-        let mut trace = scope::current_trace().linked();
-        if let Some(cause) = &mut trace.0
-            && let Some(span) = cause.span.take()
-        {
-            cause.span = span.of_source(source, &self.label());
-        }
-        match once {
-            Some(delay) if delay <= FOLLOWED_DELAY => trace,
-            _ => trace.unfollowed(),
-        }
-    }
-
-    fn trace_of_mail(&self, kind: usize) -> Trace {
-        let trace = self.with_own_steps(scope::current_trace(), kind);
-        match Sender::current() == self.as_sender() {
-            true => trace.linked(),
-            false => trace,
-        }
-    }
-
-    /// Replaces the steps of the sender by those of its message to this actor.
-    fn with_own_steps(&self, mut trace: Trace, kind: usize) -> Trace {
-        let (follows, message) = (&self.system.follows, self.name_of_kind(kind));
-        let is_followed = trace.0.as_ref().is_some_and(|it| !it.steps.is_empty());
-        if is_followed || follows.may_want(self.profile.name, message) {
-            let steps = &mut trace.0.get_or_insert_default().steps;
-            *steps = follows.add_steps(steps, &self.label(), message, &self.system.events);
-        }
-        trace
-    }
-
-    fn begin_message(&self, trace: Trace, kind: usize) -> Trace {
-        let sent = trace.into_cause();
-        let is_child = sent.span.is_some() && !sent.linked && sent.depth < MAX_DEPTH;
-        let (span, above) = match is_child {
-            true => (self.span(kind, None, sent.span.as_ref(), &[]), sent.depth),
-            false => (self.span(kind, None, None, sent.span.as_slice()), 0),
-        };
-        sent.steps.iter().for_each(|step| step.begin());
-        Trace::new(Cause {
-            depth: span.as_ref().map_or(0, |_| above + 1),
-            span,
-            steps: sent.steps,
-            ..Cause::default()
+    fn with_steps(&self, trace: Trace, variant: usize) -> Trace {
+        let follower = self.system.follower.get();
+        trace.map_steps(|parents| {
+            follower.map_or_else(Vec::new, |it| it.steps(parents, self, variant))
         })
     }
 
-    /// Begins the span of a batch, and the steps of its messages.
-    pub(crate) fn batch_scope(&self, causes: BatchCauses) -> HandlerScope {
-        let (mut links, mut steps) = (Vec::new(), Vec::new());
-        for sent in causes.traces.into_iter().map(Trace::into_cause) {
-            let is_new = |span: &_| links.len() < MAX_LINKS && !links.contains(span);
-            links.extend(sent.span.filter(is_new));
-            steps.extend(sent.steps);
-        }
-        steps.iter().for_each(|step| step.begin());
-        let span = self.span(causes.kind, Some(causes.len), None, &links);
-        HandlerScope(self.scope_with(Trace::new(Cause {
-            depth: u8::from(span.is_some()),
-            span,
-            steps,
-            ..Cause::default()
-        })))
-    }
-
-    fn span(
-        &self,
-        kind: usize,
-        batch: Option<usize>,
-        parent: Option<&OwnedSpan>,
-        links: &[OwnedSpan],
-    ) -> Option<OwnedSpan> {
-        // Each heartbeat of a service would begin a trace.
-        let is_wanted = spans::are_enabled() && (parent.is_some() || !self.is_service());
-        let actor = &is_wanted.then(|| self.label())?;
-        let variant = self.name_of_kind(kind);
-        let fields = Fields {
-            actor,
-            variant,
-            batch,
-        };
-        OwnedSpan::of_handler(&fields, parent, links)
-    }
-
-    /// Counts a message to this actor, if flows are read.
+    /// Counts a message of the running code that this actor has accepted.
     #[inline]
-    pub(crate) fn count_flow(&self, from: impl FnOnce() -> Sender, kind: usize) {
-        if let Some(period) = self.system.flows.period() {
-            self.sample_flow(period, from(), kind);
+    pub(crate) fn count_flow(&self, variant: usize) {
+        if IS_ON && let Some(follower) = self.system.follower.get() {
+            follower.count(Sender::current(), self, variant);
+        }
+    }
+}
+
+impl Actor for Core {
+    #[inline]
+    fn as_sender(&self) -> Sender {
+        Sender {
+            system: self.system_address(),
+            protocol: std::ptr::from_ref(self.profile).addr(),
+            id: self.id.get(),
         }
     }
 
-    fn sample_flow(&self, period: u64, from: Sender, kind: usize) {
-        let to = self.as_sender().protocol;
-        if let Some(sample) = sampler::sample(period, from.protocol, to, kind) {
-            self.add_flow(from, kind, &sample);
-        }
+    fn label(&self) -> impl Display {
+        Core::label(self)
     }
 
-    #[cold]
-    fn add_flow(&self, from: Sender, kind: usize, sample: &Sample) {
-        let from = (from.system == self.as_sender().system).then_some(from.id);
-        self.system.flows.add((from, self.id, kind), sample, || {
-            Some(Flow {
-                from: match from {
-                    Some(id) => Some(self.system.registry.find(id)?.label()),
-                    None => None,
-                },
-                to: self.label(),
-                message: self.name_of_kind(kind),
-                count: 0,
-            })
-        });
+    fn names(&self, variant: usize) -> (&'static str, &'static str) {
+        let variant = self.profile.variants.get(variant);
+        (self.profile.name, variant.map_or("", Variant::name))
+    }
+
+    fn is_service(&self) -> bool {
+        Core::is_service(self)
     }
 }

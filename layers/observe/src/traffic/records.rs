@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::id::ActorLabel;
+use zctor_runtime::ActorLabel;
 
 /// The messages of one kind from one sender to one actor.
 #[derive(Debug, Clone)]

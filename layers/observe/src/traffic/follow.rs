@@ -1,47 +1,42 @@
 //! Follows one message, and the messages that it causes, through the actors of a system.
 
 use std::fmt;
+use std::sync::Arc;
 
 use zctor_runtime::System;
-use zctor_runtime::internals::Followed;
+
+use crate::traffic::Traffic;
+use crate::traffic::records::Followed;
 
 /// The record of a followed message, from [`System::follow`](crate::Observe::follow).
 ///
 /// Dropping it ends the recording. A `Follow` does not keep the system running.
 pub struct Follow {
     system: System,
-    #[cfg(feature = "tracing")]
+    traffic: Arc<Traffic>,
     log: u64,
-    #[cfg(not(feature = "tracing"))]
-    never: std::convert::Infallible,
 }
 
-#[cfg_attr(not(feature = "tracing"), expect(unused_variables))]
 pub(crate) fn follow(system: &System, protocol: &str, message: &str) -> Option<Follow> {
-    #[cfg(feature = "tracing")]
-    return Some(Follow {
+    let traffic = Traffic::of(system)?;
+    Some(Follow {
         system: System::of(system.inner()),
-        log: system.inner().follows.open(protocol, message),
-    });
-    #[cfg(not(feature = "tracing"))]
-    None
+        log: traffic.follows.open(protocol, message),
+        traffic,
+    })
 }
 
 impl Follow {
     /// Returns the steps so far, without waiting.
     #[must_use]
     pub fn read(&self) -> Followed {
-        #[cfg(feature = "tracing")]
-        return self.system.inner().follows.read(self.log);
-        #[cfg(not(feature = "tracing"))]
-        match self.never {}
+        self.traffic.follows.read(self.log)
     }
 }
 
 impl Drop for Follow {
     fn drop(&mut self) {
-        #[cfg(feature = "tracing")]
-        self.system.inner().follows.close(self.log);
+        self.traffic.follows.close(self.log);
     }
 }
 

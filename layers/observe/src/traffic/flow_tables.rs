@@ -6,17 +6,16 @@ use std::sync::Mutex;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::id::ActorId;
-use crate::trace::records::{Flow, FlowCounts};
-use crate::trace::sampler::{Sample, new_period};
-use crate::util::lock::lock;
+use crate::traffic::records::{Flow, FlowCounts};
+use crate::traffic::sampler::{Sample, new_period};
+use zctor_executor::util::lock::lock;
+use zctor_runtime::ActorId;
 
 /// The sender, the receiver, and the index of the variant.
 pub(crate) type Key = (Option<ActorId>, ActorId, usize);
 
 #[derive(Default)]
-#[allow(missing_debug_implementations)]
-pub struct FlowTables {
+pub(crate) struct FlowTables {
     /// The period of the sampler. Zero without readers; written under the lock.
     period: AtomicU64,
     /// (In a box, so that the lock is not in the cache line that each sender reads.)
@@ -54,7 +53,7 @@ impl FlowTables {
     }
 
     /// Adds a table, and returns the number of its reader.
-    pub fn open(&self) -> u64 {
+    pub(crate) fn open(&self) -> u64 {
         let mut tables = lock(&self.tables);
         let reader = new_period();
         tables.push((reader, Table::default()));
@@ -62,7 +61,7 @@ impl FlowTables {
         reader
     }
 
-    pub fn close(&self, reader: u64) {
+    pub(crate) fn close(&self, reader: u64) {
         let mut tables = lock(&self.tables);
         tables.retain(|(other, _)| *other != reader);
         if tables.is_empty() {
@@ -71,7 +70,7 @@ impl FlowTables {
     }
 
     /// Empties the table of a reader, and begins a period.
-    pub fn take(&self, reader: u64) -> FlowCounts {
+    pub(crate) fn take(&self, reader: u64) -> FlowCounts {
         let mut tables = lock(&self.tables);
         let table = tables.iter_mut().find(|(other, _)| *other == reader);
         let table = table.map(|(_, table)| std::mem::take(table));
@@ -102,7 +101,7 @@ impl FlowTables {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::ActorLabel;
+    use zctor_runtime::ActorLabel;
 
     #[test]
     fn full_table_counts_new_flows_as_left_out() {

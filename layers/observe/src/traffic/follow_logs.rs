@@ -3,20 +3,20 @@
 //! Each step has a [`Ticket`], which is held by its envelope, then by its handler and by the work
 //! that the handler leaves behind. A log is done when its last ticket is dropped.
 
+use std::any::Any;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::id::ActorLabel;
-use crate::lifecycle::event_log::EventLog;
-use crate::trace::records::{Followed, Step};
-use crate::trace::sampler::mix;
-use crate::util::lock::lock;
+use crate::traffic::records::{Followed, Step};
+use crate::traffic::sampler::mix;
+use zctor_executor::util::lock::lock;
+use zctor_runtime::ActorLabel;
+use zctor_runtime::internals::EventLog;
 
 #[derive(Default)]
-#[allow(missing_debug_implementations)]
-pub struct FollowLogs {
+pub(crate) struct FollowLogs {
     /// A Bloom filter of the names that logs wait for, so that other messages take no lock.
     wanted: AtomicU64,
     state: Mutex<State>,
@@ -97,7 +97,7 @@ impl FollowLogs {
     }
 
     /// Adds a log, and returns its number.
-    pub fn open(&self, protocol: &str, message: &str) -> u64 {
+    pub(crate) fn open(&self, protocol: &str, message: &str) -> u64 {
         self.change(|state| {
             state.numbers += 1;
             state.logs.push(Log {
@@ -110,11 +110,11 @@ impl FollowLogs {
         })
     }
 
-    pub fn close(&self, log: u64) {
+    pub(crate) fn close(&self, log: u64) {
         self.change(|state| state.logs.retain(|other| other.number != log));
     }
 
-    pub fn read(&self, log: u64) -> Followed {
+    pub(crate) fn read(&self, log: u64) -> Followed {
         let state = lock(&self.state);
         let Some(log) = state.logs.iter().find(|other| other.number == log) else {
             return Followed::default();
@@ -133,11 +133,11 @@ impl FollowLogs {
     /// Adds a step to each log that has one of `parents`, or waits for such a message.
     pub(crate) fn add_steps(
         self: &Arc<Self>,
-        parents: &[Arc<Ticket>],
+        parents: &[Arc<dyn zctor_trace::Step>],
         actor: &ActorLabel,
         message: &'static str,
         clock: &Arc<EventLog>,
-    ) -> Vec<Arc<Ticket>> {
+    ) -> zctor_trace::Steps {
         let step = Step {
             parent: None,
             actor: actor.clone(),
@@ -147,13 +147,15 @@ impl FollowLogs {
             ended: None,
             failed: false,
         };
-        let mut tickets = Vec::new();
+        let mut tickets = zctor_trace::Steps::new();
+        let parents = parents
+            .iter()
+            .filter_map(|it| (&**it as &dyn Any).downcast_ref::<Ticket>());
         self.change(|state| {
             state.numbers += 1;
             for log in &mut state.logs {
-                let is_here =
-                    |it: &&Arc<Ticket>| it.log == log.number && Arc::ptr_eq(&it.logs, self);
-                let parent = parents.iter().find(is_here).map(|parent| parent.step);
+                let is_here = |it: &&Ticket| it.log == log.number && Arc::ptr_eq(&it.logs, self);
+                let parent = parents.clone().find(is_here).map(|parent| parent.step);
                 if parent.is_none() && !log.waits_for(actor.protocol(), message) {
                     continue;
                 }
@@ -180,7 +182,7 @@ impl FollowLogs {
 }
 
 /// The right to record the times of a step, and to add children to it.
-pub(crate) struct Ticket {
+struct Ticket {
     logs: Arc<FollowLogs>,
     clock: Arc<EventLog>,
     log: u64,
@@ -200,19 +202,21 @@ impl Ticket {
             }
         });
     }
+}
 
-    pub(crate) fn begin(&self) {
+impl zctor_trace::Step for Ticket {
+    fn begin(&self) {
         self.change(&|log, index, now| log.entries[index].step.began = Some(now));
     }
 
-    pub(crate) fn end(&self, failed: bool) {
+    fn end(&self, failed: bool) {
         self.change(&|log, index, now| {
             let step = &mut log.entries[index].step;
             (step.ended, step.failed) = (Some(now), failed);
         });
     }
 
-    pub(crate) fn withdraw(&self) {
+    fn withdraw(&self) {
         self.change(&|log, index, _| {
             log.tickets -= 1;
             log.entries.remove(index);

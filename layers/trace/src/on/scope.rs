@@ -3,14 +3,13 @@
 
 use std::cell::{Cell, RefCell};
 use std::pin::Pin;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use pin_project_lite::pin_project;
 
-use crate::failure::Failure;
-use crate::id::ActorId;
-use crate::trace::cause::{Cause, Trace};
-use crate::trace::spans::{self, EnteredSpan, OwnedSpan};
+use crate::on::cause::{Cause, Trace};
+use crate::on::spans::{self, EnteredSpan};
+use crate::{Actor, Sender};
 
 thread_local! {
     static SENDER: Cell<Sender> = const { Cell::new(Sender::OUTSIDE) };
@@ -19,57 +18,25 @@ thread_local! {
     static TRACE: RefCell<Trace> = const { RefCell::new(Trace::NONE) };
 }
 
-/// The identity of an actor among all systems. The addresses are only compared.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Sender {
-    /// The address of its system.
-    pub(crate) system: usize,
-    /// The address of the description of its protocol.
-    pub(crate) protocol: usize,
-    pub(crate) id: ActorId,
-}
-
 impl Sender {
-    const OUTSIDE: Sender = Sender {
-        system: 0,
-        protocol: 0,
-        id: ActorId::NONE,
-    };
-
     #[inline]
-    pub(crate) fn current() -> Sender {
+    pub fn current() -> Sender {
         SENDER.get()
     }
 }
 
-/// Returns false if [`current_trace`] is certain to be empty.
+/// Returns false if [`Trace::current`] is certain to be empty.
 #[inline]
-pub(crate) fn may_have_cause() -> bool {
+pub fn may_have_cause() -> bool {
     spans::are_enabled() || HAS_CAUSE.get()
 }
 
-/// Returns the current span, and the steps that the running code belongs to.
-pub(crate) fn current_trace() -> Trace {
-    if !may_have_cause() {
-        return Trace::NONE;
-    }
-    let (depth, steps) = with_cause(|cause| (cause.depth, cause.steps.clone())).unwrap_or_default();
-    Trace::new(Cause {
-        span: OwnedSpan::current(),
-        depth,
-        steps,
-        ..Cause::default()
-    })
-}
-
 /// Returns the number of nested handlers in the current trace, for a message to another node.
-#[cfg(feature = "extend")]
 pub fn trace_depth() -> u8 {
     with_cause(|cause| cause.depth).unwrap_or(0)
 }
 
 /// Calls `deliver` at the depth of a message from another node, so that an endless chain begins new traces.
-#[cfg(feature = "extend")]
 pub fn at_trace_depth<T>(depth: u8, deliver: impl FnOnce() -> T) -> T {
     let trace = Trace::new(Cause {
         depth,
@@ -84,11 +51,11 @@ pub fn at_trace_depth<T>(depth: u8, deliver: impl FnOnce() -> T) -> T {
 }
 
 /// Marks the running handler as failed, whatever it returns.
-pub(crate) fn mark_failed() {
+pub fn mark_failed() {
     with_cause(|cause| cause.failed = true);
 }
 
-fn with_cause<T>(action: impl FnOnce(&mut Cause) -> T) -> Option<T> {
+pub(crate) fn with_cause<T>(action: impl FnOnce(&mut Cause) -> T) -> Option<T> {
     if !HAS_CAUSE.get() {
         return None;
     }
@@ -105,18 +72,23 @@ fn swap(trace: &mut Trace) {
     });
 }
 
-#[allow(missing_debug_implementations)]
 pub struct Scope {
     pub(crate) sender: Sender,
     pub(crate) trace: Trace,
 }
 
 impl Scope {
+    #[inline]
+    pub fn new(actor: &impl Actor, trace: Trace) -> Scope {
+        let sender = actor.as_sender();
+        Scope { sender, trace }
+    }
+
     /// Returns the scope of the running code, for work that continues it elsewhere.
-    pub(crate) fn current() -> Scope {
+    pub fn current() -> Scope {
         Scope {
             sender: Sender::current(),
-            trace: current_trace(),
+            trace: Trace::current(),
         }
     }
 
@@ -131,11 +103,16 @@ impl Scope {
     /// Like [`around`](Scope::around), but also makes the future in the scope: a hook that is no
     /// `async fn` runs when it is called.
     #[inline]
-    pub(crate) fn call<F>(mut self, make: impl FnOnce() -> F) -> Scoped<F> {
+    pub fn call<F>(mut self, make: impl FnOnce() -> F) -> Scoped<F> {
         let entered = self.enter();
         let future = make();
         drop(entered);
         self.around(future)
+    }
+
+    pub fn run<T>(mut self, work: impl FnOnce() -> T) -> T {
+        let _entered = self.enter();
+        work()
     }
 
     /// Makes this the scope of the thread, until the guard is dropped.
@@ -203,69 +180,5 @@ impl<F: Future> Future for Scoped<F> {
         let this = self.project();
         let _entered = this.scope.enter();
         this.future.poll(cx)
-    }
-}
-
-/// The scope of a handler, which records the handler's end in its span and its steps.
-#[allow(missing_debug_implementations)]
-pub struct HandlerScope(pub(crate) Scope);
-
-impl HandlerScope {
-    #[inline]
-    pub fn around<F>(self, future: F) -> ScopedHandler<F> {
-        ScopedHandler {
-            future,
-            scope: self,
-        }
-    }
-
-    #[inline]
-    fn end(&mut self, failed: bool) {
-        if self.0.trace.0.is_some() {
-            self.record_end(failed);
-        }
-    }
-
-    fn record_end(&mut self, failed: bool) {
-        let cause = std::mem::take(&mut self.0.trace).into_cause();
-        let failed = failed || cause.failed;
-        for step in &cause.steps {
-            step.end(failed);
-        }
-        if failed && let Some(span) = &cause.span {
-            span.record_failure();
-        }
-    }
-}
-
-impl Drop for HandlerScope {
-    /// Records a failure if the handler has not returned: it panicked, or the actor was killed.
-    #[inline]
-    fn drop(&mut self) {
-        self.end(true);
-    }
-}
-
-pin_project! {
-    /// The future of a handler in its scope.
-    pub struct ScopedHandler<F> {
-        #[pin]
-        future: F,
-        scope: HandlerScope,
-    }
-}
-
-impl<F: Future<Output = Result<(), Failure>>> Future for ScopedHandler<F> {
-    type Output = F::Output;
-
-    #[inline]
-    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
-        let this = self.project();
-        let result = {
-            let _entered = this.scope.0.enter();
-            ready!(this.future.poll(cx))
-        };
-        this.scope.end(result.is_err());
-        Poll::Ready(result)
     }
 }

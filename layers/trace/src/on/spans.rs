@@ -1,18 +1,18 @@
-//! All calls of the crate `tracing`. A subscriber is the user's code, so its panics are caught.
+//! The spans of `tracing`. A subscriber is the user's code, so its panics are caught.
 //!
 //! The id of a span has a meaning only for the subscriber that made it, and a sender may have
 //! another subscriber than the worker thread (`with_default`). The registry of `tracing-subscriber`
 //! closes parents through the default of the thread. So a span's subscriber is made the default
 //! while the span is entered or dropped, and while its children are made.
 
+use std::fmt::Display;
+
 use tracing::dispatcher::{self, DefaultGuard};
 use tracing::field::Empty;
 use tracing::level_filters::{LevelFilter, STATIC_MAX_LEVEL};
 use tracing::subscriber::NoSubscriber;
 use tracing::{Dispatch, Id, Level, Span, span};
-
-use crate::id::ActorLabel;
-use crate::util::catch_panic::catch;
+use zctor_executor::util::catch_panic::catch;
 
 const TARGET: &str = "zctor";
 const LEVEL: Level = Level::INFO;
@@ -39,7 +39,8 @@ pub(crate) enum Source {
 
 /// The fields of a handler's span.
 pub(crate) struct Fields<'a> {
-    pub(crate) actor: &'a ActorLabel,
+    pub(crate) actor: &'a dyn Display,
+    pub(crate) protocol: &'static str,
     pub(crate) variant: &'static str,
     pub(crate) batch: Option<usize>,
 }
@@ -59,7 +60,7 @@ impl OwnedSpan {
         parent: Option<&OwnedSpan>,
         links: &[OwnedSpan],
     ) -> Option<OwnedSpan> {
-        let (protocol, variant) = (fields.actor.protocol(), fields.variant);
+        let (protocol, variant) = (fields.protocol, fields.variant);
         make(parent.or(links.first()), links, &|| {
             span!(
                 target: TARGET,
@@ -78,7 +79,7 @@ impl OwnedSpan {
 
     /// Makes a root span with a link to this one, for the messages of `source` to link to. A direct
     /// link would keep this span and its ancestors open, and unexported, while the source lives.
-    pub(crate) fn of_source(&self, source: Source, actor: &ActorLabel) -> Option<OwnedSpan> {
+    pub(crate) fn of_source(&self, source: Source, actor: &dyn Display) -> Option<OwnedSpan> {
         make(Some(self), std::slice::from_ref(self), &|| match source {
             Source::Timer => span!(target: TARGET, parent: None, LEVEL, "timer", %actor),
             Source::Stream => span!(target: TARGET, parent: None, LEVEL, "stream", %actor),
