@@ -369,6 +369,9 @@ pub mod prelude {
     #[doc(hidden)]
     pub use zctor_runtime::habits::*;
 
+    #[cfg(feature = "extend")]
+    #[doc(no_inline)]
+    pub use crate::extend::Services as _;
     #[cfg(feature = "flow-control")]
     #[doc(no_inline)]
     pub use crate::flow_control::{HandleGuards as _, SystemGuards as _};

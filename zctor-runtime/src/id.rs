@@ -24,7 +24,6 @@ pub struct ActorId(u64);
 
 impl ActorId {
     /// The number of no actor.
-    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     #[doc(hidden)]
     pub const NONE: ActorId = ActorId(0);
 
@@ -113,7 +112,6 @@ impl ActorLabel {
         ActorLabel { protocol, id, name }
     }
 
-    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     pub(crate) fn keyed(
         protocol: &'static str,
         id: ActorId,

@@ -15,10 +15,10 @@ pub use crate::actor::spawning::launch::{end_refused, spawn, spawn_with, start};
 pub use crate::actor::spawning::spawn_error::POOL_SIZES;
 pub use crate::actor::spawning::state_source::{is_cancelled, opening};
 pub use crate::actor::{message_loop, task};
-pub use crate::cell::deliver::lane_of;
+pub use crate::cell::deliver::{Retries, lane_of};
 pub use crate::cell::flags::{
-    ABANDONED, ENDING, FAILED, FAILED_EARLY, HURRIED, KILLED, KILLED_BELOW, PAUSED, SHUTDOWN,
-    SUSPENDED,
+    ABANDONED, ENDING, FAILED, FAILED_EARLY, FINAL, HOSTED, HURRIED, KILLED, KILLED_BELOW, PAUSED,
+    SHUTDOWN, SUSPENDED,
 };
 pub use crate::cell::holder::Holder;
 pub use crate::cell::monitored::watchers::{Monitor, Scope, WatchId, Watcher};
@@ -26,8 +26,11 @@ pub use crate::cell::observed::inspection::StateResult;
 pub use crate::cell::observed::traces::{Follower, put_trace, take_trace};
 pub use crate::cell::options::guards::Guards;
 pub use crate::cell::options::traffic::Waiting;
-pub use crate::cell::remote::route::Proxy;
 pub use crate::cell::restarter::Restarter;
+pub use crate::cell::route::on_demand::{ASKED, AWAKE, IDLE, OnDemand, Porch};
+pub use crate::cell::route::relayed::Relayed;
+pub use crate::cell::route::remote::{Commands, Outstanding, Remote};
+pub use crate::cell::route::{EntryValues, Role};
 pub use crate::cell::supervised::family::{Children, Parent};
 pub use crate::cell::{Cell, Core};
 pub use crate::children::arguments::Arguments;
@@ -52,6 +55,9 @@ pub use crate::lifecycle::event_log::{EventLog, ReaderId};
 pub use crate::lifecycle::made;
 pub use crate::lifecycle::signals::Signal;
 pub use crate::lifecycle::state::{LoopEnd, MessageLoop, Stage};
+pub use crate::mailbox::Lane;
+pub use crate::mailbox::conflate::Put;
+pub use crate::mailbox::queue::MailQueue;
 pub use crate::mailbox::receiver::{Inbox, Next};
 pub use crate::mailbox::refused::Refused;
 pub use crate::mailbox::state::MOST;
@@ -72,10 +78,13 @@ pub use crate::protocol::any_reply::{
     AnswerSlot, AnyAnswer, AnyPort, FailedForward, PortMaker, PortSlot, PortTaker, Received,
     WithoutCaller,
 };
+pub use crate::protocol::exit_report::foreign_label;
 pub use crate::protocol::tap::Tap;
 pub use crate::protocol::terms::Terms;
 pub use crate::protocol::variant::{Variant, used_options};
-pub use crate::protocol::{Attachment, Fault, Locked, caller_waits, declared_errors, with_kind};
+pub use crate::protocol::{
+    Attachment, Fault, Locked, caller_waits, declared_errors, is_unawaited, is_withdrawn, with_kind,
+};
 pub use crate::request::Request;
 pub use crate::system::builder::Clock;
 pub use crate::system::extensions::Extension;
@@ -86,20 +95,9 @@ pub use crate::system::shutdown::turns::skip_order;
 pub use crate::system::shutdown::{shut_down, shut_down_even_if_dropped, turns};
 pub use crate::system::simulator::{Parcel, Replicated, Shown, Simulator};
 pub use crate::system::{DEFAULT_LIMIT, Sealed};
+pub use crate::tasks::ask_depth;
 pub use crate::tasks::background::spawn_background;
 pub use crate::util::in_full::in_full;
 pub use crate::util::nanos::duration_from_nanos;
 pub use crate::util::shrink;
 pub use crate::util::wait_queue::{Ticket, WaitQueue};
-
-#[cfg(feature = "extend")]
-pub use crate::{
-    cell::on_demand::demand::{ASKED, AWAKE, AnyActivator, Demand, IDLE, Parked},
-    cell::remote::credit_window::{CreditWindow, overshoot_limit},
-    cell::remote::feed::News,
-    cell::remote::hosted::{Hosted, Relay},
-    cell::remote::role::{EntryValues, Role},
-    cell::remote::route::AnyRoute,
-    protocol::exit_report::foreign_label,
-    tasks::ask_depth,
-};

@@ -11,12 +11,17 @@ use std::time::Duration;
 use zctor_executor::deadline::Deadline;
 use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{
-    ASKED, AWAKE, AnyActivator, AnyActor, Batched, Behavior, Cell, Core, Counters, Holder,
-    HookFuture, IDLE, KeySet, LoopEnd, MessageLoop, Parked, Plain, Refused, ask_depth, boxed,
+    ASKED, AWAKE, AnyActor, Batched, Behavior, Cell, Core, Counters, Holder, HookFuture, IDLE,
+    KeySet, LoopEnd, MessageLoop, OnDemand as _, Plain, Porch, Refused, Retries, ask_depth, boxed,
     is_cancelled, task,
 };
 use zctor_runtime::{Context, Exit, ExitReason, HandledBy, Place, Protocol};
 
+use crate::cells::deliver_parked::ParkedMail;
+use crate::cells::demand::AnyActivator;
+use crate::cells::demand::Demand;
+use crate::cells::demand::Parked;
+use crate::cells::unstarted::UnstartedMail;
 use crate::handler::{Custom, Handler};
 use crate::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
 
@@ -69,12 +74,6 @@ impl<A: Activator> AnyActivator for Erased<A> {
         Box::pin(activation(typed::<A>(actor)))
     }
 
-    fn deliver(&self, cell: &dyn Any, slot: &mut dyn Any) -> Result<(), Refused> {
-        let cell: &Cell<A::Protocol> = cell.downcast_ref().expect(ONE_PROTOCOL);
-        let demand = cell.demand().ok_or(Refused::Closed)?;
-        cell.deliver_on_demand(demand, slot.downcast_mut().expect(ONE_PROTOCOL))
-    }
-
     fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_worked: bool) {
         let actor = typed::<A>(actor);
         catch_panic::catch(|| A::deactivated(&actor, reason));
@@ -105,12 +104,51 @@ impl<A: Activator> AnyActivator for Erased<A> {
             kept_for,
         };
         catch_panic::catch(|| self.0.release(&mut unused));
-        match core.demand() {
+        match Demand::of(core) {
             Some(demand) if unused.has_ended => demand.finish_unused(core),
             Some(demand) if !unused.kept_for.is_zero() => keep(demand.actor(), unused.kept_for),
             _ => {}
         }
     }
+}
+
+impl<A: Activator> Porch for Erased<A> {
+    fn deliver(&self, cell: &dyn Any, slot: &mut dyn Any) -> Result<(), Refused> {
+        let (cell, demand) = typed_cell::<A::Protocol>(cell);
+        cell.deliver_on_demand(demand, slot.downcast_mut().expect(ONE_PROTOCOL))
+    }
+
+    fn reserve(
+        &self,
+        cell: &dyn Any,
+        slots: Option<usize>,
+        retries: &mut Retries,
+    ) -> Result<bool, Refused> {
+        let (cell, demand) = typed_cell::<A::Protocol>(cell);
+        cell.reserve_parked(demand, slots, retries)
+    }
+
+    fn fill(&self, cell: &dyn Any, made: &mut dyn Any) {
+        let (cell, demand) = typed_cell::<A::Protocol>(cell);
+        let (key, envelope) = made
+            .downcast_mut()
+            .and_then(Option::take)
+            .expect(ONE_PROTOCOL);
+        cell.fill_parked(demand, key, envelope);
+    }
+
+    fn unreserve(&self, cell: &dyn Any) {
+        let (cell, demand) = typed_cell::<A::Protocol>(cell);
+        drop(cell.unreserve_parked(demand));
+    }
+}
+
+fn typed_cell<P: Protocol>(cell: &dyn Any) -> (&Cell<P>, &Demand) {
+    let cell: &Cell<P> = cell.downcast_ref().expect(ONE_PROTOCOL);
+    (
+        cell,
+        Demand::of(cell).expect("a porch belongs to such a cell"),
+    )
 }
 
 /// Holds an inactive actor for a time. The drop of the holder then releases it again.
@@ -131,8 +169,8 @@ fn keep(actor: Arc<dyn AnyActor>, time: Duration) {
 
 /// Awaits the state, and then runs its message loop.
 async fn activation<A: Activator>(actor: OnDemand<A>) -> LoopEnd {
-    let cell = &actor.cell;
-    let own_depth = || actor.depth().saturating_add(1);
+    let (cell, demand) = (&actor.cell, actor.demand());
+    let own_depth = || demand.depth.load(Relaxed).saturating_add(1);
     let mut messages = {
         // In a box of its own, whose memory is free when there is a state.
         let mut making = Box::pin(A::activate(actor.clone()));

@@ -6,6 +6,7 @@ use zctor_runtime::internals::{DirectCall, Effects, Own, Role};
 use zctor_runtime::{Context, Protocol};
 
 use crate::activation::Erased;
+use crate::cells::demand::Demand;
 
 /// Returns the data of a handler's actor, if it has the type `T`. For an
 /// [`OnDemand`](crate::OnDemand) actor, this is its activator.
@@ -13,7 +14,7 @@ use crate::activation::Erased;
 /// An extension trait for [`Context`] uses it to offer methods such as `ctx.key()`.
 #[must_use]
 pub fn data<T: Any, P: Protocol>(ctx: &Context<P>) -> Option<&T> {
-    let data: &dyn Any = &*ctx.cell().demand()?.activator;
+    let data: &dyn Any = &*Demand::of(ctx.cell())?.activator;
     data.downcast_ref().map(|Erased(data)| data)
 }
 

@@ -96,14 +96,14 @@
 //!
 //! A *service* is the machinery that your actors need, such as a connection or a database.
 //!
-//! - Spawn its tasks with [`System::for_services`](zctor_runtime::System::for_services), so that they never
+//! - Spawn its tasks with [`System::for_services`](Services::for_services), so that they never
 //!   wait behind busy actors.
 //! - Keep a [`ShutdownHook`], so that the shutdown lets it finish after the actors have stopped. A
 //!   task awaits the hook's `due()`, finishes its work, and drops the hook. If the work fails,
 //!   report it, because the result of the shutdown does not show it.
 //! - Return a [`Pending`] from its calls, so that users can await them, block on them, and set a
 //!   timeout, as with an ask.
-//! - Write its warnings with [`System::report`](zctor_runtime::System::report).
+//! - Write its warnings with [`System::report`](Services::report).
 //! - Call users' code through [`guard`], so that a panic does not end the service.
 //!
 //! The module [`remote`] has the parts that only a transport between nodes needs.
@@ -122,6 +122,7 @@ pub use crate::replies::{
     settle, timeout_error, waits_for,
 };
 pub use crate::service::spawn_service;
+pub use crate::system_services::{ReservedName, Services};
 #[doc(inline)]
 pub use crate::{guard, remote};
 pub use zctor_runtime::internals::Attachment;
@@ -132,7 +133,6 @@ pub use zctor_runtime::internals::DirectCall;
 pub use zctor_runtime::internals::LogEntry;
 #[doc(hidden)]
 pub use zctor_runtime::internals::NO_HANDLER;
-pub use zctor_runtime::internals::ReservedName;
 pub use zctor_runtime::internals::RouteError;
 pub use zctor_runtime::internals::Unanswered;
 pub use zctor_runtime::internals::{Caller, Command};

@@ -5,12 +5,13 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![warn(missing_docs, missing_debug_implementations, unreachable_pub)]
 
-// Begin with `proxy.rs`, and with the runtime's `cell/remote/route.rs` for the senders' side.
+// Begin with `proxy.rs`, and with `cells/` for the senders' side.
 
 pub mod extend;
 
 mod activation;
 mod applier;
+mod cells;
 mod context;
 mod envelope;
 pub mod guard;
@@ -21,6 +22,7 @@ mod proxy;
 pub mod remote;
 mod replies;
 mod service;
+mod system_services;
 
 #[allow(unused_imports, reason = "links in the documentation use these names")]
 use crate::extend::*;

@@ -9,10 +9,14 @@ use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::task::Waker;
 use std::time::Duration;
 
-use zctor_runtime::internals::{ASKED, Cell, Core, Demand, IDLE, KeySet, LoopEnd, MessageLoop};
+use zctor_runtime::internals::{
+    ASKED, Cell, Core, IDLE, KeySet, LoopEnd, MessageLoop, OnDemand as _,
+};
 use zctor_runtime::{ActorId, ActorLabel, ExitReason, Failure, Handle, Protocol, System};
 
 use crate::activation::Erased;
+use crate::cells::demand::Demand;
+use crate::cells::unstarted::UnstartedMail;
 
 /// The policy of one [`OnDemand`] actor: how it gets its state, and when it stops.
 ///
@@ -165,7 +169,8 @@ impl<A: Activator> OnDemand<A> {
                 "a supervisor cannot be started on demand"
             );
         }
-        let cell = Cell::on_demand(Arc::clone(system.inner()), Box::new(Erased(activator)));
+        let demand = |actor| Box::new(Demand::new(actor, Box::new(Erased(activator)))) as _;
+        let cell = Cell::inactive(Arc::clone(system.inner()), demand);
         (OnDemand::of(Arc::clone(&cell)), Handle::first(cell))
     }
 
@@ -176,7 +181,7 @@ impl<A: Activator> OnDemand<A> {
 
     #[inline]
     pub(crate) fn demand(&self) -> &Demand {
-        self.cell.demand().expect("`new` has made the cell")
+        Demand::of(&self.cell).expect("`new` has made the cell")
     }
 
     /// Returns the activator that [`new`](OnDemand::new) was given.
@@ -340,7 +345,7 @@ impl Unused<'_> {
     /// It also returns false while a rate limit of the actor is not refilled, or a circuit breaker has recent
     /// failures, because a new actor would have new guards. [`Activator::release`] is called again after that.
     pub fn end(&mut self) -> bool {
-        let demand = self.core.demand();
+        let demand = Demand::of(self.core);
         let executor = self.core.executor();
         let is_unused =
             || !self.core.has_holders() && demand.is_some_and(|demand| !demand.is_active());

@@ -10,6 +10,8 @@ use std::time::Duration;
 use zctor_executor::budget::Unit;
 use zctor_runtime::{System, WaitInHandler, wait};
 
+use crate::system_services::Services;
+
 /// The future of a call on a service, such as a cluster or a replica. It does nothing until you
 /// await it or call [`wait`](Pending::wait).
 ///

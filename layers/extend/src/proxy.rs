@@ -6,11 +6,12 @@ use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::task::{Wake, Waker};
 
-use zctor_runtime::internals::{
-    AnyRoute, Caller, Cell, Command, CreditWindow, Proxy, Role, RouteError,
-};
+use zctor_runtime::internals::{Caller, Cell, Command, Commands, Role, RouteError};
 use zctor_runtime::{Handle, Mailbox, Overflow, Protocol, System};
 
+use crate::cells::credit_window::CreditWindow;
+use crate::cells::proxy::AnyRoute;
+use crate::cells::proxy::Proxy;
 use crate::envelope::Envelope;
 use crate::remote::actor::WeakActor;
 use crate::remote::kept::Kept;
@@ -105,13 +106,19 @@ pub fn waiting_proxy<P: Protocol, R: Route<P>>(
     cell.set_waker(Waker::from(Arc::new(Released(Arc::clone(&route)))));
     // The cell is new, so it has no name yet.
     let _ = cell.rare().name.set(name.into());
-    cell.set_role(Role::Proxy(Proxy::new(route, window)));
+    cell.set_role(Role::Proxy(Box::new(Proxy::new(route, window))));
     cell.stage.set_started();
     Handle::first(cell)
 }
 
 /// Gives a typed route the messages of senders whose code is not generic.
 struct Adapter<P, R>(R, PhantomData<fn(P)>);
+
+impl<P: Protocol, R: Route<P>> Commands for Adapter<P, R> {
+    fn command(&self, command: Command<'_>) {
+        self.0.command(command);
+    }
+}
 
 impl<P: Protocol, R: Route<P>> AnyRoute for Adapter<P, R> {
     fn has_room(&self, waker: Option<&Waker>) -> Result<bool, RouteError> {
@@ -133,10 +140,6 @@ impl<P: Protocol, R: Route<P>> AnyRoute for Adapter<P, R> {
             .expect("a relay and its target have one protocol");
         *kept = send_from::<P, _>(slot, |envelope| self.0.send_kept(envelope, caller))?;
         Ok(())
-    }
-
-    fn command(&self, command: Command<'_>) {
-        self.0.command(command);
     }
 
     fn key(&self) -> Option<String> {

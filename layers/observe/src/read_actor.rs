@@ -96,7 +96,6 @@ pub(crate) fn is_idle(actor: &Arc<dyn AnyActor>) -> bool {
     if has_work || breaker_states(core).iter().any(is_open) {
         return false;
     }
-    #[cfg(feature = "extend")]
     if core.rest.load(std::sync::atomic::Ordering::Relaxed) == zctor_runtime::internals::IDLE {
         return !core.is_halted();
     }

@@ -50,11 +50,9 @@ pub struct Handled<P: Protocol> {
     pub(crate) sent: Vec<P>,
     pub(crate) timers: Vec<SetTimer<P>>,
     pub(crate) stopping: bool,
-    #[cfg(feature = "extend")]
     pub(crate) call: std::sync::Arc<zctor_runtime::internals::DirectCall>,
 }
 
-#[cfg(feature = "extend")]
 #[doc(hidden)]
 impl<P: Protocol> AsRef<zctor_runtime::internals::DirectCall> for Handled<P> {
     fn as_ref(&self) -> &zctor_runtime::internals::DirectCall {

@@ -13,7 +13,6 @@ use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{
     AnswerSlot, AnyTimerName, Cell, DEFAULT_LIMIT, Inbox, Next, SystemInner, dispatch,
 };
-#[cfg(feature = "extend")]
 use zctor_runtime::internals::{DirectCall, Role};
 use zctor_runtime::{Context, ExitReason, Handle, HandledBy, Kind, Protocol, Thread};
 
@@ -29,27 +28,22 @@ pub(crate) struct HandlerHarness<P: Protocol> {
     handle: Handle<P>,
     /// When the last handler was called.
     called: Instant,
-    #[cfg(feature = "extend")]
     call: Arc<DirectCall>,
 }
 
 impl<P: Protocol> HandlerHarness<P> {
-    #[cfg_attr(not(feature = "extend"), expect(unused_variables))]
     pub(crate) fn new(given: Vec<Arc<dyn Any + Send + Sync>>) -> HandlerHarness<P> {
         // With seed 0, so that handlers draw the same random numbers each time.
         let executor = SimExecutor::new(Setup::default());
         let system = SystemInner::new("test", Arc::clone(&executor) as _, DEFAULT_LIMIT, true);
         let system = Arc::new(system);
         let cell = Cell::<P>::new(system, None, P::MAILBOX);
-        #[cfg(feature = "extend")]
         let call = Arc::new(DirectCall {
             given,
             ..DirectCall::default()
         });
-        #[cfg(feature = "extend")]
         cell.set_role(Role::Called(Arc::clone(&call)));
         HandlerHarness {
-            #[cfg(feature = "extend")]
             call,
             called: executor.now(),
             executor,
@@ -101,7 +95,6 @@ impl<P: Protocol> HandlerHarness<P> {
             sent,
             timers: Vec::new(),
             stopping,
-            #[cfg(feature = "extend")]
             call: Arc::clone(&self.call),
         }
     }

@@ -11,8 +11,7 @@ use crate::actor::events::own_messages::Ready;
 use crate::actor::kinds::durable::not_durable;
 use crate::actor::kinds::replicated::not_replicated;
 use crate::cell::Cell;
-#[cfg(feature = "extend")]
-use crate::cell::remote::role::EntryValues;
+use crate::cell::route::EntryValues;
 use crate::exit::ShutdownReason;
 use crate::failure::Failure;
 use crate::id::{ActorId, ActorLabel};
@@ -66,7 +65,6 @@ pub struct Context<P: Protocol> {
 pub struct Own<P: Protocol> {
     events: Option<Box<dyn AnyLocalEvents<P>>>,
     /// Not a part of the events, whose code would then be compiled for each durable enum.
-    #[cfg(feature = "extend")]
     pub effects: Option<Box<dyn crate::actor::kinds::effects::Effects<P>>>,
 }
 
@@ -81,7 +79,6 @@ impl<P: Protocol> Context<P> {
         &self.cell
     }
 
-    #[cfg(feature = "extend")]
     #[doc(hidden)]
     pub fn effects(&mut self) -> Option<&mut dyn crate::actor::kinds::effects::Effects<P>> {
         Some(&mut **inside(self.own.as_mut()?).effects.as_mut()?)
@@ -145,14 +142,12 @@ impl<P: Protocol> Context<P> {
     /// actor's timer it is never before that timer's time.
     #[must_use]
     pub fn time(&self) -> SystemTime {
-        #[cfg(feature = "extend")]
         if const { P::ZCTOR_REPLICATED }
             && let Some(entry) = EntryValues::of(&self.cell)
         {
             return entry.time();
         }
         let now = self.cell.system.executor.time();
-        #[cfg(feature = "extend")]
         if const { P::ZCTOR_DURABLE }
             && let Some(own) = &self.own
             && let Some(effects) = &crate::util::lock::lock(own).effects
@@ -166,7 +161,6 @@ impl<P: Protocol> Context<P> {
     /// derives from the log entry, so all replicas draw the same numbers.
     #[must_use]
     pub fn random(&self) -> u64 {
-        #[cfg(feature = "extend")]
         if const { P::ZCTOR_REPLICATED }
             && let Some(entry) = EntryValues::of(&self.cell)
         {
@@ -319,7 +313,6 @@ impl<P: Protocol> Context<P> {
     /// ```
     pub fn send(&mut self, message: P) -> Result<(), TellError<P>> {
         not_replicated!("send", effect);
-        #[cfg(feature = "extend")]
         if let Some(effects) = self.effects() {
             effects.send(message);
             return Ok(());
@@ -363,7 +356,6 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Returns whether the actor has a pipe, a stream, or a message to itself.
-    #[cfg(feature = "extend")]
     #[doc(hidden)]
     pub fn has_own_work(&mut self) -> bool {
         self.parts_if_any()
@@ -415,7 +407,6 @@ impl<P: Protocol> Own<P> {
     pub fn open(slot: &mut Option<Box<Mutex<Own<P>>>>) -> &mut Own<P> {
         let empty = || Own {
             events: None,
-            #[cfg(feature = "extend")]
             effects: None,
         };
         inside(slot.get_or_insert_with(|| Box::new(Mutex::new(empty()))))
@@ -429,7 +420,6 @@ impl<P: Protocol> Drop for Context<P> {
             if let Some(events) = own.events {
                 events.close(&self.cell);
             }
-            #[cfg(feature = "extend")]
             crate::util::catch_panic::dispose(own.effects);
         }
         #[cfg(feature = "arena")]

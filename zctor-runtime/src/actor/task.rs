@@ -316,8 +316,7 @@ fn poll_flagged(
     tracker::set_leaving(core.is_suspended());
     let polled = poll_message_loop(actor, core, incarnation, cx);
     tracker::set_leaving(false);
-    #[cfg(feature = "extend")]
-    if let Some(hosted) = core.hosted().filter(|_| polled.is_pending()) {
+    if let Some(hosted) = core.relayed().filter(|_| polled.is_pending()) {
         hosted.announce_news();
     }
     polled

@@ -180,12 +180,10 @@ impl dyn AnyActor + '_ {
         if core.supervised_by().is_some_and(|it| it.is_supervised()) {
             return;
         }
-        #[cfg(feature = "extend")]
-        if let Some(demand) = core.demand() {
+        if let Some(demand) = core.on_demand() {
             demand.shut_down(core);
         }
-        #[cfg(feature = "extend")]
-        if let Some(hosted) = core.hosted() {
+        if let Some(hosted) = core.relayed() {
             return hosted.shut_down(core);
         }
         core.set_flags(SHUTDOWN);

@@ -2,6 +2,7 @@
 
 use std::any::{Any, TypeId};
 use std::mem::ManuallyDrop;
+use std::num::NonZeroU64;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU64, AtomicUsize};
@@ -15,8 +16,8 @@ use crate::cell::monitored::watchers::Watchers;
 use crate::cell::observed::inspection::Inspection;
 use crate::cell::options::batches::AnyBatches;
 use crate::cell::options::traffic::Traffic;
-#[cfg(feature = "extend")]
-use crate::cell::remote::role::Role;
+use crate::cell::route::Role;
+use crate::cell::route::on_demand::OnDemand;
 use crate::cell::supervised::family::{Children, Parent};
 use crate::children::spawned::SpawnedChildren;
 use crate::deadlock::Waits;
@@ -60,7 +61,7 @@ pub struct Core {
     /// the system enforces, frees them.
     holders: AtomicUsize,
     /// The actor in whose handler, hook or future this one was spawned.
-    pub(super) spawner: Option<ActorId>,
+    spawner: Option<NonZeroU64>,
     /// The time of the spawn, in nanoseconds since the start of the system.
     pub(crate) spawned: u64,
     pub stage: Stage,
@@ -71,6 +72,8 @@ pub struct Core {
     /// The actor rests in a handler that waits for other actors. Used by its task alone.
     waits: AtomicBool,
     pub overflow: Overflow,
+    /// Tells if an on-demand actor is idle: see `route/on_demand.rs`.
+    pub rest: AtomicU8,
     /// See `current_activity.rs`.
     pub(crate) place: AtomicU16,
     /// The messages that the actor has taken from an unbounded mailbox, which still counts them.
@@ -83,16 +86,10 @@ pub struct Core {
     waker: OnceLock<Waker>,
     pub rare: ManuallyDrop<OnceLock<Box<Rare>>>,
     pub system: Arc<SystemInner>,
-    /// Set if the first message starts the actor. Not in `rare`, which would add a third to the
-    /// memory of such an actor.
-    #[cfg(feature = "extend")]
-    pub(crate) demand: Option<Box<crate::cell::on_demand::demand::Demand>>,
+    /// Not in `rare`, which would add a third to the memory of such an actor.
+    pub(super) on_demand: Option<Box<dyn OnDemand>>,
     /// Set in a system with metrics, and so in a simulation.
     pub meter: Option<Arc<dyn Meter>>,
-    /// Tells if an on-demand or hosted actor is idle. It is written for each message, so it is beside the
-    /// counter of the mailbox, whose cache line the actor has anyway.
-    #[cfg(feature = "extend")]
-    pub rest: AtomicU8,
 }
 
 /// State that most actors do not need, allocated at its first use.
@@ -122,7 +119,6 @@ pub struct Rare {
     /// A [`Latest`](crate::mailbox::conflate::Latest), whose type depends on the protocol.
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
     /// Set if the cell does not belong to a plain actor.
-    #[cfg(feature = "extend")]
     pub(crate) role: OnceLock<Box<Role>>,
     /// The memory that handlers have for the time of a message.
     #[cfg(feature = "arena")]
@@ -170,7 +166,7 @@ impl Core {
         });
         Core {
             id,
-            spawner: tracker::spawner_in(system.address()),
+            spawner: tracker::spawner_in(system.address()).and_then(|it| NonZeroU64::new(it.get())),
             meter,
             holders: AtomicUsize::new(1 + usize::from(name.is_some())),
             spawned: u64::try_from(spawned).unwrap_or(u64::MAX),
@@ -189,9 +185,7 @@ impl Core {
                     ..Rare::default()
                 }))
             })),
-            #[cfg(feature = "extend")]
-            demand: None,
-            #[cfg(feature = "extend")]
+            on_demand: None,
             rest: Default::default(),
             waker: OnceLock::new(),
             stage: Stage::default(),
@@ -212,6 +206,10 @@ impl Core {
         self.id
     }
 
+    pub(super) fn spawner(&self) -> Option<ActorId> {
+        self.spawner.map(|it| ActorId::new(it.get()))
+    }
+
     pub fn rare(&self) -> &Rare {
         self.rare.get_or_init(Box::default)
     }
@@ -225,12 +223,10 @@ impl Core {
     }
 
     pub fn label(&self) -> ActorLabel {
-        #[cfg(feature = "extend")]
-        if let Some(key) = self.demand().and_then(|demand| demand.key()) {
+        if let Some(key) = self.on_demand().and_then(|demand| demand.key()) {
             return ActorLabel::keyed(self.profile.name, self.id, None, key);
         }
-        #[cfg(feature = "extend")]
-        if let Some(key) = self.proxy().and_then(|proxy| proxy.route.key()) {
+        if let Some(key) = self.remote().and_then(|it| it.key()) {
             return ActorLabel::keyed(self.profile.name, self.id, self.name().cloned(), key.into());
         }
         let name = self.name().or_else(|| self.supervised_by()?.name());
@@ -244,7 +240,6 @@ impl Core {
     }
 
     /// Makes this the actor of a service. Called before it is registered.
-    #[cfg(feature = "extend")]
     pub fn set_service(&self) {
         self.rare().is_service.store(true, Relaxed);
     }
@@ -253,15 +248,6 @@ impl Core {
         self.rare
             .get()
             .is_some_and(|it| it.is_service.load(Relaxed))
-    }
-
-    /// Returns true if the first message starts the actor: see `on_demand/`.
-    #[inline]
-    pub fn is_on_demand(&self) -> bool {
-        #[cfg(feature = "extend")]
-        return self.demand().is_some();
-        #[cfg(not(feature = "extend"))]
-        false
     }
 
     /// Returns the slot that keeps the arena between two messages.
@@ -329,9 +315,8 @@ impl Core {
     /// Removes a holder. The last one wakes the actor, which ends.
     pub fn release(&self) {
         if self.holders.fetch_sub(1, AcqRel) == 1 {
-            #[cfg(feature = "extend")]
-            if let Some(demand) = self.demand() {
-                return demand.activator.release(self);
+            if let Some(demand) = self.on_demand() {
+                return demand.release(self);
             }
             self.wake();
         }

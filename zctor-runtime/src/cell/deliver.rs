@@ -8,7 +8,7 @@
 
 use crate::cell::Cell;
 use crate::cell::observed::traces::take_trace;
-use crate::cell::remote::route_calls::Mark;
+use crate::cell::route::calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::queue::MailQueue;
 use crate::mailbox::refused::Refused;
@@ -24,13 +24,13 @@ use crate::util::catch_panic;
 /// That sender may be suspended, or be this thread itself, in the user's code that makes a message.
 /// So a sender gives up at some time, and its own message is dropped.
 #[derive(Default)]
-pub(super) struct Retries(u32);
+pub struct Retries(u32);
 
 impl Retries {
     const MOST: u32 = 1_000;
 
     /// Lets the other sender run. Returns false after [`MOST`](Retries::MOST) retries.
-    pub(super) fn again(&mut self) -> bool {
+    pub fn again(&mut self) -> bool {
         self.0 += 1;
         if self.0 < Retries::MOST / 10 {
             std::hint::spin_loop();
@@ -40,7 +40,7 @@ impl Retries {
         self.are_left()
     }
 
-    pub(super) fn are_left(&self) -> bool {
+    pub fn are_left(&self) -> bool {
         self.0 < Retries::MOST
     }
 }
@@ -92,7 +92,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Shows the simulation, if there is one, that a queued message is dropped.
     #[inline]
-    pub(crate) fn observe_dropped(&self, envelope: &P::Envelope, fault: Fault) {
+    pub fn observe_dropped(&self, envelope: &P::Envelope, fault: Fault) {
         if let Some(tap) = self.tap() {
             tap.dropped(self, envelope, fault);
         }
@@ -100,7 +100,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Queues a message if there is room, and wakes the actor if it was idle.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(super) fn push(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
+    pub fn push(&self, envelope: P::Envelope) -> Result<(), (Refused, P::Envelope)> {
         let was_idle = if const { used_options(P::VARIANTS).latest }
             && let Some(key) = P::latest(&envelope)
         {
@@ -165,24 +165,29 @@ impl<P: Protocol> Cell<P> {
                 Err(refusal) => refusal,
             };
         }
-        #[cfg(feature = "extend")]
-        if let (Refused::Closed, Some(demand)) = (&refusal.0, self.demand()) {
+        if let (Refused::Closed, Some(demand)) = (&refusal.0, self.on_demand()) {
             let mut slot = Some(refusal.1);
-            return match (demand.activator.deliver(self, &mut slot), slot) {
+            return match (demand.porch().deliver(self, &mut slot), slot) {
                 (Err(refused), Some(envelope)) => Err((refused, envelope)),
                 _ => Ok(()),
             };
         }
-        #[cfg(feature = "extend")]
-        if self.lacks_credit() && lane_of::<P>(&refusal.1) == Lane::Ordinary {
+        if self.remote().is_some_and(|it| it.lacks_credit(self))
+            && lane_of::<P>(&refusal.1) == Lane::Ordinary
+        {
             refusal.0 = Refused::Full;
         }
         Err(refusal)
     }
 
+    /// Returns true if the mailbox is closed, and no message would open it.
+    pub fn refuses_mail(&self) -> bool {
+        self.mailbox.is_closed() && (!self.is_on_demand() || self.refuses_starts())
+    }
+
     /// Drops the oldest message of a full mailbox if that is the policy. Returns false if the
     /// sender is not to try again.
-    pub(super) fn make_room(&self, retries: &mut Retries) -> bool {
+    pub fn make_room(&self, retries: &mut Retries) -> bool {
         if !self.overflow.evicts() {
             return false;
         }

@@ -71,7 +71,6 @@ impl Core {
     }
 
     /// Adds the ends of a relay's messages to its `Stats`. They have happened at its target, whose metrics have them.
-    #[cfg(feature = "extend")]
     pub fn count_remote_ends(&self, handled: u64, failed: u64, skipped: u64, dropped: u64) {
         self.handled
             .store(self.handled.load(Relaxed) + handled, Relaxed);

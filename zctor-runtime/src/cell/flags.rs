@@ -28,9 +28,9 @@ pub const FAILED: u32 = 1 << 8;
 /// The incarnation ends after the current message, and leaves the mail to the next one.
 pub const SUSPENDED: u32 = 1 << 9;
 /// The supervisor has stopped the actor permanently.
-pub(crate) const FINAL: u32 = 1 << 10;
+pub const FINAL: u32 = 1 << 10;
 /// A relay passes messages to the actor, and is told of its progress: see `remote/hosted.rs`.
-pub(crate) const HOSTED: u32 = 1 << 11;
+pub const HOSTED: u32 = 1 << 11;
 /// The actor has no task yet. The thread that clears this flag starts one, or ends the actor.
 pub(crate) const RESERVED: u32 = 1 << 12;
 /// The children are killed with the actor, and theirs with them.

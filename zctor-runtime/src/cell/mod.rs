@@ -17,12 +17,10 @@ pub(crate) mod flags;
 pub(crate) mod holder;
 pub(crate) mod monitored;
 pub(crate) mod observed;
-#[cfg(feature = "extend")]
-pub(crate) mod on_demand;
 pub(crate) mod options;
-pub(crate) mod remote;
 mod reservation;
 pub(crate) mod restarter;
+pub(crate) mod route;
 mod shutdown;
 pub(crate) mod start;
 pub(crate) mod supervised;
@@ -31,10 +29,11 @@ pub(crate) mod work;
 
 use std::any::TypeId;
 use std::ops::Deref;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 pub use crate::cell::core::Core;
 use crate::cell::core::Profile;
+use crate::cell::route::on_demand::OnDemand;
 use crate::mailbox::Mailbox;
 use crate::protocol::{Protocol, QueueOf, Thread, declared_errors};
 use crate::system::inner::SystemInner;
@@ -130,10 +129,9 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Returns the cell of an inactive on-demand actor, with one holder.
-    #[cfg(feature = "extend")]
-    pub fn on_demand(
+    pub fn inactive(
         system: Arc<SystemInner>,
-        activator: Box<dyn on_demand::demand::AnyActivator>,
+        demand: impl FnOnce(Weak<dyn AnyActor>) -> Box<dyn OnDemand>,
     ) -> Arc<Cell<P>> {
         let dedicated = matches!(P::THREAD, Thread::Dedicated);
         if const { is_large::<P>() } {
@@ -141,12 +139,9 @@ impl<P: Protocol> Cell<P> {
             system.check_message_size(TypeId::of::<P>(), P::NAME, bytes, dedicated);
         }
         declared_errors::register::<P>();
-        let cell = Arc::new_cyclic(|cell: &std::sync::Weak<Cell<P>>| {
+        let cell = Arc::new_cyclic(|cell: &Weak<Cell<P>>| {
             let mut core = Core::new(system, None, Self::PROFILE, P::MAILBOX.overflow());
-            core.demand = Some(Box::new(on_demand::demand::Demand::new(
-                cell.clone(),
-                activator,
-            )));
+            core.on_demand = Some(demand(cell.clone()));
             let mailbox = Mailbox::new(P::MAILBOX.capacity());
             Cell { core, mailbox }
         });

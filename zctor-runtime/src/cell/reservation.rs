@@ -5,9 +5,8 @@
 
 use crate::cell::Cell;
 use crate::cell::deliver::Retries;
-#[cfg(feature = "extend")]
-use crate::cell::on_demand::demand::{Demand, Entry};
-use crate::cell::remote::route::Proxy;
+use crate::cell::route::on_demand::Porch;
+use crate::cell::route::remote::Remote;
 use crate::mailbox::Lane;
 use crate::mailbox::refused::Refused;
 use crate::meter::MessageEnd;
@@ -28,10 +27,9 @@ enum Slot<'a> {
     /// The mailbox counts the message.
     Mailbox,
     /// Among the messages for the next activation of an actor that is started on demand.
-    #[cfg(feature = "extend")]
-    Parked(&'a Demand),
+    Parked(&'a dyn Porch),
     /// In the queue to another node.
-    Remote(&'a Proxy),
+    Remote(&'a dyn Remote),
 }
 
 impl<P: Protocol> Cell<P> {
@@ -50,7 +48,6 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Queues a message in a full mailbox, unless that has `limit` messages.
-    #[cfg(feature = "extend")]
     pub fn deliver_up_to(
         &self,
         limit: usize,
@@ -77,20 +74,15 @@ impl<P: Protocol> Cell<P> {
                 }
                 Err(refused) => refused,
             };
-            #[cfg(feature = "extend")]
-            if let (Refused::Closed, Some(demand)) = (&refused, self.demand()) {
-                let Entry::Park(mut state) = demand.enter(self)? else {
-                    continue;
-                };
-                if state.is_draining && retries.are_left() {
-                    drop(state);
-                    retries.again();
-                    continue;
+            if let (Refused::Closed, Some(demand)) = (&refused, self.on_demand()) {
+                match demand.porch().reserve(self, slots, &mut retries)? {
+                    true => break (Slot::Parked(demand.porch()), false),
+                    false => continue,
                 }
-                self.reserve_parked(&mut state, slots)?;
-                break (Slot::Parked(demand), false);
             }
-            break (Slot::Remote(self.admit_remote(refused)?), false);
+            let remote = self.remote().ok_or(refused)?;
+            remote.admit_tell(self)?;
+            break (Slot::Remote(remote), false);
         };
         Ok(Some(Reservation {
             cell: self,
@@ -105,7 +97,7 @@ impl<P: Protocol> Reservation<'_, P> {
         let cell = self.cell;
         cell.count_flow(cell.stamp(&mut envelope));
         if let Some(Slot::Remote(proxy)) = self.slot {
-            return cell.send_admitted(proxy, P::kind(&envelope).name(), &mut Some(envelope));
+            return proxy.send_admitted(cell, P::kind(&envelope).name(), &mut Some(envelope));
         }
         let envelope = match cell.tap() {
             Some(tap) => tap.made(cell, envelope),
@@ -117,10 +109,9 @@ impl<P: Protocol> Reservation<'_, P> {
             true => P::latest(&envelope),
             false => None,
         };
-        #[cfg(feature = "extend")]
-        if let Some(Slot::Parked(demand)) = self.slot {
+        if let Some(Slot::Parked(porch)) = self.slot {
             self.slot = None;
-            return cell.fill_parked(demand, key, envelope);
+            return porch.fill(cell, &mut Some((key, envelope)));
         }
         match key {
             Some(key) if const { used_options(P::VARIANTS).latest } => {
@@ -136,8 +127,7 @@ impl<P: Protocol> Drop for Reservation<'_, P> {
     fn drop(&mut self) {
         match self.slot {
             Some(Slot::Mailbox) => self.cell.mailbox.withdraw(),
-            #[cfg(feature = "extend")]
-            Some(Slot::Parked(demand)) => drop(self.cell.unreserve_parked(demand)),
+            Some(Slot::Parked(porch)) => porch.unreserve(self.cell),
             Some(Slot::Remote(_)) | None => {}
         }
         if self.was_idle {

@@ -37,8 +37,7 @@ pub trait Restarter {
 impl Core {
     #[inline]
     pub(crate) fn restarter(&self) -> Option<&dyn Restarter> {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
+        if let Some(demand) = self.on_demand() {
             return Some(demand);
         }
         Some(self.supervised_by()?)

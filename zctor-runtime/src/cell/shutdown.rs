@@ -20,7 +20,7 @@ impl Core {
     pub(crate) fn parent(&self) -> Option<Arc<dyn AnyActor>> {
         match self.supervised_by() {
             Some(link) => link.supervisor().upgrade(),
-            None if self.has_flag(SPAWNED_CHILD) => self.system.registry.find(self.spawner?),
+            None if self.has_flag(SPAWNED_CHILD) => self.system.registry.find(self.spawner()?),
             None => None,
         }
     }
@@ -34,14 +34,13 @@ impl Core {
         self.is_root() && self.is_supervisor()
     }
 
-    pub(crate) fn is_durable_key(&self) -> bool {
+    pub fn is_durable_key(&self) -> bool {
         self.profile.is_durable && self.is_on_demand()
     }
 
     /// Returns false for an actor that has exited, and for a key without a state.
     pub(crate) fn is_running(&self) -> bool {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
+        if let Some(demand) = self.on_demand() {
             return demand.is_active();
         }
         !self.has_ended()
@@ -49,7 +48,6 @@ impl Core {
 
     /// Returns true if no message starts this on-demand actor any more.
     pub fn refuses_starts(&self) -> bool {
-        #[cfg(feature = "extend")]
         if self.key_set().is_some_and(|it| it.is_closed()) {
             return true;
         }
@@ -58,16 +56,14 @@ impl Core {
 
     /// Returns None for the target of a relay in this system, which that relay stops.
     pub(crate) fn as_member(&self) -> Option<Member<TypeId>> {
-        #[cfg_attr(not(feature = "extend"), expect(unused_mut))]
         let mut origin = (
             Birth {
                 actors: self.id.get(),
                 key_sets: 0,
             },
-            self.spawner,
+            self.spawner(),
         );
-        #[cfg(feature = "extend")]
-        if self.hosted().is_some_and(|it| it.is_in_same_system()) {
+        if self.relayed().is_some_and(|it| it.is_in_same_system()) {
             return None;
         } else if let Some(keys) = self.key_set() {
             origin = (keys.birth, keys.spawner);
@@ -183,7 +179,7 @@ impl Core {
     }
 
     #[cold]
-    pub(crate) fn note_dropped_tell(&self, name: &'static str) {
+    pub fn note_dropped_tell(&self, name: &'static str) {
         self.note_dropped(1, || Loss::Tell(self.label(), name));
     }
 
@@ -195,8 +191,7 @@ impl Core {
     }
 
     /// Notes the reason why a key drops its tells, unless [`note_crash`](Core::note_crash) has.
-    #[cfg(feature = "extend")]
-    pub(crate) fn note_failed_start(&self, reason: &ExitReason) {
+    pub fn note_failed_start(&self, reason: &ExitReason) {
         if let ExitReason::Crashed(crash) = reason
             && is_failed_start(crash)
         {
@@ -235,7 +230,6 @@ fn is_failed_start(crash: &Crash) -> bool {
 }
 
 impl dyn AnyActor + '_ {
-    #[cfg(feature = "extend")]
     pub fn is_closed_by_shutdown(&self) -> bool {
         self.has_flag(SHUTDOWN) && self.mailbox_state().is_closed()
     }

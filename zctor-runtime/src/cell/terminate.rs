@@ -86,7 +86,7 @@ impl Core {
 
     /// Ends the actor: frees its id and name, ends its own thread, records the end, and tells those
     /// that wait for it.
-    pub(crate) fn finish(&self, reason: ExitReason) {
+    pub fn finish(&self, reason: ExitReason) {
         self.measure(Meter::ended);
         self.note_exit(&reason);
         if let Some(children) = self.supervised() {
@@ -103,8 +103,7 @@ impl Core {
         if let Some(link) = self.supervised_by() {
             link.report_end(&reason, !self.is_final());
         }
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
+        if let Some(demand) = self.on_demand() {
             demand.end(self, &reason);
         }
         self.stage.set_ended(reason);

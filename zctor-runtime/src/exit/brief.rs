@@ -13,7 +13,6 @@ use crate::util::in_full::is_in_full;
 ///
 /// Each `Place` that runs the user's code begins with "in", and has no colon. A long text has lost its middle, and
 /// perhaps those words with it, so its end is considered the message too.
-#[cfg_attr(not(feature = "extend"), allow(unreachable_pub))]
 #[doc(hidden)]
 #[must_use]
 pub fn split_at_crash(text: &str) -> (&str, Option<&str>) {

@@ -71,7 +71,6 @@ pub enum ExitReason {
 pub struct Departure(Arc<(String, String)>);
 
 impl Departure {
-    #[cfg(feature = "extend")]
     #[doc(hidden)]
     pub fn new(node: String, reason: String) -> Departure {
         Departure(Arc::new((node, reason)))

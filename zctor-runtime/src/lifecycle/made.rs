@@ -7,7 +7,7 @@ use crate::child_name::ChildName;
 use crate::exit::{ExitReason, ShutdownReason};
 use crate::gate::refusals::CircuitChange;
 use crate::id::ActorLabel;
-use crate::lifecycle::event::EventKind;
+use crate::lifecycle::event::{DropReason, EventKind};
 
 pub fn child_started(child: ChildName, actor: ActorLabel) -> EventKind {
     EventKind::ChildStarted { child, actor }
@@ -35,6 +35,14 @@ pub fn unsubscribed(topic: Option<Arc<str>>, carries: &'static str) -> EventKind
 
 pub fn circuit(message: &'static str, change: CircuitChange) -> EventKind {
     EventKind::Circuit { message, change }
+}
+
+pub fn dropped(message: &'static str, reason: DropReason, count: u64) -> EventKind {
+    EventKind::Dropped {
+        message,
+        reason,
+        count,
+    }
 }
 
 pub fn gave_up(

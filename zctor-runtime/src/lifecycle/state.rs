@@ -21,7 +21,6 @@ pub enum LoopEnd {
     Shutdown(Box<ShutdownReason>),
     Failed(Box<(Place, Failure)>),
     /// The actor of another node that this one relays to has ended.
-    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     Remote(Box<ExitReason>),
 }
 
@@ -61,14 +60,12 @@ impl Stage {
     }
 
     /// Called when an activation of an on-demand actor has ended.
-    #[cfg(feature = "extend")]
-    pub(crate) fn reset_started(&self) {
+    pub fn reset_started(&self) {
         lock(&self.0).started = false;
     }
 
     /// Wakes the watchers after a change that [`poll_until`](Stage::poll_until) may look for.
-    #[cfg(feature = "extend")]
-    pub(crate) fn notify(&self) {
+    pub fn notify(&self) {
         self.change(|_| {});
     }
 
@@ -101,7 +98,7 @@ impl Stage {
     }
 
     /// Returns true for the first call.
-    pub(crate) fn set_end_recorded(&self) -> bool {
+    pub fn set_end_recorded(&self) -> bool {
         !std::mem::replace(&mut lock(&self.0).is_end_recorded, true)
     }
 

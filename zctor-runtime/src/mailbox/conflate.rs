@@ -27,7 +27,8 @@ pub type NoLatest = Infallible;
 pub struct Latest<K, M>(Mutex<HashMap<K, Option<M>>>);
 
 /// The result of [`Latest::put`].
-pub(crate) enum Put<M, Q, E> {
+#[allow(missing_debug_implementations)]
+pub enum Put<M, Q, E> {
     /// The message replaces the queued one. With the message that did so before, if any.
     Replaced(Option<M>),
     Queued(Q),
@@ -40,7 +41,7 @@ impl<K: Eq + Hash, M> Latest<K, M> {
     }
 
     /// Replaces the queued message with this key, or calls `queue` if there is none.
-    pub(crate) fn put<Q, E>(
+    pub fn put<Q, E>(
         &self,
         key: K,
         message: M,
@@ -73,7 +74,6 @@ impl<K: Eq + Hash, M> Latest<K, M> {
     }
 
     /// Adds the entry of a message that is queued again. Returns false if a newer one with its key is queued.
-    #[cfg(feature = "extend")]
     pub fn put_back(&self, key: K) -> bool {
         match lock(&self.0).entry(key) {
             Entry::Occupied(_) => false,

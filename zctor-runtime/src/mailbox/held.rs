@@ -101,7 +101,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     /// Holds `items` before all other messages, whatever the capacity. They are not counted in yet. Called by the
     /// actor's task, between two incarnations.
-    #[cfg(feature = "extend")]
     pub fn hold_first(&self, items: Vec<(Lane, T)>, kind: fn(&T) -> usize)
     where
         T: Send + 'static,
@@ -121,7 +120,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Takes `count` slots of a bounded mailbox for messages that another actor holds, and frees those of the last call.
-    #[cfg(feature = "extend")]
     pub fn set_held_elsewhere(&self, count: usize) {
         let count = u32::try_from(count).unwrap_or(u32::MAX);
         if let Some(room) = &self.room

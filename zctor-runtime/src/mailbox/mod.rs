@@ -15,7 +15,6 @@ pub(crate) mod lock_free;
 pub(crate) mod queue;
 pub(crate) mod receiver;
 pub(crate) mod refused;
-#[cfg(feature = "extend")]
 pub(crate) mod route_error;
 pub(crate) mod selective_receive;
 pub(crate) mod send_waiters;
@@ -28,7 +27,7 @@ use std::sync::OnceLock;
 use crate::mailbox::held::AnyHeld;
 use crate::mailbox::queue::{MailQueue, RareQueue};
 use crate::mailbox::send_waiters::SendWaiters;
-pub(crate) use crate::mailbox::state::Lane;
+pub use crate::mailbox::state::Lane;
 use crate::mailbox::state::MailboxState;
 use crate::mailbox::taken::Taken;
 
@@ -41,7 +40,8 @@ pub struct Mailbox<T, Q> {
     pub room: Option<Box<SendWaiters>>,
     pub state: MailboxState,
     /// Takes only messages that `state` has counted in.
-    pub(crate) queue: Q,
+    #[doc(hidden)]
+    pub queue: Q,
     rare: OnceLock<Box<Rare<T>>>,
 }
 
@@ -110,8 +110,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     /// Hands the queued messages of a lane to `shed`, until that returns one, which keeps its
     /// position. The mailbox must have no [`Inbox`](receiver::Inbox).
-    #[cfg(feature = "extend")]
-    pub(crate) fn shed_front(&self, lane: Lane, shed: &mut dyn FnMut(T) -> Option<T>) {
+    #[doc(hidden)]
+    pub fn shed_front(&self, lane: Lane, shed: &mut dyn FnMut(T) -> Option<T>) {
         // Senders may add messages as fast as they are shed.
         for item in std::iter::from_fn(|| self.pop_from(lane)).take(self.counted()) {
             match shed(item) {
@@ -124,8 +124,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
 
     /// Takes the messages out for which `is` returns true, and frees their slots. The others keep their order.
     /// The mailbox must be closed, and have no [`Inbox`](receiver::Inbox).
-    #[cfg(feature = "extend")]
-    pub(crate) fn take_all(&self, is: fn(&T) -> bool) -> Vec<T> {
+    #[doc(hidden)]
+    pub fn take_all(&self, is: fn(&T) -> bool) -> Vec<T> {
         let mut taken = match self.lock_held() {
             Some(held) => self.take_all_held(held, is),
             None => Vec::new(),
@@ -148,7 +148,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         taken
     }
 
-    #[cfg(feature = "extend")]
     fn pop_from(&self, lane: Lane) -> Option<T> {
         match lane {
             Lane::High => self.pop_high(),
@@ -156,7 +155,6 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
         }
     }
 
-    #[cfg(feature = "extend")]
     fn push_front(&self, lane: Lane, item: T) {
         match lane {
             Lane::High => self.high().push_front(item),
@@ -235,7 +233,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Returns the queue of the messages with high priority.
-    pub(crate) fn high(&self) -> &RareQueue<T> {
+    #[doc(hidden)]
+    pub fn high(&self) -> &RareQueue<T> {
         &self.rare().high
     }
 
@@ -260,7 +259,8 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     }
 
     /// Closes the mailbox, and hands every message that was counted in to `each`.
-    pub(crate) fn empty(&self, each: &mut dyn FnMut(T)) {
+    #[doc(hidden)]
+    pub fn empty(&self, each: &mut dyn FnMut(T)) {
         self.close();
         // Most mailboxes are empty by now. A message that `counted` omits, such as a held one, can only be in
         // `rare`.

@@ -20,6 +20,7 @@ use crate::util::shrink;
 
 /// A queue with many senders. The actor takes messages out, and so do senders that
 /// make room by the policy `drop_oldest`.
+#[expect(clippy::len_without_is_empty, reason = "no caller needs it")]
 pub trait MailQueue<T>: Drains<T> + Send + Sync {
     /// Creates an empty queue for at most `capacity` messages.
     fn new(capacity: Option<usize>) -> Self;
@@ -91,7 +92,7 @@ impl<T: Send> MailQueue<T> for FlumeQueue<T> {
 
 /// A queue that is empty most of the time, which its counter shows without the lock.
 #[derive(Debug)]
-pub(crate) struct RareQueue<T> {
+pub struct RareQueue<T> {
     queue: Mutex<VecDeque<T>>,
     len: AtomicUsize,
 }
@@ -106,13 +107,12 @@ impl<T> Default for RareQueue<T> {
 }
 
 impl<T> RareQueue<T> {
-    pub(crate) fn push(&self, item: T) {
+    pub fn push(&self, item: T) {
         let mut queue = lock(&self.queue);
         queue.push_back(item);
         self.len.store(queue.len(), Release);
     }
 
-    #[cfg(feature = "extend")]
     pub(crate) fn push_front(&self, item: T) {
         let mut queue = lock(&self.queue);
         queue.push_front(item);

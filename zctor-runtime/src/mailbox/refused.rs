@@ -3,7 +3,6 @@
 use crate::deadlock::cycle::WaitCycle;
 use crate::gate::refusals::CircuitOpen;
 use crate::gate::refusals::Limited;
-#[cfg(feature = "extend")]
 use crate::mailbox::route_error::RouteError;
 use crate::tasks::wait::WaitInHandler;
 
@@ -26,11 +25,9 @@ pub enum Refused {
     /// The sender may not block its thread until there is room.
     WaitInHandler(WaitInHandler),
     /// The route of a proxy has refused the message.
-    #[cfg(feature = "extend")]
     Remote(Box<RouteError>),
 }
 
-#[cfg(feature = "extend")]
 impl From<RouteError> for Refused {
     fn from(problem: RouteError) -> Refused {
         Refused::Remote(Box::new(problem))

@@ -95,7 +95,7 @@ impl SendWaiters {
 
     /// Wakes the first sender, since a slot is free.
     #[inline]
-    pub(crate) fn offer(&self) {
+    pub fn offer(&self) {
         if self.count.load(SeqCst) > 0 {
             self.wake_first();
         }
@@ -113,7 +113,7 @@ impl SendWaiters {
     }
 
     /// Wakes all senders, since the mailbox is closed.
-    pub(crate) fn close(&self) {
+    pub fn close(&self) {
         let mut waiters = lock(&self.waiters);
         let all = waiters.take_all();
         self.count.store(0, SeqCst);

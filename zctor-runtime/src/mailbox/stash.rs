@@ -49,7 +49,6 @@ impl<T> Stash<T> {
     }
 
     /// Adds a message before all others.
-    #[cfg(any(test, feature = "extend"))]
     pub(crate) fn put_first(&mut self, kind: usize, item: T) {
         self.kinds
             .resize_with(self.kinds.len().max(kind + 1), VecDeque::new);

@@ -174,8 +174,7 @@ impl MailboxState {
     }
 
     /// Counts a message into a closed mailbox that has room for it, and whose actor is at work.
-    #[cfg(feature = "extend")]
-    pub(crate) fn enter_closed(&self, lane: Lane, is_bounded: bool) {
+    pub fn enter_closed(&self, lane: Lane, is_bounded: bool) {
         if is_bounded {
             // Else the next sender would take the actor for idle, and overtake this message.
             self.0.fetch_or(BUSY, SeqCst);
@@ -186,7 +185,6 @@ impl MailboxState {
     }
 
     /// Closes the mailbox of an idle actor. Returns false if a message was counted in.
-    #[cfg(feature = "extend")]
     pub fn close_if_empty(&self, is_bounded: bool) -> bool {
         let ignored = if is_bounded { 0 } else { EPOCH };
         let close = |word| (word & !ignored == 0).then_some(word | CLOSED);
@@ -194,8 +192,7 @@ impl MailboxState {
     }
 
     /// Like [`close_if_empty`](MailboxState::close_if_empty), for an actor that is not idle.
-    #[cfg(feature = "extend")]
-    pub(crate) fn close_if_drained(&self) -> bool {
+    pub fn close_if_drained(&self) -> bool {
         let close = |word| (word & COUNT == 0).then_some(word | CLOSED);
         self.0.try_update(SeqCst, SeqCst, close).is_ok()
     }
@@ -268,7 +265,6 @@ impl MailboxState {
     }
 
     /// Returns true if a bounded mailbox is full and its actor idle, so all messages are held.
-    #[cfg(feature = "extend")]
     pub fn is_stalled(&self, capacity: usize) -> bool {
         let word = self.0.load(SeqCst);
         word & BUSY == 0 && number(word & ORDINARY) >= capacity
@@ -414,7 +410,6 @@ mod tests {
         assert_eq!(state.look_at_both(), closed);
     }
 
-    #[cfg(feature = "extend")]
     #[test]
     fn empty_mailbox_closes_in_each_epoch_but_not_while_busy() {
         let state = MailboxState::new(false);

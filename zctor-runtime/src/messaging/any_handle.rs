@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::cell::Core;
 use crate::cell::holder::Holder;
-use crate::cell::remote::route::Command;
+use crate::cell::route::calls::Command;
 use crate::id::ActorId;
 use crate::messaging::handle::Handle;
 use crate::messaging::started_stopped::Stopped;
@@ -118,8 +118,7 @@ pub(super) fn kill(actor: &dyn AnyActor) {
 }
 
 pub(super) fn is_alive(actor: &Core) -> bool {
-    #[cfg(feature = "extend")]
-    if let Some(demand) = actor.demand() {
+    if let Some(demand) = actor.on_demand() {
         // A shutdown does not know of an inactive actor.
         return demand.is_active() || !actor.refuses_starts() && !actor.has_ended();
     }

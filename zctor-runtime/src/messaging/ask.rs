@@ -120,7 +120,6 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         self
     }
 
-    #[cfg(feature = "extend")]
     #[doc(hidden)]
     pub fn envelope(&mut self) -> Option<&mut P::Envelope> {
         self.delivery.envelope()

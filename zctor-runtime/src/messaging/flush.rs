@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::cell::remote::route::Command;
+use crate::cell::route::calls::Command;
 use crate::failure::RefusedByStop;
 use crate::id::ActorLabel;
 use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};

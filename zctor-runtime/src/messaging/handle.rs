@@ -8,7 +8,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Weak};
 
 use crate::cell::Cell;
-use crate::cell::remote::route::Caller;
+use crate::cell::route::calls::Caller;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::stats::Stats;
 use crate::mailbox::refused::Refused;

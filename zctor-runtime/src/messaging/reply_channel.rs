@@ -22,7 +22,6 @@ use crate::protocol::ReplyLink;
 use crate::protocol::any_reply::{
     AnyAnswer, AnyPort, FailedForward, Fault, Received, WithoutCaller,
 };
-#[cfg(feature = "extend")]
 use crate::protocol::exit_report::Unanswered;
 use crate::protocol::terms::Terms;
 use crate::util::catch_panic;
@@ -46,12 +45,10 @@ pub enum NoReply<E> {
     /// The actor has stopped after it had waited in vain for the background work that was to reply.
     GivenUp,
     /// The route of a proxy has no reply. The number is the code of `extend::refuse`.
-    #[cfg(feature = "extend")]
     Remote(Box<(Unanswered, u8)>),
     /// The actor has passed the ask on, and got no reply itself.
     Forwarded(Box<FailedForward>),
     /// An on-demand actor could not start for this reason.
-    #[cfg(feature = "extend")]
     NotStarted(Box<ExitReason>),
 }
 
@@ -68,7 +65,6 @@ impl<E> NoReply<E> {
 
 /// The sending end of the reply channel of an ask, for a reply `T` or a declared error `E`. If the
 /// port is dropped, the caller gets an error. The port of a message without a caller is empty.
-#[cfg_attr(not(feature = "extend"), doc(hidden))]
 pub struct Port<T, E = Infallible>(Option<Sender<Outcome<T, E>>>);
 
 impl<T, E> Port<T, E> {
@@ -94,7 +90,6 @@ impl<T, E> Port<T, E> {
         Some(self.0.as_ref()?.terms())
     }
 
-    #[cfg(feature = "extend")]
     #[doc(hidden)]
     pub fn sender(&self) -> Option<&Sender<Outcome<T, E>>> {
         self.0.as_ref()
@@ -236,9 +231,7 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
             Some(Err(NoReply::Forwarded(failed))) => {
                 failed.fault.map_or(Received::Never, Received::Fault)
             }
-            #[cfg(feature = "extend")]
             Some(Err(NoReply::NotStarted(_))) => Received::Fault(Fault::Stopped),
-            #[cfg(feature = "extend")]
             Some(Err(NoReply::Remote(_))) => Received::Never,
             Some(Err(NoReply::Dropped(_) | NoReply::EndedWith(_) | NoReply::GivenUp)) | None => {
                 Received::Never
@@ -249,7 +242,6 @@ impl<T: Send + 'static, E: Send + 'static> AnyAnswer for Receiver<Outcome<T, E>>
 
 /// The reply port in the envelope of an ask, whose type depends on whether the handler defers its
 /// reply. Do not implement this trait.
-#[cfg_attr(not(feature = "extend"), doc(hidden))]
 pub trait TypedPort: Send + 'static {
     /// The type of the reply.
     type Reply: Send + 'static;
@@ -357,7 +349,6 @@ impl<P: TypedPort> AnyPort for P {
         self.unclaimed().refuse(fault);
     }
 
-    #[cfg(feature = "extend")]
     fn fail_start(self, reason: &ExitReason) {
         let why = NoReply::NotStarted(Box::new(reason.clone()));
         self.unclaimed().settle(Err(why));
@@ -368,7 +359,6 @@ impl<P: TypedPort> AnyPort for P {
             .settle(Err(NoReply::Forwarded(Box::new(failed))));
     }
 
-    #[cfg(feature = "extend")]
     fn refuse_remote(self, why: Unanswered) {
         self.into_port()
             .settle(Err(NoReply::Remote(Box::new((why, 0)))));

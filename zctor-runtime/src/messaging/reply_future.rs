@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use zctor_executor::deadline::{Deadline, Expiry};
 
-use crate::cell::remote::route::{Caller, Outstanding};
+use crate::cell::route::calls::Caller;
+use crate::cell::route::remote::Outstanding;
 use crate::deadlock::cycle::Awaited;
 use crate::deadlock::tracker::{self, Note};
 use crate::deadlock::{HandedOver, Waiter};
@@ -350,8 +351,7 @@ impl<T, E> Answer<T, E> {
                 }
             }
         }
-        #[cfg(feature = "extend")]
-        if let Some(demand) = actor.demand() {
+        if let Some(demand) = actor.on_demand() {
             demand.note_waiting_caller(actor);
         }
         let handed_over = self.handed_over.as_ref();
@@ -426,14 +426,12 @@ impl<T, E> Answer<T, E> {
                 return Poll::Ready(Err(AskError::Failed(error)));
             }
             Some(Err(NoReply::Fault(fault))) => AskError::of_fault(fault, actor, self.message),
-            #[cfg(feature = "extend")]
             Some(Err(NoReply::Remote(why))) => {
                 AskError::of_remote(why.0, actor, self.message).coded(why.1)
             }
             Some(Err(NoReply::Forwarded(failed))) => {
                 AskError::of_forward(*failed, actor, self.message).widen()
             }
-            #[cfg(feature = "extend")]
             Some(Err(NoReply::NotStarted(reason))) => {
                 AskError::stopped(actor.label(), self.message, Some(*reason)).handled(false)
             }

@@ -185,7 +185,6 @@ impl<V> Sender<V> {
 
     /// Names the actor that is to answer. A receiver that waits is woken, so that it records its
     /// wait for that actor, which may close a cycle.
-    #[cfg(feature = "extend")]
     pub fn pass_to(&self, to: Option<Weak<dyn Waiter>>) {
         let address = |to: &Option<Weak<dyn Waiter>>| to.as_ref().map(|to| to.as_ptr().addr());
         let mut content = spin_lock(&self.0.content);

@@ -86,7 +86,6 @@ impl<P: Protocol> Delivery<P> {
         (self.handle.cell(), self.envelope.as_mut().and_then(P::pass))
     }
 
-    #[cfg(feature = "extend")]
     pub(crate) fn envelope(&mut self) -> Option<&mut P::Envelope> {
         self.envelope.as_mut()
     }

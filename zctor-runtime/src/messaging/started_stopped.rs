@@ -26,7 +26,6 @@ struct Watch {
     note: Note,
     unit: Unit,
     /// The activation of an on-demand actor that is waited for.
-    #[cfg(feature = "extend")]
     activation: Option<u64>,
 }
 
@@ -37,14 +36,12 @@ impl Watch {
             ticket: None,
             note: Note::default(),
             unit: Unit::Owed,
-            #[cfg(feature = "extend")]
             activation: None,
         }
     }
 
     fn poll_started(&mut self, cx: &Context<'_>) -> Poll<Result<(), ExitReason>> {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.cell.demand() {
+        if let Some(demand) = self.cell.on_demand() {
             let number = match self.activation {
                 Some(number) => number,
                 None => *self.activation.insert(demand.want(&*self.cell)?),
@@ -56,8 +53,7 @@ impl Watch {
     }
 
     fn poll_ended(&mut self, cx: &Context<'_>) -> Poll<ExitReason> {
-        #[cfg(feature = "extend")]
-        if let (Some(demand), Some(number)) = (self.cell.demand(), self.activation) {
+        if let (Some(demand), Some(number)) = (self.cell.on_demand(), self.activation) {
             return demand.poll_ended(&self.cell, number, &mut self.ticket, cx);
         }
         self.cell.stage.poll_ended(&mut self.ticket, cx)
@@ -276,12 +272,8 @@ pub struct Stopped<P>(Watch, PhantomData<fn() -> P>);
 
 impl<P> Stopped<P> {
     pub(crate) fn new(cell: Arc<dyn AnyActor>) -> Stopped<P> {
-        #[cfg_attr(not(feature = "extend"), expect(unused_mut))]
         let mut watch = Watch::new(cell);
-        #[cfg(feature = "extend")]
-        {
-            watch.activation = watch.cell.demand().map(|demand| demand.activations());
-        }
+        watch.activation = watch.cell.on_demand().map(|it| it.activations());
         Stopped(watch, PhantomData)
     }
 

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, Waker, ready};
 use zctor_executor::budget::Unit;
 
 use crate::cell::Core;
-use crate::cell::remote::route::Caller;
+use crate::cell::route::calls::Caller;
 use crate::mailbox::refused::Refused;
 use crate::messaging::gate::{Gate, has_gate};
 use crate::messaging::handle::{Handle, tell_refused};

@@ -13,13 +13,11 @@ use std::time::Duration;
 use crate::cell::Cell;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::ExitReason;
-#[cfg(feature = "extend")]
 use crate::exit::brief::Brief;
 use crate::exit::brief::HasExited;
 use crate::failure::note_undelivered;
 use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
-#[cfg(feature = "extend")]
 use crate::mailbox::route_error::RouteError;
 use crate::meter::FailureKind;
 use crate::meter::MessageEnd;
@@ -248,7 +246,6 @@ impl Refusal {
             Refused::CircuitOpen(open) => Some(open),
             Refused::WaitInHandler(refused) => Some(refused),
             Refused::Full | Refused::Deadlock(_) => None,
-            #[cfg(feature = "extend")]
             Refused::Remote(problem) => Some(&**problem),
         }
     }
@@ -270,7 +267,6 @@ impl Refusal {
     }
 }
 
-#[cfg(feature = "extend")]
 impl<P> TellError<P> {
     /// Drops the error without counting a failed request.
     #[doc(hidden)]
@@ -308,7 +304,6 @@ impl From<&Refused> for Undelivered {
                 Undelivered::WaitInRuntime
             }
             Refused::WaitInHandler(_) => Undelivered::WaitInHandler,
-            #[cfg(feature = "extend")]
             Refused::Remote(problem) => match **problem {
                 RouteError::Unreachable(_)
                 | RouteError::NodeLeft(_)
@@ -332,7 +327,6 @@ impl fmt::Display for Refusal {
             Refused::Limited(limited) => limited.fmt(f),
             Refused::CircuitOpen(open) => open.fmt(f),
             Refused::WaitInHandler(refused) => refused.fmt(f),
-            #[cfg(feature = "extend")]
             Refused::Remote(problem) => write!(f, "{actor}: {}", Brief(problem)),
         }
     }

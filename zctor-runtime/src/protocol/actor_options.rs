@@ -51,7 +51,8 @@ impl Overflow {
 
     /// Returns true if senders take queued messages out of a full mailbox.
     #[inline]
-    pub(crate) const fn evicts(self) -> bool {
+    #[doc(hidden)]
+    pub const fn evicts(self) -> bool {
         match self {
             Overflow::Wait | Overflow::Reject | Overflow::DropNewest => false,
             Overflow::DropOldest => true,

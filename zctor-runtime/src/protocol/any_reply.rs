@@ -9,7 +9,6 @@ use std::any::Any;
 use std::marker::PhantomData;
 
 use crate::failure::Failure;
-#[cfg(feature = "extend")]
 use crate::protocol::exit_report::Unanswered;
 
 /// Reason why the runtime answers an ask in place of the actor.
@@ -79,7 +78,6 @@ pub trait AnyPort: Any + Send {
         Self: Sized;
 
     /// Answers that an on-demand actor could not start.
-    #[cfg(feature = "extend")]
     fn fail_start(self, reason: &crate::exit::ExitReason)
     where
         Self: Sized;
@@ -88,7 +86,6 @@ pub trait AnyPort: Any + Send {
     fn fail_forward(self: Box<Self>, failed: FailedForward);
 
     /// Answers in place of an actor on another node.
-    #[cfg(feature = "extend")]
     fn refuse_remote(self, why: Unanswered)
     where
         Self: Sized;

@@ -10,7 +10,6 @@
 pub(crate) mod actor_options;
 pub(crate) mod any_reply;
 pub mod declared_errors;
-#[cfg(feature = "extend")]
 pub(crate) mod exit_report;
 pub(crate) mod habits;
 pub(crate) mod parameter_names;
@@ -312,13 +311,13 @@ pub fn caller_waits<P: Protocol>(envelope: &P::Envelope) -> Option<bool> {
 
 /// Returns true if the message is an ask that its actor [skips](Terms::is_withdrawn).
 #[inline]
-pub(crate) fn is_withdrawn<P: Protocol>(envelope: &P::Envelope) -> bool {
+pub fn is_withdrawn<P: Protocol>(envelope: &P::Envelope) -> bool {
     P::terms(envelope).is_some_and(Terms::is_withdrawn)
 }
 
 /// Returns true if no caller learns of the loss of this message: it is a tell, or an ask that was to run although its
 /// caller has left.
-pub(crate) fn is_unawaited<P: Protocol>(envelope: &P::Envelope) -> bool {
+pub fn is_unawaited<P: Protocol>(envelope: &P::Envelope) -> bool {
     caller_waits::<P>(envelope) != Some(true) && !is_withdrawn::<P>(envelope)
 }
 

@@ -98,7 +98,6 @@ impl Terms {
     }
 
     /// Returns the request, and leaves it for a handler.
-    #[cfg(feature = "extend")]
     #[doc(hidden)]
     pub fn request(&self) -> Option<Request> {
         let has_request = self.state() & FOR_REQUEST != 0;

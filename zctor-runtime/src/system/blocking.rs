@@ -46,13 +46,11 @@ impl<T: Send + 'static> Blocking<T> {
         let (sender, receiver) = oneshot::async_channel();
         // Work that cannot be begun is dropped by the caller or at a shutdown.
         let work = Contained::new(work);
-        #[cfg(feature = "extend")]
         let token = crate::tasks::blocking_work::token();
         let run = move || {
             let result =
                 catch_unwind(AssertUnwindSafe(work.into_inner())).map_err(Cause::take_text);
             // Before the result, so that a caller who has awaited the work finds it finished.
-            #[cfg(feature = "extend")]
             drop(token);
             // The future may be dropped.
             let _ = sender.send(result);

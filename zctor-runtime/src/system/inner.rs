@@ -1,7 +1,5 @@
 //! The state that all actors and handles of a system share.
 
-#[cfg(feature = "extend")]
-use std::collections::BTreeSet;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -19,10 +17,8 @@ use crate::meter::{MakeObserver, SystemObserver};
 use crate::system::callers::Callers;
 use crate::system::extensions::Extensions;
 use crate::system::forward_order::ForwardQueues;
-#[cfg(feature = "extend")]
 use crate::system::key_set::KeySets;
 use crate::system::log::Log;
-#[cfg(feature = "extend")]
 use crate::system::phases::Phases;
 use crate::system::registry::Registry;
 use crate::system::shutdown::state::{ShutdownState, Step};
@@ -54,17 +50,13 @@ pub struct SystemInner {
     pub(crate) watchers: Arc<Watchers>,
     /// Ends when the shutdown has told all actors to stop.
     pub lifetime: Stage,
-    #[cfg(feature = "extend")]
-    pub(crate) phases: Arc<Phases>,
+    pub phases: Arc<Phases>,
     pub events: Arc<EventLog>,
     pub observer: Option<Box<dyn SystemObserver>>,
     /// The simulation that runs this system, if one does.
     pub simulator: Option<Arc<dyn Simulator>>,
     pub tasks: Arc<Tasks>,
     pub(crate) callers: Arc<Callers>,
-    /// The names under which this system is a node of a cluster.
-    #[cfg(feature = "extend")]
-    pub(crate) service_names: Mutex<BTreeSet<String>>,
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
     /// Set once flows are counted, or a message is followed.
@@ -75,7 +67,6 @@ pub struct SystemInner {
     pub(super) reported_once: Mutex<Vec<(&'static str, &'static str)>>,
     /// The number of the latest actor. The nodes of a simulation share it.
     pub spawned: Arc<AtomicU64>,
-    #[cfg(feature = "extend")]
     pub(super) key_sets: KeySets,
 }
 
@@ -101,7 +92,6 @@ impl SystemInner {
             has_deferred: AtomicBool::new(false),
             watchers: Arc::default(),
             lifetime: Stage::default(),
-            #[cfg(feature = "extend")]
             phases: Arc::default(),
             registry: CachePadded::default(),
             ending: CachePadded::default(),
@@ -109,15 +99,12 @@ impl SystemInner {
             simulator: None,
             tasks: Arc::default(),
             callers: Arc::default(),
-            #[cfg(feature = "extend")]
-            service_names: Mutex::default(),
             forwarded: Arc::default(),
             follower: OnceLock::new(),
             shutdown_limit,
             grace: DEFAULT_GRACE,
             stacks: Stacks::default(),
             spawned: Arc::default(),
-            #[cfg(feature = "extend")]
             key_sets: KeySets::default(),
         }
     }
@@ -147,8 +134,7 @@ impl SystemInner {
     }
 
     /// Returns the time that the shutdown has, from the moment when the services learn of it.
-    #[cfg(feature = "extend")]
-    pub(crate) fn time_to_shut_down(&self) -> Duration {
+    pub fn time_to_shut_down(&self) -> Duration {
         let left = self.shutdown.time_of_services();
         left.unwrap_or(self.shutdown_limit)
     }

@@ -18,18 +18,13 @@ pub(crate) mod forward_order;
 pub(crate) mod id_map;
 mod idle;
 pub(crate) mod inner;
-#[cfg(feature = "extend")]
 pub(crate) mod key_set;
 pub(crate) mod log;
-#[cfg_attr(not(feature = "extend"), allow(dead_code, unreachable_pub))]
 pub(crate) mod log_entry;
-#[cfg(feature = "extend")]
 pub(crate) mod phases;
 mod quiet;
 pub(crate) mod registry;
 mod reports;
-#[cfg(feature = "extend")]
-pub(crate) mod services;
 pub(crate) mod shutdown;
 pub(crate) mod simulator;
 pub(crate) mod stacks;
@@ -126,9 +121,8 @@ pub struct System {
     role: Role,
 }
 
-/// Selects the executor for the tasks, timers and blocking work of a [`System`]: see `services.rs`.
+/// Selects the executor for the tasks, timers and blocking work of a [`System`].
 #[derive(Clone, Copy, PartialEq, Eq)]
-#[cfg_attr(not(feature = "extend"), allow(dead_code))]
 enum Role {
     Actors,
     Service,
@@ -159,6 +153,21 @@ impl System {
     #[doc(hidden)]
     pub fn of(inner: &Arc<SystemInner>) -> System {
         System::in_role(inner, Role::Actors)
+    }
+
+    /// Returns this system for a service. One that is `for_tests` follows a paused clock of tokio.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_service(&self, for_tests: bool) -> System {
+        // Services share every other clock of a test with the actors.
+        let (executor, services) = (&self.inner.executor, &self.inner.services);
+        let may_pause = || executor.real_time().is_some() && services.real_time().is_none();
+        let role = match self.role {
+            Role::ServiceOnTokio => self.role,
+            _ if for_tests && may_pause() => Role::ServiceOnTokio,
+            _ => Role::Service,
+        };
+        System::in_role(&self.inner, role)
     }
 
     fn in_role(inner: &Arc<SystemInner>, role: Role) -> System {

@@ -44,7 +44,8 @@ impl ShutdownPhase {
 }
 
 #[derive(Default)]
-pub(crate) struct Phases {
+#[allow(missing_debug_implementations)]
+pub struct Phases {
     state: Mutex<State>,
     /// Set before the first phase begins. Services poll their hooks often, and need no lock until then.
     has_begun: AtomicBool,
@@ -74,7 +75,7 @@ impl State {
 }
 
 impl Phases {
-    pub(crate) fn hook(self: &Arc<Phases>, phase: ShutdownPhase, work: String) -> ShutdownHook {
+    pub fn hook(self: &Arc<Phases>, phase: ShutdownPhase, work: String) -> ShutdownHook {
         let mut state = lock(&self.state);
         state.made += 1;
         let key = (phase, state.made);

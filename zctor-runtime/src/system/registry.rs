@@ -178,7 +178,7 @@ pub(crate) struct Arrivals {
 }
 
 impl Registry {
-    pub(crate) fn add(&self, actor: Arc<dyn AnyActor>) -> Result<(), NotRegistered> {
+    pub fn add(&self, actor: Arc<dyn AnyActor>) -> Result<(), NotRegistered> {
         let core = actor.core();
         let (id, name, is_on_demand) = (core.id, core.name(), core.is_on_demand());
         let mut members = lock(&self.0);
@@ -209,7 +209,7 @@ impl Registry {
     }
 
     /// Removes an actor and frees its name.
-    pub(crate) fn remove(&self, id: ActorId, name: Option<&Arc<str>>) {
+    pub fn remove(&self, id: ActorId, name: Option<&Arc<str>>) {
         let mut members = lock(&self.0);
         let removed = members.actors.remove(id);
         let removed = removed.or_else(|| members.on_demand.remove(id));

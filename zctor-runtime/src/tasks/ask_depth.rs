@@ -5,12 +5,12 @@
 //! because the shallower ones cannot finish without them.
 
 use std::cell::Cell;
-use std::future::poll_fn;
 use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use pin_project_lite::pin_project;
 
 use crate::deadlock::tracker;
-
-type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 thread_local! {
     /// Not 0 while this thread polls an on-demand actor, or a background task of any actor.
@@ -18,7 +18,7 @@ thread_local! {
 }
 
 /// Returns the depth of an ask that is awaited here.
-pub(crate) fn current() -> u8 {
+pub fn current() -> u8 {
     DEPTH.get().max(u8::from(tracker::current_actor() != 0))
 }
 
@@ -30,9 +30,25 @@ pub fn with<T>(depth: u8, poll: impl FnOnce() -> T) -> T {
 }
 
 /// Gives a new background task, such as a pipe or a forwarded ask, the depth of its actor.
-pub(super) fn inherit(mut task: Task) -> Task {
-    match current() {
-        0 => task,
-        depth => Box::pin(poll_fn(move |cx| with(depth, || task.as_mut().poll(cx)))),
+pub(super) fn inherit<F>(task: F) -> AtDepth<F> {
+    let depth = current();
+    AtDepth { task, depth }
+}
+
+pin_project! {
+    pub(super) struct AtDepth<F> {
+        #[pin]
+        task: F,
+        depth: u8,
+    }
+}
+
+impl<F: Future> Future for AtDepth<F> {
+    type Output = F::Output;
+
+    #[inline]
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
+        let this = self.project();
+        with(*this.depth, || this.task.poll(cx))
     }
 }

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use zctor_executor::Executor;
 use zctor_executor::background::{self, BackgroundTask};
-use zctor_executor::hosted::BoxedFuture;
 use zctor_executor::task::TaskTag;
+
+use crate::tasks::ask_depth;
 
 /// Runs a future to its end as a background task.
 pub(crate) fn spawn_detached(
@@ -21,12 +22,5 @@ pub fn spawn_background(
     tag: TaskTag,
     future: impl Future<Output = ()> + Send + 'static,
 ) -> BackgroundTask {
-    spawn_boxed(executor, tag, Box::pin(future))
-}
-
-/// Not generic, so that it is compiled once.
-fn spawn_boxed(executor: Arc<dyn Executor>, tag: TaskTag, future: BoxedFuture) -> BackgroundTask {
-    #[cfg(feature = "extend")]
-    let future = crate::tasks::ask_depth::inherit(future);
-    background::spawn(executor, tag, future)
+    background::spawn(executor, tag, Box::pin(ask_depth::inherit(future)))
 }

@@ -6,10 +6,12 @@ use std::sync::{Arc, Weak};
 
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{
-    AnyActor, ExitReport, FailureKind, Marks, Monitor, Observer, Progress, Proxy, Scope, Watcher,
-    foreign_label,
+    AnyActor, ExitReport, FailureKind, Monitor, Observer, Scope, Watcher, foreign_label,
 };
 use zctor_runtime::{ActorId, ActorLabel, Exit, Handle, Protocol, System};
+
+use crate::cells::progress::{Marks, Progress};
+use crate::cells::proxy::{MaybeProxy, Proxy};
 
 /// A reference to a local actor or a proxy of any protocol. It is not a handle, so it does not keep
 /// the actor running.

@@ -11,6 +11,7 @@ use zctor_executor::deadline::Deadline;
 use zctor_runtime::internals::Command;
 use zctor_runtime::{Handle, Protocol};
 
+use crate::cells::proxy::MaybeProxy;
 use crate::remote::inlet::{CLOSED, Inlet, STALLED};
 
 /// The time between two requests for a status. A mailbox reports no changes of it, since local

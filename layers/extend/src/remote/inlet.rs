@@ -9,11 +9,16 @@ use std::time::Duration;
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{
-    AnyPort, Caller, Cell, Command, Marks, MessageEnd, PortTaker, Progress, Recall, Refused, Relay,
-    SHUTDOWN, Unanswered, overshoot_limit,
+    AnyPort, Caller, Cell, Command, MessageEnd, PortTaker, Recall, Refused, SHUTDOWN, Unanswered,
 };
 use zctor_runtime::{BatchPlan, Handle, Overflow, Protocol};
 
+use crate::cells::credit_window::overshoot_limit;
+use crate::cells::hosted::MaybeHosted;
+use crate::cells::hosted::Relay;
+use crate::cells::progress::Marks;
+use crate::cells::progress::Progress;
+use crate::cells::proxy::MaybeProxy;
 use crate::envelope::Envelope;
 
 // The results of `Inlet::status`, as they are sent to other nodes.

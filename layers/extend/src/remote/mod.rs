@@ -36,12 +36,14 @@ pub use zctor_runtime::internals::RelayReply;
 pub use zctor_runtime::internals::{ExitOrigin, ExitReport};
 
 #[doc(hidden)]
+pub use crate::cells::progress::{Intake, Marks, Progress, Run};
+#[doc(hidden)]
 pub use crate::proxy::{RoutedAndKept, waiting_proxy};
 #[doc(hidden)]
 pub use crate::remote::kept::{Kept, KeptAsk, caller_waits};
 #[doc(hidden)]
 pub use crate::remote::relay::{NoTarget, Site, placed_child};
 #[doc(hidden)]
-pub use zctor_runtime::internals::{Intake, Mark, Marks, Progress, Recall, Run};
+pub use zctor_runtime::internals::{Mark, Recall};
 #[doc(hidden)]
 pub use zctor_trace::{at_trace_depth, trace_depth};

@@ -8,11 +8,15 @@ use std::sync::Arc;
 use zctor_executor::util::catch_panic;
 use zctor_flow::internals::{ActorBreaker, OpenWatch, breaker};
 use zctor_runtime::internals::{
-    Cell, FailureKind, Fault, Hosted, Intake, Mark, MessageEnd, News, Passage, Progress, Recall,
-    used_options,
+    Cell, FailureKind, Fault, Mark, MessageEnd, Passage, Recall, used_options,
 };
 use zctor_runtime::{CircuitState, Handle, Kind, Protocol};
 
+use crate::cells::feed::News;
+use crate::cells::hosted::Hosted;
+use crate::cells::hosted::MaybeHosted;
+use crate::cells::progress::Intake;
+use crate::cells::progress::Progress;
 use crate::remote::inlet::Inlet;
 use crate::remote::kept::Kept;
 use crate::remote::pace::Pace;

@@ -5,12 +5,16 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::task::Poll;
 
-use zctor_runtime::internals::{
-    Cell, FailureKind, Fate, Intake, News, Progress, Recall, Relay, used_options,
-};
+use zctor_runtime::internals::{Cell, FailureKind, Fate, Recall, used_options};
 use zctor_runtime::{ExitKind, ExitReason, Handle, Kind, Protocol};
 use zctor_supervision::internals::InTree;
 
+use crate::cells::feed::News;
+use crate::cells::hosted::MaybeHosted;
+use crate::cells::hosted::Relay;
+use crate::cells::progress::Intake;
+use crate::cells::progress::Progress;
+use crate::cells::proxy::MaybeProxy;
 use crate::remote::credit::Credit;
 use crate::remote::inlet::Inlet;
 use crate::remote::numbers::{Numbers, Sent};

@@ -10,6 +10,7 @@ use zctor_runtime::internals::{
     Unanswered,
 };
 
+use crate::cells::proxy::MaybeProxy;
 use crate::remote::inlet::refuse;
 use crate::remote::kept::Kept;
 use crate::remote::numbers::Sent;
@@ -69,7 +70,10 @@ impl<'a, P: Protocol> Parcel<'a, P> {
             return Poll::Ready(Ok(None));
         };
         let ((target, slot), mut kept) = (self.delivery.parts(), None);
-        let route = ready!(target.open_route(refused, self.caller, Some(cx.waker())))?;
+        let Some(proxy) = target.proxy() else {
+            return Poll::Ready(Err(refused));
+        };
+        let route = ready!(proxy.open_route(target, refused, self.caller, Some(cx.waker())))?;
         match self.pacing.numbers() {
             Some(_) => route.send_kept(slot, self.caller, &mut kept)?,
             None => _ = route.send(slot, self.caller)?,

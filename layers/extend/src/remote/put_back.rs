@@ -4,6 +4,8 @@ use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{Cell, Core, FailureKind, MessageEnd, lane_of};
 use zctor_runtime::{Kind, Protocol};
 
+use crate::cells::proxy::MaybeProxy;
+
 /// Queues `messages` before all others, even beyond the capacity. Called by the relay's own task.
 pub(super) fn put_back<P: Protocol>(relay: &Cell<P>, messages: Vec<P::Envelope>) {
     let mut first = Vec::with_capacity(messages.len());

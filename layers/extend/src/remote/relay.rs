@@ -30,6 +30,7 @@ use zctor_supervision::internals::InTree;
 use zctor_supervision::internals::ParentLink;
 use zctor_trace::scoped;
 
+use crate::cells::proxy::MaybeProxy;
 use crate::remote::actor::Actor;
 use crate::remote::batches::BatchOrders;
 use crate::remote::inlet::Inlet;

@@ -8,8 +8,9 @@
 use std::collections::VecDeque;
 
 use zctor_executor::util::platform::Instant;
-use zctor_runtime::internals::{Mark, Marks, shrink};
+use zctor_runtime::internals::{Mark, shrink};
 
+use crate::cells::progress::Marks;
 use crate::remote::pace::Pace;
 
 /// A window takes no further message once those that the target has not looked at have this many bytes.

@@ -172,8 +172,7 @@ fn sent<P: Protocol>(
 
 fn deliver_later<P: Protocol>(to: &Cell<P>, envelope: P::Envelope, by: Duration, sender: TaskTag) {
     let cell = to.system.registry.find(to.id);
-    #[cfg(feature = "extend")]
-    let cell = cell.or_else(|| Some(to.demand()?.actor()));
+    let cell = cell.or_else(|| Some(to.on_demand()?.actor()));
     let Some(Ok(cell)) = cell.map(|cell| cell.into_any().downcast::<Cell<P>>()) else {
         return to.discard_unobserved(envelope, Fault::Stopped);
     };

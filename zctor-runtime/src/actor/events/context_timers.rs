@@ -55,7 +55,6 @@ impl<P: Protocol> Context<P> {
     /// mailbox's capacity, and the timer does not keep the actor alive.
     pub fn send_after(&mut self, delay: Duration, message: P) -> TimerKey {
         not_replicated!("send_after", timer);
-        #[cfg(feature = "extend")]
         if self.effects().is_some() {
             return self.redirect_timer(None, (delay, None), false, message);
         }
@@ -104,7 +103,6 @@ impl<P: Protocol> Context<P> {
     ) -> TimerKey {
         not_replicated!("send_every", timer);
         assert!(!period.is_zero(), "the period of `send_every` is zero");
-        #[cfg(feature = "extend")]
         if self.effects().is_some() {
             return self.redirect_timer(None, (period, None), true, { make }());
         }
@@ -154,7 +152,6 @@ impl<P: Protocol> Context<P> {
     #[doc(alias = "abort")]
     pub fn cancel(&mut self, timer: TimerKey) -> bool {
         not_replicated!("cancel", timer);
-        #[cfg(feature = "extend")]
         if let (Some(number), Some(effects)) = (timer.number(), self.effects()) {
             return effects.cancel_timer(number);
         }
@@ -266,7 +263,6 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Passes a timer to the hook, which must be installed.
-    #[cfg(feature = "extend")]
     fn redirect_timer(
         &mut self,
         name: Option<AnyTimerName>,
@@ -312,9 +308,7 @@ impl<P: Protocol> NamedTimer<'_, P> {
         self.once(delay, Some(time), message)
     }
 
-    #[cfg_attr(not(feature = "extend"), expect(unused_variables))]
     fn once(self, delay: Duration, at: Option<SystemTime>, message: P) -> TimerKey {
-        #[cfg(feature = "extend")]
         if self.ctx.effects().is_some() {
             return self
                 .ctx
@@ -330,7 +324,6 @@ impl<P: Protocol> NamedTimer<'_, P> {
     /// If `period` is zero.
     pub fn every(self, period: Duration, make: impl FnMut() -> P + Send + 'static) -> TimerKey {
         assert!(!period.is_zero(), "the period of `every` is zero");
-        #[cfg(feature = "extend")]
         if self.ctx.effects().is_some() {
             return self
                 .ctx
@@ -344,7 +337,6 @@ impl<P: Protocol> NamedTimer<'_, P> {
     /// Cancels the timer, even if its message was already pending. Returns false if the timer was
     /// not set.
     pub fn cancel(self) -> bool {
-        #[cfg(feature = "extend")]
         if let Some(effects) = self.ctx.effects() {
             return effects.cancel_named_timer(&self.name.to_string());
         }
@@ -356,7 +348,6 @@ impl<P: Protocol> NamedTimer<'_, P> {
     /// Returns whether the timer is set, and has not fired for the last time.
     #[must_use]
     pub fn is_set(self) -> bool {
-        #[cfg(feature = "extend")]
         if let Some(effects) = self.ctx.effects() {
             return effects.find_timer(&self.name.to_string()).is_some();
         }

@@ -327,7 +327,6 @@ impl<P: Protocol> Pipes<P> {
         Some(items)
     }
 
-    #[cfg(feature = "extend")]
     pub(crate) fn is_empty(&self) -> bool {
         self.running.is_empty()
     }

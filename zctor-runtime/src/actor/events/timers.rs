@@ -29,7 +29,6 @@ use zctor_trace::Trace;
 pub struct TimerKey(TimerId);
 
 /// The key of a timer that the hook `Effects` keeps has only a number.
-#[cfg(feature = "extend")]
 impl TimerKey {
     /// Tells these keys from those of the runtime.
     const NUMBERED: u64 = 1 << 63;

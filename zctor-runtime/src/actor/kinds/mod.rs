@@ -1,7 +1,6 @@
 //! The parts of local, durable and replicated actors.
 
 pub(crate) mod durable;
-#[cfg(feature = "extend")]
 pub(crate) mod effects;
 pub(crate) mod local_source;
 pub(crate) mod local_state;

@@ -31,7 +31,7 @@ use crate::actor::events::local_events::Source;
 use crate::actor::events::stop_wait::report_dropped;
 use crate::cell::Cell;
 use crate::cell::observed::traces::take_trace;
-use crate::cell::remote::route_calls::Mark;
+use crate::cell::route::calls::Mark;
 use crate::cell::start::{Start, needs_start};
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::batch_settings::Due;

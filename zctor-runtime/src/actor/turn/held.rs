@@ -8,7 +8,7 @@ use super::{TURN, Turn, is_ready_for};
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::cell::Cell;
-use crate::cell::remote::route_calls::Mark;
+use crate::cell::route::calls::Mark;
 use crate::mailbox::Lane;
 use crate::mailbox::receiver::{Inbox, Next};
 use crate::mailbox::selective_receive::{Source, offer};

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 use crate::cell::core::{Core, Links};
 use crate::cell::flags::ARRIVED;
 use crate::cell::monitored::watchers::{Monitor, Peer, Scope, WatchId, Watcher, Watchers};
-use crate::cell::remote::route::Command;
+use crate::cell::route::calls::Command;
 use crate::exit::Exit;
 use crate::lifecycle::signals::Signal;
 use crate::system::registry::AnyActor;
@@ -73,7 +73,7 @@ impl Core {
     }
 
     /// Returns true if the actor has a monitor or a link.
-    pub(crate) fn is_watched(&self) -> bool {
+    pub fn is_watched(&self) -> bool {
         let links = self.links_if_any();
         links.is_some_and(|links| lock(&links.watchers).len() > 0)
     }

@@ -44,13 +44,11 @@ pub enum Watcher {
     /// The subscription of the monitored actor to a topic.
     Topic(Waker),
     /// A transport, which stays until the permanent end.
-    #[cfg_attr(not(feature = "extend"), allow(dead_code))]
     Observer(Arc<dyn Observer>),
 }
 
 /// A listener for the exits of an actor. It is called on the actor's thread, so the call comes
 /// after all messages that the actor has sent.
-#[cfg_attr(not(feature = "extend"), allow(unreachable_pub))]
 pub trait Observer: Send + Sync {
     /// Reports the exit of an incarnation. `for_good` is false if a supervisor may restart the
     /// actor. This must neither block nor panic.

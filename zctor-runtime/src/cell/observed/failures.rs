@@ -117,7 +117,6 @@ impl FailureKind {
     /// Returns the kind for a refusal by an actor that has `ended`, or has not.
     pub(crate) fn of_refusal(refused: &Refused, ended: Option<&ExitReason>) -> FailureKind {
         match refused {
-            #[cfg(feature = "extend")]
             Refused::Remote(problem) => problem.failure_kind(),
             _ => FailureKind::of_exit(ended),
         }

@@ -23,7 +23,7 @@ impl Core {
         self.measure(|meter| meter.queued(variant));
     }
 
-    pub(crate) fn count_evicted(&self, variant: usize) {
+    pub fn count_evicted(&self, variant: usize) {
         self.measure(|meter| meter.evicted(variant));
     }
 

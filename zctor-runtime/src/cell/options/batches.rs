@@ -141,7 +141,7 @@ impl<P: Protocol> Cell<P> {
     }
 
     /// Takes the messages for which `is` returns true out of the batch that an ended incarnation has collected.
-    pub(crate) fn take_collected(&self, is: fn(&P::Envelope) -> bool) -> Vec<P::Envelope> {
+    pub fn take_collected(&self, is: fn(&P::Envelope) -> bool) -> Vec<P::Envelope> {
         let mut taken = Vec::new();
         if const { !used_options(P::VARIANTS).batch } || self.any_batches().is_none() {
             return taken;

@@ -7,7 +7,7 @@ use std::any::Any;
 use std::convert::Infallible;
 
 use crate::cell::Cell;
-use crate::cell::remote::route_calls::Mark;
+use crate::cell::route::calls::Mark;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::meter::MessageEnd;
@@ -93,7 +93,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns the number by which a simulation knows a key, if there is a simulation.
     #[inline]
-    pub(crate) fn observed(&self, key: Option<&P::Latest>) -> Option<u64> {
+    pub fn observed(&self, key: Option<&P::Latest>) -> Option<u64> {
         Some(self.tap()?.key(key?))
     }
 
@@ -118,7 +118,7 @@ impl<P: Protocol> Cell<P> {
 
     /// Returns the message that has replaced `envelope` while that was queued, or `envelope`.
     #[inline]
-    pub(crate) fn newest(&self, mut envelope: P::Envelope) -> P::Envelope {
+    pub fn newest(&self, mut envelope: P::Envelope) -> P::Envelope {
         if const { !used_options(P::VARIANTS).latest } {
             return envelope;
         }

@@ -122,9 +122,8 @@ impl Wake for OpenReply {
 
 impl Core {
     fn reply_count(&self) -> &AtomicU32 {
-        #[cfg(feature = "extend")]
-        if let Some(demand) = self.demand() {
-            return &demand.open_replies;
+        if let Some(demand) = self.on_demand() {
+            return demand.open_replies();
         }
         &self.traffic().open_replies
     }

@@ -104,7 +104,6 @@ impl Core {
     }
 
     /// Keeps the remainder of a relay's incarnation. It refers to this cell, so each path must drop it again.
-    #[cfg(feature = "extend")]
     pub fn keep_remainder(&self, remainder: Box<dyn Send>) {
         let earlier = lock(&self.traffic().remainder).replace(remainder);
         drop(earlier);

@@ -59,7 +59,6 @@ impl Core {
     }
 
     /// Returns the time until the actor or one of its supervisors is killed.
-    #[cfg(feature = "extend")]
     pub fn stop_limit(&self) -> Option<Duration> {
         Some(
             self.killed_at()?
@@ -74,8 +73,7 @@ impl Core {
     }
 
     /// Returns true if the last third of a shutdown has begun, which is reserved for `on_stop`.
-    #[cfg(feature = "extend")]
-    pub(crate) fn is_late_in_shutdown(&self) -> bool {
+    pub fn is_late_in_shutdown(&self) -> bool {
         let now = self.system.events.since_start();
         self.time_in_shutdown(now)
             .is_some_and(|time| time.is_zero())

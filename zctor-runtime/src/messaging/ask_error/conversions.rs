@@ -98,7 +98,6 @@ impl<E> AskError<E> {
                 message,
                 details: Details::NONE,
             },
-            #[cfg(feature = "extend")]
             Refused::Remote(error) => AskError::of_route(*error, actor, message),
         }
     }

@@ -17,7 +17,6 @@ pub(crate) struct Facts {
     /// The failure of the state that had the reply, so the ask was not refused. Its actor may run again.
     pub(crate) failure: Option<ExitReason>,
     /// The code of `extend::refuse`, or 0.
-    #[cfg(feature = "extend")]
     pub(crate) code: u8,
     /// The message of a panic or of an undeclared error, which the variant has only as a string.
     pub(crate) cause: Option<Failure>,

@@ -5,7 +5,6 @@ pub(super) mod count;
 pub(super) mod details;
 pub(crate) mod name;
 pub(crate) mod passing_on;
-#[cfg(feature = "extend")]
 mod routed;
 mod text;
 mod variants;

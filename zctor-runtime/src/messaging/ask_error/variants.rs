@@ -99,10 +99,7 @@ impl<E> AskError<E> {
 
     /// Returns an error of the same kind for another ask.
     pub(super) fn same_kind(&self, actor: ActorLabel, message: &'static str) -> Self {
-        let error = self.relabel(actor, message);
-        #[cfg(feature = "extend")]
-        let error = error.coded(self.code());
-        error
+        self.relabel(actor, message).coded(self.code())
     }
 
     /// Returns what the sender has recorded by [`handled`](AskError::handled).

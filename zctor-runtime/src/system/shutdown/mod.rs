@@ -31,9 +31,7 @@ use crate::failure::Failure;
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
 use crate::system::inner::SystemInner;
-#[cfg(feature = "extend")]
 use crate::system::log_entry::LogEntry;
-#[cfg(feature = "extend")]
 use crate::system::phases::ShutdownPhase;
 use crate::system::shutdown::losses::Loss;
 use crate::system::shutdown::schedule::Moment;
@@ -166,7 +164,6 @@ pub async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
         system.executor.leave_runtime();
         in_time = actors_end_before(&system, Deadline::new(Arc::clone(&real), end).into()).await;
     }
-    #[cfg(feature = "extend")]
     finish_services(&system, &real, end, was_orderly).await;
     // After the services, because a durable job that hangs in such work must not keep its claim.
     finish_blocking_jobs(&system, &real, end).await;
@@ -224,7 +221,6 @@ async fn finish_blocking_jobs(
 }
 
 /// Lets the services finish, phase by phase. `end` is the deadline that the actors had.
-#[cfg(feature = "extend")]
 async fn finish_services(
     system: &SystemInner,
     real: &Arc<dyn Executor>,
@@ -245,7 +241,6 @@ async fn finish_services(
 }
 
 /// Lets the services of a phase finish their work, by `end` at the latest.
-#[cfg(feature = "extend")]
 async fn finish_phase(
     system: &SystemInner,
     phase: ShutdownPhase,

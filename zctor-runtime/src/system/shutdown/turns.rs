@@ -10,9 +10,7 @@ use std::time::Duration;
 use crate::exit::{ExitReason, Place};
 use crate::id::ActorId;
 use crate::system::inner::SystemInner;
-#[cfg(feature = "extend")]
 use crate::system::key_set::KeySet;
-#[cfg(feature = "extend")]
 use crate::system::phases::ShutdownPhase;
 use crate::system::quiet::Watch;
 use crate::system::registry::AnyActor;
@@ -31,7 +29,6 @@ const LOOKS: u32 = 5;
 #[derive(Clone)]
 enum Party {
     Actor(Actor),
-    #[cfg(feature = "extend")]
     Keys(Arc<KeySet>),
 }
 
@@ -82,7 +79,6 @@ fn begun(system: &SystemInner, time: Duration, counts_losses: bool) -> Begun {
 }
 
 fn has_own_threads(system: &SystemInner) -> bool {
-    #[cfg(feature = "extend")]
     if system.phases.has_hooks_after(ShutdownPhase::Actors) {
         return true;
     }
@@ -115,7 +111,6 @@ fn tell_services(system: &SystemInner) -> bool {
     let is_news = system
         .shutdown
         .tell_services(left.unwrap_or(system.shutdown_limit));
-    #[cfg(feature = "extend")]
     system.phases.begin(ShutdownPhase::Actors);
     is_news
 }
@@ -212,11 +207,8 @@ impl<'a> Turns<'a> {
 
     /// Adds the new actors and sets of keys, the oldest first, because either may have spawned the other.
     fn add_new_parties(&mut self) {
-        #[cfg(feature = "extend")]
         let mut sets = self.system.key_sets.take_new().into_iter().peekable();
-        #[cfg_attr(not(feature = "extend"), allow(unused_mut, unused_variables))]
         let mut add_sets_before = |order: &mut Order<TypeId, Party>, number: u64| {
-            #[cfg(feature = "extend")]
             while let Some(keys) = sets.next_if(|it| it.birth.actors < number) {
                 order.add(keys.as_member(), Party::Keys(keys));
             }
@@ -265,7 +257,6 @@ impl<'a> Turns<'a> {
         };
         let is_alive = |party: &Party| match party {
             Party::Actor(actor) => actor.is_running(),
-            #[cfg(feature = "extend")]
             Party::Keys(keys) => !keys.is_closed(),
         };
         while let Some(turn) = self.order.next(is_alive, is_held) {
@@ -281,7 +272,6 @@ impl<'a> Turns<'a> {
     fn begin_turn(&mut self, party: Party) {
         match party {
             Party::Actor(actor) => self.tell(actor),
-            #[cfg(feature = "extend")]
             Party::Keys(keys) => keys.close(self.system),
         }
     }
@@ -313,9 +303,8 @@ impl<'a> Turns<'a> {
 
     /// Asks other nodes to take their workers back. Their messages would otherwise keep this node busy.
     fn announce_leaving(&mut self) {
-        #[cfg(feature = "extend")]
         for actor in self.system.registry.of_users() {
-            if actor.hosted().is_some_and(|it| !it.is_in_same_system()) {
+            if actor.relayed().is_some_and(|it| !it.is_in_same_system()) {
                 self.tell(actor);
             }
         }

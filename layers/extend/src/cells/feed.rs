@@ -4,29 +4,30 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Mutex, OnceLock};
 
-use crate::cell::remote::route::Proxy;
-use crate::cell::remote::route_calls::{Marks, Progress};
-use crate::util::lock::lock;
+use crate::cells::progress::Marks;
+use crate::cells::progress::Progress;
+use crate::cells::proxy::Proxy;
+use zctor_executor::util::lock::lock;
 
 #[derive(Default)]
-pub struct Feed {
+pub(crate) struct Feed {
     /// Set if the other node reports progress.
     news: OnceLock<Box<Mutex<News>>>,
     has_news: AtomicBool,
     /// One of the nodes leaves in order, so the route takes no more messages.
-    pub is_closing: AtomicBool,
+    pub(crate) is_closing: AtomicBool,
 }
 
 #[derive(Default)]
-pub struct News {
-    pub progress: Progress,
-    pub marks: Marks,
+pub(crate) struct News {
+    pub(crate) progress: Progress,
+    pub(crate) marks: Marks,
     /// The variants of tells that the other node has refused, each with the reason.
-    pub refusals: Vec<(&'static str, String)>,
+    pub(crate) refusals: Vec<(&'static str, String)>,
 }
 
 impl News {
-    pub fn add(&mut self, progress: Progress, marks: Marks) {
+    pub(crate) fn add(&mut self, progress: Progress, marks: Marks) {
         self.progress = progress;
         self.marks.arrived = marks.arrived;
         self.marks.is_sealed = marks.is_sealed;
@@ -36,12 +37,12 @@ impl News {
 
 impl Feed {
     /// Returns true if the other node reports progress.
-    pub fn has_progress(&self) -> bool {
+    pub(crate) fn has_progress(&self) -> bool {
         self.news.get().is_some()
     }
 
     /// Returns true if the actor's node has said that it leaves in order.
-    pub fn is_leaving(&self) -> bool {
+    pub(crate) fn is_leaving(&self) -> bool {
         let shuts_down = self
             .news
             .get()
@@ -49,7 +50,7 @@ impl Feed {
         shuts_down || self.is_closing.load(Acquire)
     }
 
-    pub fn take_news(&self) -> Option<News> {
+    pub(crate) fn take_news(&self) -> Option<News> {
         let mut news = lock(self.news.get().filter(|_| self.has_news.load(Acquire))?);
         self.has_news.store(false, Release);
         Some(News {
@@ -61,7 +62,7 @@ impl Feed {
 }
 
 impl Proxy {
-    pub fn add_news(&self, add: impl FnOnce(&mut News)) {
+    pub(crate) fn add_news(&self, add: impl FnOnce(&mut News)) {
         let mut news = lock(self.feed.news.get_or_init(Box::default));
         add(&mut news);
         self.feed.has_news.store(true, Release);
@@ -69,7 +70,7 @@ impl Proxy {
         self.wake_relay();
     }
 
-    pub fn set_closing(&self) {
+    pub(crate) fn set_closing(&self) {
         self.feed.is_closing.store(true, Release);
         self.wake_relay();
     }

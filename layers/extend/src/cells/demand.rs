@@ -38,34 +38,23 @@ use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::{Context, Poll};
 
-use crate::cell::Core;
-use crate::cell::flags::{FAILED, FAILED_EARLY, FINAL, KILLED, KILLED_BELOW, SHUTDOWN};
-use crate::cell::monitored::watchers::Scope;
-use crate::cell::restarter::Restarter;
-use crate::exit::{Exit, ExitKind, ExitReason, Place, ShutdownReason};
-use crate::lifecycle::event::EventKind;
-use crate::lifecycle::event_kinds::EventKinds;
-use crate::lifecycle::state::MessageLoop;
-use crate::mailbox::refused::Refused;
-use crate::mailbox::route_error::RouteError;
-use crate::meter::Meter;
-use crate::system::key_set::KeySet;
-use crate::system::registry::{AnyActor, NotRegistered};
-use crate::tasks::ask_depth;
-use crate::util::catch_panic;
-use crate::util::lock::lock;
-use crate::util::wait_queue::Ticket;
+use zctor_executor::util::catch_panic;
+use zctor_executor::util::lock::lock;
+use zctor_runtime::internals::{
+    AWAKE, AnyActor, Core, FAILED, FAILED_EARLY, FINAL, KILLED, KILLED_BELOW, KeySet, MessageLoop,
+    Meter, NotRegistered, OnDemand, Porch, Refused, Restarter, RouteError, SHUTDOWN, Scope, Ticket,
+    ask_depth,
+};
+use zctor_runtime::{EventKind, EventKinds, Exit, ExitKind, ExitReason, Place, ShutdownReason};
 
 /// An `Activator`, with the steps that depend on its protocol.
-pub trait AnyActivator: Any + Send + Sync {
+pub(crate) trait AnyActivator: Porch + Any + Send + Sync {
     fn key(&self) -> Option<String>;
     fn key_set(&self) -> Option<&KeySet>;
     fn admit(&self) -> Result<(), String>;
     fn spawn_task(&self, actor: Arc<dyn AnyActor>);
     fn activation(&self, actor: Arc<dyn AnyActor>) -> MessageLoop;
-    /// Calls [`Cell::deliver_on_demand`](crate::cell::Cell::deliver_on_demand).
-    fn deliver(&self, cell: &dyn Any, slot: &mut dyn Any) -> Result<(), Refused>;
-    /// Tells the activator, and calls [`Cell::leave_mail`](crate::cell::Cell::leave_mail).
+    /// Tells the activator, and calls `leave_mail`.
     fn deactivate(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, has_worked: bool);
     /// Tells the activator, and drops the parked messages.
     fn abandon(&self, actor: Arc<dyn AnyActor>, reason: &ExitReason, parked: Option<Parked>);
@@ -73,26 +62,19 @@ pub trait AnyActivator: Any + Send + Sync {
 }
 
 /// A queue of envelopes: see `deliver_parked.rs`.
-pub type Parked = Box<dyn Any + Send>;
+pub(crate) type Parked = Box<dyn Any + Send>;
 
-pub struct Demand {
-    pub activator: Box<dyn AnyActivator>,
+pub(crate) struct Demand {
+    pub(crate) activator: Box<dyn AnyActivator>,
     actor: Weak<dyn AnyActor>,
     state: Mutex<State>,
     /// The number of activations that have begun. Written under the lock.
     activations: AtomicU64,
-    /// The deferred replies whose callers still wait: see `options/open_reply.rs`. It is not in `Rare`, to save memory.
-    pub(crate) open_replies: AtomicU32,
+    /// The deferred replies whose callers still wait.
+    open_replies: AtomicU32,
     /// The greatest [depth](ask_depth) of the asks that have waited for the actor since it was idle.
-    pub depth: AtomicU8,
+    pub(crate) depth: AtomicU8,
 }
-
-// The values of `Core::rest`.
-pub const AWAKE: u8 = 0;
-/// The task waits for a message, and has nothing else to do.
-pub const IDLE: u8 = 1;
-/// The idle task was asked to stop, and calls its activator before it takes a message.
-pub const ASKED: u8 = 2;
 
 #[derive(Default)]
 pub(crate) struct State {
@@ -168,17 +150,6 @@ impl Drop for Begun<'_> {
     }
 }
 
-impl Core {
-    #[inline]
-    pub fn demand(&self) -> Option<&Demand> {
-        self.demand.as_deref()
-    }
-
-    pub(crate) fn key_set(&self) -> Option<&KeySet> {
-        self.demand()?.activator.key_set()
-    }
-}
-
 impl Restarter for Demand {
     fn incarnation(&self) -> u64 {
         self.activations().max(1)
@@ -231,7 +202,140 @@ impl Restarter for Demand {
     }
 }
 
+impl OnDemand for Demand {
+    fn actor(&self) -> Arc<dyn AnyActor> {
+        let actor = self.actor.upgrade();
+        actor.expect("the caller has borrowed this from the cell")
+    }
+
+    fn activations(&self) -> u64 {
+        self.activations.load(Acquire)
+    }
+
+    fn is_active(&self) -> bool {
+        self.state().phase == Phase::Active
+    }
+
+    /// Returns the key for the actor's label. Its text is the user's code.
+    fn key(&self) -> Option<Arc<str>> {
+        catch_panic::catch(|| self.activator.key())?.map(Arc::from)
+    }
+
+    fn note_waiting_caller(&self, core: &Core) {
+        let depth = ask_depth::current();
+        if depth > self.depth.load(Relaxed) {
+            self.depth.fetch_max(depth, Relaxed);
+            if matches!(core.place(), Place::State) {
+                // The activator may start it sooner now.
+                core.wake();
+            }
+        }
+    }
+
+    /// Sets the flag of the shutdown under the lock, so that the task cannot open the mailbox after
+    /// the shutdown has closed it.
+    fn shut_down(&self, core: &Core) {
+        if let Some(keys) = self.key_set() {
+            keys.close(&core.system);
+        }
+        let _state = self.state();
+        core.set_flags(SHUTDOWN);
+    }
+
+    /// Called when the actor ends permanently. If it is active, its system has ended.
+    fn end(&self, core: &Core, reason: &ExitReason) {
+        let mut state = self.state();
+        if std::mem::replace(&mut state.phase, Phase::Ended) != Phase::Active {
+            return;
+        }
+        let parked = state.parked.take();
+        let earlier = state.last_reason.replace(reason.clone());
+        drop(state);
+        catch_panic::dispose(earlier);
+        self.activator.abandon(self.actor(), reason, parked);
+        core.release();
+    }
+
+    fn want(&self, actor: &dyn AnyActor) -> Result<u64, ExitReason> {
+        match self.enter(actor) {
+            Ok(Entry::Open(begun)) => {
+                let mut state = self.state();
+                // `close_if_unneeded` may have come between the two locks.
+                let is_too_late = begun.is_none() && state.given_up == self.activations();
+                state.is_awaited = true;
+                let number = self.activations();
+                drop(state);
+                if is_too_late {
+                    self.want(actor)
+                } else {
+                    Ok(number)
+                }
+            }
+            Ok(Entry::Park(mut state)) => {
+                state.is_wanted = true;
+                Ok(self.activations() + 1)
+            }
+            Err(Refused::Remote(problem)) => {
+                let why = ShutdownReason::Said(match *problem {
+                    RouteError::Unavailable(why) => why.into(),
+                    other => other.to_string().into(),
+                });
+                Err(ExitReason::ShutdownFor(Box::new(why)))
+            }
+            Err(_) => Err(ExitReason::Shutdown),
+        }
+    }
+
+    fn poll_started(
+        &self,
+        core: &Core,
+        number: u64,
+        ticket: &mut Option<Ticket>,
+        cx: &Context<'_>,
+    ) -> Poll<Result<(), ExitReason>> {
+        core.stage.poll_until(ticket, cx, &|| {
+            let state = self.state();
+            if state.started >= number {
+                return Some(Ok(()));
+            }
+            self.end_of(&state, number).map(Err)
+        })
+    }
+
+    fn poll_ended(
+        &self,
+        core: &Core,
+        number: u64,
+        ticket: &mut Option<Ticket>,
+        cx: &Context<'_>,
+    ) -> Poll<ExitReason> {
+        let ended = || self.end_of(&self.state(), number);
+        core.stage.poll_until(ticket, cx, &ended)
+    }
+
+    fn key_set(&self) -> Option<&KeySet> {
+        self.activator.key_set()
+    }
+
+    fn porch(&self) -> &dyn Porch {
+        &*self.activator
+    }
+
+    fn open_replies(&self) -> &AtomicU32 {
+        &self.open_replies
+    }
+
+    fn release(&self, core: &Core) {
+        self.activator.release(core);
+    }
+}
+
 impl Demand {
+    #[inline]
+    pub(crate) fn of(core: &Core) -> Option<&Demand> {
+        (core.on_demand()? as &dyn Any).downcast_ref()
+    }
+
     pub(crate) fn new(actor: Weak<dyn AnyActor>, activator: Box<dyn AnyActivator>) -> Demand {
         Demand {
             activator,
@@ -243,26 +347,8 @@ impl Demand {
         }
     }
 
-    pub fn actor(&self) -> Arc<dyn AnyActor> {
-        let actor = self.actor.upgrade();
-        actor.expect("the caller has borrowed this from the cell")
-    }
-
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
         lock(&self.state)
-    }
-
-    pub(crate) fn activations(&self) -> u64 {
-        self.activations.load(Acquire)
-    }
-
-    pub fn is_active(&self) -> bool {
-        self.state().phase == Phase::Active
-    }
-
-    /// Returns the key for the actor's label. Its text is the user's code.
-    pub(crate) fn key(&self) -> Option<Arc<str>> {
-        catch_panic::catch(|| self.activator.key())?.map(Arc::from)
     }
 
     /// Begins an activation, unless there is one.
@@ -309,26 +395,13 @@ impl Demand {
         }
     }
 
-    /// Called by a future that waits for this actor's reply or start.
-    #[inline(never)]
-    pub(crate) fn note_waiting_caller(&self, core: &Core) {
-        let depth = ask_depth::current();
-        if depth > self.depth.load(Relaxed) {
-            self.depth.fetch_max(depth, Relaxed);
-            if matches!(core.place(), Place::State) {
-                // The activator may start it sooner now.
-                core.wake();
-            }
-        }
-    }
-
     /// Notes a message that counts as handled, although it does not show that the activation works.
     pub(super) fn discount_message(&self) {
         self.state().handled += 1;
     }
 
     /// Closes the mailbox of an activation without a state, unless a message or a caller needs it.
-    pub fn close_if_unneeded(&self, actor: &dyn AnyActor) -> bool {
+    pub(crate) fn close_if_unneeded(&self, actor: &dyn AnyActor) -> bool {
         let mut state = self.state();
         let is_unneeded = !state.is_awaited && actor.queued() == 0;
         let closes = is_unneeded && actor.mailbox_state().close_if_drained();
@@ -376,18 +449,8 @@ impl Demand {
         }
     }
 
-    /// Sets the flag of the shutdown under the lock, so that the task cannot open the mailbox after
-    /// the shutdown has closed it.
-    pub(crate) fn shut_down(&self, core: &Core) {
-        if let Some(keys) = core.key_set() {
-            keys.close(&core.system);
-        }
-        let _state = self.state();
-        core.set_flags(SHUTDOWN);
-    }
-
     /// Ends an actor that has no holder. Returns true only once.
-    pub fn end_unused(&self, core: &Core) -> bool {
+    pub(crate) fn end_unused(&self, core: &Core) -> bool {
         let mut state = self.state();
         if state.phase == Phase::Active || state.is_released || core.has_holders() {
             return false;
@@ -397,7 +460,7 @@ impl Demand {
     }
 
     /// Completes [`end_unused`](Demand::end_unused), outside the locks of the activator.
-    pub fn finish_unused(&self, core: &Core) {
+    pub(crate) fn finish_unused(&self, core: &Core) {
         // The end of each activation was recorded already.
         core.stage.set_end_recorded();
         core.set_flags(FINAL);
@@ -407,80 +470,6 @@ impl Demand {
         } else if core.is_watched() {
             core.finish(ExitReason::Normal);
         }
-    }
-
-    /// Called when the actor ends permanently. If it is active, its system has ended.
-    pub(crate) fn end(&self, core: &Core, reason: &ExitReason) {
-        let mut state = self.state();
-        if std::mem::replace(&mut state.phase, Phase::Ended) != Phase::Active {
-            return;
-        }
-        let parked = state.parked.take();
-        let earlier = state.last_reason.replace(reason.clone());
-        drop(state);
-        catch_panic::dispose(earlier);
-        self.activator.abandon(self.actor(), reason, parked);
-        core.release();
-    }
-
-    /// Returns the number of the activation that would handle a message now, and begins it.
-    pub(crate) fn want(&self, actor: &dyn AnyActor) -> Result<u64, ExitReason> {
-        match self.enter(actor) {
-            Ok(Entry::Open(begun)) => {
-                let mut state = self.state();
-                // `close_if_unneeded` may have come between the two locks.
-                let is_too_late = begun.is_none() && state.given_up == self.activations();
-                state.is_awaited = true;
-                let number = self.activations();
-                drop(state);
-                if is_too_late {
-                    self.want(actor)
-                } else {
-                    Ok(number)
-                }
-            }
-            Ok(Entry::Park(mut state)) => {
-                state.is_wanted = true;
-                Ok(self.activations() + 1)
-            }
-            Err(Refused::Remote(problem)) => {
-                let why = ShutdownReason::Said(match *problem {
-                    RouteError::Unavailable(why) => why.into(),
-                    other => other.to_string().into(),
-                });
-                Err(ExitReason::ShutdownFor(Box::new(why)))
-            }
-            Err(_) => Err(ExitReason::Shutdown),
-        }
-    }
-
-    /// Ready when the activation with this number has started, or has ended without a start.
-    pub(crate) fn poll_started(
-        &self,
-        core: &Core,
-        number: u64,
-        ticket: &mut Option<Ticket>,
-        cx: &Context<'_>,
-    ) -> Poll<Result<(), ExitReason>> {
-        core.stage.poll_until(ticket, cx, &|| {
-            let state = self.state();
-            if state.started >= number {
-                return Some(Ok(()));
-            }
-            self.end_of(&state, number).map(Err)
-        })
-    }
-
-    /// Ready when the activation with this number has ended.
-    pub(crate) fn poll_ended(
-        &self,
-        core: &Core,
-        number: u64,
-        ticket: &mut Option<Ticket>,
-        cx: &Context<'_>,
-    ) -> Poll<ExitReason> {
-        let ended = || self.end_of(&self.state(), number);
-        core.stage.poll_until(ticket, cx, &ended)
     }
 
     /// Returns the reason of the last end, if the activation with this number is over.

@@ -1,21 +1,32 @@
-//! [`Role`]: what a cell is used for, if it is no plain actor. Only `extend` makes such cells.
+//! The seam for other kinds of actors, which `layers/extend/` implements.
+//!
+//! A message to an open mailbox never comes here. One that a closed mailbox has refused starts its actor if that is
+//! [`OnDemand`](on_demand::OnDemand), and goes elsewhere if the cell is a [`Remote`]. An actor that is [`Relayed`] gets
+//! its messages from elsewhere, and says what has become of each.
+
+pub(crate) mod calls;
+mod exit_report;
+pub(crate) mod on_demand;
+pub(crate) mod relayed;
+pub(crate) mod remote;
 
 use std::any::Any;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use crate::cell::Core;
-use crate::cell::remote::hosted::Hosted;
-use crate::cell::remote::route::Proxy;
+use crate::cell::route::relayed::Relayed;
+use crate::cell::route::remote::Remote;
 use crate::util::lock::lock;
 
+/// What a cell is used for, if it is neither a plain actor nor one that starts on demand.
 pub enum Role {
     /// The cell has no task, and passes its messages to a route.
-    Proxy(Proxy),
+    Proxy(Box<dyn Remote>),
     /// The cell has no task, and is the context of handlers that a replica calls.
     Applied(EntryValues),
     /// The actor gets its messages from a relay.
-    Hosted(Hosted),
+    Hosted(Box<dyn Relayed>),
     /// The cell has no task, and is the context of a handler that a test calls.
     Called(Arc<DirectCall>),
 }
@@ -36,9 +47,9 @@ impl Core {
         Some(self.rare.get()?.role.get()?)
     }
 
-    /// Sets the role of a new cell, before any other thread has the cell.
-    pub fn set_role(&self, role: Role) {
-        let _ = self.rare().role.set(Box::new(role));
+    /// Returns false if the cell has a role already.
+    pub fn set_role(&self, role: Role) -> bool {
+        self.rare().role.set(Box::new(role)).is_ok()
     }
 }
 

@@ -9,10 +9,8 @@ use std::time::Duration;
 
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 
-use crate::cell::remote::route_calls::{Command, RelayReply};
-use crate::mailbox::state::MOST;
-use crate::system::registry::AnyActor;
-use crate::util::lock::lock;
+use zctor_executor::util::lock::lock;
+use zctor_runtime::internals::{AnyActor, Command, MOST, RelayReply};
 
 /// A sender that cannot wait is refused only when the proxy is twice this far ahead, even if the capacity is less.
 /// Otherwise a steady sender would lose messages to an idle actor, because of the latency alone.
@@ -23,14 +21,14 @@ const ASK_AGAIN_AFTER: Duration = Duration::from_millis(20);
 
 /// Returns how many messages a mailbox that makes senders wait accepts from other nodes. Each of them overshoots it by
 /// its window.
-pub fn overshoot_limit(capacity: usize) -> usize {
+pub(crate) fn overshoot_limit(capacity: usize) -> usize {
     capacity
         .max(LEAST_WITHOUT_WAIT)
         .saturating_mul(1_000)
         .min(MOST)
 }
 
-pub struct CreditWindow {
+pub(crate) struct CreditWindow {
     capacity: usize,
     proxy: Weak<dyn AnyActor>,
     state: Mutex<State>,
@@ -46,7 +44,7 @@ struct State {
 }
 
 impl CreditWindow {
-    pub fn new(capacity: usize, proxy: Weak<dyn AnyActor>) -> Arc<CreditWindow> {
+    pub(crate) fn new(capacity: usize, proxy: Weak<dyn AnyActor>) -> Arc<CreditWindow> {
         Arc::new(CreditWindow {
             capacity,
             proxy,

@@ -12,19 +12,20 @@ use std::task::Waker;
 
 use zctor_executor::deadline::Deadline;
 
-use crate::cell::flags::{HOSTED, SHUTDOWN};
-use crate::cell::remote::journal::Journal;
-use crate::cell::remote::role::Role;
-use crate::cell::remote::route_calls::{Intake, Marks, Progress, Recall};
-use crate::cell::{Cell, Core};
-use crate::protocol::Protocol;
-use crate::system::registry::AnyActor;
-use crate::util::catch_panic;
-use crate::util::lock::lock;
+use crate::cells::journal::{Journal, number_in};
+use crate::cells::progress::Intake;
+use crate::cells::progress::Marks;
+use crate::cells::progress::Progress;
+use zctor_executor::util::catch_panic;
+use zctor_executor::util::lock::lock;
+use zctor_runtime::Protocol;
+use zctor_runtime::internals::{
+    AnyActor, Cell, Core, HOSTED, Mark, Recall, Relayed, Role, SHUTDOWN,
+};
 
 /// The location of a relay, as its target needs to know it.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Relay {
+pub(crate) enum Relay {
     /// In the same system, whose shutdown stops it in its turn.
     SameSystem,
     /// In another system of this process.
@@ -32,7 +33,7 @@ pub enum Relay {
     Remote,
 }
 
-pub struct Hosted {
+pub(crate) struct Hosted {
     actor: Weak<dyn AnyActor>,
     relay: Relay,
     /// Wakes the relay, or the task that sends it the progress.
@@ -47,66 +48,104 @@ pub struct Hosted {
     arrived: AtomicU64,
     accepted: AtomicU64,
     /// How many of them may be in the mailbox, whatever other senders have there. None if they get no such exception.
-    pub(super) allowance: Option<usize>,
+    allowance: Option<usize>,
     journal: Mutex<Journal>,
     /// The envelopes for a relay in this process, by their numbers. None if there is no such relay any more.
-    pub(super) handed_back: Mutex<Option<BTreeMap<u64, Box<dyn Any + Send>>>>,
+    handed_back: Mutex<Option<BTreeMap<u64, Box<dyn Any + Send>>>>,
 }
 
 impl Hosted {
-    pub(crate) fn announce_news(&self) {
-        if !self.has_news.swap(true, AcqRel) {
-            catch_panic::catch(|| self.reader.wake_by_ref());
-        }
-    }
-
-    pub(crate) fn is_in_same_system(&self) -> bool {
-        self.relay == Relay::SameSystem
-    }
-
-    pub fn has_news(&self) -> bool {
+    pub(crate) fn has_news(&self) -> bool {
         self.has_news.load(Acquire)
     }
 
-    pub(super) fn journal(&self) -> MutexGuard<'_, Journal> {
+    fn journal(&self) -> MutexGuard<'_, Journal> {
         lock(&self.journal)
     }
 
     /// Returns the number for the relay's next message.
-    pub fn next_number(&self) -> u64 {
+    pub(crate) fn next_number(&self) -> u64 {
         self.arrived.load(Relaxed) + 1
     }
 
     /// Takes the envelope of a message that the actor has handed back.
-    pub fn take_back<E: 'static>(&self, number: u64) -> Option<E> {
+    pub(crate) fn take_back<E: 'static>(&self, number: u64) -> Option<E> {
         let envelope = lock(&self.handed_back).as_mut()?.remove(&number)?;
         Some(*envelope.downcast().ok()?)
     }
 
     /// Notes that the relay takes no more envelopes, and drops those that it has left.
-    pub fn end_hand_back(&self) {
+    pub(crate) fn end_hand_back(&self) {
         let rest = lock(&self.handed_back).take();
         rest.into_iter().flatten().for_each(catch_panic::dispose);
     }
 
     /// Notes that this node leaves the cluster, so that the next report is the last.
-    pub fn leave(&self) {
+    pub(crate) fn leave(&self) {
         if self.seals_at_leave.load(Acquire) {
             self.journal().seal();
         }
     }
+}
 
-    /// Called before a message begins. So late in a shutdown, the timeout would kill the actor in its handler.
-    #[inline]
-    pub(super) fn seal_if_late(&self, core: &Core) {
-        if self.seals_when_late.load(Acquire) && core.is_late_in_shutdown() {
-            self.journal().seal();
+impl Relayed for Hosted {
+    fn is_in_same_system(&self) -> bool {
+        self.relay == Relay::SameSystem
+    }
+
+    fn allowance(&self) -> Option<usize> {
+        self.allowance
+    }
+
+    fn held(&self) -> usize {
+        self.journal().held() as usize
+    }
+
+    fn announce_news(&self) {
+        if !self.has_news.swap(true, AcqRel) {
+            catch_panic::catch(|| self.reader.wake_by_ref());
+        }
+    }
+
+    fn mark(&self, field: &mut u64, mark: Mark) {
+        self.journal().mark(field, mark);
+    }
+
+    fn begin(&self, core: &Core, field: &mut u64, variant: usize, has_caller_left: bool) -> bool {
+        let is_too_late = self.seals_when_late.load(Acquire) && core.is_late_in_shutdown();
+        let mut journal = self.journal();
+        if is_too_late {
+            // The timeout of the shutdown would kill the actor in its handler.
+            journal.seal();
+        }
+        journal.begin(field, variant, has_caller_left)
+    }
+
+    fn skip(&self, field: &mut u64) {
+        self.journal().skip(field);
+    }
+
+    fn finish(&self) {
+        self.journal().finish();
+    }
+
+    fn fail_in_hand(&self, count: usize) {
+        self.journal().fail_in_hand(count);
+    }
+
+    fn fail(&self) {
+        self.journal().fail();
+    }
+
+    fn hand_back(&self, field: u64, envelope: &mut dyn FnMut() -> Box<dyn Any + Send>) {
+        if let Some(all) = &mut *lock(&self.handed_back) {
+            all.insert(number_in(field), envelope());
         }
     }
 
     /// Begins the shutdown of the actor. Its mailbox stays open until the relay stops it, because the relay's last
     /// messages may be on their way. A relay that does not answer gets a quarter of the shutdown's timeout.
-    pub(crate) fn shut_down(&self, core: &Core) {
+    fn shut_down(&self, core: &Core) {
         core.set_flags(SHUTDOWN);
         if self.is_in_same_system() || self.is_leaving.swap(true, AcqRel) {
             return;
@@ -124,9 +163,26 @@ impl Hosted {
     }
 }
 
-impl<P: Protocol> Cell<P> {
+/// The methods of a cell that may be hosted.
+pub(crate) trait MaybeHosted {
     /// Counts a message of the relay. The task that reads the progress calls this, so it sees both together.
-    pub fn count_arrival(&self, is_accepted: bool) {
+    fn count_arrival(&self, is_accepted: bool);
+
+    /// Carries out a recall of the relay, for the messages that have arrived so far.
+    fn recall(&self, recall: Recall<'_>);
+
+    fn hosted(&self) -> Option<&Hosted>;
+
+    /// Makes the actor the child of a relay. Returns false if it has a relay already, can outlive its state, or has
+    /// no field for the numbers.
+    fn host(self: &Arc<Self>, reader: Waker, relay: Relay) -> bool;
+
+    /// Returns the progress of a hosted actor, and its marks since the last call.
+    fn take_progress(&self) -> Option<(Progress, Marks)>;
+}
+
+impl<P: Protocol> MaybeHosted for Cell<P> {
+    fn count_arrival(&self, is_accepted: bool) {
         let Some(hosted) = self.hosted() else {
             return;
         };
@@ -144,11 +200,8 @@ impl<P: Protocol> Cell<P> {
             hosted.announce_news();
         }
     }
-}
 
-impl Core {
-    /// Carries out a recall of the relay, for the messages that have arrived so far.
-    pub fn recall(&self, recall: Recall<'_>) {
+    fn recall(&self, recall: Recall<'_>) {
         let Some(hosted) = self.hosted() else {
             return;
         };
@@ -166,18 +219,11 @@ impl Core {
         hosted.announce_news();
     }
 
-    pub fn hosted(&self) -> Option<&Hosted> {
-        match self.role()? {
-            Role::Hosted(hosted) => Some(hosted),
-            _ => None,
-        }
+    fn hosted(&self) -> Option<&Hosted> {
+        (self.relayed()? as &dyn Any).downcast_ref()
     }
-}
 
-impl<P: Protocol> Cell<P> {
-    /// Makes the actor the child of a relay. Returns false if it has a relay already, can outlive its state, or has
-    /// no field for the numbers.
-    pub fn host(self: &Arc<Self>, reader: Waker, relay: Relay) -> bool {
+    fn host(self: &Arc<Self>, reader: Waker, relay: Relay) -> bool {
         if !P::ZCTOR_NUMBERED || self.supervised_by().is_some() || self.is_on_demand() {
             return false;
         }
@@ -199,15 +245,14 @@ impl<P: Protocol> Cell<P> {
             journal: Mutex::default(),
             handed_back: Mutex::new(is_in_process.then(BTreeMap::new)),
         };
-        let is_first = self.rare().role.set(Box::new(Role::Hosted(hosted))).is_ok();
+        let is_first = self.set_role(Role::Hosted(Box::new(hosted)));
         if is_first {
             self.set_flags(HOSTED);
         }
         is_first
     }
 
-    /// Returns the progress of a hosted actor, and its marks since the last call.
-    pub fn take_progress(&self) -> Option<(Progress, Marks)> {
+    fn take_progress(&self) -> Option<(Progress, Marks)> {
         let hosted = self.hosted()?;
         // Unlike a store, the swap also acquires, so the counts below include all that preceded the last signal of
         // news.

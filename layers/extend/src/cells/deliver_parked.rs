@@ -1,25 +1,18 @@
-//! `Cell` methods for the messages of an actor that is started on demand: see `demand.rs`.
+//! The messages of an actor that is started on demand: see `demand.rs`.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::MutexGuard;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::cell::Cell;
-use crate::cell::deliver::{Retries, lane_of};
-use crate::cell::flags::SHUTDOWN;
-use crate::cell::on_demand::demand::{Demand, Entry, Parked, State};
-use crate::exit::ExitReason;
-use crate::mailbox::Lane;
-use crate::mailbox::conflate::Put;
-use crate::mailbox::queue::MailQueue;
-use crate::mailbox::refused::Refused;
-use crate::meter::MessageEnd;
-use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Protocol};
-use crate::tasks::ask_depth;
-use crate::util::catch_panic;
-use crate::util::ordered_map::OrderedMap;
+use crate::cells::demand::{Demand, Entry, Parked, State};
+use zctor_executor::util::catch_panic;
+use zctor_executor::util::ordered_map::OrderedMap;
+use zctor_runtime::internals::{
+    Cell, Fault, Lane, MailQueue, MessageEnd, Put, Refused, Retries, SHUTDOWN, ask_depth, lane_of,
+    used_options,
+};
+use zctor_runtime::{ExitReason, Kind, Protocol};
 
 /// The arguments of [`Cell::replaced`], for a `#[latest]` message that a parked one has replaced.
 type Replaced<P> = (
@@ -93,10 +86,38 @@ impl<P: Protocol> Queue<P> {
     }
 }
 
-impl<P: Protocol> Cell<P> {
+pub(crate) trait ParkedMail<P: Protocol> {
     /// Delivers the message in `slot`, which the closed mailbox has refused. A message that is
     /// refused again stays there.
-    pub fn deliver_on_demand(
+    fn deliver_on_demand(
+        &self,
+        demand: &Demand,
+        slot: &mut Option<P::Envelope>,
+    ) -> Result<(), Refused>;
+
+    /// Reserves a slot among the parked messages. Returns false if the sender is to try the mailbox again.
+    fn reserve_parked(
+        &self,
+        demand: &Demand,
+        slots: Option<usize>,
+        retries: &mut Retries,
+    ) -> Result<bool, Refused>;
+
+    /// Frees a reserved slot, and returns the lock. No other sender can take the slot while the caller keeps that lock.
+    fn unreserve_parked<'a>(&self, demand: &'a Demand) -> MutexGuard<'a, State>;
+
+    /// Parks a message in its reserved slot.
+    fn fill_parked(&self, demand: &Demand, key: Option<P::Latest>, envelope: P::Envelope);
+
+    /// Leaves the mail of an activation that has ended to the next one.
+    fn leave_mail(&self, demand: &Demand, reason: &ExitReason);
+
+    /// Drops the parked messages of an actor that has ended permanently.
+    fn discard_parked(&self, parked: Option<Parked>);
+}
+
+impl<P: Protocol> ParkedMail<P> for Cell<P> {
+    fn deliver_on_demand(
         &self,
         demand: &Demand,
         slot: &mut Option<P::Envelope>,
@@ -120,7 +141,7 @@ impl<P: Protocol> Cell<P> {
                     pushed.err()
                 }
                 Entry::Park(state) => {
-                    let refused = self.park(state, key, envelope).err();
+                    let refused = park(self, state, key, envelope).err();
                     refused.map(|envelope| (Refused::Full, envelope))
                 }
             };
@@ -138,73 +159,34 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Returns true if the mailbox is closed, and no message would open it.
-    pub fn refuses_mail(&self) -> bool {
-        self.mailbox.is_closed() && (!self.is_on_demand() || self.refuses_starts())
-    }
-
-    /// Parks a message, or gives it back if there is no free slot.
-    fn park(
+    fn reserve_parked(
         &self,
-        mut state: MutexGuard<'_, State>,
-        key: Option<P::Latest>,
-        envelope: P::Envelope,
-    ) -> Result<(), P::Envelope> {
-        let (queue, kind) = (Queue::<P>::of(&mut state), P::kind(&envelope));
-        let envelope = match queue.replace(key.as_ref(), envelope) {
-            Err(envelope) => envelope,
-            Ok(older) => {
-                drop(state);
-                self.replaced(kind, Some(older), self.observed(key.as_ref()));
-                return Ok(());
-            }
-        };
-        let mut oldest = None;
-        if lane_of::<P>(&envelope) == Lane::Ordinary
-            && !self.has_room_beside(queue, self.mailbox.capacity())
-        {
-            // Messages in the mailbox are older, and `make_room` drops those.
-            if self.overflow.evicts() && self.mailbox.state.ordinary() == 0 {
-                oldest = queue.take_oldest();
-            }
-            if oldest.is_none() {
-                return Err(envelope);
-            }
-        }
-        queue.push(key, envelope);
-        drop(state);
-        if let Some(oldest) = oldest {
-            self.discard(oldest, Fault::Full);
-        }
-        Ok(())
-    }
-
-    /// Parked and queued messages share the capacity, because a crash can leave both to the next
-    /// activation. The mailbox is closed, so its count only falls.
-    fn has_room_beside(&self, queue: &Queue<P>, capacity: Option<usize>) -> bool {
-        capacity.is_none_or(|capacity| self.mailbox.state.ordinary() + queue.ordinary < capacity)
-    }
-
-    /// Reserves a slot among the parked messages. A mailbox that drops messages refuses none, and so needs none.
-    pub(crate) fn reserve_parked(
-        &self,
-        state: &mut State,
+        demand: &Demand,
         slots: Option<usize>,
-    ) -> Result<(), Refused> {
-        if self.overflow.drops() {
-            return Ok(());
+        retries: &mut Retries,
+    ) -> Result<bool, Refused> {
+        let Entry::Park(mut state) = demand.enter(self)? else {
+            return Ok(false);
+        };
+        if state.is_draining && retries.are_left() {
+            drop(state);
+            retries.again();
+            return Ok(false);
         }
-        let queue = Queue::<P>::of(state);
-        if !self.has_room_beside(queue, slots) {
+        // A mailbox that drops messages refuses none, and so needs no slot.
+        if self.overflow.drops() {
+            return Ok(true);
+        }
+        let queue = Queue::<P>::of(&mut state);
+        if !has_room_beside(self, queue, slots) {
             return Err(Refused::Full);
         }
         queue.ordinary += 1;
         state.makers += 1;
-        Ok(())
+        Ok(true)
     }
 
-    /// Frees a reserved slot, and returns the lock. No other sender can take the slot while the caller keeps that lock.
-    pub(crate) fn unreserve_parked<'a>(&self, demand: &'a Demand) -> MutexGuard<'a, State> {
+    fn unreserve_parked<'a>(&self, demand: &'a Demand) -> MutexGuard<'a, State> {
         let mut state = demand.state();
         if !self.overflow.drops() {
             state.makers -= 1;
@@ -214,14 +196,8 @@ impl<P: Protocol> Cell<P> {
         state
     }
 
-    /// Parks a message in its reserved slot.
     #[cold]
-    pub(crate) fn fill_parked(
-        &self,
-        demand: &Demand,
-        key: Option<P::Latest>,
-        envelope: P::Envelope,
-    ) {
+    fn fill_parked(&self, demand: &Demand, key: Option<P::Latest>, envelope: P::Envelope) {
         let mut state = self.unreserve_parked(demand);
         if self.overflow.drops() || state.has_ended() {
             drop(state);
@@ -241,8 +217,7 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Leaves the mail of an activation that has ended to the next one.
-    pub fn leave_mail(&self, demand: &Demand, reason: &ExitReason) {
+    fn leave_mail(&self, demand: &Demand, reason: &ExitReason) {
         // After a crash it is still open. From here on senders park their messages.
         self.mailbox.close();
         if reason.is_orderly() && self.has_flag(SHUTDOWN) {
@@ -260,7 +235,7 @@ impl<P: Protocol> Cell<P> {
         state.is_draining = false;
         let mut replaced = Vec::new();
         for (_, envelope) in Queue::<P>::messages(state.parked.take()) {
-            self.enqueue_closed(envelope, &mut replaced);
+            enqueue_closed(self, envelope, &mut replaced);
         }
         demand.settle(state, self, reason);
         // These are the user's values, so they are dropped without the lock.
@@ -269,43 +244,88 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
-    /// Queues a message although the mailbox is closed.
-    fn enqueue_closed(&self, envelope: P::Envelope, replaced: &mut Vec<Replaced<P>>) {
-        let kind = P::kind(&envelope);
-        let enqueue = |envelope| -> Result<(), Infallible> {
-            let lane = lane_of::<P>(&envelope);
-            self.mailbox
-                .state
-                .enter_closed(lane, self.mailbox.room.is_some());
-            self.measure(|meter| meter.queued(kind.index()));
-            match lane {
-                Lane::High => self.mailbox.high().push(envelope),
-                Lane::Ordinary => self.mailbox.queue.push(envelope),
-            }
-            Ok(())
-        };
-        // The key is the user's code. A message whose key panics is dropped, and is counted.
-        let queued = catch_panic::catch(|| {
-            if const { used_options(P::VARIANTS).latest }
-                && let Some(key) = P::latest(&envelope)
-            {
-                let observed = self.observed(Some(&key));
-                if let Put::Replaced(older) = self.latest().put(key, envelope, enqueue) {
-                    replaced.push((kind, older, observed));
-                }
-            } else {
-                let Ok(()) = enqueue(envelope);
-            }
-        });
-        if queued.is_none() {
-            self.count_end(Some(kind.name()), MessageEnd::Lost);
-        }
-    }
-
-    /// Drops the parked messages of an actor that has ended permanently.
-    pub fn discard_parked(&self, parked: Option<Parked>) {
+    fn discard_parked(&self, parked: Option<Parked>) {
         for (_, envelope) in Queue::<P>::messages(parked) {
             self.discard(envelope, Fault::Stopped);
         }
+    }
+}
+
+/// Parks a message, or gives it back if there is no free slot.
+fn park<P: Protocol>(
+    cell: &Cell<P>,
+    mut state: MutexGuard<'_, State>,
+    key: Option<P::Latest>,
+    envelope: P::Envelope,
+) -> Result<(), P::Envelope> {
+    let (queue, kind) = (Queue::<P>::of(&mut state), P::kind(&envelope));
+    let envelope = match queue.replace(key.as_ref(), envelope) {
+        Err(envelope) => envelope,
+        Ok(older) => {
+            drop(state);
+            cell.replaced(kind, Some(older), cell.observed(key.as_ref()));
+            return Ok(());
+        }
+    };
+    let mut oldest = None;
+    if lane_of::<P>(&envelope) == Lane::Ordinary
+        && !has_room_beside(cell, queue, cell.mailbox.capacity())
+    {
+        // Messages in the mailbox are older, and `make_room` drops those.
+        if cell.overflow.evicts() && cell.mailbox.state.ordinary() == 0 {
+            oldest = queue.take_oldest();
+        }
+        if oldest.is_none() {
+            return Err(envelope);
+        }
+    }
+    queue.push(key, envelope);
+    drop(state);
+    if let Some(oldest) = oldest {
+        cell.discard(oldest, Fault::Full);
+    }
+    Ok(())
+}
+
+/// Parked and queued messages share the capacity, because a crash can leave both to the next
+/// activation. The mailbox is closed, so its count only falls.
+fn has_room_beside<P: Protocol>(cell: &Cell<P>, queue: &Queue<P>, capacity: Option<usize>) -> bool {
+    capacity.is_none_or(|capacity| cell.mailbox.state.ordinary() + queue.ordinary < capacity)
+}
+
+/// Queues a message although the mailbox is closed.
+fn enqueue_closed<P: Protocol>(
+    cell: &Cell<P>,
+    envelope: P::Envelope,
+    replaced: &mut Vec<Replaced<P>>,
+) {
+    let kind = P::kind(&envelope);
+    let enqueue = |envelope| -> Result<(), Infallible> {
+        let lane = lane_of::<P>(&envelope);
+        cell.mailbox
+            .state
+            .enter_closed(lane, cell.mailbox.room.is_some());
+        cell.measure(|meter| meter.queued(kind.index()));
+        match lane {
+            Lane::High => cell.mailbox.high().push(envelope),
+            Lane::Ordinary => cell.mailbox.queue.push(envelope),
+        }
+        Ok(())
+    };
+    // The key is the user's code. A message whose key panics is dropped, and is counted.
+    let queued = catch_panic::catch(|| {
+        if const { used_options(P::VARIANTS).latest }
+            && let Some(key) = P::latest(&envelope)
+        {
+            let observed = cell.observed(Some(&key));
+            if let Put::Replaced(older) = cell.latest().put(key, envelope, enqueue) {
+                replaced.push((kind, older, observed));
+            }
+        } else {
+            let Ok(()) = enqueue(envelope);
+        }
+    });
+    if queued.is_none() {
+        cell.count_end(Some(kind.name()), MessageEnd::Lost);
     }
 }
