@@ -262,6 +262,8 @@ pub use zctor_macros::supervisor;
 // A new module must not have the name of a crate, or of a module that programs import with a glob.
 // After `use zctor::*`, a module `time` would hide the crate `time`, and `routing` would collide
 // with `use axum::*`.
+#[cfg(feature = "arena")]
+pub mod arena;
 pub mod doubles;
 pub mod events_and_stats;
 pub mod flow_control;
@@ -274,6 +276,9 @@ pub mod spawning;
 pub mod stopping;
 pub mod supervising;
 pub mod timers_and_tasks;
+
+#[allow(missing_docs)]
+mod checks;
 
 pub use zctor_runtime::{
     AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Result, Spawn, System,
@@ -311,13 +316,13 @@ pub use crate::flow_control::{CircuitBreaker, GuardedError, RateLimiter, Retry};
 #[cfg(feature = "observe")]
 #[doc(no_inline)]
 pub use crate::observe::Metrics;
+#[cfg(feature = "arena")]
+pub use bumpalo;
 #[cfg(feature = "extend")]
 pub use zctor_extend::extend;
 #[cfg(feature = "observe")]
 pub use zctor_observe::observe;
 pub use zctor_runtime::queue;
-#[cfg(feature = "arena")]
-pub use zctor_runtime::{arena, bumpalo};
 #[cfg(feature = "proptest")]
 pub use zctor_testing::proptest;
 #[cfg(feature = "test")]
@@ -341,6 +346,7 @@ pub mod __private {
     pub use zctor_testing::private::*;
 
     pub use crate::__with_tests as with_tests;
+    pub use crate::checks::*;
 }
 
 /// Compiles items only with the feature `test`.
@@ -369,6 +375,9 @@ pub mod prelude {
     #[doc(hidden)]
     pub use zctor_runtime::habits::*;
 
+    #[cfg(feature = "arena")]
+    #[doc(no_inline)]
+    pub use crate::arena::Arenas as _;
     #[cfg(feature = "extend")]
     #[doc(no_inline)]
     pub use crate::extend::Services as _;

@@ -25,7 +25,7 @@ pub use crate::cell::monitored::watchers::{Monitor, Scope, WatchId, Watcher};
 pub use crate::cell::observed::inspection::StateResult;
 pub use crate::cell::observed::traces::{Follower, put_trace, take_trace};
 pub use crate::cell::options::guards::Guards;
-pub use crate::cell::options::traffic::Waiting;
+pub use crate::cell::options::traffic::{Scratch, Waiting};
 pub use crate::cell::restarter::Restarter;
 pub use crate::cell::route::on_demand::{ASKED, AWAKE, IDLE, OnDemand, Porch};
 pub use crate::cell::route::relayed::Relayed;

@@ -54,8 +54,6 @@ mod id;
 pub mod internals;
 mod lifecycle;
 mod mailbox;
-#[cfg(feature = "arena")]
-mod memory;
 mod messaging;
 mod meter;
 #[doc(hidden)]
@@ -99,8 +97,6 @@ pub use crate::lifecycle::event_kinds::EventKinds;
 pub use crate::lifecycle::stats::Stats;
 pub use crate::mailbox::batch::Batch;
 pub use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
-#[cfg(feature = "arena")]
-pub use crate::memory::arena;
 pub use crate::messaging::any_handle::AnyHandle;
 pub use crate::messaging::ask::{Ask, Sent};
 pub use crate::messaging::ask_error::AskError;
@@ -126,8 +122,6 @@ pub use crate::system::events::{Events, NextEvent};
 pub use crate::system::shutdown::Shutdown;
 pub use crate::system::shutdown::error::ShutdownError;
 pub use crate::tasks::wait::{WaitInHandler, wait};
-#[cfg(feature = "arena")]
-pub use bumpalo;
 pub use futures_core::Stream;
 
 /// The traits that the prelude imports without their names, for the compiler's messages.

@@ -57,9 +57,6 @@ pub use crate::mailbox::batch_settings::{BatchPlan, InvalidBatch};
 pub use crate::mailbox::conflate::NoLatest;
 pub use crate::messaging::ask::{Ask, ask};
 pub use crate::messaging::ask_error::AskError;
-pub use crate::messaging::error_text::{
-    ErrorOf, NoText, TextByBox, TextByDebug, TextByDisplay, TextByError,
-};
 pub use crate::messaging::flush::{FlushError, configure, flush};
 pub use crate::messaging::gate::NoGate;
 pub use crate::messaging::handle::{Handle, tell};
@@ -70,15 +67,8 @@ pub use crate::messaging::tell::{Tell, limit, tell_wait};
 pub use crate::messaging::tell_error::TellError;
 pub use crate::protocol::any_reply::{PortBy, PortMaker, PortTaker, SoundPort, UnsoundPort};
 pub use crate::protocol::habits::{AskByValue, SpawnOfAState};
-pub use crate::protocol::parameter_names::{
-    Checked, check_names, compare_names, is_part, refuse, refuse_query, refuse_view, replies_itself,
-};
 pub use crate::protocol::tap::Tap;
 pub use crate::protocol::terms::Terms;
-pub use crate::protocol::type_checks::{
-    Again, Answer, AnswerOfAnAsk, KeyField, LatestKey, MessageField, Payload, RepeatedField, Sound,
-    StateOf, Table, again, again_unvouched, by_key, hash_key, key, rows, same_key,
-};
 pub use crate::protocol::{AskDeadline, Attachment, ReplyLink};
 pub use crate::protocol::{
     Every, Fault, HandleOf, Kind, LockFree, Locked, Mailbox, Overflow, Protocol, Style, Thread,
@@ -94,12 +84,6 @@ pub use zctor_trace::Trace;
 pub const fn dedicated() -> Thread {
     Thread::Dedicated
 }
-
-/// Checks the type of a field, with the span of that type.
-pub const fn assert_payload<T: Payload>() {}
-
-/// Checks the type of a reply, with the span of that type.
-pub const fn assert_answer<T: Answer>() {}
 
 /// Checks the type of a start argument, with the span of that type.
 pub const fn assert_repeatable<T: Repeatable>() {}

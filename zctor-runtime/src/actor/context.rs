@@ -413,6 +413,8 @@ impl<P: Protocol> Own<P> {
     }
 }
 
+impl<P: Protocol> crate::system::Sealed for Context<P> {}
+
 impl<P: Protocol> Drop for Context<P> {
     fn drop(&mut self) {
         if let Some(own) = self.own.take() {
@@ -422,8 +424,7 @@ impl<P: Protocol> Drop for Context<P> {
             }
             crate::util::catch_panic::dispose(own.effects);
         }
-        #[cfg(feature = "arena")]
-        self.cell.free_arena();
+        self.cell.empty_scratch();
     }
 }
 

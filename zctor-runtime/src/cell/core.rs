@@ -120,9 +120,6 @@ pub struct Rare {
     pub(crate) latest: OnceLock<Box<dyn Any + Send + Sync>>,
     /// Set if the cell does not belong to a plain actor.
     pub(crate) role: OnceLock<Box<Role>>,
-    /// The memory that handlers have for the time of a message.
-    #[cfg(feature = "arena")]
-    arena: OnceLock<Arc<crate::memory::message_arena::ArenaSlot>>,
 }
 
 /// The connections of an actor: see `monitored/links.rs`.
@@ -248,20 +245,6 @@ impl Core {
         self.rare
             .get()
             .is_some_and(|it| it.is_service.load(Relaxed))
-    }
-
-    /// Returns the slot that keeps the arena between two messages.
-    #[cfg(feature = "arena")]
-    pub(crate) fn arena_slot(&self) -> &Arc<crate::memory::message_arena::ArenaSlot> {
-        self.rare().arena.get_or_init(Arc::default)
-    }
-
-    /// Frees the arena at the end of an incarnation.
-    #[cfg(feature = "arena")]
-    pub(crate) fn free_arena(&self) {
-        if let Some(slot) = self.rare.get().and_then(|rare| rare.arena.get()) {
-            slot.empty();
-        }
     }
 
     pub fn set_waker(&self, waker: Waker) {

@@ -17,7 +17,6 @@ pub(crate) mod ask;
 pub(crate) mod ask_error;
 pub(crate) mod broadcast;
 pub(crate) mod by_protocol;
-pub(crate) mod error_text;
 pub(crate) mod flush;
 pub(crate) mod gate;
 pub(crate) mod recipient;

@@ -3,8 +3,8 @@
 //! Begin here, then read `variant.rs` (the rows of the table of messages) and `actor_options.rs`.
 //! `any_reply.rs` is for code that answers messages of any protocol, such as probes,
 //! `exit_report.rs` for answers of other nodes, `tap.rs` for simulations, and `declared_errors.rs` for
-//! the messages of errors. `habits.rs`, `type_checks.rs` and
-//! `parameter_names.rs` exist for the compiler's messages. The runtime is generic over `Protocol`,
+//! the messages of errors. `habits.rs` exists for the compiler's messages.
+//! The runtime is generic over `Protocol`,
 //! so this folder uses only settings and values of the folders below it.
 
 pub(crate) mod actor_options;
@@ -12,10 +12,8 @@ pub(crate) mod any_reply;
 pub mod declared_errors;
 pub(crate) mod exit_report;
 pub(crate) mod habits;
-pub(crate) mod parameter_names;
 pub(crate) mod tap;
 pub(crate) mod terms;
-pub(crate) mod type_checks;
 pub(crate) mod variant;
 
 use std::fmt::Debug;

@@ -45,7 +45,8 @@ pub struct Variant {
     idempotent: bool,
     query: bool,
     stale: bool,
-    pub(super) view: bool,
+    #[doc(hidden)]
+    pub view: bool,
     /// An undeclared error of its handler does not crash the actor.
     #[doc(hidden)]
     pub resumes: bool,

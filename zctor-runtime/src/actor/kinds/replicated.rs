@@ -1,6 +1,8 @@
 //! The context of a replicated actor: most of its methods are refused.
 
 /// Fails the build if a method of the context is called for a replicated protocol `P`.
+#[doc(hidden)]
+#[macro_export]
 macro_rules! not_replicated {
     ($method:literal, clock) => {
         not_replicated!($method, "each replica has its own clock. Use `ctx.time()`, which comes from the log entry")

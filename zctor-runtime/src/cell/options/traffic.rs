@@ -1,6 +1,7 @@
 //! [`Traffic`]: what an actor knows of messages that are outside its mailbox, because they wait elsewhere or
 //! are still being answered. It is made when an actor first needs it.
 
+use std::any::Any;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -33,8 +34,16 @@ pub(crate) struct Traffic {
     remainder: Mutex<Option<Box<dyn Send>>>,
     /// Closed when the aborted futures and streams of the last incarnation are dropped: see `actor/events/work.rs`.
     aborted_work: Mutex<Option<oneshot::AsyncReceiver<()>>>,
+    /// What handlers keep from one message to the next, and reach through a shared context.
+    scratch: OnceLock<Arc<dyn Scratch>>,
     /// See `work.rs`.
     pub(crate) after_poll: Mutex<Vec<Waker>>,
+}
+
+/// Memory of one incarnation, such as an arena.
+pub trait Scratch: Any + Send + Sync {
+    /// The incarnation has ended.
+    fn empty(&self);
 }
 
 /// The messages that wait for a permit, or are the results of pipes.
@@ -65,6 +74,17 @@ impl Core {
     #[inline]
     pub(crate) fn traffic_if_any(&self) -> Option<&Traffic> {
         Some(self.rare.get()?.traffic.get()?)
+    }
+
+    #[inline]
+    pub fn scratch(&self, make: fn() -> Arc<dyn Scratch>) -> &Arc<dyn Scratch> {
+        self.traffic().scratch.get_or_init(make)
+    }
+
+    pub(crate) fn empty_scratch(&self) {
+        if let Some(scratch) = self.traffic_if_any().and_then(|it| it.scratch.get()) {
+            scratch.empty();
+        }
     }
 
     pub fn wait_outside(&self) -> Waiting {

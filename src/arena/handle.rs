@@ -6,10 +6,10 @@ use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 use std::ops::Range;
 
-/// The handle of stored data in an [`Arena`](crate::memory::arena::Arena).
+/// The handle of stored data in an [`Arena`](crate::arena::Arena).
 ///
-/// [`put`](crate::memory::arena::Store::put) returns it, and
-/// [`get`](crate::memory::arena::Store::get) takes it. A `Stored<str>` is a string, a `Stored<[T]>`
+/// [`put`](crate::arena::Store::put) returns it, and
+/// [`get`](crate::arena::Store::get) takes it. A `Stored<str>` is a string, a `Stored<[T]>`
 /// a slice, and any other a value.
 ///
 /// A handle is not a reference, but a position and the ID of its arena. So it can be copied, sent
@@ -85,7 +85,7 @@ impl<T: ?Sized> fmt::Debug for Stored<T> {
     }
 }
 
-/// The error of an [`Arena`](crate::memory::arena::Arena) that does not have the data of a [`Stored`].
+/// The error of an [`Arena`](crate::arena::Arena) that does not have the data of a [`Stored`].
 ///
 /// ```
 /// use zctor::arena::{Arena, ArenaError};

@@ -15,13 +15,14 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use bumpalo::Bump;
 use crossbeam_utils::atomic::AtomicCell;
+use zctor_runtime::internals::Scratch;
 
 /// The number of bytes that an arena keeps, unless it is set.
 pub(crate) const LIMIT: usize = 64 * 1024;
 
 /// Memory for the duration of a message: a [`Bump`] that belongs to a handler.
 ///
-/// [`Context::arena`](crate::Context::arena) and [`Context::split_arena`](crate::Context::split_arena)
+/// [`Context::arena`](crate::arena::Arenas::arena) and [`Context::split_arena`](crate::arena::Arenas::split_arena)
 /// return it. It dereferences to the [`Bump`]; for a parameter of the type `&Bump` pass `&*arena`.
 ///
 /// Data that is allocated in it borrows from this value, and this value from the context of the
@@ -89,10 +90,10 @@ const TAKEN: &str = "the memory is taken only by the drop";
 
 impl<'m> MessageArena<'m> {
     /// The caller chooses `'m` so that the arena does not outlive the handler.
-    pub(crate) fn open(slot: &Arc<ArenaSlot>) -> MessageArena<'m> {
+    pub(crate) fn open(slot: Arc<ArenaSlot>) -> MessageArena<'m> {
         MessageArena {
             bump: Some(slot.take()),
-            slot: Arc::clone(slot),
+            slot,
             message: PhantomData,
         }
     }
@@ -173,9 +174,11 @@ impl ArenaSlot {
             drop(self.kept.swap(Some(bump)));
         }
     }
+}
 
+impl Scratch for ArenaSlot {
     /// Frees the memory, and resets the limit.
-    pub(crate) fn empty(&self) {
+    fn empty(&self) {
         drop(self.kept.take());
         self.set_limit(LIMIT);
     }

@@ -9,7 +9,7 @@
 use std::hash::{Hash, Hasher};
 use std::marker::PhantomData;
 
-use crate::protocol::variant::Variant;
+use zctor_runtime::internals::Variant;
 
 /// Type that can be a field of a message.
 #[doc(hidden)]

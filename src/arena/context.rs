@@ -4,28 +4,28 @@
 //! arena owns its memory, so an async handler that has one is still `Send`. It borrows from the
 //! context only by its lifetime, so `split_arena` can return both.
 
-use crate::actor::context::Context;
-use crate::actor::kinds::replicated::not_replicated;
-use crate::memory::arena::MessageArena;
-use crate::protocol::Protocol;
+use std::any::Any;
+use std::sync::Arc;
 
-// Repeats the module's condition, which the reference of `zctor` would not show.
-#[cfg(feature = "arena")]
-impl<P: Protocol> Context<P> {
+use crate::arena::MessageArena;
+use crate::arena::of_message::ArenaSlot;
+use zctor_runtime::internals::{Core, Sealed};
+use zctor_runtime::{Context, Protocol, not_replicated};
+
+/// The methods of [`Context`] for the arena of a message. With the feature `arena`, the prelude imports them.
+pub trait Arenas<P: Protocol>: Sealed {
     /// Returns an arena: memory for small values that live as long as the handler of this message.
     /// Each message uses the same memory again, so a handler with many small values allocates none.
     ///
     /// The arena borrows the context, whose methods with `&self` can still be called (`now`,
     /// `handle`, `stop`). For methods that change the context, such as `send_after`, use
-    /// [`split_arena`](Context::split_arena). There is a guide in
-    /// [`zctor::arena`](crate::memory::arena); [`MessageArena`] describes the use in async
+    /// [`split_arena`](Arenas::split_arena). There is a guide in
+    /// [`zctor::arena`](crate::arena); [`MessageArena`] describes the use in async
     /// handlers.
     ///
     /// An actor that never calls this method pays nothing for arenas. A second call in a handler
     /// reuses the same memory if the first arena was already dropped. Otherwise it returns a new
     /// arena, and the memory of the one that is dropped last is kept.
-    ///
-    /// Needs the feature `arena` of zctor.
     ///
     /// ```
     /// use zctor::bumpalo::collections::Vec;
@@ -64,15 +64,10 @@ impl<P: Protocol> Context<P> {
     ///     }
     /// }
     /// ```
-    pub fn arena(&self) -> MessageArena<'_> {
-        not_replicated!("arena", local);
-        MessageArena::open(self.cell().arena_slot())
-    }
+    fn arena(&self) -> MessageArena<'_>;
 
-    /// Returns the [`arena`](Context::arena) together with the context: for handlers that need
+    /// Returns the [`arena`](Arenas::arena) together with the context: for handlers that need
     /// both at the same time.
-    ///
-    /// Needs the feature `arena` of zctor.
     ///
     /// ```
     /// use std::time::Duration;
@@ -102,10 +97,7 @@ impl<P: Protocol> Context<P> {
     /// assert!(reminder.stopped().wait()?.is_orderly());
     /// # system.shutdown().wait() }
     /// ```
-    pub fn split_arena(&mut self) -> (MessageArena<'_>, &mut Context<P>) {
-        not_replicated!("split_arena", local);
-        (MessageArena::open(self.cell().arena_slot()), self)
-    }
+    fn split_arena(&mut self) -> (MessageArena<'_>, &mut Context<P>);
 
     /// Sets the number of bytes that the arena keeps from one message to the next. The default is
     /// 64 KiB. After a message that needed more, the memory is freed. Memory that the arena
@@ -114,8 +106,6 @@ impl<P: Protocol> Context<P> {
     /// The limit holds until this actor exits or is restarted, so set it in `on_start`. Raise it if
     /// ordinary messages need more than the default, since freed memory has to be allocated again.
     /// (The arena keeps one chunk, which is up to twice as large as its contents.)
-    ///
-    /// Needs the feature `arena` of zctor.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -141,8 +131,30 @@ impl<P: Protocol> Context<P> {
     /// assert_eq!(mill.grind(1000).wait()?, 0); // the second message's memory was too large, and is freed
     /// # system.shutdown().wait() }
     /// ```
-    pub fn set_arena_limit(&mut self, bytes: usize) {
-        not_replicated!("set_arena_limit", local);
-        self.cell().arena_slot().set_limit(bytes);
+    fn set_arena_limit(&mut self, bytes: usize);
+}
+
+impl<P: Protocol> Arenas<P> for Context<P> {
+    fn arena(&self) -> MessageArena<'_> {
+        not_replicated!("arena", local);
+        MessageArena::open(slot(self.cell()))
     }
+
+    fn split_arena(&mut self) -> (MessageArena<'_>, &mut Context<P>) {
+        not_replicated!("split_arena", local);
+        (MessageArena::open(slot(self.cell())), self)
+    }
+
+    fn set_arena_limit(&mut self, bytes: usize) {
+        not_replicated!("set_arena_limit", local);
+        slot(self.cell()).set_limit(bytes);
+    }
+}
+
+#[inline]
+fn slot(actor: &Core) -> Arc<ArenaSlot> {
+    let slot = Arc::clone(actor.scratch(|| Arc::<ArenaSlot>::default()));
+    (slot as Arc<dyn Any + Send + Sync>)
+        .downcast()
+        .expect("only arenas use the slot")
 }

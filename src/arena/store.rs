@@ -4,10 +4,10 @@ use std::fmt;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::memory::arena_columns::{Columns, Storable};
-use crate::memory::arena_handle::{ArenaError, Key, Stored};
+use crate::arena::columns::{Columns, Storable};
+use crate::arena::handle::{ArenaError, Key, Stored};
 
-/// The part of an [`Arena`](crate::memory::arena::Arena) that is sent with it: values, slices and text,
+/// The part of an [`Arena`](crate::arena::Arena) that is sent with it: values, slices and text,
 /// each with a [`Stored`] as its handle. An arena dereferences to it.
 ///
 /// Values of one type are stored contiguously, and all text is in one string. They move when more

@@ -7,8 +7,8 @@ use std::error::Error;
 use std::fmt::{Debug, Display};
 use std::marker::PhantomData;
 
-use crate::exit::poll_errors::{AnyError, Declared};
-use crate::messaging::ask_error::AskError;
+use zctor_runtime::AskError;
+use zctor_runtime::internals::{AnyError, Declared};
 
 /// Selects the traits of errors of the type `E`.
 #[doc(hidden)]

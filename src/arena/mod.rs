@@ -8,9 +8,9 @@
 //!
 //! | | |
 //! |---|---|
-//! | [`ctx.arena()`](crate::Context::arena) | the arena of a message. It ends with its handler, and nothing that is allocated in it can be kept, sent or returned |
-//! | [`ctx.split_arena()`](crate::Context::split_arena) | like `ctx.arena()`, but returns the context as well: `let (arena, ctx) = ctx.split_arena();` |
-//! | [`ctx.set_arena_limit(bytes)`](crate::Context::set_arena_limit) | limits the memory that is kept from one message to the next |
+//! | [`ctx.arena()`](crate::arena::Arenas::arena) | the arena of a message. It ends with its handler, and nothing that is allocated in it can be kept, sent or returned |
+//! | [`ctx.split_arena()`](crate::arena::Arenas::split_arena) | like `ctx.arena()`, but returns the context as well: `let (arena, ctx) = ctx.split_arena();` |
+//! | [`ctx.set_arena_limit(bytes)`](crate::arena::Arenas::set_arena_limit) | limits the memory that is kept from one message to the next |
 //! | [`Arena`] | the arena of a request: it travels from actor to actor and back, as a field of the request's messages |
 //!
 //! ```
@@ -65,9 +65,17 @@
 //! [`self_cell`](https://docs.rs/self_cell). It is `Send` as long as it holds slices and strings
 //! and no collections, so a message can carry it.
 
-pub use crate::memory::arena_columns::Storable;
-pub use crate::memory::arena_handle::{ArenaError, Stored};
-pub use crate::memory::arena_store::Store;
-pub use crate::memory::message_arena::MessageArena;
-pub use crate::memory::request_arena::Arena;
+mod columns;
+mod context;
+mod handle;
+mod of_message;
+mod of_request;
+mod store;
+
+pub use crate::arena::columns::Storable;
+pub use crate::arena::context::Arenas;
+pub use crate::arena::handle::{ArenaError, Stored};
+pub use crate::arena::of_message::MessageArena;
+pub use crate::arena::of_request::Arena;
+pub use crate::arena::store::Store;
 pub use bumpalo::Bump;

@@ -5,15 +5,15 @@ use std::ops::{Deref, DerefMut};
 
 use bumpalo::Bump;
 
-use crate::memory::arena_store::Store;
-use crate::memory::message_arena::LIMIT;
+use crate::arena::of_message::LIMIT;
+use crate::arena::store::Store;
 
 /// Memory for the duration of a request. You send it from actor to actor as a field of each
 /// message, and of the reply.
 ///
 /// It has two parts. Data for the next actor is *stored* ([`put`](Store::put),
 /// [`put_str`](Store::put_str), [`put_all`](Store::put_all)), and its handle, a
-/// [`Stored`](crate::memory::arena::Stored), is sent with the arena. Data for a single handler is
+/// [`Stored`](crate::arena::Stored), is sent with the arena. Data for a single handler is
 /// allocated in the [`bump`](Arena::bump), and borrows from it: the compiler refuses to send the arena
 /// while that data is in use.
 ///
