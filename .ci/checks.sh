@@ -113,7 +113,7 @@ strict_crate_has_no_warnings() {
 }
 
 missing_feature_is_named() {
-  # Without default features a local actor compiles, and a supervisor gets one error.
+  # Without default features a local actor compiles, and a supervisor or a limit gets one error.
   local crate=$logs/without-defaults errors
   mkdir -p "$crate/src" && cp Cargo.lock "$crate" || return 1
   printf '[package]\nname = "house"\nedition = "2024"\n[dependencies]\nzctor = { path = "%s", default-features = false }\n[workspace]\n' \
@@ -128,6 +128,11 @@ END
   echo "$errors"
   [[ $errors == *'needs the feature `supervision`'* && $errors != *$'\n'* ]] || return 1
   sed -i '/House/d' "$crate/src/lib.rs"
+  echo '#[actor] pub enum Bell { #[limit(2, per = "1s")] Ring }' >>"$crate/src/lib.rs"
+  errors=$(cargo check -q --manifest-path "$crate/Cargo.toml" --target-dir "$target" --message-format short 2>&1 | grep '^src/')
+  echo "$errors"
+  [[ $errors == *'needs the feature `flow-control`'* && $errors != *$'\n'* ]] || return 1
+  sed -i '/Bell/d' "$crate/src/lib.rs"
   cargo check -q --manifest-path "$crate/Cargo.toml" --target-dir "$target"
 }
 

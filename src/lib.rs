@@ -61,18 +61,18 @@
 //! |---|---|---|
 //! | declare messages and their options | [`#[actor]`](macro@actor), [`#[handlers]`](macro@handlers) | [messages and mailboxes](guide::messages) |
 //! | send messages | [`Handle`], [`Recipient`], [`sending`] | [tells and asks](guide::messages#tells-and-asks) |
-//! | work in a handler: timers, background work, children | [`Context`], [`timers_and_tasks`] | [timers and background work](guide::timers) |
+//! | work in a handler: timers, background work, children | [`Context`], [`timers`] | [timers and background work](guide::timers) |
 //! | start and stop actors | [`Spawn`], [`System`], [`SystemBuilder`], [`spawning`], [`stopping`] | [lifecycle](guide::lifecycle) |
 //! | restart actors that crash | [`#[supervisor]`](macro@supervisor), [`Supervisor`], [`Child`], [`supervising`] | [supervision](guide::supervision) |
 //! | have an actor for each customer, session or room | `#[actor(key = …)]`, with the crate [zctor-keyed](https://docs.rs/zctor-keyed) | [keyed actors](https://docs.rs/zctor-keyed/latest/zctor_keyed/guide/keyed/index.html) |
 //! | keep states, messages and timers across a restart of the process | `#[actor(durable, key = …)]`, with the crate [zctor-durable](https://docs.rs/zctor-durable) | [durable actors](https://docs.rs/zctor-durable/latest/zctor_durable/guide/durable/index.html) |
 //! | share a load among actors, or publish to subscribers | [`ActorPool`] and [`Topic`] in [`pools_and_topics`] | [routing](guide::routing) |
 //! | protect a busy or failing actor | [`CircuitBreaker`], [`RateLimiter`], [`Retry`] and [`Batch`] in [`flow_control`] | [flow control](guide::flow_control) |
-//! | see a running system | [`events_and_stats`], [`observe`]; the crate `zctor-inspector` | [metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html), [snapshots](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots) |
+//! | see a running system | [`events`], [`observe`]; the crate `zctor-inspector` | [metrics](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/metrics/index.html), [snapshots](https://docs.rs/zctor-inspector/latest/zctor_inspector/guide/inspector/index.html#snapshots) |
 //! | use tokio | `System::on_tokio` | [tokio](guide::tokio) |
-//! | reuse memory | [`object_pooling`] | [memory](guide::memory) |
+//! | reuse memory | [`objects`] | [memory](guide::memory) |
 //! | handle errors | [`AskError`], [`TellError`], [`Failure`] | [errors](guide::errors) |
-//! | write code that is generic over actors | [`Protocol`] in [`protocol_info`] | |
+//! | write code that is generic over actors | [`Protocol`] in [`protocols`] | |
 //! | understand a compile error | | [common mistakes](guide::common_mistakes) |
 //! | test | [`doubles`]; `sim` and `test` with the feature `test` | [testing and simulation](guide::testing) |
 //!
@@ -259,23 +259,20 @@ pub use zctor_macros::handlers;
 /// ```
 pub use zctor_macros::supervisor;
 
-// A new module must not have the name of a crate, or of a module that programs import with a glob.
-// After `use zctor::*`, a module `time` would hide the crate `time`, and `routing` would collide
-// with `use axum::*`.
 #[cfg(feature = "arena")]
 pub mod arena;
 pub mod doubles;
-pub mod events_and_stats;
+pub mod events;
 pub mod flow_control;
-pub mod object_pooling;
+pub mod objects;
 #[cfg(feature = "supervision")]
 pub mod pools_and_topics;
-pub mod protocol_info;
+pub mod protocols;
 pub mod sending;
 pub mod spawning;
 pub mod stopping;
 pub mod supervising;
-pub mod timers_and_tasks;
+pub mod timers;
 
 #[allow(missing_docs)]
 mod checks;
@@ -290,18 +287,18 @@ pub use zctor_supervision::Supervisor;
 // The names that examples import from the root, or that the compiler often prints. Their pages are in the modules.
 #[doc(no_inline)]
 pub use crate::{
-    events_and_stats::{Event, EventKind, EventKinds, Events},
+    events::{Event, EventKind, EventKinds, Events},
     flow_control::{
         Batch, BreakerSettings, CircuitChange, CircuitState, InvalidBatch, InvalidBreaker,
         InvalidRate, Rate,
     },
-    object_pooling::{Pool, PoolError, Pooled},
-    protocol_info::{HandleOf, HandledBy, Output, Overflow, Protocol, Thread, Variant},
+    objects::{Pool, PoolError, Pooled},
+    protocols::{HandleOf, HandledBy, Output, Overflow, Protocol, Thread, Variant},
     sending::{Ask, NotSent, Tell, wait},
     spawning::{ActorId, NotSpawned},
     stopping::{ExitReason, ShutdownError, Stopped},
     supervising::{Backoff, ChildName, Patience, Strategy},
-    timers_and_tasks::{Blocking, BlockingError, Stream, TimedOut, TimerName},
+    timers::{Blocking, BlockingError, Stream, TimedOut, TimerName},
 };
 #[cfg(feature = "supervision")]
 #[doc(no_inline)]
@@ -397,8 +394,8 @@ pub mod prelude {
     #[doc(no_inline)]
     pub use crate::{
         AskError, Child, Context, Exit, Failure, Handle, Recipient, Reply, Spawn as _, System,
-        TellError, actor, flow_control::Batch, handlers, protocol_info::Kind as _,
-        protocol_info::Protocol, sending::OrDrop as _, spawning::Reserve as _, supervisor,
+        TellError, actor, flow_control::Batch, handlers, protocols::Kind as _, protocols::Protocol,
+        sending::OrDrop as _, spawning::Reserve as _, supervisor,
     };
 }
 

@@ -7,10 +7,11 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use crate::arena::MessageArena;
-use crate::arena::of_message::ArenaSlot;
 use zctor_runtime::internals::{Core, Sealed};
 use zctor_runtime::{Context, Protocol, not_replicated};
+
+use crate::arena::MessageArena;
+use crate::arena::of_message::ArenaSlot;
 
 /// The methods of [`Context`] for the arena of a message. With the feature `arena`, the prelude imports them.
 pub trait Arenas<P: Protocol>: Sealed {

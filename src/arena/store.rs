@@ -153,8 +153,9 @@ impl fmt::Debug for Store {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::sync::Arc;
+
+    use super::*;
 
     /// A random number generator.
     struct Dice(u64);

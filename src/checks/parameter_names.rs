@@ -4,8 +4,9 @@
 //! The functions are `const` and run where the handler is compiled, since only there both the handler
 //! and the enum are known. The compiler interprets them for each handler, so they avoid calls.
 
-use crate::checks::types::Table;
 use zctor_runtime::{Style, Variant};
+
+use crate::checks::types::Table;
 
 /// Error message for parameters with other names.
 struct Misnamed {

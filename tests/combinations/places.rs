@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
-use zctor::events_and_stats::Stats;
+use zctor::events::Stats;
 use zctor::prelude::*;
 use zctor::sim::SimSystem;
 use zctor::stopping::ShutdownReason;

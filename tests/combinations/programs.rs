@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
 use futures_util::stream::{self, StreamExt};
-use zctor::events_and_stats::Stats;
+use zctor::events::Stats;
 use zctor::prelude::*;
 use zctor::sim::SimSystem;
 use zctor::{ActorId, ActorPool, Batch, CircuitBreaker, Rate, Recipient, Retry, Tell, TellError};

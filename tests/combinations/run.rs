@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, poll_fn};
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use zctor::events_and_stats::Stats;
+use zctor::events::Stats;
 use zctor::flow_control::BreakerMetrics;
 use zctor::observe::{ActorState, ProtocolMetrics};
 use zctor::prelude::*;

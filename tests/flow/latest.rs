@@ -5,7 +5,7 @@ use crate::support::{Gate, rounds, within};
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use zctor::events_and_stats::DropReason;
+use zctor::events::DropReason;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::{Batch, EventKind, ExitReason};

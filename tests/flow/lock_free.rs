@@ -12,7 +12,7 @@ use std::time::Duration;
 use crate::executors;
 use crate::support::{Gate, eventually, rounds, within};
 use zctor::ExitReason;
-use zctor::events_and_stats::Stats;
+use zctor::events::Stats;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 

@@ -13,7 +13,7 @@ use std::thread;
 use std::time::Duration;
 use zctor::Exit;
 use zctor::prelude::*;
-use zctor::timers_and_tasks::PipeKey;
+use zctor::timers::PipeKey;
 
 #[actor]
 enum Desk {

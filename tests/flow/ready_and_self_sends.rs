@@ -25,7 +25,7 @@ enum Diary {
 struct Book {
     open: bool,
     pages: Vec<u32>,
-    timer: Option<zctor::timers_and_tasks::TimerKey>,
+    timer: Option<zctor::timers::TimerKey>,
     made: Arc<AtomicU32>,
 }
 

@@ -6,7 +6,7 @@ use crate::support::{Gate, child_process, within};
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
-use zctor::events_and_stats::DropReason;
+use zctor::events::DropReason;
 use zctor::prelude::*;
 use zctor::sending::WaitInHandler;
 use zctor::sim::Sim;

@@ -13,7 +13,7 @@ use crate::support::within;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::stopping::Place;
-use zctor::timers_and_tasks::PipeKey;
+use zctor::timers::PipeKey;
 use zctor::{Exit, ExitReason};
 
 const SECOND: Duration = Duration::from_secs(1);

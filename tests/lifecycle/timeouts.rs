@@ -8,7 +8,7 @@ use zctor::TimedOut;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::test::TestClock;
-use zctor::timers_and_tasks::Timeout;
+use zctor::timers::Timeout;
 
 const HOUR: Duration = Duration::from_secs(3600);
 

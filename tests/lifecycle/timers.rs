@@ -6,7 +6,7 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use zctor::prelude::*;
-use zctor::timers_and_tasks::TimerKey;
+use zctor::timers::TimerKey;
 
 const MS: Duration = Duration::from_millis(1);
 

@@ -8,7 +8,7 @@ use std::sync::mpsc::channel;
 use std::thread;
 
 use crate::support::{Gate, eventually, within};
-use zctor::object_pooling::PoolStats;
+use zctor::objects::PoolStats;
 use zctor::prelude::*;
 use zctor::{Pool, PoolError, Pooled};
 

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::thread;
 use zctor::ExitReason;
-use zctor::events_and_stats::Stats;
+use zctor::events::Stats;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 

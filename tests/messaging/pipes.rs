@@ -14,7 +14,7 @@ use zctor::ExitReason;
 use zctor::prelude::*;
 use zctor::sim::Sim;
 use zctor::stopping::Place;
-use zctor::timers_and_tasks::PipeKey;
+use zctor::timers::PipeKey;
 
 const SOON: Duration = Duration::from_millis(30);
 

@@ -3,7 +3,7 @@
 use crate::executors;
 use crate::support::{Gate, eventually, within};
 use std::time::Duration;
-use zctor::events_and_stats::Stats;
+use zctor::events::Stats;
 use zctor::prelude::*;
 use zctor::sending::WaitInHandler;
 use zctor::sim::Sim;

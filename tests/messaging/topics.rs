@@ -855,7 +855,7 @@ fn concurrent_publishing_delivers_each_value_once() {
         let account = *account.lock().unwrap();
         assert_eq!(account.subscribers, account.of_all_kinds());
         let (mut handled, mut dropped) = (0, 0);
-        let mut count = |stats: zctor::events_and_stats::Stats, seen: &Seen| {
+        let mut count = |stats: zctor::events::Stats, seen: &Seen| {
             // A kill may come between the count of a message and its handler.
             let seen = take(seen);
             assert!(stats.handled() - seen.len() as u64 <= 1);

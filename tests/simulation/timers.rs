@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use zctor::prelude::*;
 use zctor::sim::{Faults, SimSystem};
-use zctor::timers_and_tasks::{PipeKey, TimerKey};
+use zctor::timers::{PipeKey, TimerKey};
 
 use super::{MS, Notes, SECOND, below, promise, together};
 

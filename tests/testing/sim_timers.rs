@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::timers_and_tasks::TimerKey;
+use zctor::timers::TimerKey;
 use zctor::{ExitReason, ShutdownError};
 
 const MS: Duration = Duration::from_millis(1);

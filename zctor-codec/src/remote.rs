@@ -4,7 +4,7 @@ use std::ops::Deref;
 
 use zctor::Handle;
 use zctor::extend::{Envelope, TypedPort};
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 
 use crate::error::CodecError;
 use crate::schema::Schema;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use zctor::protocol_info::{Kind, Protocol};
+use zctor::protocols::{Kind, Protocol};
 
 use crate::builder::Builder;
 

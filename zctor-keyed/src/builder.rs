@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor::extend::Handler;
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor::{Failure, HandledBy, System};
 
 use crate::activation::{Actor, Factory, Kind};

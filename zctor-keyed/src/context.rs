@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use zctor::Context;
 use zctor::extend::{data, direct_call};
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 
 use crate::activation::Slot;
 use crate::key::KeyedActor;

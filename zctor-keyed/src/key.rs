@@ -8,7 +8,7 @@ use std::time::Duration;
 use unicode_ident::{is_xid_continue, is_xid_start};
 use zctor::Handle;
 use zctor::extend::guard::plain;
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 
 /// A type that can be the key of an actor, such as a string, an integer, a `Uuid` or a tuple.
 #[diagnostic::on_unimplemented(

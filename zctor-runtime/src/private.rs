@@ -21,6 +21,8 @@ pub use std::ops::{AsyncFnOnce, Fn, FnMut, FnOnce};
 pub use std::string::ToString;
 pub use std::vec::Vec;
 
+pub use zctor_trace::Trace;
+
 pub use crate::actor::answer::Nested;
 pub use crate::actor::context::Context;
 pub use crate::actor::handler::{Counters, HandledBy, HandlerError, Hook, Output, Running};
@@ -77,7 +79,6 @@ pub use crate::protocol::{
 pub use crate::system::System;
 pub use crate::util::holds::{Awaiting, Handlers, Holds, Inspect, Part, inspect_by_debug};
 pub use crate::util::ready::{CalledHandler, ready, ready_with};
-pub use zctor_trace::Trace;
 
 /// Returns the option `thread = dedicated`.
 #[must_use]

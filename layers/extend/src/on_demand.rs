@@ -1,5 +1,5 @@
 //! Actors that their first message starts: the public interface. `activation.rs` connects it with
-//! the message loop, and `cell/on_demand/demand.rs` has the protocol.
+//! the message loop, and `cells/demand.rs` has the protocol.
 
 use std::any::Any;
 use std::fmt;

@@ -3,12 +3,13 @@
 use std::error::Error;
 use std::fmt;
 
+use zctor_runtime::internals::{Sealed, SystemInner};
+use zctor_runtime::{BreakerSettings, Failure, Handle, Kind, Protocol, Rate, Result, System};
+
 use crate::breaker::{CircuitBreaker, report_rate_without_window};
 use crate::guards::group::Groups;
 use crate::guards::of_actor::{breaker, limit, variant_id};
 use crate::limiter::RateLimiter;
-use zctor_runtime::internals::{Sealed, SystemInner};
-use zctor_runtime::{BreakerSettings, Failure, Handle, Kind, Protocol, Rate, Result, System};
 
 const NO_LIMIT: &str = "the variant has no `#[limit]`";
 const NO_BREAKER: &str = "the variant has no `#[breaker]`";

@@ -11,7 +11,7 @@ use zctor::Handle;
 use zctor::extend::guard::plain;
 use zctor::extend::remote::Actor;
 use zctor::observe::FailureKind;
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 
 use crate::actors::record::Record;
 use crate::actors::route::RemoteActor;

@@ -11,7 +11,7 @@ use zctor::extend::Unanswered;
 use zctor::extend::guard::plain;
 use zctor::extend::remote::{Recall, Serial, trace_arrival};
 use zctor::observe::FailureKind;
-use zctor::timers_and_tasks::Sleep;
+use zctor::timers::Sleep;
 use zctor_codec::Schema;
 
 use crate::actors::clock::ClockOffset;

@@ -5,7 +5,7 @@ use std::task::Context;
 use std::time::{Duration, Instant};
 
 use zctor::System;
-use zctor::timers_and_tasks::Sleep;
+use zctor::timers::Sleep;
 
 pub(super) struct Clock {
     pub(super) system: System,

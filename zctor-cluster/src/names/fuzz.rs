@@ -3,7 +3,7 @@
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor::sim::Sim;
 use zctor::{Spawn, actor, handlers};
 use zctor_codec::Remote;

@@ -3,7 +3,7 @@
 use std::any::{Any, type_name};
 use std::sync::Arc;
 
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor::{Context, extend};
 use zctor_keyed::AsKey;
 

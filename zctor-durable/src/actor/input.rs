@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use zctor::extend::{self, Envelope};
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor_codec::HeldReply;
 
 use super::queued::Queued;

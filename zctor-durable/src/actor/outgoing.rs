@@ -114,7 +114,7 @@ impl std::fmt::Display for Outgoing {
 pub(crate) struct Deleted;
 
 /// Records an effect of a handler that a test has called directly. In any other handler, returns it.
-pub(crate) fn record<P: zctor::protocol_info::Protocol, T: Send + 'static>(
+pub(crate) fn record<P: zctor::protocols::Protocol, T: Send + 'static>(
     ctx: &Context<P>,
     effect: T,
 ) -> Option<T> {

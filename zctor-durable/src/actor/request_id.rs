@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor::{Ask, extend};
 
 use super::input::Input;

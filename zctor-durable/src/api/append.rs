@@ -2,7 +2,7 @@
 
 use zctor::Context;
 use zctor::extend::guard::catch;
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 
 use crate::actor::context::staged;
 use crate::actor::outgoing::record;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor::{Failure, HandledBy};
 use zctor_keyed::{KeyedActor, KeyedBuilder, SpawnKeyed};
 

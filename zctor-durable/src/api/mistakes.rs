@@ -8,7 +8,7 @@ use std::ops::Deref;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 
 use crate::api::workflow::ask::{Job, StoredAsk};
 use crate::api::workflow::outcome::Outcome;

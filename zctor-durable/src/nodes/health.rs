@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use zctor::extend::guard::{lock, plain};
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor_health::{Check, Panel, Problem, Registration, Report, Series, Severity};
 
 use super::directory::Directory;

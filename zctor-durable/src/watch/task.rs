@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 use std::time::Instant;
 
 use zctor::System;
-use zctor::timers_and_tasks::Sleep;
+use zctor::timers::Sleep;
 
 use super::protocol::TICK;
 use crate::engine::queue::Queue;

@@ -22,7 +22,7 @@ type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 pub struct World {
     is_broken: AtomicBool,
     log: Mutex<Vec<String>>,
-    timer: Mutex<Option<zctor::timers_and_tasks::TimerKey>>,
+    timer: Mutex<Option<zctor::timers::TimerKey>>,
     /// Ends the process of a system, for `Step::Crash`.
     pub kill: OnceLock<Kill>,
     /// The next `Linger` awaits this after its sleep.

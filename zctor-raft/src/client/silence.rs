@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use zctor::System;
 use zctor::extend::guard::lock;
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor_cluster::Remote;
 use zctor_health::{Problem, Registration};
 

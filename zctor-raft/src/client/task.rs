@@ -13,7 +13,7 @@ use zctor::System;
 use zctor::extend::guard::{catch, plain};
 use zctor::extend::remote::{Actor, ExitOrigin};
 use zctor::extend::{LogEntry, RouteError, ShutdownHook, ShutdownPhase, Unanswered};
-use zctor::timers_and_tasks::Sleep;
+use zctor::timers::Sleep;
 use zctor_cluster::Cluster;
 
 use super::lane::{Access, GIVE_UP_AFTER, Lane};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::extend::guard::{lock, plain};
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor_health::{Check, Panel, Problem, Registration, Report, Series};
 
 use super::member::{Member, Topic};

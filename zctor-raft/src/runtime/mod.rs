@@ -29,7 +29,7 @@ impl AsyncRuntime for Runtime {
     type Sleep = Sleep;
     type Instant = Instant;
     type TimeoutError = zctor::TimedOut;
-    type Timeout<R, T: Future<Output = R> + Send> = zctor::timers_and_tasks::Timeout<T>;
+    type Timeout<R, T: Future<Output = R> + Send> = zctor::timers::Timeout<T>;
     type ThreadLocalRng = Random;
     type Mpsc = channels::Channels;
     type Watch = watch::Watch;
@@ -58,7 +58,7 @@ impl AsyncRuntime for Runtime {
     fn timeout<R, F: Future<Output = R> + Send>(
         limit: Duration,
         future: F,
-    ) -> zctor::timers_and_tasks::Timeout<F> {
+    ) -> zctor::timers::Timeout<F> {
         Scope::with(|scope| {
             scope
                 .system()
@@ -69,7 +69,7 @@ impl AsyncRuntime for Runtime {
     fn timeout_at<R, F: Future<Output = R> + Send>(
         at: Instant,
         future: F,
-    ) -> zctor::timers_and_tasks::Timeout<F> {
+    ) -> zctor::timers::Timeout<F> {
         Scope::with(|scope| scope.system().timeout(at - Instant::now(), future))
     }
 

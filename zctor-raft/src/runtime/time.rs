@@ -68,7 +68,7 @@ impl Sub for Instant {
 }
 
 /// A sleep that never ends in a system that has ended, where a loop around zctor's would spin.
-pub(crate) struct Sleep(zctor::timers_and_tasks::Sleep);
+pub(crate) struct Sleep(zctor::timers::Sleep);
 
 pub(crate) fn sleep(duration: Duration) -> Sleep {
     Sleep(Scope::with(|scope| scope.system().sleep(duration)))

@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::future::{Either, select};
 use tokio::sync::{Notify, Semaphore};
 use zctor::extend::guard::{catch, lock};
-use zctor::timers_and_tasks::Sleep;
+use zctor::timers::Sleep;
 
 use super::blocking::Io;
 use super::database::{Database, LOG, Opened};

@@ -6,7 +6,7 @@ use std::task::Poll;
 use zctor::extend::Applier;
 use zctor::extend::guard::{catch, dispose, plain};
 use zctor::extend::remote::Actor;
-use zctor::protocol_info::Kind;
+use zctor::protocols::Kind;
 use zctor::{HandledBy, System};
 use zctor_cluster::Remote;
 use zctor_codec::{HeldReply, Unchecked, checking};

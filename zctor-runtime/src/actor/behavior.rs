@@ -6,6 +6,8 @@ use std::future::ready;
 use std::sync::Arc;
 use std::task::Poll;
 
+use zctor_trace::{HandlerScope, Trace, scoped};
+
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
 use crate::actor::options::batching::Batched;
@@ -16,7 +18,6 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
-use zctor_trace::{HandlerScope, Trace, scoped};
 
 /// The future of a handler or a hook.
 pub trait HookFuture: Future<Output = Result<(), Failure>> + Send {}

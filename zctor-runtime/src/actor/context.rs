@@ -5,6 +5,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
+use zctor_trace::Trace;
+
 use crate::actor::events::local_events::SignalFilter;
 use crate::actor::events::local_events::{AnyLocalEvents, LocalEvents};
 use crate::actor::events::own_messages::Ready;
@@ -22,7 +24,6 @@ use crate::messaging::tell_error::TellError;
 use crate::protocol::Protocol;
 use crate::system::System;
 use crate::util::platform::Instant;
-use zctor_trace::Trace;
 
 /// A handler's access to its own actor and system: timers, background work, children and monitors.
 ///

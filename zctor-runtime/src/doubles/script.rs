@@ -7,6 +7,8 @@ use std::marker::PhantomData;
 use std::ops::DerefMut;
 use std::sync::{Arc, Mutex};
 
+use zctor_trace::scoped;
+
 use crate::actor::behavior::Behavior;
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy, Running, dispatch, hook};
@@ -16,7 +18,6 @@ use crate::failure::Failure;
 use crate::protocol::{Kind, Protocol, Variant};
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::lock;
-use zctor_trace::scoped;
 
 /// The state of a double, which answers each message with a script. Generated code
 /// implements the trait of its actor for it.

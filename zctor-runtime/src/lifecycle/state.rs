@@ -186,8 +186,9 @@ impl Stage {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::task::Waker;
+
+    use super::*;
 
     #[test]
     fn first_start_and_first_end_are_kept() {

@@ -8,7 +8,6 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
-
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{AnyActor, Command, MOST, RelayReply};
 

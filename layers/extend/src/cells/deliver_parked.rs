@@ -5,7 +5,6 @@ use std::convert::Infallible;
 use std::sync::MutexGuard;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::cells::demand::{Demand, Entry, Parked, State};
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::ordered_map::OrderedMap;
 use zctor_runtime::internals::{
@@ -13,6 +12,8 @@ use zctor_runtime::internals::{
     used_options,
 };
 use zctor_runtime::{ExitReason, Kind, Protocol};
+
+use crate::cells::demand::{Demand, Entry, Parked, State};
 
 /// The arguments of [`Cell::replaced`], for a `#[latest]` message that a parked one has replaced.
 type Replaced<P> = (

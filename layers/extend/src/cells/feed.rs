@@ -4,10 +4,11 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Mutex, OnceLock};
 
+use zctor_executor::util::lock::lock;
+
 use crate::cells::progress::Marks;
 use crate::cells::progress::Progress;
 use crate::cells::proxy::Proxy;
-use zctor_executor::util::lock::lock;
 
 #[derive(Default)]
 pub(crate) struct Feed {

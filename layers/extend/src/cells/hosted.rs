@@ -11,17 +11,17 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::task::Waker;
 
 use zctor_executor::deadline::Deadline;
-
-use crate::cells::journal::{Journal, number_in};
-use crate::cells::progress::Intake;
-use crate::cells::progress::Marks;
-use crate::cells::progress::Progress;
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::lock;
 use zctor_runtime::Protocol;
 use zctor_runtime::internals::{
     AnyActor, Cell, Core, HOSTED, Mark, Recall, Relayed, Role, SHUTDOWN,
 };
+
+use crate::cells::journal::{Journal, number_in};
+use crate::cells::progress::Intake;
+use crate::cells::progress::Marks;
+use crate::cells::progress::Progress;
 
 /// The location of a relay, as its target needs to know it.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -3,10 +3,11 @@
 //! Both sides number the relay's messages from 1, in the order in which they are sent. So the number does not travel:
 //! the target's node writes it into a hidden field of the envelope.
 
+use zctor_runtime::internals::Mark;
+
 use crate::cells::progress::Marks;
 use crate::cells::progress::Progress;
 use crate::cells::progress::Run;
-use zctor_runtime::internals::Mark;
 
 /// Flags in the hidden field: the actor has looked at the message, and `ready` holds it.
 const SEEN: u64 = 1 << 63;

@@ -6,14 +6,15 @@ use std::sync::atomic::Ordering::{Acquire, Release};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Poll, Waker, ready};
 
-use crate::cells::credit_window::CreditWindow;
-use crate::cells::feed::Feed;
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{
     AnyActor, Caller, Command, Commands, Core, FailureKind, MessageEnd, Outstanding, Refused,
     RelayReply, Remote, RouteError, made,
 };
 use zctor_runtime::{DropReason, EventKinds, Overflow};
+
+use crate::cells::credit_window::CreditWindow;
+use crate::cells::feed::Feed;
 
 /// A `Route` of any protocol, since the code of senders is not generic.
 pub(crate) trait AnyRoute: Commands {

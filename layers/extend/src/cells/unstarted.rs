@@ -2,13 +2,14 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::cells::demand::Demand;
 use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{
     AnyPort, Cell, FailureKind, Lane, MessageEnd, PortTaker, RouteError, Unanswered, is_unawaited,
     is_withdrawn,
 };
 use zctor_runtime::{ExitReason, Kind, Protocol};
+
+use crate::cells::demand::Demand;
 
 fn is_ask<P: Protocol>(envelope: &P::Envelope) -> bool {
     P::terms(envelope).is_some()

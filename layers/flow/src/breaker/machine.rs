@@ -20,11 +20,12 @@
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
-use crate::breaker::state::BreakerMetrics;
-use crate::breaker::window::{CallWindow, Tally};
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::Window;
 use zctor_runtime::{BreakerSettings, CircuitChange, CircuitOpen, CircuitState};
+
+use crate::breaker::state::BreakerMetrics;
+use crate::breaker::window::{CallWindow, Tally};
 
 /// The outcome of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,15 +7,15 @@ use std::time::Duration;
 
 use zctor_executor::Executor;
 use zctor_executor::timer_queue::TimerId;
+use zctor_executor::util::lock::{SpinMutex, spin_lock};
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::CircuitOpen;
+use zctor_runtime::internals::Passage;
 
 use crate::breaker::machine::{Admitted, LastRuns, Outcome, Queue};
 use crate::breaker::{CircuitBreaker, OpenWatch};
 use crate::guards::group::Member;
 use crate::limiter::LimitSlot;
-use zctor_executor::util::lock::{SpinMutex, spin_lock};
-use zctor_executor::util::platform::Instant;
-use zctor_runtime::CircuitOpen;
-use zctor_runtime::internals::Passage;
 
 /// The breaker of one variant, as one actor uses it.
 #[repr(C)]

@@ -5,6 +5,13 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use zctor_executor::util::cold_option::ColdOption;
+use zctor_executor::util::platform::Instant;
+use zctor_runtime::internals::{
+    AnyActor, AnyDelivery, AwaitedReply, Cell, Gate, Pass, Passage, Refused,
+};
+use zctor_runtime::{AskError, Protocol};
+
 use crate::breaker::OpenWatch;
 use crate::breaker::machine::Outcome;
 use crate::guards::admission::{Admission, Sent};
@@ -13,12 +20,6 @@ use crate::guards::judge::{
 };
 use crate::guards::of_actor::{OfMessage, of_message};
 use crate::guards::throttle::Throttle;
-use zctor_executor::util::cold_option::ColdOption;
-use zctor_executor::util::platform::Instant;
-use zctor_runtime::internals::{
-    AnyActor, AnyDelivery, AwaitedReply, Cell, Gate, Pass, Passage, Refused,
-};
-use zctor_runtime::{AskError, Protocol};
 
 /// The passage of one message through its circuit breaker and its rate limit.
 #[allow(missing_debug_implementations)]

@@ -7,13 +7,13 @@ use std::any::TypeId;
 use std::sync::{Arc, Mutex};
 
 use zctor_executor::Executor;
-
-use crate::breaker::CircuitBreaker;
-use crate::limiter::RateLimiter;
 use zctor_executor::util::lock::lock;
 use zctor_executor::util::ordered_map::OrderedMap;
 use zctor_runtime::internals::Extension;
 use zctor_runtime::{BreakerSettings, Rate};
+
+use crate::breaker::CircuitBreaker;
+use crate::limiter::RateLimiter;
 
 /// A rate limiter or a circuit breaker. All settings were checked.
 pub trait Configurable: Clone {

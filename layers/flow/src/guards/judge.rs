@@ -14,13 +14,13 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Weak};
 
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
-
-use crate::breaker::machine::Outcome;
-use crate::guards::admission::{Admission, Silence};
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{AnyActor, Fault, Inspector, NoReply, Passage, reply_channel};
 use zctor_runtime::{ActorLabel, AskError, CircuitOpen};
+
+use crate::breaker::machine::Outcome;
+use crate::guards::admission::{Admission, Silence};
 
 /// Returns true for errors that do not count as failures.
 pub(crate) type Ignores<E> = Option<fn(&AskError<E>) -> bool>;

@@ -9,13 +9,14 @@ use std::sync::atomic::fence;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
+use zctor_runtime::internals::{AnyActor, Cell, Core, Guards, Source, made};
+use zctor_runtime::{ActorLabel, CircuitChange, CircuitState, EventKinds, Kind, Protocol, Variant};
+
 use crate::breaker::CircuitBreaker;
 use crate::guards::admission::ActorBreaker;
 use crate::guards::group::{Groups, Member, VariantId};
 use crate::limiter::Lane;
 use crate::limiter::RateLimiter;
-use zctor_runtime::internals::{AnyActor, Cell, Core, Guards, Source, made};
-use zctor_runtime::{ActorLabel, CircuitChange, CircuitState, EventKinds, Kind, Protocol, Variant};
 
 /// The guards of each variant.
 struct Rows(Box<[Row]>);

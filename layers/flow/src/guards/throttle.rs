@@ -5,14 +5,15 @@
 
 use std::task::{Context, Poll, Waker, ready};
 
-use crate::guards::admission::Admission;
-use crate::guards::of_actor::{Limit, OfMessage, limit_if_made};
-use crate::limiter::LimitSlot;
-use crate::limiter::Waiter;
 use zctor_executor::util::cold_option::ColdOption;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{AnyActor, AnyDelivery, Awaited, Note, Passage, Refused, Waiting};
 use zctor_runtime::{Limited, Overflow};
+
+use crate::guards::admission::Admission;
+use crate::guards::of_actor::{Limit, OfMessage, limit_if_made};
+use crate::limiter::LimitSlot;
+use crate::limiter::Waiter;
 
 /// The rate limit of one message.
 pub(crate) struct Throttle {

@@ -16,8 +16,9 @@
 use std::collections::VecDeque;
 use std::task::Waker;
 
-use crate::limiter::token_bucket::{Bucket, Nanos, TOLERANCE};
 use zctor_runtime::internals::{Ticket, WaitQueue, shrink};
+
+use crate::limiter::token_bucket::{Bucket, Nanos, TOLERANCE};
 
 /// The lane of the senders to which only the rate applies. It is never passed over.
 pub(crate) const OPEN_LANE: usize = 0;

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use super::*;
 use zctor_runtime::Rate;
+
+use super::*;
 
 const MS: Nanos = 1_000_000;
 const LANES: usize = 3;

@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use zctor_executor::Executor;
 use zctor_executor::deadline::Deadline;
-
-use crate::retry::delay::Delay;
-use crate::retry::policy::Retry;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{AnAsk, ForwardedError, Refused, Request};
 use zctor_runtime::{Ask, AskError, Handle, Protocol, RecipientAsk, Reply, Sent, wait};
+
+use crate::retry::delay::Delay;
+use crate::retry::policy::Retry;
 
 /// The ask of a variant with `#[idempotent]`. It can be retried, because its message is safe to
 /// handle twice.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use zctor_executor::deadline::Deadline;
-
 use zctor_runtime::Protocol;
 use zctor_runtime::internals::{Cell, Ticket};
 

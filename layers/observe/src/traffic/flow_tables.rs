@@ -6,10 +6,11 @@ use std::sync::Mutex;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::traffic::records::{Flow, FlowCounts};
-use crate::traffic::sampler::{Sample, new_period};
 use zctor_executor::util::lock::lock;
 use zctor_runtime::ActorId;
+
+use crate::traffic::records::{Flow, FlowCounts};
+use crate::traffic::sampler::{Sample, new_period};
 
 /// The sender, the receiver, and the index of the variant.
 pub(crate) type Key = (Option<ActorId>, ActorId, usize);
@@ -100,8 +101,9 @@ impl FlowTables {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use zctor_runtime::ActorLabel;
+
+    use super::*;
 
     #[test]
     fn full_table_counts_new_flows_as_left_out() {

@@ -9,11 +9,12 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::traffic::records::{Followed, Step};
-use crate::traffic::sampler::mix;
 use zctor_executor::util::lock::lock;
 use zctor_runtime::ActorLabel;
 use zctor_runtime::internals::EventLog;
+
+use crate::traffic::records::{Followed, Step};
+use crate::traffic::sampler::mix;
 
 #[derive(Default)]
 pub(crate) struct FollowLogs {

@@ -1,6 +1,6 @@
 //! Tells and asks.
 
-use zctor::events_and_stats::DropReason;
+use zctor::events::DropReason;
 use zctor::prelude::*;
 use zctor::sending::Undelivered;
 use zctor::{EventKind, EventKinds, ExitReason};

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::task::{self, Poll};
 use std::time::Duration;
 
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 use zctor::{Context, extend};
 use zctor_keyed::{AsKey, KeyedActor};
 

@@ -312,7 +312,7 @@ fn marks_change_neither_the_decoded_message_nor_its_digest() {
         let bytes = encode_stored(message()).unwrap();
         let (decoded, _) = HeldReply::decode_message::<new::Shop>(&bytes, None, false).unwrap();
         assert_eq!(
-            <new::Shop as zctor::protocol_info::Protocol>::open(decoded),
+            <new::Shop as zctor::protocols::Protocol>::open(decoded),
             message()
         );
         assert_eq!(digest(&bytes), digest(&unmarked(message())));

@@ -224,7 +224,7 @@ impl StepperActor for Waiting {
     fn step(
         &mut self,
         _: &mut Context<Stepper>,
-    ) -> impl Future<Output: zctor::protocol_info::Output<u8>> + Send {
+    ) -> impl Future<Output: zctor::protocols::Output<u8>> + Send {
         std::future::pending::<u8>()
     }
 }

@@ -11,6 +11,8 @@ use std::panic::resume_unwind;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use zctor_trace::Trace;
+
 use self::choice::Lane;
 use crate::actor::events::own_messages::{OwnMessages, Ready, Sender};
 use crate::actor::events::pipe_results::Discard;
@@ -31,7 +33,6 @@ use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 use crate::util::shrink;
-use zctor_trace::Trace;
 
 /// The signals that an actor makes messages of. Messages to itself are handled in any case.
 #[derive(Clone, Copy, PartialEq, Eq)]

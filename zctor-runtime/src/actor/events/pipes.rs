@@ -14,6 +14,7 @@ use std::time::Duration;
 use futures_core::Stream;
 use zctor_executor::background::BackgroundTask;
 use zctor_executor::task::TaskTag;
+use zctor_trace::Trace;
 
 use crate::actor::events::pipe_results::{Discard, PIPED, Results};
 use crate::actor::events::read_ahead::ReadAhead;
@@ -28,7 +29,6 @@ use crate::protocol::{Kind, Protocol, with_kind};
 use crate::request::Request;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::ordered_map::OrderedMap;
-use zctor_trace::Trace;
 
 /// The pipes of one incarnation.
 pub(crate) struct Pipes<P: Protocol> {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_executor::timer_queue::{TimerId, never};
+use zctor_trace::Trace;
 
 use crate::actor::events::timer_name::AnyTimerName;
 use crate::cell::Cell;
@@ -22,7 +23,6 @@ use crate::request::Request;
 use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
 use crate::util::platform::Instant;
-use zctor_trace::Trace;
 
 /// Identifies a timer of an actor, for [`Context::cancel`](crate::Context::cancel).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -26,6 +26,7 @@ use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll, ready};
 
 use zctor_executor::deadline::Deadline;
+use zctor_trace::BatchCauses;
 
 use crate::actor::events::local_events::Source;
 use crate::actor::events::stop_wait::report_dropped;
@@ -39,7 +40,6 @@ use crate::mailbox::batch_shared::{Kept, Open};
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
 use crate::util::shrink;
-use zctor_trace::BatchCauses;
 
 /// The number of messages that are taken before the clock is read again.
 const MESSAGES_PER_CLOCK_READ: u32 = 16;

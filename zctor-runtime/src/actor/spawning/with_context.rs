@@ -8,6 +8,8 @@ use std::future::poll_fn;
 use std::sync::Arc;
 use std::task::Poll;
 
+use zctor_trace::{Trace, scoped};
+
 use crate::actor::behavior::{Behavior, FactoryCall, HookFuture, Plain};
 use crate::actor::context::Context;
 use crate::actor::handler::{Counters, HandledBy};
@@ -21,7 +23,6 @@ use crate::failure::Failure;
 use crate::lifecycle::state::{LoopEnd, MessageLoop};
 use crate::protocol::Protocol;
 use crate::util::catch_panic;
-use zctor_trace::{Trace, scoped};
 
 /// An async closure whose future is `Send`. `AsyncFnOnce` cannot name that future on stable Rust.
 #[diagnostic::on_unimplemented(

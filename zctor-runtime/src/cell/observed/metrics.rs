@@ -5,7 +5,6 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::cell::core::Core;
 use crate::exit::poll_errors::FailedAsk;
-
 use crate::lifecycle::stats::{Stats, Tally};
 use crate::meter::Meter;
 

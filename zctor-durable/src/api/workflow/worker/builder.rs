@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use zctor::protocol_info::Protocol;
+use zctor::protocols::Protocol;
 
 use super::RunBy;
 use super::attempt::Policy;

@@ -11,7 +11,7 @@ use std::sync::Mutex;
 use zctor_executor::util::catch_panic::{catch, dispose, drop_each};
 use zctor_executor::util::lock::lock;
 
-use crate::object_pooling::stats::PoolStats;
+use crate::objects::stats::PoolStats;
 
 pub(crate) type Make<T> = Box<dyn Fn() -> T + Send + Sync>;
 pub(crate) type Reset<T> = Box<dyn Fn(&mut T) + Send + Sync>;

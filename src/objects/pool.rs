@@ -4,8 +4,8 @@ use std::fmt;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-use crate::object_pooling::stats::PoolStats;
-use crate::object_pooling::store::PoolStore;
+use crate::objects::stats::PoolStats;
+use crate::objects::store::PoolStore;
 
 /// An object pool: buffers and payloads return to it when they are dropped, instead of being freed
 /// and allocated again.
@@ -41,11 +41,11 @@ use crate::object_pooling::store::PoolStore;
 ///
 /// The thread that drops the [`Pooled`] does all of this, in order:
 ///
-/// 1. It [resets](crate::object_pooling::PoolBuilder::reset) the object. Without a reset, the next user finds the
+/// 1. It [resets](crate::objects::PoolBuilder::reset) the object. Without a reset, the next user finds the
 ///    object as the previous user left it, possibly in the middle of a panic.
-/// 2. It calls [`keep`](crate::object_pooling::PoolBuilder::keep), which can refuse the object. This limits memory: a
+/// 2. It calls [`keep`](crate::objects::PoolBuilder::keep), which can refuse the object. This limits memory: a
 ///    buffer that grew in a burst would otherwise stay that large.
-/// 3. It keeps the object, or drops it if the [capacity](crate::object_pooling::PoolBuilder::capacity) is reached. The
+/// 3. It keeps the object, or drops it if the [capacity](crate::objects::PoolBuilder::capacity) is reached. The
 ///    object that came back last is taken first, since it is still in the processor's caches. Idle
 ///    objects stay until they are taken or the pool is dropped.
 ///

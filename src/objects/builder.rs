@@ -3,9 +3,10 @@
 use std::fmt;
 use std::sync::Mutex;
 
-use crate::object_pooling::pool::Pool;
-use crate::object_pooling::store::{Keep, Make, PoolStore, Reset};
 use zctor_executor::util::catch_panic::Contained;
+
+use crate::objects::pool::Pool;
+use crate::objects::store::{Keep, Make, PoolStore, Reset};
 
 const CAPACITY: usize = 64;
 
