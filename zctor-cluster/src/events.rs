@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Mutex;
 
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::{catch, lock};
 use zctor::sending::{OrDrop, WeakRecipient};
 use zctor::{Recipient, System};

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 
 use zctor::System;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use crate::backend::memory::MemoryDatabase;

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Semaphore;
 use zctor::System;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use crate::actors::tables::{Exports, Host, Limits, Peer, Tables};

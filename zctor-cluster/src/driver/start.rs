@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use tokio::sync::{RwLock, oneshot};
 use zctor::System;
+use zctor::extend::Services;
 use zctor::extend::guard::plain;
 
 use super::clock::{Clock, Timer};

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 
 use zctor::Variant;
+use zctor::extend::Services;
 use zctor::extend::guard::catch;
 use zctor::extend::{LogEntry, RouteError};
 

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::plain;
 
 use super::attempts::StoredAttempt;

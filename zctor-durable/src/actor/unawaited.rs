@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use zctor::Variant;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::{catch, plain};
 use zctor_codec::HeldReply;
 

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use zctor::System;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 
 use super::clock::Clock;
 use super::holds::Holds;

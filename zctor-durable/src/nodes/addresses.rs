@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 
 use zctor::System;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::plain;
 use zctor_cluster::link::pinned::{Pinned, private_addresses};
 

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use zctor::System;
+use zctor::extend::Services;
 use zctor_cluster::link::pinned::{KeyPair, Keyring, Pinned};
 use zctor_cluster::{Cluster, Config};
 

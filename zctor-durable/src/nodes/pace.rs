@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
+use zctor::extend::Services;
 use zctor::extend::{ShutdownHook, ShutdownPhase};
 
 use super::node::Node;

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use zctor::System;
+use zctor::extend::Services;
 use zctor::extend::ShutdownPhase;
 use zctor_health::Registration;
 

@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::sync::{Arc, Mutex};
 
 use zctor::System;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use super::Store;

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use zctor::System;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 pub use self::builder::StoreBuilder;

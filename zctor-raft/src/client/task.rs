@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use zctor::System;
+use zctor::extend::Services;
 use zctor::extend::guard::{catch, plain};
 use zctor::extend::remote::{Actor, ExitOrigin};
 use zctor::extend::{LogEntry, RouteError, ShutdownHook, ShutdownPhase, Unanswered};

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use tokio::task::coop::unconstrained;
+use zctor::extend::Services;
 use zctor::{AskError, System};
 use zctor_cluster::Cluster;
 

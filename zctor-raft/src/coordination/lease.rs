@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::select;
 use tokio::sync::Notify;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use super::table::Grant;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use zctor::Handle;
+use zctor::extend::Services;
 use zctor::extend::ShutdownPhase;
 use zctor_cluster::{ClusterError, Remote};
 

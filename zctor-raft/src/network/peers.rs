@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures_util::future::{BoxFuture, Either};
 use tokio::sync::oneshot;
 use zctor::AskError;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 use zctor::sending::Sent;
 use zctor_cluster::Cluster;

@@ -11,6 +11,7 @@ use openraft::rt::WatchReceiver;
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore};
 use zctor::System;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use super::heartbeats::Throttle;

@@ -202,7 +202,7 @@ impl<T> Window<T> {
 mod tests {
     use std::time::Duration;
 
-    use zctor_runtime::internals::Run;
+    use crate::cells::progress::Run;
 
     use super::*;
     use crate::remote::pace::{MAX_SIZE, MIN_SIZE};

@@ -7,6 +7,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use rustls::pki_types::UnixTime;
 use zctor::System;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 use zctor_health::Registration;
 

@@ -60,6 +60,7 @@ use futures_util::future::join;
 use futures_util::{FutureExt, TryFutureExt};
 use zctor::System;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use self::calls::{Via, erase};

@@ -10,6 +10,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::Duration;
 
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 use zctor::sim::Sim;
 

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use zctor::System;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use super::findings::{Sample, Samples};

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+use zctor::extend::Services;
 use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
 use zctor::sim::Sim;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
+use zctor::extend::Services;
 use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
 

@@ -8,6 +8,7 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use zctor::extend::Services;
 use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
 

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
+use zctor::extend::Services;
 use zctor::extend::guard::plain;
 use zctor::extend::{ShutdownHook, ShutdownPhase};
 

@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use futures_util::future::BoxFuture;
+use zctor::extend::Services;
 use zctor::sim::{DiskFile, SimNode};
 
 use super::{Claim, File, Volume};

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::plain;
 
 use crate::actor::attempts::{FailedAttempt, Remains, StoredAttempt};

@@ -29,6 +29,7 @@ use tokio_postgres::error::DbError;
 use tokio_postgres::{Client, Config};
 use zctor::System;
 use zctor::extend::LogEntry;
+use zctor::extend::Services;
 use zctor::extend::guard::plain;
 
 pub(super) use self::cancel::Canceller;

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use zctor::extend::Services;
 use zctor::extend::guard::lock;
 use zctor::sim::Sim;
 
