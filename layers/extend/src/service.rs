@@ -3,7 +3,7 @@
 use zctor_runtime::internals::{Cell, Plain, boxed, start};
 use zctor_runtime::{Handle, HandledBy, Protocol, System};
 
-/// Spawns an actor that runs with the tasks of [services](System::for_services). A shutdown does
+/// Spawns an actor that runs with the tasks of [services](crate::Services::for_services). A shutdown does
 /// not stop it with the users' actors, so stop it when your [`ShutdownHook`](super::ShutdownHook)
 /// is due. Otherwise it is killed after the last phase.
 pub fn spawn_service<P, S>(system: &System, state: S) -> Handle<P>

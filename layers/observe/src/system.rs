@@ -71,7 +71,8 @@ pub trait Observe: Borrow<System> + Sealed {
     /// end while keys start faster than you visit them.
     ///
     /// ```
-    /// # let system = zctor::System::new()?;
+    /// # use zctor::prelude::*;
+    /// # let system = System::new()?;
     /// let (mut busy, mut after) = (Vec::new(), None);
     /// loop {
     ///     after = system.visit_keys(after, |key| busy.extend((!key.is_idle()).then(|| key.id())));

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-/// The settings of a [`CircuitBreaker`](crate::CircuitBreaker).
+/// The settings of a `CircuitBreaker`.
 ///
 /// Without a window the breaker counts consecutive failures:
 ///

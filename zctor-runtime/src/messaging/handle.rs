@@ -27,8 +27,8 @@ use crate::util::lock::lock;
 /// handle is dropped, the actor handles its queued messages and stops, unless a name, a parent or
 /// [`detach`](Handle::detach) keeps it alive.
 ///
-/// The handle of a supervisor also has the methods of [`SupervisorExt`](supervising/trait.SupervisorExt.html), which the
-/// prelude imports.
+/// Two traits of the prelude add methods: [`SupervisorExt`](supervising/trait.SupervisorExt.html) has those of a
+/// supervisor, and [`HandleGuards`](flow_control/trait.HandleGuards.html) those for breakers and rate limits.
 ///
 /// # Examples
 ///

@@ -108,6 +108,7 @@ impl KeySet {
         self.is_closed.load(SeqCst)
     }
 
+    #[doc(hidden)]
     pub fn close(&self, system: &SystemInner) {
         if !self.is_closed() && !self.is_closed.swap(true, SeqCst) {
             // No stop comes to a key without a state, so its senders would wait on for a permit or a retry.

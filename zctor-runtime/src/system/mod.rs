@@ -61,8 +61,9 @@ pub const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 /// The values that [`Context::system`](crate::Context::system) returns do not keep the system
 /// running.
 ///
-/// Two traits of the prelude add methods: [`SystemExt`](supervising/trait.SystemExt.html) has topics and
-/// `shutdown_on_signal`, and [`Observe`](observe/trait.Observe.html) has snapshots and metrics.
+/// Traits of the prelude add methods: [`SystemExt`](supervising/trait.SystemExt.html) has topics and
+/// `shutdown_on_signal`, [`SystemGuards`](flow_control/trait.SystemGuards.html) configures breakers and rate limits, and
+/// [`Observe`](observe/trait.Observe.html) has snapshots and metrics.
 ///
 /// ```
 /// use zctor::prelude::*;

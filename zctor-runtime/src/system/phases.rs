@@ -151,7 +151,7 @@ impl Phases {
 }
 
 /// The part of a service in the shutdown of its system, from
-/// [`System::shutdown_hook`](crate::System::shutdown_hook).
+/// `System::shutdown_hook`.
 ///
 /// Wait until the hook is [`due`](ShutdownHook::due), finish the service's work, and drop the hook.
 /// The next phase begins when all hooks of this phase are dropped, or when the phase times out.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use zctor_runtime::Backoff;
 use zctor_runtime::internals::delay;
 
-/// A retry policy for [`IdempotentAsk::retry`](zctor_runtime::IdempotentAsk::retry): the number of retries, and
+/// A retry policy for [`IdempotentAsk::retry`](crate::IdempotentAsk::retry): the number of retries, and
 /// the delays before them.
 ///
 /// The delay doubles from `min` to `max`. Half of each delay is random, so that callers that failed

@@ -76,6 +76,7 @@ pub enum Recall<'a> {
 pub struct RelayReply(Box<dyn FnOnce(usize) + Send + Sync>);
 
 impl RelayReply {
+    #[doc(hidden)]
     pub fn new(take: impl FnOnce(usize) + Send + Sync + 'static) -> RelayReply {
         RelayReply(Box::new(take))
     }

@@ -326,8 +326,8 @@ impl<E> AskError<E> {
     /// handled, in progress, or skipped.
     ///
     /// The result depends on more than the variant. `Stopped` is false if the actor had exited
-    /// before the ask, and true if it was killed in the handler. The error of a
-    /// [retried](crate::IdempotentAsk::retry) ask covers all attempts. The guide has a
+    /// before the ask, and true if it was killed in the handler. The error of a retried ask covers all
+    /// attempts. The guide has a
     /// [table](https://docs.rs/zctor/latest/zctor/guide/errors/index.html#is-it-safe-to-retry-a-message).
     ///
     /// ```
