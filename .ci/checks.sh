@@ -71,7 +71,7 @@ internals_are_named() {
 
 durable_imports_run_one_way() {
   local module lower='[A-Z_]\w*' status=0
-  for module in $(sed -n '/^| module of zctor-durable /,/^$/p' ARCHITECTURE.md | cut -d '|' -f 2 | grep -oP '`\K\w+'); do
+  for module in $(sed -n '/^| module of zctor-durable /,/^$/p' internals/places.md | cut -d '|' -f 2 | grep -oP '`\K\w+'); do
     lower+="|$module"
     # Doc comments may link upwards. A group, as in `crate::{a, b}`, would hide its modules, so it fails too.
     git grep -nP "^(?!\s*//).*\bcrate::(?!($lower)\b)" -- "zctor-durable/src/$module.rs" "zctor-durable/src/$module/*.rs" \

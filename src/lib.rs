@@ -80,11 +80,12 @@
 //!
 //! # Features
 //!
-//! Only `supervision` and `observe` are on by default. A program links their code only if it uses it, so turning them
+//! Only the first three are on by default. A program links their code only if it uses it, so turning them
 //! off saves only compile time.
 //!
 //! | feature | what it adds |
 //! |---|---|
+//! | `flow-control` | [breakers, limits and retries](guide::flow_control). `extend` includes it |
 //! | `supervision` | [supervisors](guide::supervision), `Task`, [pools and topics](guide::routing). `observe`, `signals` and `extend` include it |
 //! | `observe` | the module `observe`: snapshots, metrics, and the control of actors by their IDs |
 //! | `tokio` | handlers can use [tokio](guide::tokio), and `System::on_tokio` runs actors on your runtime |

@@ -1,4 +1,4 @@
-//! What generated code calls to check a user's types and handlers at compile time. The runtime needs none of it.
+//! The checks of a user's types and handlers, which generated code calls at compile time.
 
 mod error_text;
 mod parameter_names;

@@ -14,6 +14,7 @@ mod failures;
 mod house;
 mod inspect_attribute;
 mod metrics;
+mod own_observer;
 mod reports;
 mod snapshots;
 mod traces;

@@ -4,9 +4,8 @@ use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Mutex;
 
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::{catch, lock};
+use zctor::extend::{LogEntry, Services};
 use zctor::sending::{OrDrop, WeakRecipient};
 use zctor::{Recipient, System};
 

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-use zctor::extend::Services;
-use zctor::extend::ShutdownPhase;
+use zctor::extend::{Services, ShutdownPhase};
 
 use crate::driver::Driver;
 use crate::health::Reports;

@@ -60,7 +60,7 @@
 //! [workflows](guide::workflows), [`WorkflowContext`] adds stored asks and jobs. A [`Watch`] follows a
 //! key from any node, and [rows](guide::rows) put lists and histories into real tables.
 
-// ARCHITECTURE.md has the map of the folders. Begin with `actor/entity.rs`, which turns one message into one
+// internals/places.md has the map of the folders. Begin with `actor/entity.rs`, which turns one message into one
 // transaction.
 
 #![forbid(unsafe_code)]

@@ -87,10 +87,7 @@ pub use crate::exit::{Crash, Departure, Exit, ExitKind, ExitReason, Place, Shutd
 pub use crate::failure::{Failure, Result};
 pub use crate::gate::breaker_settings::{BreakerSettings, InvalidBreaker};
 pub use crate::gate::rate::{InvalidRate, Rate};
-pub use crate::gate::refusals::CircuitChange;
-pub use crate::gate::refusals::CircuitOpen;
-pub use crate::gate::refusals::CircuitState;
-pub use crate::gate::refusals::Limited;
+pub use crate::gate::refusals::{CircuitChange, CircuitOpen, CircuitState, Limited};
 pub use crate::id::{ActorId, ActorLabel};
 pub use crate::lifecycle::event::{DropReason, Event, EventKind};
 pub use crate::lifecycle::event_kinds::EventKinds;

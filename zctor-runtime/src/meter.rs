@@ -22,7 +22,9 @@ use crate::util::platform::Instant;
 )]
 pub trait MakeObserver: Debug + RefUnwindSafe + Send + Sync + 'static {
     /// Returns what the executor has to measure.
-    fn measuring(&self) -> Measuring;
+    fn measuring(&self) -> Measuring {
+        Measuring::default()
+    }
 
     /// Returns the observer of a system, if it is to have one. `began` is the start of that system.
     fn observer(
@@ -44,67 +46,70 @@ pub trait SystemObserver: Any + Send + Sync {
     ) -> Arc<dyn Meter>;
 
     /// A message was sent by its protocol, which has no live actor.
-    fn refused(&self, protocol: TypeId, message: &str);
+    fn refused(&self, _protocol: TypeId, _message: &str) {}
 }
 
-/// Watches one actor.
+/// Watches one actor. Each method does nothing by default.
 pub trait Meter: Any + Send + Sync {
     /// A sender is about to push a message that it has counted in.
-    fn queued(&self, variant: usize);
+    fn queued(&self, _variant: usize) {}
 
     /// The oldest message of this variant leaves the mailbox unhandled.
-    fn evicted(&self, variant: usize);
+    fn evicted(&self, _variant: usize) {}
 
     /// A message leaves the mailbox for a batch or a relay.
-    fn collected(&self, variant: usize);
+    fn collected(&self, _variant: usize) {}
 
     /// A handler begins.
-    fn begin(&self, variant: usize, leaves_mailbox: bool);
+    fn begin(&self, _variant: usize, _leaves_mailbox: bool) {}
 
     /// The handler of a batch begins, unless `skipped` counts all its messages.
-    fn begin_batch(&self, variant: usize, messages: u64, skipped: u64);
+    fn begin_batch(&self, _variant: usize, _messages: u64, _skipped: u64) {}
 
     /// The message whose turn has begun is skipped, so no handler runs.
-    fn cancel(&self);
+    fn cancel(&self) {}
 
     /// The handler that runs, or else the last one, has failed.
-    fn mark_failed(&self);
+    fn mark_failed(&self) {}
 
     /// The handler has ended.
-    fn end(&self);
+    fn end(&self) {}
 
     /// A message has not ended well. Without a name it is a value that was to become a message.
-    fn message_ended(&self, message: Option<&str>, end: MessageEnd);
+    fn message_ended(&self, _message: Option<&str>, _end: MessageEnd) {}
 
     /// Requests have failed for their callers, or with the declared error if there is no `kind`.
     fn failed(
         &self,
-        message: Option<&str>,
-        kind: Option<FailureKind>,
-        count: u64,
-        details: Details<'_>,
-    );
+        _message: Option<&str>,
+        _kind: Option<FailureKind>,
+        _count: u64,
+        _details: Details<'_>,
+    ) {
+    }
 
     /// A proxy has passed a message to its route.
-    fn forwarded(&self, message: &str);
+    fn forwarded(&self, _message: &str) {}
 
     /// The actor's task is ready to run.
-    fn scheduled(&self);
+    fn scheduled(&self) {}
 
     /// Returns a waker that calls `scheduled`, for a task of another runtime.
-    fn waker(self: Arc<Self>) -> Waker;
+    fn waker(self: Arc<Self>) -> Waker {
+        Waker::noop().clone()
+    }
 
     /// A poll of that task begins.
-    fn polled(&self);
+    fn polled(&self) {}
 
     /// A poll of a task of another runtime has ended.
-    fn after_poll(&self);
+    fn after_poll(&self) {}
 
-    fn spawned(&self);
+    fn spawned(&self) {}
 
-    fn restarted(&self);
+    fn restarted(&self) {}
 
-    fn ended(&self);
+    fn ended(&self) {}
 }
 
 /// The circumstances of a [failure](Meter::failed).

@@ -12,15 +12,13 @@ use zctor_executor::deadline::Deadline;
 use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{
     ASKED, AWAKE, AnyActor, Batched, Behavior, Cell, Core, Counters, Holder, HookFuture, IDLE,
-    KeySet, LoopEnd, MessageLoop, OnDemand as _, Plain, Porch, Refused, Retries, ask_depth, boxed,
-    is_cancelled, task,
+    KeySet, LoopEnd, MessageLoop, OnDemand as _, Parking, Plain, Refused, Retries, ask_depth,
+    boxed, is_cancelled, task,
 };
 use zctor_runtime::{Context, Exit, ExitReason, HandledBy, Place, Protocol};
 
 use crate::cells::deliver_parked::ParkedMail;
-use crate::cells::demand::AnyActivator;
-use crate::cells::demand::Demand;
-use crate::cells::demand::Parked;
+use crate::cells::demand::{AnyActivator, Demand, Parked};
 use crate::cells::unstarted::UnstartedMail;
 use crate::handler::{Custom, Handler};
 use crate::on_demand::{Activation, Activator, Idle, OnDemand, Unused};
@@ -112,7 +110,7 @@ impl<A: Activator> AnyActivator for Erased<A> {
     }
 }
 
-impl<A: Activator> Porch for Erased<A> {
+impl<A: Activator> Parking for Erased<A> {
     fn deliver(&self, cell: &dyn Any, slot: &mut dyn Any) -> Result<(), Refused> {
         let (cell, demand) = typed_cell::<A::Protocol>(cell);
         cell.deliver_on_demand(demand, slot.downcast_mut().expect(ONE_PROTOCOL))
@@ -147,7 +145,7 @@ fn typed_cell<P: Protocol>(cell: &dyn Any) -> (&Cell<P>, &Demand) {
     let cell: &Cell<P> = cell.downcast_ref().expect(ONE_PROTOCOL);
     (
         cell,
-        Demand::of(cell).expect("a porch belongs to such a cell"),
+        Demand::of(cell).expect("only such a cell parks messages"),
     )
 }
 

@@ -15,8 +15,7 @@ use zctor_trace::scoped;
 
 use crate::envelope::Envelope;
 use crate::remote::actor::Actor;
-use crate::remote::sim_trace::is_internal;
-use crate::remote::sim_trace::trace_replicated;
+use crate::remote::sim_trace::{is_internal, trace_replicated};
 
 /// Calls the handlers of a state that you own, with no mailbox and no task.
 ///

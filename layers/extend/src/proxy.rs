@@ -10,8 +10,7 @@ use zctor_runtime::internals::{Caller, Cell, Command, Commands, Role, RouteError
 use zctor_runtime::{Handle, Mailbox, Overflow, Protocol, System};
 
 use crate::cells::credit_window::CreditWindow;
-use crate::cells::proxy::AnyRoute;
-use crate::cells::proxy::Proxy;
+use crate::cells::proxy::{AnyRoute, Proxy};
 use crate::envelope::Envelope;
 use crate::remote::actor::WeakActor;
 use crate::remote::kept::Kept;

@@ -165,11 +165,11 @@ impl<P: Protocol> HandleGuards<P> for Handle<P> {
     }
 
     fn limiter(&self, message: P::Kind) -> Option<RateLimiter> {
-        Some(limit(self.cell(), message)?.member.guard.clone())
+        Some(limit(self.cell(), message.index())?.member.guard.clone())
     }
 
     fn configure_limit(&self, message: P::Kind, rate: Rate) -> Result<()> {
-        let limit = limit(self.cell(), message);
+        let limit = limit(self.cell(), message.index());
         let limiter = &limit.ok_or_else(|| refused::<P>(message, NO_LIMIT))?.member;
         if limiter.is_shared() {
             let advice =

@@ -8,12 +8,7 @@ use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{AnyActor, Awaited, Core, Waiter};
 use zctor_runtime::{ActorId, ChildName, CircuitState, Place, Restart};
-use zctor_supervision::internals::ChildTable;
-use zctor_supervision::internals::InTree;
-use zctor_supervision::internals::Key;
-use zctor_supervision::internals::ParentLink;
-use zctor_supervision::internals::QueueState;
-use zctor_supervision::internals::Supervision;
+use zctor_supervision::internals::{ChildTable, InTree, Key, ParentLink, QueueState, Supervision};
 
 use crate::actor_snapshot::{ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor};
 use crate::meters::actor::ActorMeter;

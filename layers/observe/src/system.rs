@@ -9,9 +9,8 @@ use zctor_runtime::{ActorId, System};
 use crate::traffic::{flows, follow};
 use crate::{
     ActiveKey, Backtraces, Flows, Follow, RestartError, Snapshot, StateRequest, SystemMetrics,
-    Watch,
+    Watch, backtraces, control, keys, metrics, snapshot, state, watch,
 };
-use crate::{backtraces, control, keys, metrics, snapshot, state, watch};
 
 impl Observe for System {}
 

@@ -11,9 +11,9 @@ use zctor_executor::Executor as _;
 use zctor_executor::block_on::as_worker;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{
-    AnswerSlot, AnyTimerName, Cell, DEFAULT_LIMIT, Inbox, Next, SystemInner, dispatch,
+    AnswerSlot, AnyTimerName, Cell, DEFAULT_LIMIT, DirectCall, Inbox, Next, Role, SystemInner,
+    dispatch,
 };
-use zctor_runtime::internals::{DirectCall, Role};
 use zctor_runtime::{Context, ExitReason, Handle, HandledBy, Kind, Protocol, Thread};
 
 use crate::handled::{Answered, Handled, SetTimer};

@@ -9,9 +9,8 @@ use zctor_executor::util::lock::lock;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{
     AnyChild, Batched, Begin, Behavior, Counters, FactoryCall, Plain, PortSlot, Records, boxed,
-    used_options,
+    put_trace, take_trace, used_options,
 };
-use zctor_runtime::internals::{put_trace, take_trace};
 use zctor_runtime::{Child, Context, Exit, Failure, HandledBy, Kind, Protocol};
 
 use crate::handled::Handled;

@@ -26,7 +26,7 @@ pub use crate::on::*;
 /// True with the feature `tracing`.
 pub const IS_ON: bool = cfg!(feature = "tracing");
 
-/// What a span says about an actor.
+/// An actor, as spans describe it.
 pub trait Actor {
     fn as_sender(&self) -> Sender;
     fn label(&self) -> impl Display;
@@ -59,7 +59,7 @@ impl Sender {
 pub trait Step: Any + Send + Sync {
     fn begin(&self);
     fn end(&self, failed: bool);
-    /// The message was given back to its sender.
+    /// The message was returned to its sender.
     fn withdraw(&self);
 }
 

@@ -7,6 +7,8 @@ use zctor_executor::Job;
 
 use crate::{Actor, Level, Report, Sender, Step, Steps};
 
+/// Envelopes may have this field even here: Cargo builds the macros once for a program and its build scripts, so they
+/// may have the feature.
 #[derive(Debug, Clone, Default)]
 pub struct Trace {}
 

@@ -14,9 +14,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 
 use zctor::Variant;
-use zctor::extend::Services;
 use zctor::extend::guard::catch;
-use zctor::extend::{LogEntry, RouteError};
+use zctor::extend::{LogEntry, RouteError, Services};
 
 use super::guarded::{guarded, with_timeout};
 use super::input::Input;

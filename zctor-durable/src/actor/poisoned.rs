@@ -5,9 +5,8 @@
 
 use std::sync::Arc;
 
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::plain;
+use zctor::extend::{LogEntry, Services};
 
 use super::attempts::StoredAttempt;
 use super::shared::KindState;

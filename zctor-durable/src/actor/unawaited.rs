@@ -5,9 +5,8 @@
 use std::sync::Arc;
 
 use zctor::Variant;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::{catch, plain};
+use zctor::extend::{LogEntry, Services};
 use zctor_codec::HeldReply;
 
 use super::staged::Staged;

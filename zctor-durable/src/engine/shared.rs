@@ -5,8 +5,7 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
+use zctor::extend::{LogEntry, Services};
 
 use super::clock::Clock;
 use super::holds::Holds;

@@ -3,9 +3,8 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::plain;
+use zctor::extend::{LogEntry, Services};
 use zctor_cluster::link::pinned::{Pinned, private_addresses};
 
 use crate::base::error::StoreError;

@@ -7,8 +7,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use zctor::extend::Services;
-use zctor::extend::{ShutdownHook, ShutdownPhase};
+use zctor::extend::{Services, ShutdownHook, ShutdownPhase};
 
 use super::node::Node;
 use super::shards::Handovers;

@@ -7,10 +7,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use zctor::AskError;
-use zctor::extend::Services;
 use zctor::extend::guard::plain;
 use zctor::extend::remote::Actor;
-use zctor::extend::{LogEntry, RouteError, Unanswered};
+use zctor::extend::{LogEntry, RouteError, Services, Unanswered};
 
 use super::directory::Directory;
 use super::node::Node;

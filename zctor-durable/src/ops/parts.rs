@@ -5,8 +5,7 @@
 use std::sync::Arc;
 
 use zctor::System;
-use zctor::extend::Services;
-use zctor::extend::ShutdownPhase;
+use zctor::extend::{Services, ShutdownPhase};
 use zctor_health::Registration;
 
 use crate::changes::sample::findings::Samples;

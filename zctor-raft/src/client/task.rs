@@ -10,10 +10,9 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use zctor::System;
-use zctor::extend::Services;
 use zctor::extend::guard::{catch, plain};
 use zctor::extend::remote::{Actor, ExitOrigin};
-use zctor::extend::{LogEntry, RouteError, ShutdownHook, ShutdownPhase, Unanswered};
+use zctor::extend::{LogEntry, RouteError, Services, ShutdownHook, ShutdownPhase, Unanswered};
 use zctor::timers::Sleep;
 use zctor_cluster::Cluster;
 

@@ -7,9 +7,8 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::select;
 use tokio::sync::Notify;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::lock;
+use zctor::extend::{LogEntry, Services};
 
 use super::table::Grant;
 use super::{Coordinator, LeaseError, Pending};

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use zctor::Handle;
-use zctor::extend::Services;
-use zctor::extend::ShutdownPhase;
+use zctor::extend::{Services, ShutdownPhase};
 use zctor_cluster::{ClusterError, Remote};
 
 use super::{Coordinator, Lease, LeaseError, Pending};

@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use tokio::sync::Semaphore;
-use zctor::extend::Services;
 use zctor::extend::guard::{catch, dispose};
-use zctor::extend::{LogEntry, ShutdownHook, ShutdownPhase, Spawner};
+use zctor::extend::{LogEntry, Services, ShutdownHook, ShutdownPhase, Spawner};
 use zctor::{ExitReason, Handle, System};
 use zctor_cluster::Remote;
 

@@ -10,9 +10,8 @@ use std::time::Instant;
 use openraft::rt::WatchReceiver;
 use tokio::sync::{Mutex as AsyncMutex, Notify, OnceCell, Semaphore};
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::lock;
+use zctor::extend::{LogEntry, Services};
 
 use super::heartbeats::Throttle;
 use super::progress::Progress;

@@ -11,8 +11,7 @@ use futures_util::future::{Either, select};
 use openraft::rt::WatchSender;
 use tokio::sync::{Notify, oneshot};
 use zctor::System;
-use zctor::extend::Services;
-use zctor::extend::{LogEntry, ShutdownHook, ShutdownPhase};
+use zctor::extend::{LogEntry, Services, ShutdownHook, ShutdownPhase};
 use zctor_cluster::Cluster;
 
 use super::lifecycle::{Launch, Started};

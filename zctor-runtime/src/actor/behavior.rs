@@ -203,6 +203,9 @@ where
         counters: Counters<'a>,
     ) -> impl HookFuture + 'a {
         // The span is entered for each poll, so a handler without `async` has to run in one.
-        scoped!(ctx.cell().message_scope(&mut envelope), awaits P::call_handler(&mut self.0, envelope, ctx, counters))
+        scoped!(
+            ctx.cell().message_scope(&mut envelope),
+            awaits P::call_handler(&mut self.0, envelope, ctx, counters)
+        )
     }
 }

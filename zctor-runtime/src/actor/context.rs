@@ -7,8 +7,7 @@ use std::time::SystemTime;
 
 use zctor_trace::Trace;
 
-use crate::actor::events::local_events::SignalFilter;
-use crate::actor::events::local_events::{AnyLocalEvents, LocalEvents};
+use crate::actor::events::local_events::{AnyLocalEvents, LocalEvents, SignalFilter};
 use crate::actor::events::own_messages::Ready;
 use crate::actor::kinds::durable::not_durable;
 use crate::actor::kinds::replicated::not_replicated;

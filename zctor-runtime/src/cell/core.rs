@@ -3,9 +3,8 @@
 use std::any::{Any, TypeId};
 use std::mem::ManuallyDrop;
 use std::num::NonZeroU64;
-use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
-use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU64, AtomicUsize};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU32, AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Waker};
 use std::time::Duration;
@@ -20,8 +19,7 @@ use crate::cell::route::Role;
 use crate::cell::route::on_demand::OnDemand;
 use crate::cell::supervised::family::{Children, Parent};
 use crate::children::spawned::SpawnedChildren;
-use crate::deadlock::Waits;
-use crate::deadlock::tracker;
+use crate::deadlock::{Waits, tracker};
 use crate::exit::ExitReason;
 use crate::id::{ActorId, ActorLabel};
 use crate::lifecycle::signals::Arrivals;
@@ -86,8 +84,9 @@ pub struct Core {
     waker: OnceLock<Waker>,
     pub rare: ManuallyDrop<OnceLock<Box<Rare>>>,
     pub system: Arc<SystemInner>,
-    /// Not in `rare`, which would add a third to the memory of such an actor.
-    pub(super) on_demand: Option<Box<dyn OnDemand>>,
+    /// Set if the first message starts the actor. Not in `rare`, which would add a third to the memory of such an
+    /// actor. The second box makes it one word.
+    pub(super) on_demand: Option<Box<Box<dyn OnDemand>>>,
     /// Set in a system with metrics, and so in a simulation.
     pub meter: Option<Arc<dyn Meter>>,
 }

@@ -167,7 +167,7 @@ impl<P: Protocol> Cell<P> {
         }
         if let (Refused::Closed, Some(demand)) = (&refusal.0, self.on_demand()) {
             let mut slot = Some(refusal.1);
-            return match (demand.porch().deliver(self, &mut slot), slot) {
+            return match (demand.parking().deliver(self, &mut slot), slot) {
                 (Err(refused), Some(envelope)) => Err((refused, envelope)),
                 _ => Ok(()),
             };

@@ -29,7 +29,7 @@ pub const FAILED: u32 = 1 << 8;
 pub const SUSPENDED: u32 = 1 << 9;
 /// The supervisor has stopped the actor permanently.
 pub const FINAL: u32 = 1 << 10;
-/// A relay passes messages to the actor, and is told of its progress: see `remote/hosted.rs`.
+/// A relay passes messages to the actor, and is told of its progress: see `route/relayed.rs`.
 pub const HOSTED: u32 = 1 << 11;
 /// The actor has no task yet. The thread that clears this flag starts one, or ends the actor.
 pub(crate) const RESERVED: u32 = 1 << 12;

@@ -5,7 +5,7 @@
 
 use crate::cell::Cell;
 use crate::cell::deliver::Retries;
-use crate::cell::route::on_demand::Porch;
+use crate::cell::route::on_demand::Parking;
 use crate::cell::route::remote::Remote;
 use crate::mailbox::Lane;
 use crate::mailbox::refused::Refused;
@@ -27,7 +27,7 @@ enum Slot<'a> {
     /// The mailbox counts the message.
     Mailbox,
     /// Among the messages for the next activation of an actor that is started on demand.
-    Parked(&'a dyn Porch),
+    Parked(&'a dyn Parking),
     /// In the queue to another node.
     Remote(&'a dyn Remote),
 }
@@ -75,8 +75,8 @@ impl<P: Protocol> Cell<P> {
                 Err(refused) => refused,
             };
             if let (Refused::Closed, Some(demand)) = (&refused, self.on_demand()) {
-                match demand.porch().reserve(self, slots, &mut retries)? {
-                    true => break (Slot::Parked(demand.porch()), false),
+                match demand.parking().reserve(self, slots, &mut retries)? {
+                    true => break (Slot::Parked(demand.parking()), false),
                     false => continue,
                 }
             }
@@ -109,9 +109,9 @@ impl<P: Protocol> Reservation<'_, P> {
             true => P::latest(&envelope),
             false => None,
         };
-        if let Some(Slot::Parked(porch)) = self.slot {
+        if let Some(Slot::Parked(parking)) = self.slot {
             self.slot = None;
-            return porch.fill(cell, &mut Some((key, envelope)));
+            return parking.fill(cell, &mut Some((key, envelope)));
         }
         match key {
             Some(key) if const { used_options(P::VARIANTS).latest } => {
@@ -127,7 +127,7 @@ impl<P: Protocol> Drop for Reservation<'_, P> {
     fn drop(&mut self) {
         match self.slot {
             Some(Slot::Mailbox) => self.cell.mailbox.withdraw(),
-            Some(Slot::Parked(porch)) => porch.unreserve(self.cell),
+            Some(Slot::Parked(parking)) => parking.unreserve(self.cell),
             Some(Slot::Remote(_)) | None => {}
         }
         if self.was_idle {

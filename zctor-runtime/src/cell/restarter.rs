@@ -2,7 +2,7 @@
 //!
 //! The task of an actor runs one *incarnation* after another: a state with its message loop. Between two of them it is
 //! paused, and keeps its mailbox. A supervised child gets the next one from its supervisor (`supervised/family.rs`),
-//! and an actor that is started on demand from its next message (`on_demand/demand.rs`). Any other actor has no
+//! and an actor that is started on demand from its next message (`route/on_demand.rs`). Any other actor has no
 //! restarter, and ends with its first incarnation.
 
 use crate::cell::core::Core;

@@ -1,4 +1,4 @@
-//! What errors and events say about circuit breakers and rate limits.
+//! The values of circuit breakers and rate limits that errors and events carry.
 
 use std::fmt;
 use std::time::Duration;

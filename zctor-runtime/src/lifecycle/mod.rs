@@ -1,7 +1,7 @@
 //! The life of an actor as others see it: its state, the signals and notices that it gets, the
 //! event log of a system, counters of messages.
 //!
-//! Begin with `state.rs`. The folder uses `util`, `id`, `exit`, `deadlock` and `resilience`.
+//! Begin with `state.rs`. The folder uses `util`, `id`, `exit`, `deadlock` and `gate`.
 
 pub(crate) mod event;
 pub(crate) mod event_kinds;

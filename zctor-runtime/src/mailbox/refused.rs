@@ -1,8 +1,7 @@
 //! The reason why a message was not queued.
 
 use crate::deadlock::cycle::WaitCycle;
-use crate::gate::refusals::CircuitOpen;
-use crate::gate::refusals::Limited;
+use crate::gate::refusals::{CircuitOpen, Limited};
 use crate::mailbox::route_error::RouteError;
 use crate::tasks::wait::WaitInHandler;
 

@@ -573,6 +573,7 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 pub struct Sent<T, E: 'static = Infallible> {
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
+    /// Boxed, because this type does not know the protocol that names the gate.
     guard: ColdOption<Box<dyn Ending<E>>>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,

@@ -1,4 +1,7 @@
-//! [`Gate`]: what a message passes before its mailbox, such as a circuit breaker. `layers/flow/` implements it.
+//! [`Gate`]: the seam for what a message passes before its mailbox. `layers/flow/` implements it.
+//!
+//! A *guard* is a circuit breaker or a rate limit, and belongs to an actor. A *gate* belongs to one message, and takes it
+//! through the guards of its variant.
 
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
@@ -27,11 +30,11 @@ pub trait Gate: Send + Sync + Sized + 'static {
     fn needs_clock(&self) -> bool;
     /// Returns true if the message may wait for a permit.
     fn may_wait(&self) -> bool;
-    /// Returns true while it does.
+    /// Returns true while the message waits for a permit.
     fn waits_for_permit(&self) -> bool;
 
     /// Lets the message pass, which must then be offered to its mailbox in the same poll. Without `cx` it does not
-    /// wait. `timeout` has the limit of an ask, and its end.
+    /// wait. `timeout` is the ask's timeout and its deadline. `now` is None only if neither that nor the gate needs it.
     fn poll(
         &mut self,
         now: Option<Instant>,
@@ -40,7 +43,7 @@ pub trait Gate: Send + Sync + Sized + 'static {
         cx: Option<&Context<'_>>,
     ) -> Poll<Result<(), Refused>>;
 
-    /// Takes the mailbox's answer to that offer. Fails if it is to wait no longer.
+    /// Takes the mailbox's answer to that offer. Fails if the sender must stop waiting, because its breaker has opened.
     fn offered<E>(
         &mut self,
         queued: &Poll<Result<(), E>>,

@@ -16,8 +16,7 @@ use crate::messaging::any_handle;
 use crate::messaging::started_stopped::{Started, Stopped};
 use crate::messaging::tell_error::TellError;
 use crate::protocol::{Kind, Protocol};
-use crate::system::Sealed;
-use crate::system::System;
+use crate::system::{Sealed, System};
 use crate::util::lock::lock;
 
 /// A handle to an actor of the protocol `P`. The generated handles, such as `CounterHandle`,

@@ -12,8 +12,7 @@ use zctor_executor::ticker;
 
 use crate::cell::ending::Ended;
 use crate::cell::options::open_reply::{OpenReply, WaitingForward};
-use crate::deadlock::HandedOver;
-use crate::deadlock::tracker;
+use crate::deadlock::{HandedOver, tracker};
 use crate::exit::ExitReason;
 use crate::exit::poll_errors::CrashReceiver;
 use crate::failure::Failure;

@@ -13,14 +13,12 @@ use std::time::Duration;
 use crate::cell::Cell;
 use crate::deadlock::cycle::WaitCycle;
 use crate::exit::ExitReason;
-use crate::exit::brief::Brief;
-use crate::exit::brief::HasExited;
+use crate::exit::brief::{Brief, HasExited};
 use crate::failure::note_undelivered;
 use crate::id::ActorLabel;
 use crate::mailbox::refused::Refused;
 use crate::mailbox::route_error::RouteError;
-use crate::meter::FailureKind;
-use crate::meter::MessageEnd;
+use crate::meter::{FailureKind, MessageEnd};
 use crate::protocol::{Kind, Protocol};
 use crate::system::registry::AnyActor;
 

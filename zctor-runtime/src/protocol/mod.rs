@@ -3,9 +3,8 @@
 //! Begin here, then read `variant.rs` (the rows of the table of messages) and `actor_options.rs`.
 //! `any_reply.rs` is for code that answers messages of any protocol, such as probes,
 //! `exit_report.rs` for answers of other nodes, `tap.rs` for simulations, and `declared_errors.rs` for
-//! the messages of errors. `habits.rs` exists for the compiler's messages.
-//! The runtime is generic over `Protocol`,
-//! so this folder uses only settings and values of the folders below it.
+//! the messages of errors. `habits.rs` exists for the compiler's messages. The runtime is generic over `Protocol`, so
+//! this folder uses only settings and values of the folders below it, and the trait `Gate`.
 
 pub(crate) mod actor_options;
 pub(crate) mod any_reply;
@@ -113,7 +112,7 @@ pub trait Protocol: Sized + Send + 'static {
     /// The keys of messages with `#[latest]`; `NoLatest` if there are none.
     #[doc(hidden)]
     type Latest: Eq + Hash + Send + 'static;
-    /// What messages pass before the mailbox; `NoGate` if no variant has a guard.
+    /// The gate that messages pass before the mailbox; `NoGate` if no variant has a guard.
     #[doc(hidden)]
     type Gate: Gate;
     /// The variants without their fields.

@@ -7,7 +7,7 @@ use crate::util::lock::lock;
 
 /// The state of one layer.
 pub trait Extension: Any + Send + Sync {
-    /// Wakes the senders that wait outside of mailboxes, because actors without a state refuse messages from now on.
+    /// Wakes the senders that wait outside of mailboxes, because inactive keys refuse messages from now on.
     fn interrupt_senders(&self) {}
 }
 

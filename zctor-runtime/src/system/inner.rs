@@ -9,13 +9,13 @@ use crossbeam_utils::CachePadded;
 use zctor_executor::Executor;
 use zctor_executor::ticker::Ticker;
 
-use crate::cell::observed::traces::Follower;
 use crate::id::ActorId;
 use crate::lifecycle::event_log::EventLog;
 use crate::lifecycle::state::Stage;
 use crate::meter::{MakeObserver, SystemObserver};
 use crate::system::callers::Callers;
 use crate::system::extensions::Extensions;
+use crate::system::follower::Follower;
 use crate::system::forward_order::ForwardQueues;
 use crate::system::key_set::KeySets;
 use crate::system::log::Log;
@@ -59,7 +59,7 @@ pub struct SystemInner {
     pub(crate) callers: Arc<Callers>,
     /// Forwarded asks that wait.
     pub(crate) forwarded: Arc<ForwardQueues>,
-    /// Set once flows are counted, or a message is followed.
+    /// Set once flows are counted, or a message is followed. A system has only one.
     pub follower: OnceLock<Arc<dyn Follower>>,
     pub log: Arc<Log>,
     pub(crate) stacks: Stacks,

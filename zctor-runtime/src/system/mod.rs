@@ -1,6 +1,6 @@
 //! Systems: the registry, the settings, the events and the shutdown of a set of actors. Begin
 //! with `inner.rs`, the state that all handles and actors of a system share. The folder uses
-//! `util`, `id`, `failure`, `exit`, `deadlock`, `resilience`, `lifecycle` and
+//! `util`, `id`, `failure`, `exit`, `deadlock`, `gate`, `lifecycle` and
 //! `mailbox`, and in `registry.rs` the core of an actor.
 
 // First, so that rustdoc begins with the constructors of `System`.
@@ -14,6 +14,7 @@ pub(crate) mod callers;
 pub(crate) mod clock;
 pub(crate) mod events;
 pub(crate) mod extensions;
+pub(crate) mod follower;
 pub(crate) mod forward_order;
 pub(crate) mod id_map;
 mod idle;

@@ -4,8 +4,7 @@ use std::collections::VecDeque;
 use std::num::NonZeroU64;
 use std::task::Waker;
 
-use crate::util::catch_panic;
-use crate::util::shrink;
+use crate::util::{catch_panic, shrink};
 
 /// Wakers in the order of their tickets. A future keeps its ticket across polls, so it keeps its turn
 /// if it was woken in vain.

@@ -42,13 +42,13 @@ use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{
     AWAKE, AnyActor, Core, FAILED, FAILED_EARLY, FINAL, KILLED, KILLED_BELOW, KeySet, MessageLoop,
-    Meter, NotRegistered, OnDemand, Porch, Refused, Restarter, RouteError, SHUTDOWN, Scope, Ticket,
-    ask_depth,
+    Meter, NotRegistered, OnDemand, Parking, Refused, Restarter, RouteError, SHUTDOWN, Scope,
+    Ticket, ask_depth,
 };
 use zctor_runtime::{EventKind, EventKinds, Exit, ExitKind, ExitReason, Place, ShutdownReason};
 
 /// An `Activator`, with the steps that depend on its protocol.
-pub(crate) trait AnyActivator: Porch + Any + Send + Sync {
+pub(crate) trait AnyActivator: Parking + Any + Send + Sync {
     fn key(&self) -> Option<String>;
     fn key_set(&self) -> Option<&KeySet>;
     fn admit(&self) -> Result<(), String>;
@@ -317,7 +317,7 @@ impl OnDemand for Demand {
         self.activator.key_set()
     }
 
-    fn porch(&self) -> &dyn Porch {
+    fn parking(&self) -> &dyn Parking {
         &*self.activator
     }
 

@@ -6,8 +6,7 @@ use std::sync::{Mutex, OnceLock};
 
 use zctor_executor::util::lock::lock;
 
-use crate::cells::progress::Marks;
-use crate::cells::progress::Progress;
+use crate::cells::progress::{Marks, Progress};
 use crate::cells::proxy::Proxy;
 
 #[derive(Default)]

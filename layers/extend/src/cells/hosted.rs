@@ -19,9 +19,7 @@ use zctor_runtime::internals::{
 };
 
 use crate::cells::journal::{Journal, number_in};
-use crate::cells::progress::Intake;
-use crate::cells::progress::Marks;
-use crate::cells::progress::Progress;
+use crate::cells::progress::{Intake, Marks, Progress};
 
 /// The location of a relay, as its target needs to know it.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -5,9 +5,7 @@
 
 use zctor_runtime::internals::Mark;
 
-use crate::cells::progress::Marks;
-use crate::cells::progress::Progress;
-use crate::cells::progress::Run;
+use crate::cells::progress::{Marks, Progress, Run};
 
 /// Flags in the hidden field: the actor has looked at the message, and `ready` holds it.
 const SEEN: u64 = 1 << 63;

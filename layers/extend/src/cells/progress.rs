@@ -1,4 +1,4 @@
-//! What a hosted actor reports to its relay.
+//! The reports of a hosted actor to its relay.
 
 use zctor_runtime::internals::Mark;
 

@@ -1,4 +1,4 @@
-//! [`Proxy`]: sends the messages that its closed mailbox has refused by a route.
+//! [`Proxy`]: passes to a route the messages that its closed mailbox has refused.
 
 use std::any::Any;
 use std::sync::atomic::AtomicBool;

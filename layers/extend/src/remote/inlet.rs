@@ -14,10 +14,8 @@ use zctor_runtime::internals::{
 use zctor_runtime::{BatchPlan, Handle, Overflow, Protocol};
 
 use crate::cells::credit_window::overshoot_limit;
-use crate::cells::hosted::MaybeHosted;
-use crate::cells::hosted::Relay;
-use crate::cells::progress::Marks;
-use crate::cells::progress::Progress;
+use crate::cells::hosted::{MaybeHosted, Relay};
+use crate::cells::progress::{Marks, Progress};
 use crate::cells::proxy::MaybeProxy;
 use crate::envelope::Envelope;
 

@@ -13,10 +13,8 @@ use zctor_runtime::internals::{
 use zctor_runtime::{CircuitState, Handle, Kind, Protocol};
 
 use crate::cells::feed::News;
-use crate::cells::hosted::Hosted;
-use crate::cells::hosted::MaybeHosted;
-use crate::cells::progress::Intake;
-use crate::cells::progress::Progress;
+use crate::cells::hosted::{Hosted, MaybeHosted};
+use crate::cells::progress::{Intake, Progress};
 use crate::remote::inlet::Inlet;
 use crate::remote::kept::Kept;
 use crate::remote::pace::Pace;

@@ -10,10 +10,8 @@ use zctor_runtime::{ExitKind, ExitReason, Handle, Kind, Protocol};
 use zctor_supervision::internals::InTree;
 
 use crate::cells::feed::News;
-use crate::cells::hosted::MaybeHosted;
-use crate::cells::hosted::Relay;
-use crate::cells::progress::Intake;
-use crate::cells::progress::Progress;
+use crate::cells::hosted::{MaybeHosted, Relay};
+use crate::cells::progress::{Intake, Progress};
 use crate::cells::proxy::MaybeProxy;
 use crate::remote::credit::Credit;
 use crate::remote::inlet::Inlet;

@@ -16,18 +16,15 @@ use std::time::Duration;
 
 use scopeguard::ScopeGuard;
 use zctor_executor::util::lock::lock;
-use zctor_runtime::internals::take_trace;
 use zctor_runtime::internals::{
     AnyActor, Behavior, Cell, Core, Counters, HookFuture, LoopEnd, MessageLoop, Parent, Recall,
-    Request, Restarter, Terms, boxed, caller_waits, used_options,
+    Request, Restarter, Terms, boxed, caller_waits, take_trace, used_options,
 };
 use zctor_runtime::{
     Child, Context, Departure, ExitReason, Failure, Handle, Kind, Place, Protocol, Spawn,
 };
 use zctor_supervision::ActorPoolBuilder;
-use zctor_supervision::internals::Cost;
-use zctor_supervision::internals::InTree;
-use zctor_supervision::internals::ParentLink;
+use zctor_supervision::internals::{Cost, InTree, ParentLink};
 use zctor_trace::scoped;
 
 use crate::cells::proxy::MaybeProxy;

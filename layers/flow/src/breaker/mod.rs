@@ -10,20 +10,18 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use std::task::Waker;
 
-use zctor_executor::Executor;
-use zctor_executor::budget;
-
-use crate::breaker::machine::{Admitted, BreakerMachine, Outcome, Queue};
-use crate::breaker::state::BreakerMetrics;
-use crate::breaker::state::GuardedError;
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::catch_panic::Contained;
 use zctor_executor::util::lock::lock;
 use zctor_executor::util::platform::Instant;
+use zctor_executor::{Executor, budget};
 use zctor_runtime::internals::{LogEntry, SystemInner, Ticket, WaitQueue};
 use zctor_runtime::{
     BreakerSettings, CircuitChange, CircuitOpen, CircuitState, InvalidBreaker, System,
 };
+
+use crate::breaker::machine::{Admitted, BreakerMachine, Outcome, Queue};
+use crate::breaker::state::{BreakerMetrics, GuardedError};
 
 /// A circuit breaker: it lets calls through while they succeed, and refuses them immediately when
 /// too many have failed. So callers do not wait for a service that is down, and the service can
@@ -505,7 +503,7 @@ pub(crate) fn report_rate_without_window(
         false => "it opens only by consecutive failures",
     };
     system.report(
-            LogEntry::warn("breaker_settings"),
-            format_args!("the settings for {breaker} have a `rate` but no window, so {effect}; add `.calls(…)` or `.time(…)`"),
-        );
+        LogEntry::warn("breaker_settings"),
+        format_args!("the settings for {breaker} have a `rate` but no window, so {effect}; add `.calls(…)` or `.time(…)`"),
+    );
 }

@@ -273,7 +273,7 @@ impl Passage for Admission {
         drop(slot);
     }
 
-    /// From now on the call is judged by its own time. The message frees its slot at its limit, even if the breaker
+    /// Times the call from now. The message frees its slot at its limit, even if the breaker
     /// refuses it.
     fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
         // Declared before the lock's guard, so that its drop wakes senders without the lock.

@@ -42,9 +42,9 @@ enum Shared {
 
 impl Shared {
     #[inline]
-    fn unjudged(gate: &OfMessage<'_>, pass: Option<&mut Pass>) -> Shared {
+    fn unjudged(guards: &OfMessage<'_>, pass: Option<&mut Pass>) -> Shared {
         pass.map_or(Shared::Nothing, |pass| {
-            let admission = Arc::new(Admission::new(gate.breaker));
+            let admission = Arc::new(Admission::new(guards.breaker));
             pass.0 = Some(Arc::clone(&admission) as _);
             Shared::Admission(admission)
         })
@@ -79,16 +79,16 @@ impl Guard {
     /// Returns the guard of an ask that is not queued yet, and fills the ask's pass if it has one.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn of_ask<T, E: 'static>(
-        gate: OfMessage<'_>,
+        guards: OfMessage<'_>,
         pass: Option<(&mut Pass, impl FnOnce() -> Weak<dyn AnyActor>)>,
         awaited: &AwaitedReply<T, E>,
         message: &'static str,
         ignores: Ignores<E>,
     ) -> Guard {
         let shared = match pass {
-            Some((pass, actor)) if gate.breaker.is_some() => {
+            Some((pass, actor)) if guards.breaker.is_some() => {
                 let judge = Arc::new(Judge {
-                    admission: Admission::new(gate.breaker),
+                    admission: Admission::new(guards.breaker),
                     actor: actor(),
                     message,
                     ignores,
@@ -97,10 +97,10 @@ impl Guard {
                 awaited.reply.inspect_with(Arc::clone(&judge) as _);
                 Shared::Judge(judge)
             }
-            pass => Shared::unjudged(&gate, pass.map(|(pass, _)| pass)),
+            pass => Shared::unjudged(&guards, pass.map(|(pass, _)| pass)),
         };
         Guard {
-            throttle: Throttle::new(&gate),
+            throttle: Throttle::new(&guards),
             shared,
             watch: ColdOption::NONE,
             stage: AskStep::Unpolled,
@@ -142,7 +142,7 @@ impl Guard {
 }
 
 impl Gate for Guard {
-    /// Ends an ask that has its reply. The actor has counted the success when it sent the reply, and the message has
+    /// The actor has counted the success when it sent the reply, and the message has
     /// freed its slot at the rate limit.
     #[inline]
     fn succeed(&mut self) {
@@ -182,10 +182,10 @@ impl Gate for Guard {
         kind: P::Kind,
         pass: Option<&mut Pass>,
     ) -> Option<Guard> {
-        let gate = &of_message(cell, kind);
+        let guards = &of_message(cell, kind);
         Some(Guard {
-            shared: Shared::unjudged(gate, pass),
-            throttle: Throttle::new(gate),
+            shared: Shared::unjudged(guards, pass),
+            throttle: Throttle::new(guards),
             watch: ColdOption::NONE,
             stage: AskStep::Told,
         })
@@ -258,7 +258,7 @@ impl Gate for Guard {
         Poll::Ready(Ok(()))
     }
 
-    /// Takes the mailbox's answer to a message that has passed. Unless the message is queued, its permit is returned.
+    /// Unless the message is queued, its permit is returned.
     #[inline]
     fn offered<E>(
         &mut self,

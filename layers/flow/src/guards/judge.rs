@@ -193,7 +193,10 @@ fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
 
 /// Returns the predicate of a judge whose ask declares the error `E`.
 pub(super) fn ignores_of<E: 'static>(judge: &dyn AnyJudge) -> Ignores<E> {
-    (judge as &dyn Any).downcast_ref::<Judge<E>>()?.ignores
+    let judge = (judge as &dyn Any).downcast_ref::<Judge<E>>();
+    judge
+        .expect("an ask and its judge have one type of error")
+        .ignores
 }
 
 pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {

@@ -14,11 +14,12 @@ mod throttle;
 use std::sync::Arc;
 use std::time::Duration;
 
+use zctor_runtime::internals::{AwaitedReply, Cell, gated};
+use zctor_runtime::{Ask, AskError, Handle, Kind, Protocol};
+
 use crate::guards::call::Guard;
 use crate::guards::judge::Ignores;
 use crate::guards::of_actor::of_message;
-use zctor_runtime::internals::{AwaitedReply, Cell, gated};
-use zctor_runtime::{Ask, AskError, Handle, Kind, Protocol};
 
 /// Returns an ask that first passes the circuit breaker and the rate limit of its variant.
 #[inline]

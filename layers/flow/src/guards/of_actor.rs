@@ -15,8 +15,7 @@ use zctor_runtime::{ActorLabel, CircuitChange, CircuitState, EventKinds, Kind, P
 use crate::breaker::CircuitBreaker;
 use crate::guards::admission::ActorBreaker;
 use crate::guards::group::{Groups, Member, VariantId};
-use crate::limiter::Lane;
-use crate::limiter::RateLimiter;
+use crate::limiter::{Lane, RateLimiter};
 
 /// The guards of each variant.
 struct Rows(Box<[Row]>);
@@ -51,7 +50,8 @@ pub(crate) struct OfMessage<'a> {
     /// The index of the variant.
     pub(crate) variant: usize,
     pub(crate) breaker: Option<&'a Arc<ActorBreaker>>,
-    pub(crate) limit: Option<&'a Limit>,
+    /// None without a limit, and true if senders wait for its permits.
+    pub(crate) waits: Option<bool>,
 }
 
 pub(crate) fn variant_id<P: Protocol>(kind: P::Kind) -> VariantId {
@@ -108,7 +108,10 @@ impl Guards for Rows {
 
 #[inline]
 fn row_in(guards: &dyn Guards, variant: usize) -> Option<&Row> {
-    (guards as &dyn Any).downcast_ref::<Rows>()?.0.get(variant)
+    let rows = (guards as &dyn Any).downcast_ref::<Rows>();
+    rows.expect("a protocol has one gate, which makes its guards")
+        .0
+        .get(variant)
 }
 
 /// Returns the guards and the description of a variant. The first call makes the rows.
@@ -126,7 +129,7 @@ pub(crate) fn of_message<P: Protocol>(cell: &Arc<Cell<P>>, kind: P::Kind) -> OfM
     OfMessage {
         variant: kind.index(),
         breaker: variant.breaker().and_then(|_| breaker(cell, kind)),
-        limit: variant.limit().and_then(|_| limit(cell, kind)),
+        waits: variant.limit().map(|_| variant.waits_for_permit),
     }
 }
 
@@ -145,13 +148,12 @@ pub fn breaker<P: Protocol>(cell: &Arc<Cell<P>>, kind: P::Kind) -> Option<&Arc<A
 }
 
 #[inline]
-pub(crate) fn limit<P: Protocol>(cell: &Cell<P>, kind: P::Kind) -> Option<&Limit> {
-    limit_if_made(cell, kind.index()).or_else(|| make_limit(cell, variant_id::<P>(kind)))
-}
-
-#[inline]
-pub(crate) fn limit_if_made(actor: &Core, variant: usize) -> Option<&Limit> {
-    Some(row_in(actor.guards()?, variant)?.limit.get()?)
+pub(crate) fn limit(actor: &Core, variant: usize) -> Option<&Limit> {
+    let made = actor
+        .guards()
+        .and_then(|it| row_in(it, variant)?.limit.get());
+    made.map(Box::as_ref)
+        .or_else(|| make_limit(actor, (actor.profile.id(), variant)))
 }
 
 #[cold]

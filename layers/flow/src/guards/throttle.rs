@@ -11,9 +11,8 @@ use zctor_runtime::internals::{AnyActor, AnyDelivery, Awaited, Note, Passage, Re
 use zctor_runtime::{Limited, Overflow};
 
 use crate::guards::admission::Admission;
-use crate::guards::of_actor::{Limit, OfMessage, limit_if_made};
-use crate::limiter::LimitSlot;
-use crate::limiter::Waiter;
+use crate::guards::of_actor::{Limit, OfMessage, limit};
+use crate::limiter::{LimitSlot, Waiter};
 
 /// The rate limit of one message.
 pub(crate) struct Throttle {
@@ -77,10 +76,10 @@ impl Wait {
 impl Throttle {
     /// Returns None without a limit.
     #[inline]
-    pub(crate) fn new(gate: &OfMessage<'_>) -> Option<Throttle> {
-        let may_wait = gate.limit?.lane.is_some();
+    pub(crate) fn new(guards: &OfMessage<'_>) -> Option<Throttle> {
+        let may_wait = guards.waits?;
         Some(Throttle {
-            variant: gate.variant,
+            variant: guards.variant,
             may_wait,
             wait: ColdOption::NONE,
         })
@@ -138,7 +137,7 @@ impl Throttle {
         cx: Option<&Context<'_>>,
     ) -> Poll<Result<Option<LimitSlot>, Refused>> {
         let actor = delivery.actor();
-        let Some(limit) = limit_if_made(actor, self.variant) else {
+        let Some(limit) = limit(actor, self.variant) else {
             return Poll::Ready(Ok(None));
         };
         let (limiter, takes_slot) = (&limit.member.guard, admission.is_some());
@@ -170,7 +169,7 @@ impl Throttle {
     /// Returns the permit of a message that its breaker has refused.
     #[cold]
     pub(crate) fn put_back(&self, actor: &dyn AnyActor) {
-        if let Some(limit) = limit_if_made(actor, self.variant) {
+        if let Some(limit) = limit(actor, self.variant) {
             limit.member.guard.put_back();
         }
     }
@@ -184,7 +183,7 @@ impl Throttle {
         actor: &dyn AnyActor,
         waker: Option<&Waker>,
     ) {
-        match limit_if_made(actor, self.variant).filter(|_| self.may_wait) {
+        match limit(actor, self.variant).filter(|_| self.may_wait) {
             Some(limit) => self
                 .wait
                 .get_or_insert_with(|| Wait::new(limit))

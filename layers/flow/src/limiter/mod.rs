@@ -12,14 +12,14 @@ use std::time::Duration;
 use zctor_executor::Executor;
 use zctor_executor::budget::Unit;
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
-
-use crate::limiter::line::{Line, OPEN_LANE};
-use crate::limiter::token_bucket::{Bucket, Nanos};
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::{SpinMutex, spin_lock};
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::Ticket;
 use zctor_runtime::{InvalidRate, Limited, Rate, System};
+
+use crate::limiter::line::{Line, OPEN_LANE};
+use crate::limiter::token_bucket::{Bucket, Nanos};
 
 /// A rate limiter, which grants a number of permits per period. Clones share the permits.
 ///

@@ -11,7 +11,7 @@ mod sampler;
 use std::any::Any;
 use std::sync::Arc;
 
-use zctor_runtime::internals::{Core, Follower};
+use zctor_runtime::internals::{AnyActor, Core, Follower};
 use zctor_runtime::{ActorId, System};
 use zctor_trace::{Actor, Sender, Step, Steps};
 
@@ -58,7 +58,8 @@ impl Follower for Traffic {
         self.follows.any_waits()
     }
 
-    fn steps(&self, parents: &[Arc<dyn Step>], to: &Core, variant: usize) -> Steps {
+    fn steps(&self, parents: &[Arc<dyn Step>], to: &dyn AnyActor, variant: usize) -> Steps {
+        let to = to.core();
         let (protocol, message) = to.names(variant);
         match !parents.is_empty() || self.follows.may_want(protocol, message) {
             true => self
@@ -68,12 +69,16 @@ impl Follower for Traffic {
         }
     }
 
-    fn count(&self, from: Sender, to: &Core, variant: usize) {
+    fn count(&self, from: Sender, to: &dyn AnyActor, variant: usize) {
         if let Some(period) = self.flows.period()
-            && let Some(sample) =
-                sampler::sample(period, from.protocol, to.as_sender().protocol, variant)
+            && let Some(sample) = sampler::sample(
+                period,
+                from.protocol,
+                to.core().as_sender().protocol,
+                variant,
+            )
         {
-            self.add_flow(from, to, variant, &sample);
+            self.add_flow(from, to.core(), variant, &sample);
         }
     }
 }

@@ -14,8 +14,8 @@ use std::task::{self, Poll};
 use zctor_executor::util::catch_panic::Contained;
 use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{
-    Behavior, Cell, Counters, HookFuture, Locked, LoopEnd, MessageLoop, PortMaker, PortTaker,
-    Ticket, WaitQueue, begin_end, message_loop, unless_survived,
+    Behavior, Cell, Counters, HookFuture, Locked, LoopEnd, MessageLoop, NoGate, PortMaker,
+    PortTaker, Ticket, WaitQueue, begin_end, message_loop, unless_survived,
 };
 use zctor_runtime::{Child, Context, Failure, Handle, Place, Protocol, Result, Variant};
 
@@ -156,7 +156,7 @@ impl Protocol for Task {
     type Queue = Locked;
     type Batch = Infallible;
     type Latest = Infallible;
-    type Gate = zctor_runtime::private::NoGate;
+    type Gate = NoGate;
     type Kind = Infallible;
     type Handle = Handle<Task>;
 

@@ -14,7 +14,7 @@ pub use self::scope::{Scope, Scoped, at_trace_depth, mark_failed, may_have_cause
 /// Runs a future in a scope. A call that makes the future may run the user's code, so there are three ways:
 ///
 /// - `polls future` leaves the call outside of the scope.
-/// - `calls hook()` makes the call in the scope, at once.
+/// - `calls hook()` makes the call in the scope, immediately.
 /// - `awaits handler()` makes the call in the first poll.
 ///
 /// It is a macro, so that a build without the feature has no closure or frame for it.

@@ -6,9 +6,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use rustls::pki_types::UnixTime;
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::lock;
+use zctor::extend::{LogEntry, Services};
 use zctor_health::Registration;
 
 use super::health::Condition;

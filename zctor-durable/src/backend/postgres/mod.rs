@@ -59,9 +59,8 @@ use std::sync::{Arc, Mutex, OnceLock};
 use futures_util::future::join;
 use futures_util::{FutureExt, TryFutureExt};
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::lock;
+use zctor::extend::{LogEntry, Services};
 
 use self::calls::{Via, erase};
 use self::connection::Connection;

@@ -11,9 +11,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::lock;
+use zctor::extend::{LogEntry, Services};
 
 use super::findings::{Sample, Samples};
 use super::keys;

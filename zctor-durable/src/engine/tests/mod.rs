@@ -9,9 +9,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use zctor::extend::Services;
-use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
+use zctor::extend::{Services, ShutdownPhase};
 use zctor::sim::Sim;
 
 use self::ledger::Entry;

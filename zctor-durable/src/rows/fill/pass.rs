@@ -5,9 +5,8 @@
 use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::lock;
+use zctor::extend::{LogEntry, Services};
 
 use super::{Filler, MAX_BACKOFF, MIN_PAUSE, commit, unreadable};
 use crate::backend::records::{Address, Write};

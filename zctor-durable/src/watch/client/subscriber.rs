@@ -6,9 +6,8 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use zctor::extend::Services;
-use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
+use zctor::extend::{Services, ShutdownPhase};
 
 use super::feed::Feed;
 use super::health;

@@ -8,9 +8,8 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use zctor::extend::Services;
-use zctor::extend::ShutdownPhase;
 use zctor::extend::guard::lock;
+use zctor::extend::{Services, ShutdownPhase};
 
 use super::page::Pages;
 use super::rows::TABLE;

@@ -6,9 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
-use zctor::extend::Services;
 use zctor::extend::guard::plain;
-use zctor::extend::{ShutdownHook, ShutdownPhase};
+use zctor::extend::{Services, ShutdownHook, ShutdownPhase};
 
 use super::claim::Claim;
 use super::expiry::{Expiry, Overdue};

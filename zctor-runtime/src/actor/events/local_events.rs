@@ -23,16 +23,14 @@ use crate::actor::events::timers::Timers;
 use crate::cell::flags::ARRIVED;
 use crate::cell::monitored::watchers::WatchId;
 use crate::cell::{Cell, Core};
-use crate::exit::ShutdownReason;
-use crate::exit::{Exit, Place};
+use crate::exit::{Exit, Place, ShutdownReason};
 use crate::failure::Failure;
 use crate::lifecycle::signals::{Signal, Tag};
 use crate::meter::MessageEnd;
 use crate::protocol::{Kind, Protocol, with_kind};
 use crate::system::registry::AnyActor;
-use crate::util::catch_panic;
 use crate::util::ordered_map::OrderedMap;
-use crate::util::shrink;
+use crate::util::{catch_panic, shrink};
 
 /// The signals that an actor makes messages of. Messages to itself are handled in any case.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -419,7 +417,9 @@ impl<P: Protocol> LocalEvents<P> {
         {
             simulator.on_signal(&signal);
         }
-        self.keep_cause(&signal);
+        if zctor_trace::IS_ON {
+            self.keep_cause(&signal);
+        }
         // Before the message is made, because that may resume the panic of a future.
         cell.begin_request(match &signal {
             Signal::TimerFired(timer) => self.timers.request_of(*timer),

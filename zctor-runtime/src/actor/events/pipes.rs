@@ -191,7 +191,9 @@ impl<P: Protocol> Pipes<P> {
     }
 
     fn set_cause(&mut self, tag: Tag, cause: Trace) {
-        if let Some(running) = self.running.get_mut(&tag) {
+        if !cause.is_empty()
+            && let Some(running) = self.running.get_mut(&tag)
+        {
             running.cause = cause;
         }
     }

@@ -1,3 +1,3 @@
-//! The parts of actors with batches or arenas.
+//! The parts of actors with batches.
 
 pub(crate) mod batching;

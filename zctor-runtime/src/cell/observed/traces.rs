@@ -1,24 +1,12 @@
 //! From the scope of a sender to the trace of an envelope, and from that trace to the scope of its handler.
 //! `layers/trace/` has both, and without the feature `tracing` all this compiles to nothing.
 
-use std::any::Any;
 use std::fmt::Display;
-use std::sync::Arc;
 
-use zctor_trace::{Actor, HandlerScope, IS_ON, Scope, Sender, Step, Steps, Trace};
+use zctor_trace::{Actor, HandlerScope, IS_ON, Scope, Sender, Trace};
 
 use crate::cell::{Cell, Core};
 use crate::protocol::{Kind, Protocol, Variant};
-
-/// Watches the messages between the actors of a system. A variant is named by its index.
-pub trait Follower: Any + Send + Sync {
-    /// Returns true if it may want to follow a message whose sender has no step.
-    fn waits(&self) -> bool;
-    /// Returns the steps of a message whose sender has the steps `parents`.
-    fn steps(&self, parents: &[Arc<dyn Step>], to: &Core, variant: usize) -> Steps;
-    /// A message was accepted.
-    fn count(&self, from: Sender, to: &Core, variant: usize);
-}
 
 #[inline]
 pub fn take_trace<P: Protocol>(envelope: &mut P::Envelope) -> Trace {
@@ -60,6 +48,21 @@ impl<P: Protocol> Cell<P> {
         }
     }
 
+    fn with_steps(&self, trace: Trace, variant: usize) -> Trace {
+        let follower = self.system.follower.get();
+        trace.map_steps(|parents| {
+            follower.map_or_else(Vec::new, |it| it.steps(parents, self, variant))
+        })
+    }
+
+    /// Counts a message of the running code that this actor has accepted.
+    #[inline]
+    pub(crate) fn count_flow(&self, variant: usize) {
+        if IS_ON && let Some(follower) = self.system.follower.get() {
+            follower.count(Sender::current(), self, variant);
+        }
+    }
+
     /// Begins the span and the steps of a message.
     #[inline]
     pub fn message_scope(&self, envelope: &mut P::Envelope) -> HandlerScope {
@@ -80,21 +83,6 @@ impl Core {
     #[inline]
     fn follower_waits(&self) -> bool {
         self.system.follower.get().is_some_and(|it| it.waits())
-    }
-
-    fn with_steps(&self, trace: Trace, variant: usize) -> Trace {
-        let follower = self.system.follower.get();
-        trace.map_steps(|parents| {
-            follower.map_or_else(Vec::new, |it| it.steps(parents, self, variant))
-        })
-    }
-
-    /// Counts a message of the running code that this actor has accepted.
-    #[inline]
-    pub(crate) fn count_flow(&self, variant: usize) {
-        if IS_ON && let Some(follower) = self.system.follower.get() {
-            follower.count(Sender::current(), self, variant);
-        }
     }
 }
 

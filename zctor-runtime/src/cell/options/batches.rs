@@ -1,9 +1,8 @@
 //! `Cell` methods for the batches of messages with `#[batch]`.
 
 use std::any::Any;
-use std::sync::atomic::AtomicU64;
-use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
 
 use crate::cell::{Cell, Core};
 use crate::mailbox::batch_shared::SharedBatches;

@@ -8,10 +8,11 @@ use std::time::Duration;
 use crate::cell::Core;
 use crate::gate::refusals::CircuitState;
 
-/// The circuit breakers and rate limits of one actor. Shared ones count only for `state` and `interrupt`.
+/// The circuit breakers and rate limits of one actor. Only `state` and `interrupt` include shared guards.
 pub trait Guards: Any + Send + Sync {
     /// Returns the state in which a call of this variant would find its breaker. An unused one is closed.
     fn state(&self, variant: usize) -> CircuitState;
+    /// Returns true if each breaker is closed.
     fn are_closed(&self) -> bool;
     /// Returns true if each breaker would let a call through now.
     fn admit(&self) -> bool;
@@ -31,10 +32,10 @@ impl Core {
         &**self.traffic().guards.get_or_init(make)
     }
 
-    /// [Interrupts](Guards::interrupt) the senders, because the mailbox has closed.
+    /// [Interrupts](Guards::interrupt) the senders, because the mailbox has closed or the actor `has_exited`.
     pub fn interrupt_senders(&self, has_exited: bool) {
         if self.variants().iter().any(|it| it.limit().is_some()) {
-            // Either this finds a limit, or the sender that makes it finds the mailbox closed.
+            // Either this finds a limit, or the sender that makes it finds the mailbox closed, after its own fence.
             fence(SeqCst);
             self.guards().inspect(|it| it.interrupt(has_exited));
         }

@@ -1,5 +1,5 @@
 //! [`Traffic`]: what an actor knows of messages that are outside its mailbox, because they wait elsewhere or
-//! are still being answered. It is made when an actor first needs it.
+//! are still being answered, and the state of its guards and its arena. It is made when an actor first needs it.
 
 use std::any::Any;
 use std::sync::atomic::Ordering::Relaxed;
@@ -34,7 +34,7 @@ pub(crate) struct Traffic {
     remainder: Mutex<Option<Box<dyn Send>>>,
     /// Closed when the aborted futures and streams of the last incarnation are dropped: see `actor/events/work.rs`.
     aborted_work: Mutex<Option<oneshot::AsyncReceiver<()>>>,
-    /// What handlers keep from one message to the next, and reach through a shared context.
+    /// The memory that handlers keep from one message to the next, and reach through a shared context.
     scratch: OnceLock<Arc<dyn Scratch>>,
     /// See `work.rs`.
     pub(crate) after_poll: Mutex<Vec<Waker>>,

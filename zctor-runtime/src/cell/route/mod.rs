@@ -2,7 +2,7 @@
 //!
 //! A message to an open mailbox never comes here. One that a closed mailbox has refused starts its actor if that is
 //! [`OnDemand`](on_demand::OnDemand), and goes elsewhere if the cell is a [`Remote`]. An actor that is [`Relayed`] gets
-//! its messages from elsewhere, and says what has become of each.
+//! its messages from elsewhere, and reports the result of each.
 
 pub(crate) mod calls;
 mod exit_report;
@@ -19,7 +19,7 @@ use crate::cell::route::relayed::Relayed;
 use crate::cell::route::remote::Remote;
 use crate::util::lock::lock;
 
-/// What a cell is used for, if it is neither a plain actor nor one that starts on demand.
+/// The use of a cell that is neither a plain actor nor one that starts on demand.
 pub enum Role {
     /// The cell has no task, and passes its messages to a route.
     Proxy(Box<dyn Remote>),

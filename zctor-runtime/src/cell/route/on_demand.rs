@@ -14,15 +14,15 @@ use crate::system::key_set::KeySet;
 use crate::system::registry::AnyActor;
 use crate::util::wait_queue::Ticket;
 
-/// The mailbox of such an actor is closed while it has no state. An activation is named by its number, from 1.
+/// An actor that its first message starts. Its mailbox is closed while it has no state. An activation is named by its number, from 1.
 pub trait OnDemand: Restarter + Any + Send + Sync {
     fn actor(&self) -> Arc<dyn AnyActor>;
     /// Returns the key for the actor's label.
     fn key(&self) -> Option<Arc<str>>;
     fn key_set(&self) -> Option<&KeySet>;
     /// Returns where the messages go that the mailbox refuses.
-    fn porch(&self) -> &dyn Porch;
-    /// Returns the count of `options/open_reply.rs`. It is not in `Rare`, to save memory.
+    fn parking(&self) -> &dyn Parking;
+    /// Returns the number of deferred replies whose callers still wait. It is not in `Rare`, to save memory.
     fn open_replies(&self) -> &AtomicU32;
 
     fn is_active(&self) -> bool;
@@ -59,7 +59,7 @@ pub trait OnDemand: Restarter + Any + Send + Sync {
 
 /// Takes the messages that the closed mailbox of an on-demand actor has refused. It starts the actor, or *parks* them
 /// until an activation has ended. `cell` is the actor's `Cell`.
-pub trait Porch {
+pub trait Parking {
     /// `slot` is an `Option` of the envelope. A message that is refused again stays there.
     fn deliver(&self, cell: &dyn Any, slot: &mut dyn Any) -> Result<(), Refused>;
     /// Reserves one of `slots` among the parked messages. Returns false if the sender is to try the mailbox again.
@@ -85,7 +85,7 @@ pub const ASKED: u8 = 2;
 impl Core {
     #[inline]
     pub fn on_demand(&self) -> Option<&dyn OnDemand> {
-        self.on_demand.as_deref()
+        Some(&***self.on_demand.as_ref()?)
     }
 
     #[inline]

@@ -1,4 +1,4 @@
-//! [`Relayed`]: an actor that runs as the child of a relay, which needs to know what has become of each message.
+//! [`Relayed`]: an actor that runs as the child of a relay, which needs to know the result of each message.
 //!
 //! The calls here do nothing for a message without a number, and are compiled only for remote enums.
 

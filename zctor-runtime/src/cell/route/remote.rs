@@ -9,14 +9,14 @@ use crate::cell::route::Role;
 use crate::cell::route::calls::{Caller, Command};
 use crate::mailbox::refused::Refused;
 
-/// What makes a cell a proxy. A `slot` is an `Option` of the envelope, and keeps a message that is not sent.
+/// The state that makes a cell a proxy. A `slot` is an `Option` of the envelope, and keeps a message that is not sent.
 pub trait Remote: Any + Send + Sync {
     /// Returns the key for the actor's label.
     fn key(&self) -> Option<String>;
     fn commands(&self) -> &dyn Commands;
     /// Returns true if senders must wait for the mailbox of the actor behind it.
     fn lacks_credit(&self, core: &Core) -> bool;
-    /// Sends a message that the mailbox has `refused`. Pending only with a `waker`, for a sender that may wait for room.
+    /// Sends a message that the mailbox has `refused`. Pending only with a `waker`, for a sender that may wait for capacity.
     fn send(
         &self,
         core: &Core,
@@ -27,11 +27,11 @@ pub trait Remote: Any + Send + Sync {
     ) -> Poll<Result<Option<Outstanding>, Refused>>;
     /// Checks that a tell that is not made yet can be sent.
     fn admit_tell(&self, core: &Core) -> Result<(), Refused>;
-    /// Sends that tell. It cannot be given back, so it is lost if it cannot be encoded.
+    /// Sends an admitted tell. It cannot be returned, so it is lost if it cannot be encoded.
     fn send_admitted(&self, core: &Core, message: &'static str, slot: &mut dyn Any);
 }
 
-/// Takes the calls on the handle of a proxy that are no messages.
+/// Takes the calls on the handle of a proxy that are not messages.
 pub trait Commands: Send + Sync {
     fn command(&self, command: Command<'_>);
 }

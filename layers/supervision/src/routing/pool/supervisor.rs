@@ -10,8 +10,8 @@ use std::future::ready;
 use std::time::Duration;
 
 use zctor_runtime::internals::{
-    AnyChild, Arguments, Cell, Counters, Fault, Locked, POOL_SIZES, PortMaker, PortTaker, Running,
-    Supervises, hook,
+    AnyChild, Arguments, Cell, Counters, Fault, Locked, NoGate, POOL_SIZES, PortMaker, PortTaker,
+    Running, Supervises, hook,
 };
 use zctor_runtime::{
     AutoShutdown, Child, Context, Failure, Handle, HandledBy, Mailbox, Patience, Protocol, Spawn,
@@ -49,7 +49,7 @@ impl<P: Spawn> Protocol for PoolOf<P> {
     type Queue = Locked;
     type Batch = Infallible;
     type Latest = Infallible;
-    type Gate = zctor_runtime::private::NoGate;
+    type Gate = NoGate;
     type Kind = Infallible;
     type Handle = ActorPool<P>;
 

@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use zctor::protocols::Protocol;
 
-use super::RunBy;
 use super::attempt::Policy;
-use super::ending;
 use super::runner::Runner;
+use super::{RunBy, ending};
 use crate::actor::shared::{KindState, Settings};
 use crate::backend::jobs::change::SharedLimits;
 use crate::backend::jobs::rate::{Quota, Rate};

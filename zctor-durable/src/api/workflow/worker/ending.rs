@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::plain;
+use zctor::extend::{LogEntry, Services};
 
 use crate::actor::attempts::{FailedAttempt, Remains, StoredAttempt};
 use crate::actor::shared::KindState;

@@ -28,9 +28,8 @@ use tokio_postgres::config::{ChannelBinding, SslNegotiation};
 use tokio_postgres::error::DbError;
 use tokio_postgres::{Client, Config};
 use zctor::System;
-use zctor::extend::LogEntry;
-use zctor::extend::Services;
 use zctor::extend::guard::plain;
+use zctor::extend::{LogEntry, Services};
 
 pub(super) use self::cancel::Canceller;
 use self::connect::Route;
