@@ -28,6 +28,7 @@
 mod diag;
 mod editor;
 mod expand;
+mod features;
 mod handlers;
 mod manifest;
 mod model;
@@ -44,11 +45,6 @@ mod validate;
 mod wording;
 
 use proc_macro::TokenStream;
-
-/// Generated code may name supervisors and pools.
-const HAS_SUPERVISION: bool = cfg!(any(test, feature = "supervision"));
-/// Generated code may name guards and retries.
-const HAS_FLOW_CONTROL: bool = cfg!(any(test, feature = "flow-control"));
 
 // The example that begins the page is on the re-export in `zctor`, where a doc test can use the runtime.
 /// Generates an actor's trait and handle from the enum of its messages.

@@ -7,7 +7,7 @@ use crate::diag::Report;
 use crate::editor::hints;
 use crate::model::declared::Options;
 use crate::syntax::constants::Constants;
-use crate::{expand, parse, validate, wording};
+use crate::{expand, features, parse, validate};
 
 /// `#[actor(options)] item`
 pub(crate) fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
@@ -60,8 +60,8 @@ fn actor_of(written: TokenStream, item: TokenStream) -> TokenStream {
 
 /// `#[supervisor(options)] item`
 pub(crate) fn supervisor(options: TokenStream, item: TokenStream) -> TokenStream {
-    if !crate::HAS_SUPERVISION {
-        let message = wording::marks::needs_feature("supervisor", "supervision").to_string();
+    if !crate::features::HAS_SUPERVISION {
+        let message = features::needs_feature("supervisor", "supervision").to_string();
         return quote!(::core::compile_error!(#message););
     }
     let mut all = hints::supervisor(&options, &item);

@@ -8,7 +8,7 @@ use quote::{format_ident, quote};
 
 use super::locals::{library, local, section, shadowable};
 use super::vouch::{Vouching, names_any};
-use crate::HAS_SUPERVISION;
+use crate::features::HAS_SUPERVISION;
 use crate::model::actor::Actor;
 use crate::tokens;
 

@@ -236,8 +236,9 @@ mod tests {
 
     #[test]
     fn runtime_refuses_the_same_methods() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../zctor-runtime/src/actor");
-        let (mut paths, mut source) = (vec![folder], String::new());
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        let folders = vec![root.join("zctor-runtime/src/actor"), root.join("src/arena")];
+        let (mut paths, mut source) = (folders, String::new());
         while let Some(path) = paths.pop() {
             match fs::read_dir(&path) {
                 Ok(entries) => paths.extend(entries.map(|entry| entry.unwrap().path())),

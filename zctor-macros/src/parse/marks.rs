@@ -43,10 +43,10 @@ fn mark(attr: &Attribute, marks: &mut Marks, report: &mut Report) -> bool {
     };
     let name = name.to_string();
     match name.as_str() {
-        "breaker" | "limit" | "idempotent" if !crate::HAS_FLOW_CONTROL => {
+        "breaker" | "limit" | "idempotent" if !crate::features::HAS_FLOW_CONTROL => {
             report.at(
                 attr.path().span(),
-                say::needs_feature(&name, "flow-control"),
+                crate::features::needs_feature(&name, "flow-control"),
             );
         }
         "reply" => set(&mut marks.reply, attr, report, reply),

@@ -174,15 +174,6 @@ fn all() -> String {
     format!("the attributes of a variant are {}", list(&marks))
 }
 
-pub(crate) fn needs_feature(attribute: &str, feature: &str) -> Message {
-    Message::new(format!(
-        "`#[{attribute}]` needs the feature `{feature}` of zctor"
-    ))
-    .help(format!(
-        "`default-features = false` turns it off: add `features = [\"{feature}\"]`"
-    ))
-}
-
 /// Returns the error for an unknown attribute that looks like a misspelled one of ours, and the
 /// attribute that is probably meant. Other attributes belong to the compiler or to other macros.
 pub(crate) fn misnamed(name: &str) -> Option<(Message, Option<&'static str>)> {

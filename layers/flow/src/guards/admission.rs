@@ -275,6 +275,7 @@ impl Passage for Admission {
 
     /// Times the call from now. The message frees its slot at its limit, even if the breaker
     /// refuses it.
+    #[inline]
     fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
         // Declared before the lock's guard, so that its drop wakes senders without the lock.
         let _slot;

@@ -106,7 +106,7 @@ impl Guards for Rows {
     }
 }
 
-#[inline]
+#[inline(always)]
 fn row_in(guards: &dyn Guards, variant: usize) -> Option<&Row> {
     let rows = (guards as &dyn Any).downcast_ref::<Rows>();
     rows.expect("a protocol has one gate, which makes its guards")
