@@ -11,17 +11,17 @@ use zctor::prelude::*;
 use zctor_executor::Executor;
 use zctor_runtime::internals::{MakeObserver, Meter, SystemObserver};
 
-/// Counts the handlers that have begun, in all actors together.
+/// Counts the handlers that have run, in all actors together.
 #[derive(Clone, Debug, Default)]
-struct Begun(Arc<AtomicU64>);
+struct Handlers(Arc<AtomicU64>);
 
-impl MakeObserver for Begun {
+impl MakeObserver for Handlers {
     fn observer(&self, _: &Arc<dyn Executor>, _: Instant) -> Option<Box<dyn SystemObserver>> {
         Some(Box::new(self.clone()))
     }
 }
 
-impl SystemObserver for Begun {
+impl SystemObserver for Handlers {
     fn meter(
         &self,
         _: ActorId,
@@ -33,9 +33,13 @@ impl SystemObserver for Begun {
     }
 }
 
-impl Meter for Begun {
+impl Meter for Handlers {
     fn begin(&self, _variant: usize, _leaves_mailbox: bool) {
         self.0.fetch_add(1, Relaxed);
+    }
+
+    fn cancel(&self) {
+        self.0.fetch_sub(1, Relaxed);
     }
 }
 
@@ -61,13 +65,13 @@ impl CounterActor for CounterState {
 
 #[test]
 fn own_observer_sees_each_handler_in_place_of_metrics() -> zctor::Result<()> {
-    let begun = Begun::default();
-    let system = System::builder().metrics(begun.clone()).build()?;
+    let handlers = Handlers::default();
+    let system = System::builder().metrics(handlers.clone()).build()?;
     let counter = Counter::spawn(&system, CounterState(0));
     counter.add(2)?;
     counter.add(3)?;
     assert_eq!(counter.get().wait()?, 5);
-    assert_eq!(begun.0.load(Relaxed), 3);
+    assert_eq!(handlers.0.load(Relaxed), 3);
     assert!(system.metrics().is_none());
     system.shutdown().wait()
 }

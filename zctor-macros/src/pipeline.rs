@@ -60,7 +60,7 @@ fn actor_of(written: TokenStream, item: TokenStream) -> TokenStream {
 
 /// `#[supervisor(options)] item`
 pub(crate) fn supervisor(options: TokenStream, item: TokenStream) -> TokenStream {
-    if !crate::features::HAS_SUPERVISION {
+    if !features::HAS_SUPERVISION {
         let message = features::needs_feature("supervisor", "supervision").to_string();
         return quote!(::core::compile_error!(#message););
     }

@@ -1,7 +1,17 @@
 //! [`SystemObserver`] and [`Meter`]: the seam by which metrics watch a system and each of its actors.
 //!
 //! Without an observer a message pays one check on each side. With one it pays three dynamic calls: `queued`, `begin`
-//! and `end`. A variant is named by its index on that path, and by its name off it.
+//! and `end`. A variant is named by its position in the enum on that path, and by its name off it.
+//!
+//! A message passes `queued`, `begin`, perhaps `cancel` or `mark_failed`, and `end`. The exit of an incarnation calls
+//! `end` too, even if no handler has begun.
+//!
+//! | to count | implement |
+//! |---|---|
+//! | messages that were accepted | `queued` |
+//! | handlers that have run | `begin`, less `cancel`; and `begin_batch` |
+//! | handlers that have failed | `message_ended`, with [`MessageEnd::Failed`] |
+//! | errors that callers got, such as timeouts | `failed` |
 
 use std::any::{Any, TypeId};
 use std::fmt::Debug;
@@ -36,7 +46,8 @@ pub trait MakeObserver: Debug + RefUnwindSafe + Send + Sync + 'static {
 
 /// Watches a system.
 pub trait SystemObserver: Any + Send + Sync {
-    /// Returns the meter of a new actor. If `evicts` is true, its senders may drop queued messages.
+    /// Returns the meter of a new actor, whose enum has the ID and the name in `protocol`. If `evicts` is true, its
+    /// senders may drop queued messages.
     fn meter(
         &self,
         actor: ActorId,
@@ -60,7 +71,7 @@ pub trait Meter: Any + Send + Sync {
     /// A message leaves the mailbox for a batch or a relay.
     fn collected(&self, _variant: usize) {}
 
-    /// A handler begins.
+    /// A message has its turn. Its handler runs unless `cancel` follows.
     fn begin(&self, _variant: usize, _leaves_mailbox: bool) {}
 
     /// The handler of a batch begins, unless `skipped` counts all its messages.
@@ -72,7 +83,7 @@ pub trait Meter: Any + Send + Sync {
     /// The handler that runs, or else the last one, has failed.
     fn mark_failed(&self) {}
 
-    /// The handler has ended.
+    /// The turn that has begun, if any, has ended.
     fn end(&self) {}
 
     /// A message has not ended well. Without a name it is a value that was to become a message.
