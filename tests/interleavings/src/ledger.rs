@@ -14,6 +14,8 @@ pub struct Ledger {
     /// The numbers of the actors that have a state.
     pub states: Vec<usize>,
     pub senders_done: usize,
+    /// The actors are keys, which wait after each crash.
+    pub backs_off: bool,
     has_panicked: bool,
 }
 
@@ -82,6 +84,7 @@ impl Ledger {
         entries: Vec::new(),
         states: Vec::new(),
         senders_done: 0,
+        backs_off: false,
         has_panicked: false,
     };
 

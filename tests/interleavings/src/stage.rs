@@ -10,7 +10,7 @@ use zctor::SystemBuilder;
 use zctor::prelude::*;
 
 use crate::actors::{Sender, SenderState};
-use crate::ledger::{Ledger, check, ledger};
+use crate::ledger::{Entry, Ledger, check, ledger};
 
 pub const MS: Duration = Duration::from_millis(1);
 /// No step that needs no timeout takes this long.
@@ -97,10 +97,20 @@ impl Stage {
             &format!("the shutdown succeeds: {ended:?}"),
         );
         check(
-            elapsed() - began < PROMPT,
+            elapsed() - began < PROMPT + longest_backoffs(),
             &format!("the shutdown is prompt: {:?}", elapsed() - began),
         );
     }
+}
+
+/// Returns how long a key may have waited after its crashes. A shutdown waits for the messages behind those.
+fn longest_backoffs() -> Duration {
+    ledger(|it| {
+        let has_crashed = |entry: &&Entry| entry.is_handled && entry.way.starts_with("Crash");
+        let crashes = it.entries.iter().filter(has_crashed).count();
+        let delay = |before: usize| (10 * MS * (1 << before.min(8))).min(2_000 * MS);
+        (0..crashes).filter(|_| it.backs_off).map(delay).sum()
+    })
 }
 
 pub fn sender_is_done() {
