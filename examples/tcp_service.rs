@@ -69,8 +69,8 @@ impl ConnectionActor for ConnectionState {
         if self.write(&entry).await {
             ctx.timer("silence").after(self.timeout, Connection::Close);
         } else {
+            // The end of the input closes the connection, or else the timer, which is not set again.
             self.writer = None;
-            ctx.handle().stop();
         }
         Ok(())
     }

@@ -233,7 +233,7 @@ fn client_that_vanishes_loses_no_accepted_line_and_leaves_no_socket() {
     neighbour.send("tea\n");
     assert_eq!(neighbour.reply().unwrap(), "1 tea");
     let sockets = service.sockets();
-    // More clients than the supervisor has restarts. Their lines arrive in one segment, and fit into the read-ahead.
+    // More clients than the supervisor has restarts. Their lines arrive in one segment, so one read gets them all.
     for round in 1..=10 {
         service.connect().send("jam\n".repeat(12) + "half a li");
         eventually("the journal has the lines", || {
