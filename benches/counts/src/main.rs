@@ -33,7 +33,7 @@ const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
 ];
 
 const IDLE_BYTES: [(&str, Executor, u64); 2] = [
-    ("idle actor", Own, 760),
+    ("idle actor", Own, 745),
     ("idle actor on tokio", Tokio, 1_000),
 ];
 
