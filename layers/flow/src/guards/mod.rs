@@ -2,7 +2,7 @@
 //!
 //! A sender has a [`Guard`] (`call.rs`), which takes a permit (`throttle.rs`) and begins a call at the breaker. It shares
 //! an `Admission` with the actor, and `judge.rs` decides how the call counts. `of_actor.rs` has the guards of one actor,
-//! and `group.rs` those of all actors of an enum.
+//! and `group.rs` the guards of all actors of an enum.
 
 pub(crate) mod admission;
 pub(crate) mod call;

@@ -300,7 +300,7 @@ impl Meter for ActorMeter {
         self.protocol.restarts.fetch_add(1, Relaxed);
     }
 
-    /// Called at the end of the actor, perhaps twice, and also if it was never spawned.
+    /// Called at the exit of the actor, perhaps twice, and even if it was never spawned.
     fn ended(&self) {
         if self.is_alive.swap(false, Relaxed) {
             self.protocol.actors.fetch_sub(1, Relaxed);

@@ -1,4 +1,4 @@
-//! The meter of a system: those of its protocols, and the waits of its actors for a thread.
+//! The meter of a system: the meters of its protocols, and the waits of its actors for a thread.
 
 use std::any::{Any, TypeId};
 use std::sync::{Arc, Mutex};
