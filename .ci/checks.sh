@@ -112,6 +112,29 @@ strict_crate_has_no_warnings() {
   ! grep -rlE '__(private|[zZ]ctor)' "$pages"
 }
 
+counter_links_no_layer() {
+  # With default features, a counter on tokio has no symbol of an optional layer, or of the scheduler of `System::new`.
+  local crate=$logs/counter symbols
+  mkdir -p "$crate/src" && cp Cargo.lock "$crate" || return 1
+  printf '[package]\nname = "tally"\nedition = "2024"\n[dependencies]\nzctor = { path = "%s", features = ["tokio"] }\n' "$PWD" >"$crate/Cargo.toml"
+  printf 'tokio = { version = "1", features = ["macros"] }\n[workspace]\n' >>"$crate/Cargo.toml"
+  cat >"$crate/src/main.rs" <<'END'
+use zctor::prelude::*;
+#[actor] enum Tally { #[reply(u8)] Get }
+struct Zero;
+#[handlers] impl TallyActor for Zero { fn get(&self) -> u8 { 0 } }
+#[tokio::main]
+async fn main() -> zctor::Result<()> {
+    let system = System::on_tokio()?;
+    Tally::spawn(&system, Zero).get().await?;
+    system.shutdown().await
+}
+END
+  cargo build -q --release --manifest-path "$crate/Cargo.toml" --target-dir "$target" || return 1
+  symbols=$(nm --demangle "$target/release/tally")
+  [[ $symbols == *zctor_runtime::* ]] && ! grep -E 'zctor_(supervision|flow|observe|kinds)::|::stealing::' <<<"$symbols"
+}
+
 missing_feature_is_named() {
   # Without default features a local actor compiles, and a supervisor or a limit gets one error.
   local crate=$logs/without-defaults errors

@@ -15,7 +15,7 @@
 //! Actors have no priorities; their messages have one, `#[priority(high)]`. The tasks that keep a
 //! system alive go before all actors: see [`Executor::for_services`].
 //!
-//! Begin with the trait, then read `threads/run_queue.rs` and `threads/worker.rs`.
+//! Begin with the trait, then read `on_tokio/mod.rs` or `threads/mod.rs`.
 //!
 //! Programs depend on `zctor`. The names here are for its other crates, and may change in any release.
 

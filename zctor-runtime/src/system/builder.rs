@@ -5,7 +5,7 @@ use std::thread::available_parallelism;
 use std::time::Duration;
 
 use zctor_executor::load::Measuring;
-use zctor_executor::threads::{self, ManualClock, StallLimits, WorkerThreads};
+use zctor_executor::threads::{self, ManualClock, Settings, StallLimits};
 use zctor_executor::tokio_context::TokioContext;
 use zctor_executor::{Executor, StallHandler};
 
@@ -27,8 +27,20 @@ impl System {
     }
 
     /// Returns a builder, to configure a new system.
+    #[inline]
     pub fn builder() -> SystemBuilder {
+        SystemBuilder::new(SystemBuilder::start_threads)
+    }
+}
+
+/// Starts the executor. A pointer, so that a program links only the executor that it names.
+pub(super) type Start = fn(&SystemBuilder, &Settings<'_>) -> Result<Arc<dyn Executor>, Failure>;
+
+impl SystemBuilder {
+    #[inline]
+    pub(super) fn new(start: Start) -> SystemBuilder {
         SystemBuilder {
+            start,
             name: "zctor".to_owned(),
             workers: None,
             limit: DEFAULT_LIMIT,
@@ -67,6 +79,7 @@ impl System {
 #[derive(Debug, Clone)]
 #[must_use = "it does nothing until `.build()`"]
 pub struct SystemBuilder {
+    pub(super) start: Start,
     name: String,
     workers: Option<usize>,
     limit: Duration,
@@ -299,47 +312,22 @@ impl SystemBuilder {
         self
     }
 
-    /// Starts the executor, with `worker_count` workers of our own.
-    fn executor(
-        &self,
-        worker_count: usize,
-        stack_size: Option<usize>,
-    ) -> Result<Arc<dyn Executor>, Failure> {
+    /// Starts our own threads, or uses the event loop of a browser.
+    fn start_threads(&self, settings: &Settings<'_>) -> Result<Arc<dyn Executor>, Failure> {
         // A test clock needs threads, so it fails below.
         #[cfg(all(target_family = "wasm", target_os = "unknown"))]
         if self.clock.is_none() {
             return Ok(zctor_executor::browser::start());
         }
-        let mut measuring = self
-            .metrics
-            .as_ref()
-            .map_or_else(Measuring::default, |it| it.measuring());
-        measuring.coarse_clock &= self.clock.is_none();
-        let (name, limits, clock) = (&self.name, self.threads, self.clock.clone());
-        let workers = match self.on_tokio {
-            true => WorkerThreads::AtFirstTask(worker_count),
-            false => WorkerThreads::Now(worker_count),
-        };
-        let start =
-            |context| threads::start(name, workers, limits, stack_size, context, clock, measuring);
         #[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
         let context = TokioContext::default();
         #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
         let context = match &self.tokio {
-            _ if self.on_tokio => {
-                let host = self.host()?;
-                let own = start(TokioContext::of_host(name, host.clone()))?;
-                return zctor_executor::on_tokio::start(&host, own).ok_or_else(|| {
-                    Failure::msg(format!(
-                        "the tokio runtime for the system `{name}` has shut down"
-                    ))
-                });
-            }
-            Tokio::Own { as_workers: true } => TokioContext::new(name, worker_count)?,
-            Tokio::Own { as_workers: false } => TokioContext::new(name, 1)?,
-            Tokio::Borrowed(handle) => TokioContext::of(name, handle.clone()),
+            Tokio::Own { as_workers: true } => TokioContext::new(&self.name, settings.workers)?,
+            Tokio::Own { as_workers: false } => TokioContext::new(&self.name, 1)?,
+            Tokio::Borrowed(handle) => TokioContext::of(&self.name, handle.clone()),
         };
-        Ok(Arc::new(start(context)?))
+        Ok(threads::start(settings, context)?)
     }
 
     /// Starts the system.
@@ -363,7 +351,18 @@ impl SystemBuilder {
             return Err(Failure::msg(text));
         }
         let stack_size = stacks::checked_size(self.stack_size)?;
-        let executor = self.executor(workers, stack_size)?;
+        let metrics = self.metrics.as_ref();
+        let mut measuring = metrics.map_or_else(Measuring::default, |it| it.measuring());
+        measuring.coarse_clock &= self.clock.is_none();
+        let settings = Settings {
+            name: &self.name,
+            workers,
+            limits: self.threads,
+            stack_size,
+            clock: self.clock.clone(),
+            measuring,
+        };
+        let executor = (self.start)(&self, &settings)?;
         let system = SystemInner {
             grace: self.threads.grace,
             stacks: Stacks::new(stack_size, self.on_tokio),

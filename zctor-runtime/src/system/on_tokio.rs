@@ -1,6 +1,10 @@
 //! The settings of a system that concern tokio.
 
+use std::sync::Arc;
+
 use tokio::runtime::Handle;
+use zctor_executor::threads::Settings;
+use zctor_executor::{Executor, on_tokio};
 
 use crate::failure::Failure;
 use crate::system::System;
@@ -42,7 +46,8 @@ impl System {
     /// }
     /// ```
     pub fn on_tokio() -> Result<System, Failure> {
-        System::builder().on_tokio().build()
+        let builder = SystemBuilder::new(SystemBuilder::start_on_tokio);
+        builder.on_tokio().build()
     }
 }
 
@@ -69,8 +74,9 @@ impl SystemBuilder {
     /// runtime.block_on(system.shutdown())
     /// # }
     /// ```
+    #[inline]
     pub fn on_tokio(mut self) -> Self {
-        self.on_tokio = true;
+        (self.on_tokio, self.start) = (true, SystemBuilder::start_on_tokio);
         self
     }
 
@@ -145,8 +151,17 @@ impl SystemBuilder {
         self
     }
 
+    fn start_on_tokio(&self, settings: &Settings<'_>) -> Result<Arc<dyn Executor>, Failure> {
+        on_tokio::start(settings, &self.host()?)?.ok_or_else(|| {
+            let name = settings.name;
+            Failure::msg(format!(
+                "the tokio runtime for the system `{name}` has shut down"
+            ))
+        })
+    }
+
     /// Returns the runtime whose workers are to run the actors.
-    pub(super) fn host(&self) -> Result<Handle, Failure> {
+    fn host(&self) -> Result<Handle, Failure> {
         if self.clock.is_some() {
             return Err(Failure::msg(
                 "a system on tokio follows tokio's clock, and cannot have a `TestClock`; use \

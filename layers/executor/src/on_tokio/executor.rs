@@ -5,7 +5,7 @@ use std::io;
 use std::pin::pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::{Arc, OnceLock, Weak, mpsc};
+use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Waker};
 use std::time::{Instant, SystemTime};
 
@@ -21,7 +21,7 @@ use crate::on_tokio::timers::Timers;
 use crate::on_tokio::workers::Workers;
 use crate::task::Owner;
 use crate::task::{Runnable, TaskTag};
-use crate::threads::{BorrowedThreads, ThreadExecutor};
+use crate::threads::{BesideHost, BorrowedThreads, Settings};
 use crate::ticker::Ticker;
 use crate::timer_queue::{TimerAction, TimerId};
 use crate::tokio_context::TokioContext;
@@ -34,9 +34,11 @@ struct TokioExecutor {
     has_lost_runtime: AtomicBool,
 }
 
-/// Returns an executor whose actors run on `runtime`, and all else on `own`. None if the
+/// Returns an executor whose actors run on `runtime`, and all else on threads of ours. None if the
 /// runtime has shut down.
-pub fn start(runtime: &Handle, own: ThreadExecutor) -> Option<Arc<dyn Executor>> {
+pub fn start(settings: &Settings<'_>, runtime: &Handle) -> io::Result<Option<Arc<dyn Executor>>> {
+    let context = TokioContext::of_host(settings.name, runtime.clone());
+    let own = BesideHost::new(settings, context)?;
     let workers = Workers::new(runtime.clone(), own.ticker());
     own.watch(Arc::downgrade(&workers) as Weak<dyn BorrowedThreads>);
     let clock = workers.has_one_thread.then(|| {
@@ -59,13 +61,13 @@ pub fn start(runtime: &Handle, own: ThreadExecutor) -> Option<Arc<dyn Executor>>
     if executor.has_lost_runtime() {
         executor.terminate(true);
         executor.context().end();
-        return None;
+        return Ok(None);
     }
-    Some(executor)
+    Ok(Some(executor))
 }
 
 impl TokioExecutor {
-    fn own(&self) -> &ThreadExecutor {
+    fn own(&self) -> &BesideHost {
         &self.tasks.own
     }
 
@@ -223,7 +225,7 @@ impl Executor for TokioExecutor {
     fn pin_clock(&self) -> Option<Box<dyn Send>> {
         self.clock_jumps().then(|| {
             // A paused clock stands still while the runtime has a blocking task of its own.
-            let (held, released) = mpsc::channel::<()>();
+            let (held, released) = oneshot::channel::<()>();
             let runtime = &self.tasks.workers.runtime;
             runtime.spawn_blocking(move || released.recv());
             Box::new(held) as _

@@ -27,21 +27,21 @@ use crate::Executor;
 use crate::hosted::{BoxedFuture, Host, HostedTask};
 use crate::on_tokio::workers::Workers;
 use crate::task::TaskTag;
-use crate::threads::ThreadExecutor;
+use crate::threads::BesideHost;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::{SpinMutex, lock};
 
 /// The tasks that a system has on a tokio runtime.
 pub(super) struct Tasks {
     pub(super) workers: Arc<Workers>,
-    pub(super) own: ThreadExecutor,
+    pub(super) own: BesideHost,
     made: AtomicU64,
     /// By their numbers. None once the system has left the runtime.
     running: Mutex<Option<BTreeMap<u64, Arc<Task>>>>,
 }
 
 impl Tasks {
-    pub(super) fn new(workers: Arc<Workers>, own: ThreadExecutor) -> Arc<Tasks> {
+    pub(super) fn new(workers: Arc<Workers>, own: BesideHost) -> Arc<Tasks> {
         Arc::new(Tasks {
             workers,
             own,

@@ -15,7 +15,7 @@ use tokio::time::{Sleep, sleep_until};
 use crate::Executor;
 use crate::block_on::as_worker;
 use crate::on_tokio::clock::PausableClock;
-use crate::threads::ThreadExecutor;
+use crate::threads::BesideHost;
 use crate::timer_queue::{TimerAction, TimerId, TimerQueue, TimerTarget};
 use crate::tokio_context::within;
 use crate::util::catch_panic;
@@ -32,7 +32,7 @@ const RESOLUTION: Duration = Duration::from_millis(1);
 pub(super) struct Timers {
     /// None on a multi-thread runtime, whose clock is the real one.
     pub(super) clock: Option<PausableClock>,
-    own: ThreadExecutor,
+    own: BesideHost,
     state: Mutex<State>,
     /// Held by the thread that fires timers, so that they keep their order.
     firing: Mutex<()>,
@@ -63,7 +63,7 @@ impl Timers {
     pub(super) fn new(
         runtime: &Handle,
         clock: Option<PausableClock>,
-        own: ThreadExecutor,
+        own: BesideHost,
     ) -> Arc<Timers> {
         // Only its panic tells of a runtime without timers.
         let sleep = || catch_panic::catch(|| sleep_until(tokio::time::Instant::now()));

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicUsize};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crossbeam_utils::CachePadded;
@@ -171,13 +171,13 @@ impl Workers {
 
     /// Returns true if another thread polls a task of the runtime while this one waits.
     fn is_driven(self: &Arc<Workers>) -> bool {
-        let (polled, answer) = mpsc::channel();
+        let (polled, answer) = oneshot::channel();
         let workers = Arc::clone(self);
         self.runtime.spawn(async move {
             workers.add_this_thread();
             polled.send(())
         });
-        answer.recv_timeout(UNDRIVEN_AFTER) != Err(mpsc::RecvTimeoutError::Timeout)
+        answer.recv_timeout(UNDRIVEN_AFTER) != Err(oneshot::RecvTimeoutError::Timeout)
     }
 }
 

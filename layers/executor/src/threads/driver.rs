@@ -10,7 +10,7 @@ use crossbeam_utils::sync::Parker;
 use crate::block_on::mark_worker_thread;
 use crate::coarse_clock;
 use crate::threads::pace::{Findings, Pace, Sleep};
-use crate::threads::run_queue::RunQueue;
+use crate::threads::scheduler::Scheduler;
 use crate::threads::standby::Standby;
 use crate::threads::thread_checks::ThreadChecks;
 use crate::timer_queue::{TimerAction, TimerId, TimerQueue};
@@ -26,7 +26,7 @@ const DOZE: Duration = Duration::from_millis(250);
 const MAX_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(crate) struct Driver {
-    queue: Arc<RunQueue>,
+    queue: Arc<dyn Scheduler>,
     pub(super) checks: ThreadChecks,
     /// An actor was killed since the last check.
     has_kill: AtomicBool,
@@ -42,7 +42,7 @@ struct Timers {
 }
 
 impl Driver {
-    pub(super) fn new(queue: &Arc<RunQueue>, checks: ThreadChecks) -> Driver {
+    pub(super) fn new(queue: &Arc<dyn Scheduler>, checks: ThreadChecks) -> Driver {
         Driver {
             queue: Arc::clone(queue),
             checks,

@@ -16,13 +16,13 @@ use crate::task::{Runnable, TaskTag};
 use crate::threads::blocking_pool::BlockingPool;
 use crate::threads::dedicated::DedicatedThreads;
 use crate::threads::driver::Driver;
-use crate::threads::run_queue::RunQueue;
+use crate::threads::scheduler::{Common, Scheduler};
 use crate::threads::stall_detector::StallLimits;
 use crate::threads::standby::Standby;
+use crate::threads::stealing::{RunQueue, start_worker};
 use crate::threads::test_clock::{ManualClock, SystemClock};
 use crate::threads::thread_checks::ThreadChecks;
 use crate::threads::thread_set::ThreadSet;
-use crate::threads::worker::start_worker;
 use crate::ticker::Ticker;
 use crate::timer_queue::{TimerAction, TimerId};
 use crate::tokio_context::TokioContext;
@@ -32,9 +32,8 @@ use crate::{Executor, Job, StallHandler};
 /// A thread for blocking work ends after this time without a job.
 const IDLE_LIMIT: Duration = Duration::from_secs(10);
 
-#[derive(Clone)]
-pub struct ThreadExecutor {
-    queue: Arc<RunQueue>,
+pub(crate) struct ThreadExecutor<S> {
+    queue: Arc<S>,
     dedicated: Arc<DedicatedThreads>,
     blocking: Arc<BlockingPool>,
     /// The threads for the blocking work of services, which must not wait for that of users.
@@ -47,68 +46,105 @@ pub struct ThreadExecutor {
     clock: Option<SystemClock>,
 }
 
-/// The number of worker threads, by the time of their start.
-#[derive(Clone, Copy)]
-pub enum WorkerThreads {
-    Now(usize),
-    AtFirstTask(usize),
+impl<S> Clone for ThreadExecutor<S> {
+    fn clone(&self) -> Self {
+        ThreadExecutor {
+            queue: Arc::clone(&self.queue),
+            dedicated: Arc::clone(&self.dedicated),
+            blocking: Arc::clone(&self.blocking),
+            service_pool: Arc::clone(&self.service_pool),
+            driver: Arc::clone(&self.driver),
+            clock: self.clock.clone(),
+            ..*self
+        }
+    }
+}
+
+/// The settings of a system's threads.
+pub struct Settings<'a> {
+    pub name: &'a str,
+    pub workers: usize,
+    pub limits: StallLimits,
+    pub stack_size: Option<usize>,
+    pub clock: Option<Arc<ManualClock>>,
+    pub measuring: Measuring,
 }
 
 /// Starts the driver thread and the worker threads.
-pub fn start(
-    name: &str,
-    workers: WorkerThreads,
-    limits: StallLimits,
-    stack_size: Option<usize>,
-    context: TokioContext,
-    clock: Option<Arc<ManualClock>>,
-    measuring: Measuring,
-) -> io::Result<ThreadExecutor> {
-    let clock = clock.map(|clock| clock.join(limits.blocked_after));
-    let activity = clock.as_ref().map(|clock| clock.activity.clone());
-    let threads = Arc::new(ThreadSet::new(name, stack_size, context));
-    let parker = Parker::new();
-    let unparker = parker.unparker().clone();
-    let (WorkerThreads::Now(count) | WorkerThreads::AtFirstTask(count)) = workers;
-    let (queue, locals) = RunQueue::new(count, unparker, Arc::clone(&threads), activity, measuring);
-    let dedicated = Arc::new(DedicatedThreads::default());
-    let checks = ThreadChecks::new(&queue, &dedicated, limits);
-    let driver = Arc::new(Driver::new(&queue, checks));
-    let service_pool = Arc::new(BlockingPool::new("service", IDLE_LIMIT));
-    let standby = Standby::new(Arc::clone(&service_pool));
-    let executor = ThreadExecutor {
-        queue,
-        dedicated,
-        blocking: Arc::new(BlockingPool::new("blocking", IDLE_LIMIT)),
-        service_pool,
-        serves: false,
-        driver: Arc::clone(&driver),
-        grace: limits.grace,
-        clock,
-    };
-    let mut started = threads.start("driver", Box::new(move || driver.run(&parker, standby)));
-    let start_workers = || locals.into_iter().try_for_each(start_worker);
-    match workers {
-        WorkerThreads::Now(_) => started = started.and_then(|()| start_workers()),
-        // If the operating system gives no thread then, the standby keeps asking for one to run the services.
-        WorkerThreads::AtFirstTask(_) => {
-            executor.queue.set_starter(Box::new(|| _ = start_workers()))
-        }
-    }
-    if let Err(error) = started {
-        executor.terminate(true);
-        threads.context.end();
-        return Err(error);
-    }
-    Ok(executor)
+pub fn start(settings: &Settings<'_>, context: TokioContext) -> io::Result<Arc<dyn Executor>> {
+    let mut locals = Vec::new();
+    let executor = ThreadExecutor::start(settings, context, |common| {
+        let queue;
+        (queue, locals) = RunQueue::new(common, settings.workers);
+        queue
+    })?;
+    let started = locals.into_iter().try_for_each(start_worker);
+    Ok(Arc::new(executor.unless_failed(started)?))
 }
 
-impl ThreadExecutor {
+/// The threads of a system whose actors run on tokio.
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+pub(crate) type BesideHost = ThreadExecutor<super::plain_queue::PlainQueue>;
+
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+impl BesideHost {
+    /// Starts the driver thread.
+    pub(crate) fn new(settings: &Settings<'_>, context: TokioContext) -> io::Result<BesideHost> {
+        let queue = |common| super::plain_queue::PlainQueue::new(common, settings.workers);
+        ThreadExecutor::start(settings, context, queue)
+    }
+
     /// Has the driver thread check these threads as well.
-    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
     pub(crate) fn watch(&self, threads: Weak<dyn super::BorrowedThreads>) {
         // It is set once.
         let _ = self.driver.checks.borrowed.set(threads);
+    }
+}
+
+impl<S: Scheduler> ThreadExecutor<S> {
+    /// Starts the driver thread.
+    fn start(
+        settings: &Settings<'_>,
+        context: TokioContext,
+        scheduler: impl FnOnce(Common) -> Arc<S>,
+    ) -> io::Result<Self> {
+        let limits = settings.limits;
+        let clock = settings
+            .clock
+            .clone()
+            .map(|it| it.join(limits.blocked_after));
+        let activity = clock.as_ref().map(|clock| clock.activity.clone());
+        let threads = ThreadSet::new(settings.name, settings.stack_size, context);
+        let parker = Parker::new();
+        let unparker = parker.unparker().clone();
+        let queue = scheduler(Common::new(unparker, threads, activity, settings.measuring));
+        let any_queue: Arc<dyn Scheduler> = Arc::<S>::clone(&queue);
+        let dedicated = Arc::new(DedicatedThreads::default());
+        let checks = ThreadChecks::new(&any_queue, &dedicated, limits);
+        let driver = Arc::new(Driver::new(&any_queue, checks));
+        let service_pool = Arc::new(BlockingPool::new("service", IDLE_LIMIT));
+        let standby = Standby::new(Arc::clone(&service_pool));
+        let executor = ThreadExecutor {
+            queue,
+            dedicated,
+            blocking: Arc::new(BlockingPool::new("blocking", IDLE_LIMIT)),
+            service_pool,
+            serves: false,
+            driver: Arc::clone(&driver),
+            grace: limits.grace,
+            clock,
+        };
+        let drive = Box::new(move || driver.run(&parker, standby));
+        executor.unless_failed(any_queue.threads.start("driver", drive))
+    }
+
+    /// Ends all threads if one has not started.
+    fn unless_failed(self, started: io::Result<()>) -> io::Result<Self> {
+        if started.is_err() {
+            self.terminate(true);
+            self.context().end();
+        }
+        started.map(|()| self)
     }
 
     /// Schedules a task of a service, of a dedicated thread, or of a system with the clock of a test.
@@ -127,7 +163,7 @@ impl ThreadExecutor {
     }
 }
 
-impl Executor for ThreadExecutor {
+impl<S: Scheduler> Executor for ThreadExecutor<S> {
     fn now(&self) -> Instant {
         self.clock
             .as_ref()
@@ -193,6 +229,7 @@ impl Executor for ThreadExecutor {
         // What is dropped here may be the user's, and finds the context that handlers have.
         self.context().enter(|| {
             self.queue.close();
+            self.queue.ticker.wake_driver();
             self.dedicated.end_all();
             self.blocking.close();
             self.service_pool.close();
@@ -220,7 +257,8 @@ impl Executor for ThreadExecutor {
     }
 
     fn start_dedicated(&self, actor: Owner, name: &str) -> io::Result<()> {
-        self.dedicated.start(actor, name, &self.queue)
+        let queue: Arc<dyn Scheduler> = Arc::<S>::clone(&self.queue);
+        self.dedicated.start(actor, name, &queue)
     }
 
     fn end_dedicated(&self, actor: Owner) {
@@ -292,11 +330,11 @@ impl Executor for ThreadExecutor {
     }
 
     fn workers(&self) -> Vec<WorkerMetrics> {
-        self.queue.workers.loads()
+        self.queue.loads()
     }
 
     fn blocked_workers(&self) -> usize {
-        self.queue.workers.blocked()
+        self.queue.blocked()
     }
 
     #[cfg(feature = "test")]

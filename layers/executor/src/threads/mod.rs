@@ -1,7 +1,7 @@
-//! The [`Executor`](crate::Executor) with real threads: workers that steal tasks from one
-//! another, a driver thread, dedicated threads of actors, and a pool for blocking work.
+//! The [`Executor`](crate::Executor) with real threads: workers, a driver thread, dedicated threads of actors, and a pool
+//! for blocking work.
 //!
-//! Begin with `run_queue` and `worker`: what happens from the wake of a task until it is polled.
+//! Begin with `scheduler.rs`. A program links only the scheduler of the systems that it builds.
 
 mod blocking_pool;
 mod cpu_time;
@@ -10,21 +10,20 @@ mod driver;
 mod executor;
 mod outlet;
 mod pace;
-mod run_queue;
-mod search;
+#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+mod plain_queue;
+mod scheduler;
 mod search_budget;
 mod service_queue;
 mod stall_detector;
 mod standby;
-mod steal_backoff;
+mod stealing;
 #[cfg_attr(not(feature = "test"), path = "test_clock_off.rs")]
 mod test_clock;
 mod thread_checks;
 mod thread_set;
-mod worker;
-mod workers;
 
-pub use self::executor::{WorkerThreads, start};
+pub use self::executor::{Settings, start};
 pub use self::outlet::Outlet;
 pub use self::stall_detector::StallLimits;
 pub use self::test_clock::ManualClock;
@@ -32,7 +31,7 @@ pub use self::test_clock::ManualClock;
 pub use self::test_clock::{FURTHEST, SETTLE_LIMIT};
 #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
 pub(crate) use self::{
-    executor::ThreadExecutor, stall_detector::Progress, thread_checks::BorrowedThreads,
+    executor::BesideHost, stall_detector::Progress, thread_checks::BorrowedThreads,
 };
 
 /// Returns the time of each executor that runs in real time, for a caller that has no reference to its executor.

@@ -17,8 +17,22 @@ pub(super) struct SearchBudget {
 }
 
 impl SearchBudget {
+    /// Calls `look` until it finds something, as often as the budget allows.
+    #[inline]
+    pub(super) fn search<T>(&mut self, mut look: impl FnMut() -> Option<T>) -> Option<T> {
+        for round in 0..self.rounds() {
+            if let Some(found) = look() {
+                self.found(round);
+                return Some(found);
+            }
+            (0..round).for_each(|_| std::hint::spin_loop());
+        }
+        self.missed();
+        None
+    }
+
     /// Returns how often the next search looks at all queues.
-    pub(super) fn rounds(&self) -> u32 {
+    fn rounds(&self) -> u32 {
         match self.misses < MISSES || self.misses.is_multiple_of(PROBE) {
             true => LONG,
             false => SHORT,
@@ -26,13 +40,13 @@ impl SearchBudget {
     }
 
     /// Counts a success, unless a short search would have had it too.
-    pub(super) fn found(&mut self, round: u32) {
+    fn found(&mut self, round: u32) {
         if round >= SHORT {
             self.misses = self.misses.min(MISSES).saturating_sub(1);
         }
     }
 
-    pub(super) fn missed(&mut self) {
+    fn missed(&mut self) {
         self.misses = self.misses.wrapping_add(1);
     }
 }

@@ -1,7 +1,7 @@
 //! The ready tasks of services: heartbeats, elections, leases and the shutdown.
 //!
 //! They have a queue apart from those of the actors, because a node whose heartbeat waits behind a
-//! backlog of messages is declared dead. Workers take from it first (`worker.rs`), and if they are
+//! backlog of messages is declared dead. Workers take from it first, and if they are
 //! all in long handlers, a standby thread does (`standby.rs`).
 
 use std::collections::VecDeque;

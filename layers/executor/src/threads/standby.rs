@@ -6,8 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::block_on::as_worker;
 use crate::threads::blocking_pool::BlockingPool;
-use crate::threads::run_queue::RunQueue;
-use crate::threads::worker::run;
+use crate::threads::scheduler::Scheduler;
 
 /// The ticks for which a service may wait. In every second tick workers prefer actors, and the
 /// turn that begins then lasts until the next tick.
@@ -34,7 +33,7 @@ impl Standby {
     }
 
     /// Finds a thread for tasks that have waited too long. Returns true if any task waits.
-    pub(super) fn check(&mut self, queue: &Arc<RunQueue>) -> bool {
+    pub(super) fn check(&mut self, queue: &Arc<dyn Scheduler>) -> bool {
         let (now, taken) = (queue.ticker.count(), queue.services.taken());
         let has_tasks = queue.services.has_tasks();
         if !has_tasks || std::mem::replace(&mut self.taken, taken) != taken {
@@ -49,14 +48,14 @@ impl Standby {
         true
     }
 
-    fn call(&self, queue: &Arc<RunQueue>) {
+    fn call(&self, queue: &Arc<dyn Scheduler>) {
         // Also dropped if the operating system gives no thread, so that this is tried again.
         let called = scopeguard::guard(Arc::clone(&self.is_called), |it| it.store(false, Relaxed));
         let served = Arc::clone(queue);
         let serve = move || {
             drop(called);
             while let Some(task) = served.services.pop() {
-                as_worker(|| run(task, &served));
+                as_worker(|| served.run(task));
             }
         };
         self.pool.run(Box::new(serve), &queue.threads);

@@ -7,10 +7,8 @@ use std::time::Duration;
 use crate::task::TaskTag;
 use crate::threads::dedicated::DedicatedThreads;
 use crate::threads::pace::Findings;
-use crate::threads::run_queue::RunQueue;
+use crate::threads::scheduler::Scheduler;
 use crate::threads::stall_detector::{Observation, Progress, StallCheck, StallLimits};
-use crate::threads::worker::start_worker;
-use crate::threads::workers::MAX_SPARES;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::{Replacement, StallHandler};
@@ -32,7 +30,7 @@ enum Thread {
 }
 
 pub(super) struct ThreadChecks {
-    queue: Arc<RunQueue>,
+    queue: Arc<dyn Scheduler>,
     dedicated: Arc<DedicatedThreads>,
     pub(super) limits: StallLimits,
     pub(super) stall_handler: OnceLock<Weak<dyn StallHandler>>,
@@ -41,7 +39,7 @@ pub(super) struct ThreadChecks {
 
 impl ThreadChecks {
     pub(super) fn new(
-        queue: &Arc<RunQueue>,
+        queue: &Arc<dyn Scheduler>,
         dedicated: &Arc<DedicatedThreads>,
         limits: StallLimits,
     ) -> ThreadChecks {
@@ -67,17 +65,14 @@ impl ThreadChecks {
             found.busy |= verdict.killed;
             verdict.no_progress
         };
-        self.queue.workers.for_each(|worker| {
-            if is_stalled(&worker.progress, Thread::Worker) {
-                self.queue.rescue(worker);
-            }
-        });
-        for progress in self.dedicated.progress() {
-            is_stalled(&progress, Thread::Dedicated);
+        let has_tasks = self.queue.check(&mut |it| is_stalled(it, Thread::Worker));
+        for thread in self.dedicated.all() {
+            is_stalled(&thread.progress, Thread::Dedicated);
         }
         if let Some(borrowed) = self.borrowed.get().and_then(Weak::upgrade) {
             borrowed.check(&mut |progress| is_stalled(progress, Thread::Borrowed));
         }
+        found.busy |= has_tasks;
         found
     }
 
@@ -137,15 +132,10 @@ impl ThreadChecks {
         }
         let is_worker = thread == Thread::Worker;
         if is_worker {
-            if !self.queue.workers.take_surplus() {
-                let Some(spare) = self.queue.add_spare() else {
-                    return Replacement::NoMore(MAX_SPARES);
-                };
-                if let Err(error) = start_worker(spare) {
-                    return Replacement::Refused(error);
-                }
+            match Arc::clone(&self.queue).replace_worker() {
+                Replacement::Replaced => {}
+                failed => return failed,
             }
-            self.queue.workers.worker_blocked();
         }
         self.queue.threads.thread_blocked();
         if !progress.set_replaced() && is_worker && progress.take_replaced() {

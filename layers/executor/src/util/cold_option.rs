@@ -2,9 +2,13 @@
 
 use std::mem::ManuallyDrop;
 use std::ops::{Deref, DerefMut};
+use std::sync::OnceLock;
 
 /// An `Option` whose drop is one comparison, with the drop of its value in a cold function. The drop
 /// of a future with plain `Option`s saves registers for all of their values, also if none is there.
+///
+/// It also keeps programs small, because the compiler copies its own code for a drop into each unit that needs it.
+#[derive(Debug)]
 pub struct ColdOption<T>(ManuallyDrop<Option<T>>);
 
 impl<T> ColdOption<T> {
@@ -26,6 +30,12 @@ impl<T> ColdOption<T> {
     #[inline(never)]
     fn drop_value(&mut self) {
         **self = None;
+    }
+}
+
+impl<T> Default for ColdOption<T> {
+    fn default() -> ColdOption<T> {
+        ColdOption::NONE
     }
 }
 
@@ -67,5 +77,31 @@ mod tests {
         *option = Some(Rc::clone(&value));
         drop(option);
         assert_eq!(Rc::strong_count(&value), 1);
+    }
+}
+
+/// A `OnceLock` whose drop is compiled once, like that of a [`ColdOption`].
+pub struct ColdOnce<T>(ManuallyDrop<OnceLock<T>>);
+
+impl<T> ColdOnce<T> {
+    #[expect(clippy::new_without_default, reason = "no caller needs it")]
+    pub const fn new() -> ColdOnce<T> {
+        ColdOnce(const { ManuallyDrop::new(OnceLock::new()) })
+    }
+}
+
+impl<T> Deref for ColdOnce<T> {
+    type Target = OnceLock<T>;
+
+    #[inline(always)]
+    fn deref(&self) -> &OnceLock<T> {
+        &self.0
+    }
+}
+
+impl<T> Drop for ColdOnce<T> {
+    #[inline(never)]
+    fn drop(&mut self) {
+        *self.0 = OnceLock::new();
     }
 }

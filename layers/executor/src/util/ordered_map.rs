@@ -3,8 +3,9 @@
 //! The code of a `BTreeMap` is long, and compiled anew for each type of keys and values. So each
 //! [`OrderedMap`] uses the same type of `BTreeMap`, from ranks to positions in a list of values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map};
 use std::fmt;
+use std::mem::ManuallyDrop;
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
 use std::ops::Range;
 
@@ -29,17 +30,72 @@ impl Key for u64 {
     }
 }
 
+/// The positions of the values. No method is inlined, so that a program has the tree's code once.
+#[derive(Clone, Default)]
+struct Positions(ManuallyDrop<BTreeMap<Rank, usize>>);
+
+struct Between<'a>(btree_map::Range<'a, Rank, usize>);
+
+impl Positions {
+    #[inline(never)]
+    fn get(&self, rank: Rank) -> Option<usize> {
+        self.0.get(&rank).copied()
+    }
+
+    #[inline(never)]
+    fn insert(&mut self, rank: Rank, position: usize) {
+        self.0.insert(rank, position);
+    }
+
+    #[inline(never)]
+    fn remove(&mut self, rank: Rank) -> Option<usize> {
+        self.0.remove(&rank)
+    }
+
+    #[inline(never)]
+    fn between(&self, from: Bound<Rank>, to: Bound<Rank>) -> Between<'_> {
+        Between(self.0.range((from, to)))
+    }
+
+    fn all(&self) -> Between<'_> {
+        self.between(Unbounded, Unbounded)
+    }
+}
+
+impl Drop for Positions {
+    #[inline(never)]
+    fn drop(&mut self) {
+        self.0.clear();
+    }
+}
+
+impl Iterator for Between<'_> {
+    type Item = usize;
+
+    #[inline(never)]
+    fn next(&mut self) -> Option<usize> {
+        Some(*self.0.next()?.1)
+    }
+}
+
+impl DoubleEndedIterator for Between<'_> {
+    #[inline(never)]
+    fn next_back(&mut self) -> Option<usize> {
+        Some(*self.0.next_back()?.1)
+    }
+}
+
 /// A list of values in any order, with a map of their positions.
 #[derive(Clone)]
 pub struct OrderedMap<K: Key, V> {
-    positions: BTreeMap<Rank, usize>,
+    positions: Positions,
     values: Vec<(K, V)>,
 }
 
 impl<K: Key, V> OrderedMap<K, V> {
     pub fn new() -> OrderedMap<K, V> {
         OrderedMap {
-            positions: BTreeMap::new(),
+            positions: Positions::default(),
             values: Vec::new(),
         }
     }
@@ -63,8 +119,8 @@ impl<K: Key, V> OrderedMap<K, V> {
     }
 
     pub fn get_or_insert_with(&mut self, key: K, make: impl FnOnce() -> V) -> &mut V {
-        let position = match self.positions.get(&key.rank()) {
-            Some(position) => *position,
+        let position = match self.positions.get(key.rank()) {
+            Some(position) => position,
             None => {
                 self.insert(key, make());
                 self.values.len() - 1
@@ -74,7 +130,7 @@ impl<K: Key, V> OrderedMap<K, V> {
     }
 
     pub fn remove(&mut self, key: &K) -> Option<V> {
-        let position = self.positions.remove(&key.rank())?;
+        let position = self.positions.remove(key.rank())?;
         let (_, value) = self.values.swap_remove(position);
         // The last value has moved to the free position.
         if let Some((moved, _)) = self.values.get(position) {
@@ -88,12 +144,12 @@ impl<K: Key, V> OrderedMap<K, V> {
     }
 
     pub fn get(&self, key: &K) -> Option<&V> {
-        let position = *self.positions.get(&key.rank())?;
+        let position = self.positions.get(key.rank())?;
         Some(&self.values[position].1)
     }
 
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        let position = *self.positions.get(&key.rank())?;
+        let position = self.positions.get(key.rank())?;
         Some(&mut self.values[position].1)
     }
 
@@ -109,8 +165,8 @@ impl<K: Key, V> OrderedMap<K, V> {
     /// Returns all keys in order.
     pub fn keys(&self) -> Vec<K> {
         let mut keys = Vec::new();
-        for position in self.positions.values() {
-            keys.push(self.values[*position].0);
+        for position in self.positions.all() {
+            keys.push(self.values[position].0);
         }
         keys
     }
@@ -125,8 +181,8 @@ impl<K: Key, V> OrderedMap<K, V> {
         from: Bound<Rank>,
         to: Bound<Rank>,
     ) -> impl DoubleEndedIterator<Item = (K, &V)> {
-        self.positions.range((from, to)).map(|(_, position)| {
-            let (key, value) = &self.values[*position];
+        self.positions.between(from, to).map(|position| {
+            let (key, value) = &self.values[position];
             (*key, value)
         })
     }
@@ -144,8 +200,8 @@ impl<K: Key, V> OrderedMap<K, V> {
 
     /// Calls `look` for each value in the order of the keys.
     pub fn for_each_mut(&mut self, mut look: impl FnMut(K, &mut V)) {
-        for position in self.positions.values() {
-            let (key, value) = &mut self.values[*position];
+        for position in self.positions.all() {
+            let (key, value) = &mut self.values[position];
             look(*key, value);
         }
     }
@@ -187,16 +243,18 @@ impl<V> OrderedMap<u64, V> {
 
     /// Returns the first entry in a range, and narrows the range to the keys after it.
     pub fn next_in(&mut self, keys: &mut Range<u64>) -> Option<(u64, &mut V)> {
-        let from = (Included(keys.start.rank()), Unbounded);
-        let (key, value) = &mut self.values[*self.positions.range(from).next()?.1];
+        let mut from = self
+            .positions
+            .between(Included(keys.start.rank()), Unbounded);
+        let (key, value) = &mut self.values[from.next()?];
         keys.start = keys.contains(key).then(|| *key + 1)?;
         Some((*key, value))
     }
 
     /// Returns the last entry in a range, and narrows the range to the keys before it.
     pub fn next_back_in(&mut self, keys: &mut Range<u64>) -> Option<(u64, &mut V)> {
-        let to = (Unbounded, Excluded(keys.end.rank()));
-        let (key, value) = &mut self.values[*self.positions.range(to).next_back()?.1];
+        let mut to = self.positions.between(Unbounded, Excluded(keys.end.rank()));
+        let (key, value) = &mut self.values[to.next_back()?];
         keys.end = keys.contains(key).then_some(*key)?;
         Some((*key, value))
     }

@@ -16,13 +16,11 @@ use crossbeam_utils::sync::{Parker, Unparker};
 
 use crate::load::{Load, WorkerMetrics};
 use crate::task::Runnable;
+use crate::threads::scheduler::MAX_SPARES;
 use crate::threads::stall_detector::Progress;
-use crate::threads::steal_backoff::MessageRate;
+use crate::threads::stealing::steal_backoff::MessageRate;
 use crate::util::lock::lock;
 use crate::util::platform::Instant;
-
-/// The most spare workers that a system has at a time.
-pub(crate) const MAX_SPARES: usize = 512;
 
 pub(crate) type WorkerRef = Arc<CachePadded<Worker>>;
 

@@ -22,27 +22,26 @@
 //! the task in its slot. It checks at each tick, so a worker that keeps a task from the others
 //! requests ticks (`ticker.rs`).
 //!
-//! The tasks of services have a queue of their own, which goes first (`service_queue.rs`).
+//! The tasks of services have a queue of their own, which goes first (`../service_queue.rs`).
 
 use std::cell::{Cell, OnceCell};
-use std::sync::atomic::Ordering::{Acquire, SeqCst};
+use std::ops::Deref;
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicUsize, fence};
 use std::sync::{Arc, Mutex};
 
 use crossbeam_deque::{Injector, Steal, Worker as Deque};
 use crossbeam_utils::CachePadded;
-use crossbeam_utils::sync::{Parker, Unparker};
+use crossbeam_utils::sync::Parker;
 
-use crate::Job;
-use crate::coarse_clock::CoarseClock;
-use crate::load::Measuring;
+use crate::Replacement;
+use crate::load::WorkerMetrics;
 use crate::task::Runnable;
-use crate::threads::service_queue::ServiceQueue;
-use crate::threads::steal_backoff::StealBackoff;
-use crate::threads::test_clock::Activity;
-use crate::threads::thread_set::ThreadSet;
-use crate::threads::workers::{OwnParts, Worker, WorkerRef, Workers};
-use crate::ticker::Ticker;
+use crate::threads::scheduler::{Common, MAX_SPARES, Scheduler};
+use crate::threads::stall_detector::Progress;
+use crate::threads::stealing::steal_backoff::StealBackoff;
+use crate::threads::stealing::worker::start_worker;
+use crate::threads::stealing::workers::{OwnParts, Worker, WorkerRef, Workers};
 use crate::util::catch_panic;
 use crate::util::lock::lock;
 use crate::util::platform::{Instant, park_until};
@@ -56,7 +55,7 @@ pub(super) const SHARED_FIRST: u32 = 60;
 pub(crate) struct RunQueue {
     /// Tasks from threads that are no workers, and of blocked workers.
     shared: Injector<Runnable>,
-    pub(crate) services: CachePadded<ServiceQueue>,
+    common: Common,
     pub(crate) workers: Workers,
     /// The number of searching workers, and of those that sleep.
     idle: AtomicUsize,
@@ -64,96 +63,34 @@ pub(crate) struct RunQueue {
     /// True while a thief waits for the end of a pause. It searches after it has cleared this flag.
     paused: AtomicBool,
     pub(crate) steal_backoff: CachePadded<Mutex<StealBackoff>>,
-    closed: AtomicBool,
-    /// Starts the threads of the workers, which a system on tokio may never need.
-    starter: Mutex<Option<Job>>,
-    has_starter: AtomicBool,
-    pub(crate) ticker: Arc<Ticker>,
-    pub(crate) threads: Arc<ThreadSet>,
-    /// Counts the tasks for the clock of a test.
-    pub(crate) activity: Option<Activity>,
-    pub(crate) measures_load: bool,
-    pub(crate) coarse_clock: Option<Arc<CoarseClock>>,
+}
+
+impl Deref for RunQueue {
+    type Target = Common;
+
+    #[inline]
+    fn deref(&self) -> &Common {
+        &self.common
+    }
 }
 
 impl RunQueue {
-    pub(crate) fn new(
-        workers: usize,
-        driver: Unparker,
-        threads: Arc<ThreadSet>,
-        activity: Option<Activity>,
-        measuring: Measuring,
-    ) -> (Arc<RunQueue>, Vec<LocalQueue>) {
+    pub(crate) fn new(common: Common, workers: usize) -> (Arc<RunQueue>, Vec<LocalQueue>) {
         let (workers, parts) = Workers::new(workers);
-        let coarse_clock = || Arc::new(CoarseClock::new(Instant::now()));
         let queue = Arc::new(RunQueue {
             shared: Injector::new(),
-            services: CachePadded::default(),
+            common,
             workers,
             idle: AtomicUsize::new(0),
             sleepers: Mutex::default(),
             paused: AtomicBool::new(false),
             steal_backoff: Mutex::new(StealBackoff::new(Instant::now())).into(),
-            closed: AtomicBool::new(false),
-            starter: Mutex::default(),
-            has_starter: AtomicBool::new(false),
-            ticker: Arc::new(Ticker::new(Some(driver))),
-            threads,
-            activity,
-            measures_load: measuring.load,
-            coarse_clock: measuring.coarse_clock.then(coarse_clock),
         });
         let mut locals = Vec::new();
         for own in parts {
             locals.push(LocalQueue::new(&queue, own));
         }
         (queue, locals)
-    }
-
-    /// Queues a task that is ready to run. A task that has `yielded` goes behind all others.
-    #[inline(always)]
-    pub(crate) fn schedule(&self, task: Runnable, yielded: bool) {
-        if self.is_closed() {
-            return drop(task);
-        }
-        let mut task = Some(task);
-        self.with_local(|local| {
-            if let Some(task) = task.take() {
-                local.push(task, yielded);
-            }
-        });
-        if let Some(task) = task {
-            self.push_shared(task);
-        }
-    }
-
-    /// Has `start_workers` called when the first task is queued.
-    pub(crate) fn set_starter(&self, start_workers: Job) {
-        *lock(&self.starter) = Some(start_workers);
-        self.has_starter.store(true, SeqCst);
-    }
-
-    fn start_workers(&self) {
-        if self.has_starter.load(Acquire) && self.has_starter.swap(false, SeqCst) {
-            let starter = lock(&self.starter).take();
-            starter.into_iter().for_each(|start| start());
-        }
-    }
-
-    /// Queues the task of a service.
-    pub(crate) fn schedule_service(&self, task: Runnable) {
-        self.start_workers();
-        // A worker takes a single task itself, which is faster than to wake another worker for it.
-        let stays_here = self.services.push(task) && self.on_worker();
-        if !stays_here {
-            self.wake_worker();
-        }
-        if stays_here || self.idle.load(SeqCst) == 0 {
-            self.ticker.want_ticks();
-        }
-        if self.closed.load(SeqCst) {
-            self.drop_tasks();
-        }
     }
 
     /// Calls `work` if the current thread is a worker of this queue. It is none any more at the
@@ -168,30 +105,11 @@ impl RunQueue {
 
     #[inline(never)]
     fn push_shared(&self, task: Runnable) {
-        self.start_workers();
         self.shared.push(task);
         self.wake_worker();
         if self.is_closed() {
             self.drop_tasks();
         }
-    }
-
-    /// Wakes a worker for a task that was queued, unless another one searches already.
-    pub(crate) fn wake_worker(&self) {
-        // The task must be visible before this look: see `sleep`.
-        fence(SeqCst);
-        let idle = self.idle.load(SeqCst);
-        if idle == 0 || idle >= SEARCHING {
-            return;
-        }
-        let mut sleepers = lock(&self.sleepers);
-        if self.idle.load(SeqCst) >= SEARCHING {
-            return;
-        }
-        let Some(worker) = sleepers.pop() else { return };
-        self.idle.fetch_add(SEARCHING - ASLEEP, SeqCst);
-        drop(sleepers);
-        worker.unparker.unpark();
     }
 
     pub(crate) fn start_searching(&self) {
@@ -265,37 +183,8 @@ impl RunQueue {
             || self.workers.find_map(0, queued).is_some()
     }
 
-    /// Spins for about a microsecond, unless the current worker has other tasks.
-    pub(crate) fn back_off(&self) {
-        if self.with_local(|local| local.deque.is_empty()) != Some(false) {
-            (0..BACK_OFF_SPINS).for_each(|_| std::hint::spin_loop());
-        }
-    }
-
-    /// Returns true if the caller runs in the task of an actor.
-    pub(crate) fn in_actor_task(&self) -> bool {
-        let task = self.with_local(|local| local.worker.progress.task());
-        task.flatten().is_some_and(|task| task.actor().is_some())
-    }
-
-    /// Returns true if the caller is a worker of this queue.
-    pub(crate) fn on_worker(&self) -> bool {
-        self.with_local(|_| ()).is_some()
-    }
-
-    /// Adds a worker in place of a blocked one. None if there are too many.
-    pub(crate) fn add_spare(self: &Arc<RunQueue>) -> Option<LocalQueue> {
-        Some(LocalQueue::new(self, self.workers.add_spare()?))
-    }
-
-    /// Called when a worker that was replaced is back.
-    pub(crate) fn worker_back(&self) {
-        self.threads.thread_back();
-        self.workers.worker_back();
-    }
-
     /// Leaves the tasks of a worker that makes no progress to the others.
-    pub(crate) fn rescue(&self, worker: &Worker) {
+    fn rescue(&self, worker: &Worker) {
         if let Some(task) = worker.slot.take() {
             self.push_shared(task);
         }
@@ -303,23 +192,113 @@ impl RunQueue {
             self.wake_worker();
         }
     }
+}
 
-    pub(crate) fn is_closed(&self) -> bool {
-        self.closed.load(Acquire)
+impl Scheduler for RunQueue {
+    #[inline(always)]
+    fn schedule(&self, task: Runnable, yielded: bool) {
+        if self.is_closed() {
+            return drop(task);
+        }
+        let mut task = Some(task);
+        self.with_local(|local| {
+            if let Some(task) = task.take() {
+                local.push(task, yielded);
+            }
+        });
+        if let Some(task) = task {
+            self.push_shared(task);
+        }
     }
 
-    /// Makes every thread end.
-    pub(crate) fn close(&self) {
+    fn schedule_service(&self, task: Runnable) {
+        // A worker takes a single task itself, which is faster than to wake another worker for it.
+        let stays_here = self.services.push(task) && self.on_worker();
+        if !stays_here {
+            self.wake_worker();
+        }
+        if stays_here || self.idle.load(SeqCst) == 0 {
+            self.ticker.want_ticks();
+        }
+        if self.closed.load(SeqCst) {
+            self.drop_tasks();
+        }
+    }
+
+    /// Does nothing if another worker searches already.
+    fn wake_worker(&self) {
+        // The task must be visible before this look: see `sleep`.
+        fence(SeqCst);
+        let idle = self.idle.load(SeqCst);
+        if idle == 0 || idle >= SEARCHING {
+            return;
+        }
+        let mut sleepers = lock(&self.sleepers);
+        if self.idle.load(SeqCst) >= SEARCHING {
+            return;
+        }
+        let Some(worker) = sleepers.pop() else { return };
+        self.idle.fetch_add(SEARCHING - ASLEEP, SeqCst);
+        drop(sleepers);
+        worker.unparker.unpark();
+    }
+
+    fn back_off(&self) {
+        if self.with_local(|local| local.deque.is_empty()) != Some(false) {
+            (0..BACK_OFF_SPINS).for_each(|_| std::hint::spin_loop());
+        }
+    }
+
+    fn in_actor_task(&self) -> bool {
+        let task = self.with_local(|local| local.worker.progress.task());
+        task.flatten().is_some_and(|task| task.actor().is_some())
+    }
+
+    fn on_worker(&self) -> bool {
+        self.with_local(|_| ()).is_some()
+    }
+
+    fn loads(&self) -> Vec<WorkerMetrics> {
+        self.workers.loads()
+    }
+
+    fn check(&self, is_stalled: &mut dyn FnMut(&Progress) -> bool) -> bool {
+        self.workers.for_each(|worker| {
+            if is_stalled(&worker.progress) {
+                self.rescue(worker);
+            }
+        });
+        false
+    }
+
+    fn replace_worker(self: Arc<Self>) -> Replacement {
+        if !self.workers.take_surplus() {
+            let Some(spare) = self.workers.add_spare() else {
+                return Replacement::NoMore(MAX_SPARES);
+            };
+            if let Err(error) = start_worker(LocalQueue::new(&self, spare)) {
+                return Replacement::Refused(error);
+            }
+        }
+        self.workers.worker_blocked();
+        Replacement::Replaced
+    }
+
+    fn blocked(&self) -> usize {
+        self.workers.blocked()
+    }
+
+    fn worker_back(&self) {
+        self.threads.thread_back();
+        self.workers.worker_back();
+    }
+
+    fn close(&self) {
         self.closed.store(true, SeqCst);
-        // It owns the workers' parts, which refer to this queue.
-        let starter = lock(&self.starter).take();
-        drop(starter);
         self.workers.for_each(|worker| worker.unparker.unpark());
-        self.ticker.wake_driver();
     }
 
-    /// Drops the queued tasks, also those of blocked workers.
-    pub(crate) fn drop_tasks(&self) {
+    fn drop_tasks(&self) {
         self.workers.for_each(|worker| {
             drop(worker.slot.take());
             // An attempt to steal makes crossbeam-epoch register the thread, even if there is

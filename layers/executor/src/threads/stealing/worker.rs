@@ -1,16 +1,15 @@
 //! The loop of a worker thread: it takes a task, runs it, and searches when there is none.
 
 use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::block_on::mark_worker_thread;
 use crate::load::{handled, set_worker_index};
 use crate::task::Runnable;
-use crate::threads::run_queue::{LocalQueue, RunQueue, SHARED_FIRST};
-use crate::threads::search::wait_for_task;
+use crate::threads::scheduler::Scheduler;
 use crate::threads::search_budget::SearchBudget;
-use crate::util::catch_panic;
+use crate::threads::stealing::run_queue::{LocalQueue, SHARED_FIRST};
+use crate::threads::stealing::search::wait_for_task;
 
 /// The most tasks in a row that are taken from the slot while others wait. Under load the slowest
 /// asks wait for one round of the worker's queue, whose time grows with this number.
@@ -42,7 +41,7 @@ fn work(local: &LocalQueue) {
         if !queue.ticker.is_ticking() {
             announce_task(local);
         }
-        run(task, queue);
+        queue.run(task);
         worker.rate.set_handled(handled());
         if progress.take_replaced() {
             queue.worker_back();
@@ -73,11 +72,7 @@ fn announce_task(local: &LocalQueue) {
 pub(super) fn next(local: &LocalQueue) -> Option<Runnable> {
     local.worker.progress.count_turn();
     let queue = &*local.queue;
-    // In every second tick the actors go first, so that a flood from other nodes cannot starve them.
-    if queue.services.has_tasks()
-        && queue.ticker.count().is_multiple_of(2)
-        && let Some(task) = queue.services.pop()
-    {
+    if let Some(task) = queue.urgent_service() {
         return Some(task);
     }
     let left = local.until_shared.get().checked_sub(1);
@@ -101,32 +96,4 @@ pub(super) fn next(local: &LocalQueue) -> Option<Runnable> {
     local.streak.set(0);
     let task = local.deque.pop().or_else(|| local.take_shared());
     task.or_else(|| queue.services.pop())
-}
-
-/// Runs a task on this thread, in the context that handlers have by now.
-#[inline(always)]
-pub(crate) fn run(task: Runnable, queue: &RunQueue) {
-    let context = &queue.threads.context;
-    let ran = catch_unwind(AssertUnwindSafe(|| {
-        match queue.activity.is_none() && !context.is_replaced() {
-            true => task.run(),
-            false => run_in_context(task, queue),
-        }
-    }));
-    // An actor catches its own panics. This is for those that it cannot catch, such as a panic in
-    // the drop of its future's last waker.
-    if let Err(panic) = ran {
-        catch_panic::dispose(panic);
-    }
-}
-
-/// Runs a task for the clock of a test, or in another context than the thread began with.
-#[inline(never)]
-fn run_in_context(task: Runnable, queue: &RunQueue) -> bool {
-    let (tag, context) = (*task.metadata(), &queue.threads.context);
-    let _running = queue.activity.as_ref().map(|it| it.begin(Some(tag)));
-    match context.is_replaced() {
-        false => task.run(),
-        true => context.enter(|| task.run()),
-    }
 }

@@ -14,22 +14,23 @@ use super::{ASLEEP, LocalQueue, RunQueue, SEARCHING};
 use crate::load::Measuring;
 use crate::task::Owner;
 use crate::task::{Runnable, TaskTag};
-use crate::threads::search::{Found, steal};
+use crate::threads::scheduler::{Common, Scheduler};
+use crate::threads::stealing::search::{Found, steal};
+use crate::threads::stealing::worker::next;
 use crate::threads::thread_set::ThreadSet;
-use crate::threads::worker::next;
 use crate::tokio_context::TokioContext;
 
 const LIMIT: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(3600);
 
 fn queue<const WORKERS: usize>() -> (Arc<RunQueue>, [LocalQueue; WORKERS]) {
-    let threads = Arc::new(ThreadSet::new("test", None, TokioContext::default()));
+    let threads = ThreadSet::new("test", None, TokioContext::default());
     let measuring = Measuring {
         load: false,
         coarse_clock: false,
     };
     let driver = Parker::new().unparker().clone();
-    let (queue, locals) = RunQueue::new(WORKERS, driver, threads, None, measuring);
+    let (queue, locals) = RunQueue::new(Common::new(driver, threads, None, measuring), WORKERS);
     (queue, locals.try_into().ok().unwrap())
 }
 

@@ -1,8 +1,8 @@
 //! The search of a worker that has no task: it spins, steals, and sleeps.
 
 use crate::task::Runnable;
-use crate::threads::run_queue::{LocalQueue, RunQueue, retry};
 use crate::threads::search_budget::SearchBudget;
+use crate::threads::stealing::run_queue::{LocalQueue, RunQueue, retry};
 use crate::util::lock::lock;
 use crate::util::platform::Instant;
 
@@ -40,21 +40,12 @@ pub(super) enum Found {
 
 /// Looks at all queues, as often as the budget allows.
 fn search(local: &LocalQueue, budget: &mut SearchBudget) -> Found {
-    for round in 0..budget.rounds() {
-        let service = local.queue.services.pop();
-        match service
-            .or_else(|| local.take_shared())
-            .map_or_else(|| steal(local), Found::Task)
-        {
-            Found::Nothing => (0..round).for_each(|_| std::hint::spin_loop()),
-            found => {
-                budget.found(round);
-                return found;
-            }
-        }
-    }
-    budget.missed();
-    Found::Nothing
+    let found = budget.search(|| {
+        let task = local.queue.services.pop().or_else(|| local.take_shared());
+        let found = task.map_or_else(|| steal(local), Found::Task);
+        (!matches!(found, Found::Nothing)).then_some(found)
+    });
+    found.unwrap_or(Found::Nothing)
 }
 
 pub(super) fn steal(local: &LocalQueue) -> Found {
