@@ -8,6 +8,6 @@
 #[doc(no_inline)]
 pub use crate::test::{Double, Verify};
 #[cfg(not(feature = "test"))]
-pub use zctor_runtime::doubles::{Double, Verify};
+pub use zctor_kinds::{Double, Verify};
 
-pub use zctor_runtime::doubles::Script;
+pub use zctor_kinds::Script;

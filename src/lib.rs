@@ -269,6 +269,7 @@ pub mod objects;
 #[cfg(feature = "supervision")]
 pub mod pools_and_topics;
 pub mod protocols;
+pub mod queue;
 pub mod sending;
 pub mod spawning;
 pub mod stopping;
@@ -320,7 +321,6 @@ pub use bumpalo;
 pub use zctor_extend::extend;
 #[cfg(feature = "observe")]
 pub use zctor_observe::observe;
-pub use zctor_runtime::queue;
 #[cfg(feature = "proptest")]
 pub use zctor_testing::proptest;
 #[cfg(feature = "test")]
@@ -332,6 +332,8 @@ pub mod __private {
     #[cfg(feature = "flow-control")]
     #[doc(no_inline)]
     pub use zctor_flow::private::*;
+    #[doc(no_inline)]
+    pub use zctor_kinds::private::*;
     #[doc(no_inline)]
     pub use zctor_macros::__documented as documented;
     #[doc(no_inline)]

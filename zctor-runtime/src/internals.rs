@@ -3,7 +3,6 @@
 //! The compiler cannot tell when a public item is dead, so CI checks that one of those crates names each of these.
 
 pub use crate::actor::behavior::{Behavior, FactoryCall, HookFuture, Plain};
-pub use crate::actor::context::Own;
 pub use crate::actor::events::timer_name::AnyTimerName;
 pub use crate::actor::failed_handler::unless_survived;
 pub use crate::actor::handler::{Counters, Running, dispatch, hook};
@@ -13,7 +12,9 @@ pub use crate::actor::options::batching::Batched;
 pub use crate::actor::spawning::builder::{Begin, Records};
 pub use crate::actor::spawning::launch::{end_refused, spawn, spawn_with, start};
 pub use crate::actor::spawning::spawn_error::POOL_SIZES;
-pub use crate::actor::spawning::state_source::{is_cancelled, opening};
+pub use crate::actor::spawning::state_source::{
+    FutureForEachStart, OneFuture, is_cancelled, opening,
+};
 pub use crate::actor::{message_loop, task};
 pub use crate::cell::deliver::{Retries, lane_of};
 pub use crate::cell::flags::{
@@ -42,7 +43,6 @@ pub use crate::deadlock::cycle::{Awaited, WaitStep};
 pub use crate::deadlock::detector::search;
 pub use crate::deadlock::tracker::Note;
 pub use crate::deadlock::{Wait, Waiter, Waits, tracker};
-pub use crate::doubles::waitable::{TimedWait, WAIT_LIMIT, Waitable, block_on_check};
 pub use crate::exit::brief::Brief;
 pub use crate::exit::crash::{PanicSite, keep_site, truncate};
 pub use crate::exit::poll_errors::{AnyError, Declared};
@@ -98,6 +98,8 @@ pub use crate::system::simulator::{Parcel, Replicated, Shown, Simulator};
 pub use crate::system::{DEFAULT_LIMIT, Sealed};
 pub use crate::tasks::ask_depth;
 pub use crate::tasks::background::spawn_background;
+pub use crate::tasks::wait::wait_unless_worker;
+pub use crate::util::holds::Holds;
 pub use crate::util::in_full::in_full;
 pub use crate::util::nanos::duration_from_nanos;
 pub use crate::util::shrink;

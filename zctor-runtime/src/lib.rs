@@ -44,7 +44,6 @@ mod cell;
 mod child_name;
 mod children;
 mod deadlock;
-pub mod doubles;
 mod exit;
 mod failure;
 mod gate;
@@ -61,7 +60,6 @@ pub mod passed_on;
 #[doc(hidden)]
 pub mod private;
 mod protocol;
-pub mod queue;
 mod request;
 mod tasks;
 mod util;

@@ -26,12 +26,6 @@ pub use zctor_trace::Trace;
 pub use crate::actor::answer::Nested;
 pub use crate::actor::context::Context;
 pub use crate::actor::handler::{Counters, HandledBy, HandlerError, Hook, Output, Running};
-pub use crate::actor::kinds::local_source::{
-    LocalChild, LocalFactory, LocalSource, LocalStart, MadeOnItsThread, MadeWithoutContext,
-    local_factory, local_keys, local_state,
-};
-pub use crate::actor::kinds::local_state::{LocalState, local_handler};
-pub use crate::actor::kinds::local_transfer::{LocalSend, LocalSync};
 pub use crate::actor::kinds::shared_call::{
     ReturnedBy, ReturnedFuture, ReturnedLocalFuture, ReturnedResult, ReturnedValue,
     SharedArguments, SharedHandler,
@@ -46,7 +40,6 @@ pub use crate::children::arguments::{Arguments, Repeatable};
 pub use crate::children::factory::{AnyChild, Supervises};
 pub use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
 pub use crate::children::stop_time::{StopTime, dynamic_stop_time, gets_messages, stop_time};
-pub use crate::doubles::{Double, Script, Verify};
 pub use crate::exit::Exit;
 pub use crate::failure::Failure;
 pub use crate::gate::breaker_settings::BreakerSettings;

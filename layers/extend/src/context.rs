@@ -2,7 +2,7 @@
 
 use std::any::Any;
 
-use zctor_runtime::internals::{DirectCall, Effects, Own, Role};
+use zctor_runtime::internals::{DirectCall, Effects, Role};
 use zctor_runtime::{Context, Protocol};
 
 use crate::activation::Erased;
@@ -31,7 +31,7 @@ pub fn direct_call<P: Protocol>(ctx: &Context<P>) -> Option<&DirectCall> {
 /// Sends the timers and self-sends of this context to `effects` from now on. Timers that are
 /// already set stay with the runtime, and can be cancelled only by their keys.
 pub fn set_effects<P: Protocol>(ctx: &mut Context<P>, effects: impl Effects<P>) {
-    Own::open(&mut ctx.own).effects = Some(Box::new(effects));
+    ctx.set_effects(Box::new(effects));
 }
 
 /// Returns the value that was given to [`set_effects`], if it has the type `E`.

@@ -6,7 +6,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use zctor_runtime::internals::{TimedWait, block_on_check};
+use zctor_kinds::internals::{TimedWait, block_on_check};
+
 use zctor_runtime::{ActorLabel, Kind, Protocol};
 
 use crate::probe_log::{Got, Log, Wanted};

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_executor::in_real_time;
-use zctor_runtime::internals::{Behavior, TimedWait, WAIT_LIMIT, Waitable, boxed, spawn};
+use zctor_kinds::internals::{TimedWait, WAIT_LIMIT, Waitable};
+use zctor_runtime::internals::{Behavior, boxed, spawn};
 use zctor_runtime::{Child, Handle, HandledBy, Protocol, System};
 use zctor_supervision::Supervisor;
 

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_executor::util::platform::Instant;
+use zctor_kinds::internals::Waitable;
 use zctor_runtime::internals::{
     AnyChild, AnyDelivery, AnyPort, Behavior, Counters, Delivery, FactoryCall, FailedForward,
-    Fault, HookFuture, MessageEnd, PortSlot, Refused, Waitable, tell,
+    Fault, HookFuture, MessageEnd, PortSlot, Refused, tell,
 };
 use zctor_runtime::{
     ActorLabel, AskError, Context, Failure, Handle, HandledBy, Kind, Protocol, TellError,

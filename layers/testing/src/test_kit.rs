@@ -30,4 +30,4 @@ pub use crate::model_test::{Answer, Disagreement, ModelTest};
 pub use crate::probe::Probe;
 pub use crate::probe_log::Got;
 pub use crate::recording::{Recorded, Recording};
-pub use zctor_runtime::doubles::{Double, Verify};
+pub use zctor_kinds::{Double, Verify};

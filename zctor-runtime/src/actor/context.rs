@@ -1,6 +1,7 @@
 //! [`Context`], the access of a handler to its actor and its system. Methods on timers, pipes,
 //! monitors, children and arenas are in files of their own.
 
+use std::any::Any;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
@@ -10,6 +11,7 @@ use zctor_trace::Trace;
 use crate::actor::events::local_events::{AnyLocalEvents, LocalEvents, SignalFilter};
 use crate::actor::events::own_messages::Ready;
 use crate::actor::kinds::durable::not_durable;
+use crate::actor::kinds::effects::Effects;
 use crate::actor::kinds::replicated::not_replicated;
 use crate::cell::Cell;
 use crate::cell::route::EntryValues;
@@ -56,16 +58,15 @@ pub struct Context<P: Protocol> {
     /// None for most actors, which handle only mail. The outer box keeps their contexts small. The
     /// mutex is never contended, and `&mut` needs no lock: it makes a `&Context` `Send`, so that
     /// async functions can take one.
-    #[doc(hidden)]
-    pub own: Option<Box<Mutex<Own<P>>>>,
+    own: Option<Box<Mutex<Own<P>>>>,
 }
 
 /// An actor's local events, and the hook that takes a durable actor's effects. It may have only one.
-#[allow(missing_debug_implementations)]
-pub struct Own<P: Protocol> {
+struct Own<P: Protocol> {
     events: Option<Box<dyn AnyLocalEvents<P>>>,
     /// Not a part of the events, whose code would then be compiled for each durable enum.
-    pub effects: Option<Box<dyn crate::actor::kinds::effects::Effects<P>>>,
+    /// A `Box<dyn Effects<P>>`. The drop of that type would be compiled for each actor.
+    effects: Option<Box<dyn Any + Send>>,
 }
 
 impl<P: Protocol> Context<P> {
@@ -80,8 +81,13 @@ impl<P: Protocol> Context<P> {
     }
 
     #[doc(hidden)]
-    pub fn effects(&mut self) -> Option<&mut dyn crate::actor::kinds::effects::Effects<P>> {
-        Some(&mut **inside(self.own.as_mut()?).effects.as_mut()?)
+    pub fn effects(&mut self) -> Option<&mut dyn Effects<P>> {
+        inside(self.own.as_mut()?).effects()
+    }
+
+    #[doc(hidden)]
+    pub fn set_effects(&mut self, effects: Box<dyn Effects<P>>) {
+        Own::open(&mut self.own).effects = Some(Box::new(effects));
     }
 
     /// Returns a handle to this actor. Like any handle it keeps the actor alive, so an actor that
@@ -150,7 +156,7 @@ impl<P: Protocol> Context<P> {
         let now = self.cell.system.executor.time();
         if const { P::ZCTOR_DURABLE }
             && let Some(own) = &self.own
-            && let Some(effects) = &crate::util::lock::lock(own).effects
+            && let Some(effects) = crate::util::lock::lock(own).effects()
         {
             return effects.time(now);
         }
@@ -365,7 +371,7 @@ impl<P: Protocol> Context<P> {
     /// Called before messages from the mailbox are handled.
     #[inline]
     pub(crate) fn count_mail(&mut self, messages: u64) {
-        if let Some((cell, own)) = self.parts_if_any() {
+        if let Some((cell, own)) = self.events_if_any() {
             own.count_mail(cell, messages);
         }
     }
@@ -404,7 +410,12 @@ fn inside<T>(mutex: &mut Mutex<T>) -> &mut T {
 }
 
 impl<P: Protocol> Own<P> {
-    pub fn open(slot: &mut Option<Box<Mutex<Own<P>>>>) -> &mut Own<P> {
+    fn effects(&mut self) -> Option<&mut dyn Effects<P>> {
+        let effects = self.effects.as_mut()?.downcast_mut::<Box<dyn Effects<P>>>();
+        Some(&mut **effects?)
+    }
+
+    fn open(slot: &mut Option<Box<Mutex<Own<P>>>>) -> &mut Own<P> {
         let empty = || Own {
             events: None,
             effects: None,

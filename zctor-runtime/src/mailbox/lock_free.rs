@@ -11,8 +11,9 @@
 
 use std::{fmt, iter};
 
+use crossbeam_queue::{ArrayQueue, SegQueue};
+
 use crate::mailbox::queue::{Drains, MailQueue};
-use crate::queue::{Bounded, Unbounded};
 
 /// A ring takes so many bytes at most. A queue with a larger capacity grows on demand.
 const RING: usize = 1 << 20;
@@ -20,9 +21,9 @@ const RING: usize = 1 << 20;
 /// The queues of crossbeam are boxed, since they keep their ends apart by whole cache lines.
 pub enum LockFreeQueue<T> {
     /// Grows and shrinks.
-    Segments(Box<Unbounded<T>>),
+    Segments(Box<SegQueue<T>>),
     /// Allocates all slots up front.
-    Ring(Box<Bounded<T>>),
+    Ring(Box<ArrayQueue<T>>),
 }
 
 fn fits_ring<T>(capacity: usize) -> bool {
@@ -44,7 +45,7 @@ impl<T: Send> MailQueue<T> for LockFreeQueue<T> {
     fn new(capacity: Option<usize>) -> LockFreeQueue<T> {
         match capacity {
             Some(capacity) if fits_ring::<T>(capacity) => {
-                LockFreeQueue::Ring(Box::new(Bounded::new(capacity)))
+                LockFreeQueue::Ring(Box::new(ArrayQueue::new(capacity)))
             }
             _ => LockFreeQueue::Segments(Box::default()),
         }

@@ -49,7 +49,7 @@ pub fn wait<F: Future>(future: F) -> Result<F::Output, WaitInHandler> {
 
 /// Like [`wait`], but not refused on the only thread of a tokio runtime. Returns None on a worker
 /// thread.
-pub(crate) fn wait_unless_worker<F: Future>(future: F) -> Option<F::Output> {
+pub fn wait_unless_worker<F: Future>(future: F) -> Option<F::Output> {
     if on_worker_thread() {
         return None;
     }

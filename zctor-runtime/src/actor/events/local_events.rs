@@ -115,6 +115,9 @@ pub(crate) trait AnyLocalEvents<P: Protocol>: Send {
         ready: Option<Ready<'_, P>>,
     ) -> Option<P::Envelope>;
 
+    /// Called before a handler gets so many mails. They are none for a batch of the actor's own messages.
+    fn count_mail(&mut self, actor: &Core, messages: u64);
+
     /// See [`Context::may_wait_for_work`](crate::Context::may_wait_for_work).
     fn may_wait_for_work(&mut self, cell: &Cell<P>, is_awaited: bool) -> bool;
 
@@ -171,6 +174,17 @@ impl<P: Protocol> AnyLocalEvents<P> for LocalEvents<P> {
         cell.set_own_waiting(self.sent.len());
         self.active = true;
         Some(next)
+    }
+
+    fn count_mail(&mut self, actor: &Core, messages: u64) {
+        self.end_item(actor);
+        self.mails += messages;
+        if messages > 0 {
+            self.handles = Source::Work;
+        } else if self.pipes.has_streams() {
+            self.timed_item = Some((None, actor.system.events.since_start()));
+        }
+        self.active = true;
     }
 
     fn may_wait_for_work(&mut self, cell: &Cell<P>, is_awaited: bool) -> bool {
@@ -281,18 +295,6 @@ impl<P: Protocol> LocalEvents<P> {
 
     pub(crate) fn has_notices(&self) -> bool {
         !self.notices.is_empty()
-    }
-
-    /// Called before a handler gets so many mails. They are none for a batch of the actor's own messages.
-    pub(crate) fn count_mail(&mut self, actor: &Core, messages: u64) {
-        self.end_item(actor);
-        self.mails += messages;
-        if messages > 0 {
-            self.handles = Source::Work;
-        } else if self.pipes.has_streams() {
-            self.timed_item = Some((None, actor.system.events.since_start()));
-        }
-        self.active = true;
     }
 
     /// Tells a stream how long the handler of its item has taken.

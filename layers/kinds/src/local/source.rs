@@ -8,16 +8,13 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
-use crate::actor::handler::{HandledBy, HandlerError};
-use crate::actor::kinds::local_state::{LocalFuture, LocalState};
-use crate::actor::kinds::local_transfer::{LocalSend, LocalSync, Transfer};
-use crate::actor::spawning::child::Child;
-use crate::actor::spawning::spawn::Spawn;
-use crate::actor::spawning::state_source::{FutureForEachStart, OneFuture};
-use crate::failure::Failure;
-use crate::protocol::Protocol;
-use crate::util::catch_panic;
-use crate::util::lock::lock;
+use zctor_executor::util::catch_panic;
+use zctor_executor::util::lock::lock;
+use zctor_runtime::internals::{FutureForEachStart, OneFuture};
+use zctor_runtime::{Child, Failure, HandledBy, HandlerError, Protocol, Spawn};
+
+use crate::local::state::{LocalFuture, LocalState};
+use crate::local::transfer::{LocalSend, LocalSync, Transfer};
 
 /// A future that makes a state on the thread which polls it.
 pub type LocalStart<P, S> = Pin<Box<dyn Future<Output = Result<LocalState<P, S>, Failure>> + Send>>;

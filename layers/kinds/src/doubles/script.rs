@@ -7,17 +7,14 @@ use std::marker::PhantomData;
 use std::ops::DerefMut;
 use std::sync::{Arc, Mutex};
 
+use zctor_executor::util::catch_panic::{self, Contained};
+use zctor_executor::util::lock::lock;
+use zctor_runtime::internals::{Behavior, Counters, Running, dispatch, hook};
+use zctor_runtime::{Context, Failure, HandledBy, Kind, Protocol, Variant};
 use zctor_trace::scoped;
 
-use crate::actor::behavior::Behavior;
-use crate::actor::context::Context;
-use crate::actor::handler::{Counters, HandledBy, Running, dispatch, hook};
-use crate::actor::kinds::local_state::LocalState;
 use crate::doubles::waitable::Waitable;
-use crate::failure::Failure;
-use crate::protocol::{Kind, Protocol, Variant};
-use crate::util::catch_panic::{self, Contained};
-use crate::util::lock::lock;
+use crate::local::state::LocalState;
 
 /// The state of a double, which answers each message with a script. Generated code
 /// implements the trait of its actor for it.

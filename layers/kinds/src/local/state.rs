@@ -12,12 +12,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{self, Poll, ready};
 
-use crate::actor::context::Context;
-use crate::actor::handler::Output;
-use crate::failure::Failure;
-use crate::protocol::Protocol;
-use crate::util::holds::Holds;
-use crate::util::thread_bound::ThreadBound;
+use zctor_executor::util::thread_bound::ThreadBound;
+use zctor_runtime::internals::Holds;
+use zctor_runtime::{Context, Failure, Output, Protocol};
 
 /// A state `S` that stays on the thread which has made it.
 pub struct LocalState<P: Protocol, S> {

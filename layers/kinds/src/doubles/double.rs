@@ -9,18 +9,12 @@ use std::time::Duration;
 
 use zctor_executor::deadline::Deadline;
 use zctor_executor::in_real_time;
+use zctor_executor::util::catch_panic;
+use zctor_runtime::internals::{boxed, spawn, wait_unless_worker};
+use zctor_runtime::{Child, Handle, HandledBy, Kind, Protocol, System};
 
-use crate::actor::handler::HandledBy;
-use crate::actor::message_loop::boxed;
-use crate::actor::spawning::child::Child;
-use crate::actor::spawning::launch::spawn;
 use crate::doubles::script::{Script, Scripts};
 use crate::doubles::waitable::{TimedWait, WAIT_LIMIT, Waitable, block_on_check};
-use crate::messaging::handle::Handle;
-use crate::protocol::{Kind, Protocol};
-use crate::system::System;
-use crate::tasks::wait::wait_unless_worker;
-use crate::util::catch_panic;
 
 /// The inner value of a generated double, such as `CounterDouble`.
 ///
@@ -33,7 +27,7 @@ use crate::util::catch_panic;
 ///   times, the closures are used in that order, and before the closure of `on_get`.
 ///
 /// A message without a script crashes the double, so its caller gets
-/// [`AskError::Crashed`](crate::AskError::Crashed). Such a message also fails the test, when the
+/// [`AskError::Crashed`](zctor_runtime::AskError::Crashed). Such a message also fails the test, when the
 /// double is dropped or in `double.verify()`: see [`Verify`]. The error lists the unexpected
 /// messages, and the expected ones that did not arrive.
 ///

@@ -5,7 +5,7 @@
 //! sensor. Any number of threads and actors can push and pop. A queue is shared in an
 //! [`Arc`](std::sync::Arc) or a `static`:
 //!
-//! - [`Unbounded`] has no capacity limit. An unbounded `lock_free` mailbox uses it;
+//! - [`Unbounded`] has no capacity limit;
 //! - [`Bounded`] has a fixed capacity, allocated when the queue is made. If it is full, `push`
 //!   returns the item, and `push_over` replaces the oldest one.
 //!

@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use zctor_executor::Executor;
 use zctor_executor::deadline::Deadline;
-
-use crate::tasks::wait::wait;
-use crate::util::lock::lock;
-use crate::util::wait_queue::{Ticket, WaitQueue};
+use zctor_executor::util::lock::lock;
+use zctor_runtime::internals::{Ticket, WaitQueue};
+use zctor_runtime::wait;
 
 /// How long probes and doubles wait by default.
 pub const WAIT_LIMIT: Duration = Duration::from_secs(3);

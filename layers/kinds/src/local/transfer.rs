@@ -31,7 +31,7 @@ mod threads {
 
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 mod one_thread {
-    use crate::util::thread_bound::ThreadBound;
+    use zctor_executor::util::thread_bound::ThreadBound;
 
     /// Any type. On other targets this is `Send`.
     pub trait LocalSend {}
