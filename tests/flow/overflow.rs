@@ -163,6 +163,79 @@ fn wait_blocks_the_sender_until_there_is_room() {
     });
 }
 
+/// Reports each number, and then waits for a permit.
+struct Stepped(Sender<u32>, tokio::sync::mpsc::UnboundedReceiver<()>);
+
+#[handlers]
+impl WaitingActor for Stepped {
+    async fn number(&mut self, value: u32) {
+        let _ = self.0.send(value);
+        self.1.recv().await;
+    }
+    fn ask(&mut self, value: u32) -> u32 {
+        value
+    }
+}
+
+#[test]
+fn free_slot_is_kept_for_the_sender_that_has_waited_while_the_actor_is_busy() {
+    within(20, || {
+        let system = executors::system();
+        let ((handled, numbers), (step, steps)) =
+            (channel(), tokio::sync::mpsc::unbounded_channel());
+        let actor = Waiting::spawn(&system, Stepped(handled, steps));
+        for number in 0..=4 {
+            actor.number(number).wait().unwrap();
+        }
+        let cx = &mut TaskContext::from_waker(Waker::noop());
+        let (mut early, mut late) = (pin!(actor.number(5)), pin!(actor.number(6)));
+        assert!(early.as_mut().poll(cx).is_pending());
+        step.send(()).unwrap();
+        assert!(numbers.iter().take(2).eq([0, 1]));
+
+        for _ in 0..3 {
+            assert!(late.as_mut().poll(cx).is_pending(), "the slot is owed");
+        }
+        assert!(early.as_mut().poll(cx).is_ready());
+
+        // `late` is woken for the next slot, and is never polled again. The others pass it.
+        drop(step);
+        for number in 7..100 {
+            actor.number(number).wait().unwrap();
+        }
+        assert!(numbers.iter().take(97).eq((2..=5).chain(7..100)));
+        system.shutdown().wait().unwrap();
+    });
+}
+
+#[actor(mailbox = 1, overflow = wait)]
+enum Narrow {
+    Pass,
+}
+
+#[handlers]
+impl NarrowActor for Slow {
+    fn pass(&mut self) {
+        self.gate.pass();
+    }
+}
+
+#[test]
+fn woken_sender_that_is_never_polled_does_not_keep_the_only_slot() {
+    within(20, || {
+        let system = executors::system();
+        let (state, gate, _) = slow();
+        let actor = Narrow::spawn(&system, state);
+        (0..2).for_each(|_| actor.pass().wait().unwrap());
+        let cx = &mut TaskContext::from_waker(Waker::noop());
+        let mut forgotten = pin!(actor.pass());
+        assert!(forgotten.as_mut().poll(cx).is_pending());
+        gate.open();
+        (0..1000).for_each(|_| actor.pass().wait().unwrap());
+        system.shutdown().wait().unwrap();
+    });
+}
+
 #[test]
 fn cancelled_sender_lets_the_next_one_in() {
     within(20, || {

@@ -146,11 +146,13 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     pub(crate) fn note_withdrawal(&self) -> bool {
         // Either this finds the held messages, or the first `hold` finds the channel closed.
         fence(SeqCst);
-        let Some(mut held) = self.lock_held().filter(|held| held.len() > 0) else {
-            return false;
-        };
-        held.withdrawals += 1;
-        held.is_search_due(self.capacity())
+        match self.lock_held() {
+            Some(mut held) if held.len() > 0 => {
+                held.withdrawals += 1;
+                held.is_search_due(self.capacity())
+            }
+            _ => false,
+        }
     }
 
     /// Takes the held asks out whose callers have left, and frees their slots.

@@ -30,6 +30,7 @@ use crate::mailbox::send_waiters::SendWaiters;
 pub use crate::mailbox::state::Lane;
 use crate::mailbox::state::MailboxState;
 use crate::mailbox::taken::Taken;
+use crate::util::cold_option::ColdOnce;
 
 /// The fields keep their order, so that a sender reads and writes few cache lines.
 #[repr(C)]
@@ -42,7 +43,7 @@ pub struct Mailbox<T, Q> {
     /// Takes only messages that `state` has counted in.
     #[doc(hidden)]
     pub queue: Q,
-    rare: OnceLock<Box<Rare<T>>>,
+    rare: ColdOnce<Box<Rare<T>>>,
 }
 
 /// The parts that few mailboxes use.
@@ -60,6 +61,11 @@ fn capacity_of(room: Option<&SendWaiters>) -> Option<usize> {
     room.map(|room| room.capacity)
 }
 
+#[inline]
+fn is_all_owed(room: &Option<Box<SendWaiters>>, state: &MailboxState) -> bool {
+    room.as_ref().is_some_and(|room| room.is_all_owed(state))
+}
+
 impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
     pub(crate) fn new(capacity: Option<usize>) -> Mailbox<T, Q> {
         let room = capacity.and_then(SendWaiters::new).map(Box::new);
@@ -67,7 +73,7 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
             state: MailboxState::new(room.is_some()),
             queue: Q::new(capacity_of(room.as_deref())),
             room,
-            rare: OnceLock::new(),
+            rare: ColdOnce::new(),
         }
     }
 
@@ -160,6 +166,12 @@ impl<T, Q: MailQueue<T>> Mailbox<T, Q> {
             Lane::High => self.high().push_front(item),
             Lane::Ordinary => self.rare().returned.push_front(item),
         }
+    }
+
+    /// Returns true if the free slots are all owed to senders that have waited.
+    #[inline]
+    pub(crate) fn is_all_owed(&self) -> bool {
+        is_all_owed(&self.room, &self.state)
     }
 
     /// Wakes the first sender that waits for room.

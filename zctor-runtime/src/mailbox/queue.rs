@@ -9,12 +9,13 @@
 
 use std::collections::VecDeque;
 use std::fmt;
+use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::{Acquire, Release};
-use std::sync::{Mutex, OnceLock};
 
 use flume::{Drain, Receiver, Sender};
 
+use crate::util::cold_option::ColdOnce;
 use crate::util::lock::lock;
 use crate::util::shrink;
 
@@ -51,7 +52,7 @@ pub(crate) fn fill<T>(slot: &mut Option<T>, item: Option<T>) -> bool {
 }
 
 /// An unbounded flume channel. The first message creates it, so the cell of a proxy needs none.
-pub struct FlumeQueue<T>(OnceLock<(Sender<T>, Receiver<T>)>);
+pub struct FlumeQueue<T>(ColdOnce<(Sender<T>, Receiver<T>)>);
 
 impl<T: Send> fmt::Debug for FlumeQueue<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -65,7 +66,7 @@ impl<T: Send> Drains<T> for FlumeQueue<T> {
 
 impl<T: Send> MailQueue<T> for FlumeQueue<T> {
     fn new(_: Option<usize>) -> FlumeQueue<T> {
-        FlumeQueue(OnceLock::new())
+        FlumeQueue(ColdOnce::new())
     }
 
     // Not inlined, so that the functions around it are: they would be too large with it.

@@ -46,8 +46,8 @@ pub struct Inbox<'a, T, Q: MailQueue<T>> {
     in_sight: u8,
     /// Unbounded: how long the queue was at the last look.
     seen: u16,
-    /// Bounded: the greatest length of the queue since its memory was last freed.
-    longest: usize,
+    /// Bounded: the greatest length of the queue since its memory was last freed. Two counts of 31 bits fit.
+    longest: u32,
 }
 
 /// The result of [`Inbox::next`].
@@ -80,11 +80,15 @@ fn is_growing(view: View, known: usize) -> bool {
     !view.closed && (known + FEW..MANY).contains(&view.counted)
 }
 
+fn spin() {
+    (0..SPINS).for_each(|_| std::hint::spin_loop());
+}
+
 impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     pub fn new(mailbox: &'a Mailbox<T, Q>, taken: &'a Taken) -> Inbox<'a, T, Q> {
         let longest = match mailbox.room {
             None => 0,
-            Some(_) => mailbox.state.len_of_both(),
+            Some(_) => mailbox.state.len_of_both() as u32,
         };
         Inbox {
             mailbox,
@@ -115,8 +119,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
             return match self.pop_bounded(slot) {
                 true => {
                     let counted = self.mailbox.state.take();
-                    self.longest = self.longest.max(counted);
-                    if counted <= self.longest / shrink::SPARSE {
+                    self.longest = self.longest.max(counted as u32);
+                    if counted <= self.longest as usize / shrink::SPARSE {
                         self.free_memory(counted);
                     }
                     room.offer();
@@ -240,7 +244,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     #[cold]
     fn let_grow(&mut self, mut view: View) -> View {
         for _ in 0..PATIENCE {
-            (0..SPINS).for_each(|_| std::hint::spin_loop());
+            spin();
             let before = std::mem::replace(&mut view, self.look());
             if !is_growing(view, before.counted) {
                 break;
@@ -263,7 +267,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     #[inline]
     fn pop_bounded(&mut self, slot: &mut Option<T>) -> bool {
         let popped = self.mailbox.pop_into(slot);
-        if !popped && shrink::is_large::<T>(self.longest) {
+        if !popped && shrink::is_large::<T>(self.longest as usize) {
             self.free_memory(0);
         }
         popped
@@ -273,7 +277,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// to their position.
     #[cold]
     fn free_memory(&mut self, left: usize) {
-        let longest = std::mem::replace(&mut self.longest, left);
+        let longest = std::mem::replace(&mut self.longest, left as u32) as usize;
         if shrink::is_large::<T>(longest)
             && let Some(drained) = self.mailbox.drain()
         {
@@ -283,7 +287,10 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
 
     /// Goes idle after [`Next::Nothing`]. Returns false if a message came meanwhile.
     pub(crate) fn rest(&mut self) -> bool {
-        self.mailbox.room.is_none() || self.mailbox.state.rest(0)
+        match &self.mailbox.room {
+            None => true,
+            Some(room) => room.rest(&self.mailbox.state),
+        }
     }
 
     // ---- for an actor that holds messages until they are ready
@@ -306,7 +313,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
                 self.pop_bounded(&mut item);
                 match item {
                     Some(item) => {
-                        self.longest = self.longest.max(self.mailbox.state.len_of_both());
+                        self.longest = self.longest.max(self.mailbox.state.len_of_both() as u32);
                         Next::Item(item)
                     }
                     // A sender that takes the slot of a held message does it under
@@ -362,13 +369,15 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
 
     /// Like [`rest`](Inbox::rest), for an actor that holds messages.
     pub(crate) fn rest_holding(&mut self) -> bool {
-        if self.mailbox.room.is_none() {
+        let Some(room) = &self.mailbox.room else {
             return true;
-        }
-        let held = self.mailbox.lock_held();
-        self.mailbox
-            .state
-            .rest(held.as_ref().map_or(0, |held| held.len()))
+        };
+        let (held, state) = (self.mailbox.lock_held(), &self.mailbox.state);
+        let is_idle = state.rest(held.as_ref().map_or(0, |held| held.len()));
+        // A waker is foreign code.
+        drop(held);
+        room.offer_spare(state);
+        is_idle
     }
 }
 
@@ -439,7 +448,8 @@ impl<T, Q: MailQueue<T>> Drop for Inbox<'_, T, Q> {
         }
         // The next incarnation does not know how long the queue was.
         let left = self.mailbox.state.len_of_both();
-        let is_short = left <= self.longest / shrink::SPARSE || !shrink::is_large::<T>(left);
+        let is_short =
+            left <= self.longest as usize / shrink::SPARSE || !shrink::is_large::<T>(left);
         if self.mailbox.room.is_some() && is_short {
             self.free_memory(left);
         }

@@ -1,5 +1,9 @@
 //! Backpressure: senders that wait until a bounded mailbox has capacity.
+//!
+//! Each freed slot wakes one sender, and is *owed* to it: other senders that can wait leave it alone. That holds only while
+//! the actor is busy, so a woken sender that is never polled cannot stall the mailbox.
 
+use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::SeqCst;
@@ -9,27 +13,47 @@ use crate::mailbox::refused::Refused;
 use crate::mailbox::state::{MOST, MailboxState};
 use crate::util::catch_panic::wake;
 use crate::util::lock::lock;
+use crate::util::shrink;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// The senders that wait, and the capacity of the mailbox.
 #[derive(Debug)]
 pub struct SendWaiters {
-    waiters: Mutex<WaitQueue>,
-    /// `waiters.len()`, readable without the lock. A sender is counted here before its last
+    line: Mutex<Line>,
+    /// The number of `waiting` senders, readable without the lock. A sender is counted here before its last
     /// attempt, and the actor frees a slot before it reads this. So either the attempt succeeds,
     /// or the actor wakes the sender.
     count: AtomicU32,
+    /// The number of `woken` senders.
+    owed: AtomicU32,
     /// The slots that are taken by messages which the target of a relay holds.
     pub(super) held_elsewhere: AtomicU32,
     /// The number of messages that the mailbox takes.
     pub capacity: usize,
 }
 
+#[derive(Debug, Default)]
+struct Line {
+    waiting: WaitQueue,
+    /// The senders that were woken for a slot, and have not come back yet. Most come back in this order.
+    woken: VecDeque<Ticket>,
+}
+
+impl Line {
+    fn forget_wake(&mut self, ticket: Option<Ticket>) {
+        if let Some(at) = self.woken.iter().position(|it| Some(*it) == ticket) {
+            self.woken.remove(at);
+            shrink::trim(&mut self.woken);
+        }
+    }
+}
+
 impl SendWaiters {
     /// Returns None if the capacity is zero, which means no limit.
     pub(crate) fn new(capacity: usize) -> Option<SendWaiters> {
         (capacity > 0).then(|| SendWaiters {
-            waiters: Mutex::default(),
+            line: Mutex::default(),
+            owed: AtomicU32::new(0),
             count: AtomicU32::new(0),
             held_elsewhere: AtomicU32::new(0),
             capacity: capacity.min(MOST),
@@ -47,15 +71,48 @@ impl SendWaiters {
         self.count.load(SeqCst)
     }
 
+    fn change<T>(&self, change: impl FnOnce(&mut Line) -> T) -> T {
+        let mut line = lock(&self.line);
+        let result = change(&mut line);
+        // In this order, so that a sender which is being woken is always in one of the counts.
+        self.owed.store(line.woken.len() as u32, SeqCst);
+        self.count.store(line.waiting.len() as u32, SeqCst);
+        result
+    }
+
     /// Registers the waker of a sender under `ticket`. After this the sender has to try once more
     /// before it waits.
     pub(crate) fn wait(&self, ticket: &mut Option<Ticket>, waker: &Waker) {
         let waker = waker.clone();
-        let mut waiters = lock(&self.waiters);
-        let replaced = waiters.register(ticket, waker);
-        self.count.store(waiters.len() as u32, SeqCst);
-        drop(waiters);
-        drop(replaced);
+        drop(self.change(|line| {
+            if ticket.is_some() {
+                line.forget_wake(*ticket);
+            }
+            line.waiting.register(ticket, waker)
+        }));
+    }
+
+    /// Returns true if the free slots are all owed to senders that have waited.
+    #[inline]
+    pub(crate) fn is_all_owed(&self, mailbox: &MailboxState) -> bool {
+        let owed = self.owed.load(SeqCst) as usize;
+        owed > 0 && mailbox.is_busy_with(self.slots().saturating_sub(owed))
+    }
+
+    /// Like [`poll`](SendWaiters::poll), but makes no attempt while the free slots are owed to other senders.
+    pub(crate) fn poll_in_turn(
+        &self,
+        ticket: &mut Option<Ticket>,
+        waker: &Waker,
+        mailbox: &MailboxState,
+        attempt: &mut dyn FnMut() -> Result<(), Refused>,
+    ) -> Poll<Result<(), Refused>> {
+        let mut is_woken = ticket.is_some_and(|it| lock(&self.line).woken.contains(&it));
+        let mut in_turn = || match std::mem::take(&mut is_woken) || !self.is_all_owed(mailbox) {
+            true => attempt(),
+            false => Err(Refused::Full),
+        };
+        self.poll(ticket, waker, &mut in_turn)
     }
 
     /// Calls `attempt`, which queues the message. If the mailbox is full, this registers the waker
@@ -82,13 +139,29 @@ impl SendWaiters {
     /// Even a sender whose message is queued may have used up the wake of another. It stays in the queue until it
     /// leaves, and the actor may free the same slot again before that. Or its message has needed no slot.
     pub fn leave(&self, ticket: Ticket, mailbox: &MailboxState) {
-        let mut waiters = lock(&self.waiters);
-        let waker = waiters.leave(ticket);
-        self.count.store(waiters.len() as u32, SeqCst);
-        drop(waiters);
+        let waker = self.change(|line| {
+            let waker = line.waiting.leave(ticket);
+            if waker.is_none() {
+                line.forget_wake(Some(ticket));
+            }
+            waker
+        });
         drop(waker);
-        // If the mailbox is full now, the actor offers the next slot that it frees.
-        if mailbox.ordinary() < self.slots() {
+        self.offer_spare(mailbox);
+    }
+
+    /// Lets the actor go idle, which ends what is owed. Returns false if it has a message.
+    pub(super) fn rest(&self, mailbox: &MailboxState) -> bool {
+        let is_idle = mailbox.rest(0);
+        if is_idle {
+            self.offer();
+        }
+        is_idle
+    }
+
+    /// Offers a free slot that is not owed. If there is none, the actor offers the next one that it frees.
+    pub(super) fn offer_spare(&self, mailbox: &MailboxState) {
+        if mailbox.ordinary() < self.slots() && !self.is_all_owed(mailbox) {
             self.offer();
         }
     }
@@ -103,22 +176,17 @@ impl SendWaiters {
 
     #[cold]
     fn wake_first(&self) {
-        let mut waiters = lock(&self.waiters);
-        let first = waiters.pop();
-        self.count.store(waiters.len() as u32, SeqCst);
-        drop(waiters);
-        if let Some((_, waker)) = first {
-            wake(waker);
-        }
+        let first = self.change(|line| {
+            let (ticket, waker) = line.waiting.pop()?;
+            line.woken.push_back(ticket);
+            Some(waker)
+        });
+        first.into_iter().for_each(wake);
     }
 
     /// Wakes all senders, since the mailbox is closed.
     pub fn close(&self) {
-        let mut waiters = lock(&self.waiters);
-        let all = waiters.take_all();
-        self.count.store(0, SeqCst);
-        drop(waiters);
-        all.wake();
+        self.change(|line| line.waiting.take_all()).wake();
     }
 }
 

@@ -264,6 +264,12 @@ impl MailboxState {
         !self.is_closed() && self.0.fetch_or(CLOSED, SeqCst) & CLOSED == 0
     }
 
+    /// Returns true if a bounded mailbox is open and has at least so many ordinary messages, and its actor is at work.
+    pub(crate) fn is_busy_with(&self, least: usize) -> bool {
+        let word = self.0.load(SeqCst);
+        word & (BUSY | CLOSED) == BUSY && number(word & ORDINARY) >= least
+    }
+
     /// Returns true if a bounded mailbox is full and its actor idle, so all messages are held.
     pub fn is_stalled(&self, capacity: usize) -> bool {
         let word = self.0.load(SeqCst);

@@ -12,7 +12,7 @@ use crate::gate::pass::Pass;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
 use crate::protocol::variant::used_options;
-use crate::protocol::{AskDeadline, Fault, Kind, Overflow, Protocol};
+use crate::protocol::{AskDeadline, Fault, Kind, Overflow, Protocol, Variant};
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
 use crate::util::platform::Instant;
@@ -149,7 +149,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn queue(&mut self, cx: &Context<'_>, deadline: Option<&Instant>) -> Poll<Result<(), Refused>> {
         let mut first = None;
-        if self.wait.is_new() {
+        if self.wait.is_new() && !self.handle.cell().mailbox.is_all_owed() {
             // Most messages are queued by this first attempt, and never wait.
             match deliver(self.handle.cell(), &mut self.envelope) {
                 Ok(()) => return Poll::Ready(Ok(())),
@@ -175,17 +175,16 @@ impl<P: Protocol> Delivery<P> {
             wait,
         } = self;
         let cell = handle.cell();
-        let message = envelope.as_ref().map(|envelope| P::kind(envelope).name());
+        let (message, needs_slot) = match envelope.as_ref() {
+            Some(it) => (
+                P::kind(it).name(),
+                needs_slot(P::VARIANTS, P::kind(it).index()),
+            ),
+            None => ("", false),
+        };
         let whom = || Arc::clone(cell) as Arc<dyn Waiter>;
         let attempt = &mut || first.take().unwrap_or_else(|| deliver(cell, envelope));
-        wait.poll(
-            &**cell,
-            message.unwrap_or_default(),
-            &whom,
-            attempt,
-            deadline,
-            cx,
-        )
+        wait.poll(&**cell, (message, needs_slot), &whom, attempt, deadline, cx)
     }
 }
 
@@ -210,6 +209,13 @@ fn deliver<P: Protocol>(cell: &Cell<P>, slot: &mut Option<P::Envelope>) -> Resul
     })
 }
 
+/// Returns false if a full mailbox may take a message of this variant.
+fn needs_slot(variants: &[Variant], index: usize) -> bool {
+    variants
+        .get(index)
+        .is_some_and(|it| !it.is_high() && !it.is_latest())
+}
+
 /// A sender's position among those that wait for room.
 #[derive(Default)]
 struct SlotWait {
@@ -226,7 +232,7 @@ impl SlotWait {
     fn poll(
         &mut self,
         actor: &dyn AnyActor,
-        message: &'static str,
+        (message, needs_slot): (&'static str, bool),
         whom: &dyn Fn() -> Arc<dyn Waiter>,
         attempt: &mut dyn FnMut() -> Result<(), Refused>,
         deadline: Option<&Instant>,
@@ -238,7 +244,12 @@ impl SlotWait {
         }
         let mut outcome = match actor.room() {
             Some(room) if actor.overflow == Overflow::Wait => {
-                room.poll(&mut self.ticket, cx.waker(), attempt)
+                let (ticket, waker) = (&mut self.ticket, cx.waker());
+                // The actor frees no slot while it waits for its own.
+                match needs_slot && !actor.is_current() {
+                    true => room.poll_in_turn(ticket, waker, actor.mailbox_state(), attempt),
+                    false => room.poll(ticket, waker, attempt),
+                }
             }
             _ => Poll::Ready(attempt()),
         };
