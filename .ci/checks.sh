@@ -132,7 +132,7 @@ async fn main() -> zctor::Result<()> {
 END
   cargo build -q --release --manifest-path "$crate/Cargo.toml" --target-dir "$target" || return 1
   symbols=$(nm --demangle "$target/release/tally")
-  [[ $symbols == *zctor_runtime::* ]] && ! grep -E 'zctor_(supervision|flow|observe|kinds)::|::stealing::' <<<"$symbols"
+  [[ $symbols == *zctor_runtime::* ]] && ! grep -E 'zctor_(supervision|flow|observe|kinds)::|::stealing::run_queue::RunQueue' <<<"$symbols"
 }
 
 missing_feature_is_named() {

@@ -96,10 +96,9 @@ pub struct ActorLabel {
 #[derive(Clone)]
 enum Name {
     Plain(Arc<str>),
-    Other(Option<Box<Keyed>>),
+    Other(Option<Arc<Keyed>>),
 }
 
-#[derive(Clone)]
 struct Keyed {
     name: Option<Arc<str>>,
     key: Arc<str>,
@@ -118,7 +117,7 @@ impl ActorLabel {
         name: Option<Arc<str>>,
         key: Arc<str>,
     ) -> ActorLabel {
-        let name = Name::Other(Some(Box::new(Keyed { name, key })));
+        let name = Name::Other(Some(Arc::new(Keyed { name, key })));
         ActorLabel { protocol, id, name }
     }
 

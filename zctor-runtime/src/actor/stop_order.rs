@@ -1,13 +1,14 @@
 //! The order in which an actor that exits stops its children.
 
 use std::any::TypeId;
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::vec;
 
 use crate::children::stop::{Entry, NextChild};
 use crate::system::registry::AnyActor;
 use crate::util::lock::lock;
+use crate::util::sort::sort_by_rank;
 
 /// Returns the children to stop: first the spawned ones, then the supervised ones. Supervised
 /// children keep their queued messages if the actor `goes_on` after a restart. Otherwise those
@@ -51,14 +52,18 @@ fn spawned(parent: Arc<dyn AnyActor>) -> impl Iterator<Item = NextChild> {
 /// Orders children as a shutdown orders all actors: by enum, the youngest first. One after another, many children would
 /// use up its timeout.
 fn by_enum(children: impl Iterator<Item = Entry>) -> vec::IntoIter<NextChild> {
-    let mut enums = BTreeMap::<TypeId, Vec<Entry>>::new();
+    let mut enums = HashMap::<TypeId, Vec<Entry>>::new();
     for entry in children.filter(|it| !it.child.has_ended()) {
         entry.child.exit_with_system();
         let of_enum = entry.child.profile.id();
         enums.entry(of_enum).or_default().push(entry);
     }
     let mut enums = Vec::from_iter(enums.into_values());
-    enums.sort_by_key(|entries| entries.last().map(|oldest| oldest.child.id));
+    sort_by_rank(&mut enums, |entries| {
+        entries
+            .last()
+            .map_or(0, |oldest| oldest.child.id.get().into())
+    });
     let mut order = Vec::new();
     for mut entries in enums.into_iter().rev().map(Vec::into_iter) {
         order.extend(entries.next().map(NextChild::Afterwards));

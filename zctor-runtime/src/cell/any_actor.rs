@@ -52,8 +52,7 @@ impl<P: Protocol> Waiter for Cell<P> {
     }
 
     fn wake_after(&self, time: Duration, waker: Waker) {
-        let clock = in_real_time(self.executor());
-        clock.set_timer(clock.now() + time, TimerAction::Wake(waker));
+        wake_after(self, time, waker);
     }
 
     fn record_deadlock(&self, cycle: &WaitCycle) {
@@ -65,7 +64,7 @@ impl<P: Protocol> Waiter for Cell<P> {
     }
 
     fn by_state(&self, _home: &Arc<dyn Waiter>) -> Vec<Wait> {
-        Vec::from_iter(self.supervised_by().and_then(|it| it.wait_for_state(self)))
+        wait_for_state(self)
     }
 
     fn is_told_to_end(&self) -> bool {
@@ -75,6 +74,19 @@ impl<P: Protocol> Waiter for Cell<P> {
     fn is_stopped_by(&self, plan: u64) -> bool {
         Core::is_stopped_by(self, plan)
     }
+}
+
+fn wake_after(actor: &Core, time: Duration, waker: Waker) {
+    let clock = in_real_time(actor.executor());
+    clock.set_timer(clock.now() + time, TimerAction::Wake(waker));
+}
+
+fn wait_for_state(actor: &Core) -> Vec<Wait> {
+    Vec::from_iter(
+        actor
+            .supervised_by()
+            .and_then(|it| it.wait_for_state(actor)),
+    )
 }
 
 impl<P: Protocol> AnyActor for Cell<P> {
@@ -165,6 +177,11 @@ impl dyn AnyActor + '_ {
     pub(crate) fn queued_with(&self, current: u16) -> usize {
         // Messages move from the mailbox to the batch, so they are counted in that order: see `Core::stats`.
         self.mail(current) + self.core().collected()
+    }
+
+    /// Returns true if the mailbox is closed, and no message would open it.
+    pub fn refuses_mail(&self) -> bool {
+        self.mailbox_state().is_closed() && (!self.is_on_demand() || self.refuses_starts())
     }
 
     /// Ends the actor after the messages that are queued now.

@@ -29,6 +29,7 @@ use crate::mailbox::taken::Taken;
 use crate::meter::Meter;
 use crate::protocol::{Overflow, Variant};
 use crate::system::inner::SystemInner;
+use crate::util::cold_option::ColdOption;
 
 /// The constants of a protocol that an actor needs at run time.
 pub struct Profile {
@@ -86,7 +87,7 @@ pub struct Core {
     pub system: Arc<SystemInner>,
     /// Set if the first message starts the actor. Not in `rare`, which would add a third to the memory of such an
     /// actor. The second box makes it one word.
-    pub(super) on_demand: Option<Box<Box<dyn OnDemand>>>,
+    pub(super) on_demand: ColdOption<Box<Box<dyn OnDemand>>>,
     /// Set in a system with metrics, and so in a simulation.
     pub meter: Option<Arc<dyn Meter>>,
 }
@@ -181,7 +182,7 @@ impl Core {
                     ..Rare::default()
                 }))
             })),
-            on_demand: None,
+            on_demand: ColdOption::NONE,
             rest: Default::default(),
             waker: OnceLock::new(),
             stage: Stage::default(),

@@ -6,6 +6,8 @@
 //! The policies `drop_newest` and `drop_oldest` return `Ok` for a message that they drop and count,
 //! since losing messages is what they are for. The caller of an ask gets `Full`.
 
+use std::any::Any;
+
 use crate::cell::Cell;
 use crate::cell::observed::traces::take_trace;
 use crate::cell::route::calls::Mark;
@@ -16,6 +18,7 @@ use crate::meter::MessageEnd;
 use crate::protocol::tap::Tap;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol, is_high, is_unawaited};
+use crate::system::registry::AnyActor;
 use crate::util::catch_panic;
 
 /// Limits how often a sender looks for the oldest message of a full mailbox.
@@ -52,6 +55,23 @@ pub fn lane_of<P: Protocol>(envelope: &P::Envelope) -> Lane {
         true => Lane::High,
         false => Lane::Ordinary,
     }
+}
+
+/// Offers a refused message to the route of its actor. Returns None if that has taken it out of `slot`.
+fn pass_to_route(
+    actor: &dyn AnyActor,
+    refused: Refused,
+    lane: Lane,
+    slot: &mut dyn Any,
+) -> Option<Refused> {
+    if let (Refused::Closed, Some(demand)) = (&refused, actor.on_demand()) {
+        return demand.parking().deliver(actor, slot).err();
+    }
+    let lacks_credit = actor.remote().is_some_and(|it| it.lacks_credit(actor));
+    Some(match lacks_credit && lane == Lane::Ordinary {
+        true => Refused::Full,
+        false => refused,
+    })
 }
 
 impl<P: Protocol> Cell<P> {
@@ -165,24 +185,16 @@ impl<P: Protocol> Cell<P> {
                 Err(refusal) => refusal,
             };
         }
-        if let (Refused::Closed, Some(demand)) = (&refusal.0, self.on_demand()) {
-            let mut slot = Some(refusal.1);
-            return match (demand.parking().deliver(self, &mut slot), slot) {
-                (Err(refused), Some(envelope)) => Err((refused, envelope)),
-                _ => Ok(()),
-            };
+        let (lane, mut slot) = (lane_of::<P>(&refusal.1), Some(refusal.1));
+        match (pass_to_route(self, refusal.0, lane, &mut slot), slot) {
+            (Some(refused), Some(envelope)) => Err((refused, envelope)),
+            _ => Ok(()),
         }
-        if self.remote().is_some_and(|it| it.lacks_credit(self))
-            && lane_of::<P>(&refusal.1) == Lane::Ordinary
-        {
-            refusal.0 = Refused::Full;
-        }
-        Err(refusal)
     }
 
     /// Returns true if the mailbox is closed, and no message would open it.
     pub fn refuses_mail(&self) -> bool {
-        self.mailbox.is_closed() && (!self.is_on_demand() || self.refuses_starts())
+        self.any().refuses_mail()
     }
 
     /// Drops the oldest message of a full mailbox if that is the policy. Returns false if the

@@ -141,7 +141,7 @@ impl<P: Protocol> Cell<P> {
         declared_errors::register::<P>();
         let cell = Arc::new_cyclic(|cell: &Weak<Cell<P>>| {
             let mut core = Core::new(system, None, Self::PROFILE, P::MAILBOX.overflow());
-            core.on_demand = Some(Box::new(demand(cell.clone())));
+            *core.on_demand = Some(Box::new(demand(cell.clone())));
             let mailbox = Mailbox::new(P::MAILBOX.capacity());
             Cell { core, mailbox }
         });

@@ -9,6 +9,7 @@ use std::hash::{BuildHasherDefault, Hasher};
 use std::ops::RangeInclusive;
 
 use crate::id::ActorId;
+use crate::util::sort::sort_by_rank;
 
 /// The most values in a segment: as many as fit into a table with 1024 buckets.
 const SEGMENT: usize = 896;
@@ -159,7 +160,7 @@ impl<V> Segment<V> {
             };
         }
         let mut numbers: Vec<u64> = self.table.keys().copied().collect();
-        numbers.sort_unstable();
+        sort_by_rank(&mut numbers, |number| (*number).into());
         let highest = numbers[SEGMENT / 2 - 1];
         let table = self
             .table

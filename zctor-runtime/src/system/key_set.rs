@@ -33,7 +33,7 @@ impl Spawner {
     #[must_use]
     pub fn new<P: 'static>(system: &System) -> Spawner {
         let number = system.inner().next_id().get();
-        Spawner(KeySet::numbered::<P>(system, false, number))
+        Spawner(KeySet::numbered(TypeId::of::<P>(), system, false, number))
     }
 
     /// Calls `make`. The actors that it spawns stop at this place, the youngest first.
@@ -65,10 +65,10 @@ impl KeySet {
     /// Returns a set that is younger than all actors of `system`.
     #[must_use]
     pub fn new<P: 'static>(system: &System, is_durable: bool) -> Arc<KeySet> {
-        KeySet::numbered::<P>(system, is_durable, u64::MAX)
+        KeySet::numbered(TypeId::of::<P>(), system, is_durable, u64::MAX)
     }
 
-    fn numbered<P: 'static>(system: &System, is_durable: bool, number: u64) -> Arc<KeySet> {
+    fn numbered(of_enum: TypeId, system: &System, is_durable: bool, number: u64) -> Arc<KeySet> {
         let system = system.inner();
         let mut sets = lock(&system.key_sets.0);
         sets.made += 1;
@@ -79,7 +79,7 @@ impl KeySet {
                 key_sets: sets.made,
             },
             spawner: tracker::spawner_in(system.address()),
-            of_enum: TypeId::of::<P>(),
+            of_enum,
             is_closed: AtomicBool::new(false),
         });
         if sets.new.len() == sets.new.capacity() {

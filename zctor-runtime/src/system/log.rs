@@ -3,7 +3,6 @@
 //! A report is formatted by the thread that makes it, and written by the thread of an [`Outlet`]. At
 //! most [`PER_SECOND`] reports of a kind are written in a second, and the others are counted.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -42,7 +41,7 @@ pub struct Log {
     /// None in a quiet system.
     stderr: Option<Destination>,
     tracing: Option<Destination>,
-    limits: Mutex<BTreeMap<(&'static str, bool), LineLimit>>,
+    limits: Mutex<Vec<((&'static str, bool), LineLimit)>>,
     /// A timer is set that writes the numbers of the reports that were left out.
     has_timer: AtomicBool,
 }
@@ -110,9 +109,11 @@ impl Log {
             _ => PER_SECOND,
         };
         let mut limits = lock(&self.limits);
-        let limit = limits
-            .entry((entry.kind, entry.is_per_message))
-            .or_default();
+        let key = (entry.kind, entry.is_per_message);
+        let (_, limit) = match limits.binary_search_by_key(&key, |(key, _)| *key) {
+            Ok(at) => &mut limits[at],
+            Err(at) => limits.insert_mut(at, (key, LineLimit::default())),
+        };
         limit.on_stderr = entry.on_stderr;
         let admitted = limit.admit(second, allowance);
         drop(limits);

@@ -4,7 +4,6 @@
 //! node of a cluster. Its tasks run on the executor [for services](zctor_executor::Executor::for_services).
 //! It keeps a [`ShutdownHook`], waits until that is due, finishes its work and drops the hook.
 
-use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::SeqCst;
@@ -14,6 +13,7 @@ use std::time::Duration;
 
 use crate::util::catch_panic;
 use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// A phase of a system's shutdown. The phases run in this order, so a service may still use the
@@ -55,7 +55,8 @@ pub struct Phases {
 struct State {
     /// None before the shutdown.
     current: Option<ShutdownPhase>,
-    hooks: BTreeMap<(ShutdownPhase, u64), Entry>,
+    /// By phase, and then by the numbers of the hooks.
+    hooks: [OrderedMap<u64, Entry>; ShutdownPhase::Cluster as usize + 1],
     made: u64,
     /// The callers of the shutdown, which wait for the drop of hooks.
     waiters: WaitQueue,
@@ -68,9 +69,8 @@ struct Entry {
 }
 
 impl State {
-    fn hooks_of(&mut self, phase: ShutdownPhase) -> impl Iterator<Item = &mut Entry> {
-        let hooks = self.hooks.range_mut((phase, 0)..=(phase, u64::MAX));
-        hooks.map(|(_, entry)| entry)
+    fn hooks_of(&mut self, phase: ShutdownPhase) -> &mut OrderedMap<u64, Entry> {
+        &mut self.hooks[phase as usize]
     }
 }
 
@@ -78,9 +78,9 @@ impl Phases {
     pub fn hook(self: &Arc<Phases>, phase: ShutdownPhase, work: String) -> ShutdownHook {
         let mut state = lock(&self.state);
         state.made += 1;
-        let key = (phase, state.made);
-        state.hooks.insert(
-            key,
+        let number = state.made;
+        state.hooks_of(phase).insert(
+            number,
             Entry {
                 work,
                 needs: Duration::ZERO,
@@ -89,20 +89,23 @@ impl Phases {
         );
         ShutdownHook {
             phases: Arc::clone(self),
-            key,
+            phase,
+            number,
             waker: None,
         }
     }
 
     pub(crate) fn has_hooks_after(&self, phase: ShutdownPhase) -> bool {
         let state = lock(&self.state);
-        let last = state.hooks.last_key_value();
-        last.is_some_and(|(key, _)| key.0 > phase)
+        state.hooks[phase as usize + 1..]
+            .iter()
+            .any(|it| !it.is_empty())
     }
 
     /// Returns the longest time that a hook of a phase has asked for.
     pub(crate) fn needed_by(&self, phase: ShutdownPhase) -> Duration {
-        let longest = lock(&self.state).hooks_of(phase).map(|it| it.needs).max();
+        let mut state = lock(&self.state);
+        let longest = state.hooks_of(phase).iter().map(|(_, it)| it.needs).max();
         longest.unwrap_or_default()
     }
 
@@ -111,10 +114,10 @@ impl Phases {
         self.has_begun.store(true, SeqCst);
         let mut state = lock(&self.state);
         state.current = state.current.max(Some(phase));
-        let wakers = state
+        let mut wakers = Vec::new();
+        state
             .hooks_of(phase)
-            .filter_map(|it| it.waker.take())
-            .collect();
+            .for_each_mut(|_, it| wakers.extend(it.waker.take()));
         drop(state);
         catch_panic::wake_all(wakers);
     }
@@ -128,7 +131,7 @@ impl Phases {
     ) -> Poll<()> {
         let waker = cx.waker().clone();
         let mut state = lock(&self.state);
-        if state.hooks_of(phase).next().is_none() {
+        if state.hooks_of(phase).is_empty() {
             return Poll::Ready(());
         }
         let replaced = state.waiters.register(ticket, waker);
@@ -140,13 +143,11 @@ impl Phases {
     /// Waits no longer for the hooks of a phase. Returns the work that they have not finished.
     pub(crate) fn give_up(&self, phase: ShutdownPhase) -> Vec<String> {
         let mut state = lock(&self.state);
-        let hooks = std::mem::take(&mut state.hooks).into_iter();
-        let (late, others) = hooks.partition(|(key, _)| key.0 == phase);
-        state.hooks = others;
+        let late = std::mem::take(state.hooks_of(phase));
         let waiters = state.waiters.take_all();
         drop(state);
         waiters.wake();
-        late.into_values().map(|entry| entry.work).collect()
+        late.pick(|entry| Some(entry.work.clone()))
     }
 }
 
@@ -158,7 +159,8 @@ impl Phases {
 #[must_use = "the shutdown waits only for a hook that is kept"]
 pub struct ShutdownHook {
     phases: Arc<Phases>,
-    key: (ShutdownPhase, u64),
+    phase: ShutdownPhase,
+    number: u64,
     /// The waker that its entry has.
     waker: Option<Waker>,
 }
@@ -172,14 +174,20 @@ impl ShutdownHook {
     /// Lets the phase last for this time, if that leaves later phases a moment. A phase otherwise gets half
     /// of the time that is left, if later phases have hooks.
     pub fn needs(&self, time: Duration) {
-        if let Some(entry) = lock(&self.phases.state).hooks.get_mut(&self.key) {
+        if let Some(entry) = lock(&self.phases.state)
+            .hooks_of(self.phase)
+            .get_mut(&self.number)
+        {
             entry.needs = time;
         }
     }
 
     /// Returns true if the phase has timed out, so the shutdown no longer waits for this hook.
     pub fn is_given_up(&self) -> bool {
-        !lock(&self.phases.state).hooks.contains_key(&self.key)
+        lock(&self.phases.state)
+            .hooks_of(self.phase)
+            .get(&self.number)
+            .is_none()
     }
 
     /// Polls whether the phase of this hook has begun.
@@ -193,10 +201,10 @@ impl ShutdownHook {
         }
         let waker = self.waker.insert(cx.waker().clone()).clone();
         let mut state = lock(&self.phases.state);
-        if state.current >= Some(self.key.0) {
+        if state.current >= Some(self.phase) {
             return Poll::Ready(());
         }
-        let entry = state.hooks.get_mut(&self.key);
+        let entry = state.hooks_of(self.phase).get_mut(&self.number);
         let replaced = entry.and_then(|entry| entry.waker.replace(waker));
         drop(state);
         drop(replaced);
@@ -207,7 +215,8 @@ impl ShutdownHook {
 impl Drop for ShutdownHook {
     fn drop(&mut self) {
         let mut state = lock(&self.phases.state);
-        let (entry, waiters) = (state.hooks.remove(&self.key), state.waiters.take_all());
+        let entry = state.hooks_of(self.phase).remove(&self.number);
+        let waiters = state.waiters.take_all();
         drop(state);
         drop(entry);
         waiters.wake();
@@ -216,6 +225,6 @@ impl Drop for ShutdownHook {
 
 impl std::fmt::Debug for ShutdownHook {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("ShutdownHook").field(&self.key.0).finish()
+        f.debug_tuple("ShutdownHook").field(&self.phase).finish()
     }
 }

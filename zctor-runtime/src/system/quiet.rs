@@ -12,7 +12,6 @@
 //! there is no suspect, no report and no new actor. Work that comes from outside at that moment, such as a timer or the
 //! message of a task, may be missed, as if it had come a moment later. `cell/work.rs` has the actor's side.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Acquire;
 use std::task::{Context, Poll};
@@ -21,6 +20,7 @@ use crate::id::ActorId;
 use crate::system::inner::SystemInner;
 use crate::system::registry::AnyActor;
 use crate::system::watchers::Watcher;
+use crate::util::ordered_map::OrderedMap;
 
 type Actor = Arc<dyn AnyActor>;
 
@@ -33,7 +33,7 @@ pub(crate) struct Watch {
     /// The last one is looked at first.
     suspects: Vec<Actor>,
     /// Further suspects. They are a set, because an actor may report again and again while another one is busy.
-    reported: BTreeSet<ActorId>,
+    reported: OrderedMap<u64, ()>,
     /// The registry's count of arrivals when all actors last became suspects.
     arrivals: Option<u64>,
     filter: Filter,
@@ -49,7 +49,7 @@ impl Watch {
             system: Arc::clone(system),
             watcher: system.watchers.add(),
             suspects: Vec::new(),
-            reported: BTreeSet::new(),
+            reported: OrderedMap::new(),
             arrivals: None,
             filter,
             caller: None,
@@ -78,7 +78,9 @@ impl Watch {
 
     /// Ready at a moment when no actor has work.
     pub(crate) fn poll_quiet(&mut self, cx: &Context<'_>) -> Poll<()> {
-        self.reported.extend(self.watcher.take_reports(cx));
+        for number in self.watcher.take_reports(cx) {
+            self.reported.insert(number, ());
+        }
         // The count of arrivals is compared last, so that a busy system is not searched at each spawn.
         if self.has_busy_suspect() || self.add_new_actors() && self.has_busy_suspect() {
             return Poll::Pending;
@@ -113,8 +115,13 @@ impl Watch {
     }
 
     fn next_reported(&mut self) -> Option<Actor> {
-        let mut reported = std::iter::from_fn(|| self.reported.pop_last());
-        reported.find_map(|id| self.system.registry.find(id))
+        loop {
+            let (number, ()) = self.reported.iter().next_back()?;
+            self.reported.remove(&number);
+            if let Some(actor) = self.system.registry.find(ActorId::new(number)) {
+                return Some(actor);
+            }
+        }
     }
 
     fn has_new_actors(&self) -> bool {

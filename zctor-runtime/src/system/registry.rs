@@ -20,6 +20,7 @@ use crate::mailbox::state::MailboxState;
 use crate::system::id_map::IdMap;
 use crate::util::lock::lock;
 use crate::util::ordered_map::OrderedMap;
+use crate::util::sort::sort_by_rank;
 use crate::util::wait_queue::{Ticket, WaitQueue};
 
 /// An actor of any protocol: the functions that depend on the protocol. The others are in its
@@ -311,7 +312,7 @@ impl Registry {
     /// Returns all actors, in the order of their numbers.
     pub fn all(&self) -> Vec<Arc<dyn AnyActor>> {
         let mut all: Vec<_> = lock(&self.0).values().cloned().collect();
-        all.sort_unstable_by_key(|actor| actor.id());
+        sort_by_rank(&mut all, |actor| actor.id().get().into());
         all
     }
 
@@ -379,7 +380,7 @@ impl Registry {
     fn piece(&self, map: Map, range: RangeInclusive<u64>) -> (Piece, Option<u64>) {
         let mut piece = Vec::new();
         let next = map(&lock(&self.0)).copy_piece(range, &mut piece);
-        piece.sort_unstable_by_key(|(id, _)| *id);
+        sort_by_rank(&mut piece, |(id, _)| (*id).into());
         (piece, next)
     }
 

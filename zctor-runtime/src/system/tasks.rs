@@ -1,6 +1,5 @@
 //! The tasks of [`System::spawn`](crate::System::spawn), which belong to no actor.
 
-use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
@@ -10,6 +9,7 @@ use zctor_executor::task::TaskTag;
 
 use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
 
 /// The tasks that have not finished, so that the shutdown can cancel them.
 #[derive(Default)]
@@ -18,7 +18,7 @@ pub struct Tasks(Mutex<Table>);
 
 #[derive(Default)]
 struct Table {
-    running: BTreeMap<u64, BackgroundTask>,
+    running: OrderedMap<u64, BackgroundTask>,
     spawned: u64,
     closed: bool,
 }
@@ -58,7 +58,7 @@ impl Tasks {
     pub fn close(&self) {
         let mut table = lock(&self.0);
         table.closed = true;
-        let running = std::mem::take(&mut table.running);
+        let running = table.running.take_all();
         drop(table);
         drop(running);
     }

@@ -1,7 +1,6 @@
 //! [`Watchers`]: passes the reports of actors and of blocking jobs to those that wait for quiet: see `quiet.rs`.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
@@ -10,17 +9,19 @@ use std::task::{Context, Waker};
 use crate::id::ActorId;
 use crate::util::catch_panic;
 use crate::util::lock::lock;
+use crate::util::ordered_map::OrderedMap;
 
 #[derive(Default)]
 pub(crate) struct Watchers {
-    inboxes: Mutex<BTreeMap<u64, Inbox>>,
+    inboxes: Mutex<OrderedMap<u64, Inbox>>,
     /// The users' jobs of `spawn_blocking` that wait or run.
     blocking_jobs: AtomicUsize,
 }
 
 #[derive(Default)]
 struct Inbox {
-    reports: BTreeSet<ActorId>,
+    /// A set of the actors' numbers.
+    reports: OrderedMap<u64, ()>,
     waker: Option<Waker>,
 }
 
@@ -41,7 +42,7 @@ thread_local! {
 impl Watchers {
     pub(crate) fn add(self: &Arc<Self>) -> Watcher {
         let mut inboxes = lock(&self.inboxes);
-        let key = inboxes.last_key_value().map_or(0, |(last, _)| last + 1);
+        let key = inboxes.iter().next_back().map_or(0, |(last, _)| last + 1);
         inboxes.insert(key, Inbox::default());
         let all = Arc::clone(self);
         Watcher { all, key }
@@ -53,10 +54,12 @@ impl Watchers {
         let mut inboxes = lock(&self.inboxes);
         unmark();
         let mut wakers = Vec::new();
-        for inbox in inboxes.values_mut() {
-            inbox.reports.extend(actor);
+        inboxes.for_each_mut(|_, inbox| {
+            if let Some(actor) = actor {
+                inbox.reports.insert(actor.get(), ());
+            }
             wakers.extend(inbox.waker.take());
-        }
+        });
         drop(inboxes);
         catch_panic::wake_all(wakers);
     }
@@ -80,13 +83,13 @@ impl Watchers {
 impl Watcher {
     /// Returns the reports since the last call. The next one wakes this task, and so does the end of the last
     /// blocking job.
-    pub(crate) fn take_reports(&self, cx: &Context<'_>) -> BTreeSet<ActorId> {
+    pub(crate) fn take_reports(&self, cx: &Context<'_>) -> Vec<u64> {
         let empty = Inbox {
-            reports: BTreeSet::new(),
+            reports: OrderedMap::new(),
             waker: Some(cx.waker().clone()),
         };
         let inbox = lock(&self.all.inboxes).insert(self.key, empty);
-        inbox.unwrap_or_default().reports
+        inbox.unwrap_or_default().reports.keys()
     }
 
     /// Calls `work` unless there is another watcher.
@@ -97,7 +100,10 @@ impl Watcher {
     }
 
     pub(crate) fn has_reports(&self) -> bool {
-        !lock(&self.all.inboxes)[&self.key].reports.is_empty()
+        let inboxes = lock(&self.all.inboxes);
+        inboxes
+            .get(&self.key)
+            .is_some_and(|it| !it.reports.is_empty())
     }
 }
 

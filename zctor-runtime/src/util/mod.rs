@@ -7,6 +7,7 @@ pub(crate) mod line_limit;
 pub(crate) mod nanos;
 pub(crate) mod ready;
 pub mod shrink;
+pub(crate) mod sort;
 pub(crate) mod wait_queue;
 
 pub(crate) use zctor_executor::util::{

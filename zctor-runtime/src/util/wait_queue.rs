@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::num::NonZeroU64;
 use std::task::Waker;
 
+use crate::util::cold_option::ColdOption;
 use crate::util::{catch_panic, shrink};
 
 /// Wakers in the order of their tickets. A future keeps its ticket across polls, so it keeps its turn
@@ -12,7 +13,7 @@ use crate::util::{catch_panic, shrink};
 /// The queue is small until a future waits. It is a deque and not a map, since a deque keeps its
 /// memory: a future that waits for a short time, such as an ask, allocates nothing.
 #[derive(Debug, Default)]
-pub struct WaitQueue(Option<Box<Entries>>);
+pub struct WaitQueue(ColdOption<Box<Entries>>);
 
 #[derive(Debug, Default)]
 struct Entries {

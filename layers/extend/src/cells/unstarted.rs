@@ -96,21 +96,13 @@ fn fail_queued<P: Protocol>(cell: &Cell<P>, envelope: P::Envelope, reason: &Exit
 
 /// Drops a message because its actor could not start. A caller gets the `reason`.
 fn fail_unstarted<P: Protocol>(cell: &Cell<P>, envelope: P::Envelope, reason: &ExitReason) {
-    struct Fail<'a>(&'a ExitReason);
-
-    impl PortTaker for Fail<'_> {
-        fn take<T: AnyPort>(&mut self, port: T) {
-            port.fail_start(self.0);
-        }
-    }
-
     let (message, is_ask) = (P::kind(&envelope).name(), is_ask::<P>(&envelope));
     cell.observe_dropped(&envelope, zctor_runtime::internals::Fault::Stopped);
     cell.count_end(Some(message), MessageEnd::Outlived);
     if is_unawaited::<P>(&envelope) {
         cell.note_dropped_tell(message);
     }
-    catch_panic::catch(|| drop(P::open_with(envelope, &mut Fail(reason))));
+    answer::<P>(envelope, Unstarted::Failed(reason));
     // The caller of an ask counts its error itself.
     if !is_ask {
         let actor = cell.label();
@@ -124,18 +116,32 @@ fn fail_unstarted<P: Protocol>(cell: &Cell<P>, envelope: P::Envelope, reason: &E
 }
 
 fn refuse_unstarted<P: Protocol>(cell: &Cell<P>, envelope: P::Envelope, reason: &str) {
-    struct Refuse<'a>(&'a str);
-
-    impl PortTaker for Refuse<'_> {
-        fn take<T: AnyPort>(&mut self, port: T) {
-            let error = RouteError::Unavailable(self.0.to_owned());
-            port.refuse_remote(Unanswered::Route(error));
-        }
-    }
-
     let kind = P::kind(&envelope);
     cell.count_evicted(kind.index());
     cell.observe_dropped(&envelope, zctor_runtime::internals::Fault::Full);
     cell.count_end(Some(kind.name()), MessageEnd::Overflowed);
-    catch_panic::catch(|| drop(P::open_with(envelope, &mut Refuse(reason))));
+    answer::<P>(envelope, Unstarted::Unavailable(reason));
+}
+
+/// The reason why an actor has not started. One type for both, because `open_with` is compiled for each.
+enum Unstarted<'a> {
+    Failed(&'a ExitReason),
+    Unavailable(&'a str),
+}
+
+impl PortTaker for Unstarted<'_> {
+    fn take<T: AnyPort>(&mut self, port: T) {
+        match *self {
+            Unstarted::Failed(reason) => port.fail_start(reason),
+            Unstarted::Unavailable(reason) => {
+                port.refuse_remote(Unanswered::Route(RouteError::Unavailable(
+                    reason.to_owned(),
+                )));
+            }
+        }
+    }
+}
+
+fn answer<P: Protocol>(envelope: P::Envelope, mut why: Unstarted<'_>) {
+    catch_panic::catch(|| drop(P::open_with(envelope, &mut why)));
 }

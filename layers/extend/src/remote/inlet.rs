@@ -9,7 +9,8 @@ use std::time::Duration;
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{
-    AnyPort, Caller, Cell, Command, MessageEnd, PortTaker, Recall, Refused, SHUTDOWN, Unanswered,
+    AnyActor, AnyPort, Caller, Cell, Command, MessageEnd, PortTaker, Recall, Refused, SHUTDOWN,
+    Unanswered,
 };
 use zctor_runtime::{BatchPlan, Handle, Overflow, Protocol};
 
@@ -95,28 +96,7 @@ impl<P: Protocol> Inlet<P> {
             if cell.is_proxy() {
                 return cell.ask_route(Command::Credit).await.unwrap_or(usize::MAX);
             }
-            if cell.refuses_mail() {
-                return 0;
-            }
-            let (Some(room), false) = (&cell.mailbox.room, cell.overflow.drops()) else {
-                return usize::MAX;
-            };
-            let mut ticket = scopeguard::guard(None, |ticket| {
-                if let Some(ticket) = ticket {
-                    room.leave(ticket, &cell.mailbox.state);
-                }
-            });
-            let mut free = 0;
-            let mut look = || {
-                free = room.capacity.saturating_sub(cell.mailbox.state.ordinary());
-                match free {
-                    _ if cell.refuses_mail() => Err(Refused::Closed),
-                    0 => Err(Refused::Full),
-                    _ => Ok(()),
-                }
-            };
-            let found = poll_fn(|cx| room.poll(&mut ticket, cx.waker(), &mut look)).await;
-            found.map_or(0, |()| free)
+            free_slots(&*cell).await
         }
     }
 
@@ -240,4 +220,32 @@ pub(super) fn refuse<P: Protocol>(envelope: Option<P::Envelope>, why: &Unanswere
         catch_panic::catch(|| drop(P::open_with(envelope, &mut taker)));
     }
     taker.had_caller
+}
+
+/// Waits until the mailbox has capacity, and returns it. Returns 0 if the mailbox is closed.
+async fn free_slots(actor: &dyn AnyActor) -> usize {
+    if actor.refuses_mail() {
+        return 0;
+    }
+    let (Some(room), false) = (actor.room(), actor.overflow.drops()) else {
+        return usize::MAX;
+    };
+    let mut ticket = scopeguard::guard(None, |ticket| {
+        if let Some(ticket) = ticket {
+            room.leave(ticket, actor.mailbox_state());
+        }
+    });
+    let mut free = 0;
+    let mut look = || {
+        free = room
+            .capacity
+            .saturating_sub(actor.mailbox_state().ordinary());
+        match free {
+            _ if actor.refuses_mail() => Err(Refused::Closed),
+            0 => Err(Refused::Full),
+            _ => Ok(()),
+        }
+    };
+    let found = poll_fn(|cx| room.poll(&mut ticket, cx.waker(), &mut look)).await;
+    found.map_or(0, |()| free)
 }

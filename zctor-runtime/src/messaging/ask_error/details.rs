@@ -2,11 +2,12 @@
 
 use crate::exit::ExitReason;
 use crate::failure::Failure;
+use crate::util::cold_option::ColdOption;
 
 /// The facts about a failed ask that its variant does not tell. They are boxed, because few errors have any, and the
 /// result of each ask has room for an error.
 #[derive(Debug)]
-pub struct Details(Option<Box<Facts>>);
+pub struct Details(ColdOption<Box<Facts>>);
 
 #[derive(Debug, Default)]
 pub(crate) struct Facts {
@@ -25,7 +26,7 @@ pub(crate) struct Facts {
 }
 
 impl Details {
-    pub(crate) const NONE: Details = Details(None);
+    pub(crate) const NONE: Details = Details(ColdOption::NONE);
 
     pub(super) fn facts(&self) -> Option<&Facts> {
         self.0.as_deref()

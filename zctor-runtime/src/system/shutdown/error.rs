@@ -1,5 +1,6 @@
 //! [`ShutdownError`]: what a shutdown has killed or lost.
 
+use std::collections::BinaryHeap;
 use std::error::Error;
 use std::fmt;
 use std::time::Duration;
@@ -79,8 +80,7 @@ impl fmt::Display for ShutdownError {
             [] => f.write_str(" did not shut down gracefully")?,
             late => write_overdue(f, self.limit, late, &self.stuck)?,
         }
-        let mut settings = self.settings.clone();
-        settings.sort_unstable();
+        let mut settings = BinaryHeap::from(self.settings.clone()).into_sorted_vec();
         settings.dedup();
         for setting in settings {
             let mut separator = format!(

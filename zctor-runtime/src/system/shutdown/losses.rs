@@ -5,6 +5,7 @@ use std::fmt;
 use crate::exit::Crash;
 use crate::id::ActorLabel;
 use crate::util::catch_panic;
+use crate::util::sort::sort_by_rank;
 
 /// The number of different losses that an error names.
 const NAMED: usize = 5;
@@ -102,7 +103,9 @@ impl fmt::Display for Losses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A crash is noted after the messages that it drops, and is their cause.
         let mut named = Vec::from_iter(&self.named);
-        named.sort_by_key(|(loss, _)| !matches!(loss, Loss::Crashed(_)));
+        sort_by_rank(&mut named, |(loss, _)| {
+            (!matches!(loss, Loss::Crashed(_))).into()
+        });
         for (loss, count) in named {
             write!(f, "; {loss}")?;
             if *count > 1 {

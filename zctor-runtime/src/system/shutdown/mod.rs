@@ -39,6 +39,9 @@ use crate::tasks::background::spawn_detached;
 use crate::tasks::wait::wait;
 use crate::util::platform::Instant;
 
+/// In a box, because the compiler would copy the long future into each function that polls it.
+type Ending = Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>;
+
 /// A future that shuts a system down and waits for the result: see
 /// [`System::shutdown`](crate::System::shutdown).
 ///
@@ -64,7 +67,7 @@ use crate::util::platform::Instant;
 /// ```
 #[must_use = "it does nothing unless it is awaited, or waited for with `.wait()`"]
 pub struct Shutdown {
-    end: Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>>,
+    end: Ending,
     executor: Arc<dyn Executor>,
     note: Note,
 }
@@ -141,7 +144,11 @@ pub async fn shut_down_even_if_dropped(system: Arc<SystemInner>) -> Result<(), F
 }
 
 /// Stops the users' actors, then the services, and ends the threads. All callers get the same result.
-pub async fn shut_down(system: Arc<SystemInner>) -> Result<(), Failure> {
+pub fn shut_down(system: Arc<SystemInner>) -> Ending {
+    Box::pin(take_steps(system))
+}
+
+async fn take_steps(system: Arc<SystemInner>) -> Result<(), Failure> {
     if let Some(result) = system.shutdown.result() {
         return Ok(result?);
     }

@@ -7,7 +7,10 @@
 //! The turn of a supervised child only lets its supervisor stop it, in the supervisor's own order. So a supervisor has
 //! its turn with its youngest descendant, and a tree with a `Task` comes first, because that is where requests enter.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{HashMap, VecDeque};
+use std::hash::Hash;
+
+use crate::util::sort::sort_by_rank;
 
 /// The longest chain of spawns whose links stop one after another. The rest of a longer chain stops together, because
 /// each turn takes a round trip between threads.
@@ -20,6 +23,13 @@ pub(crate) struct Birth {
     pub(crate) actors: u64,
     /// Orders the `keyed` calls between two spawns. It is 0 for a spawn.
     pub(crate) key_sets: u64,
+}
+
+impl Birth {
+    /// Returns a number in the same order, whose highest bit is free.
+    fn rank(self) -> u128 {
+        u128::from(self.actors) << 63 | u128::from(self.key_sets)
+    }
 }
 
 /// The actor on which the turn of another depends, by its number.
@@ -50,7 +60,7 @@ pub(super) struct Turn<T> {
 }
 
 /// The groups on which the turn of another depends. Both are indexes of earlier groups.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 struct Owners {
     spawner: Option<usize>,
     supervisor: Option<usize>,
@@ -78,19 +88,19 @@ struct Seat {
 /// The turns of the actors of one shutdown. `T` is an actor.
 pub(super) struct Order<E, T> {
     groups: Vec<Group<T>>,
-    indexes: BTreeMap<(Owners, E), usize>,
+    indexes: HashMap<(Owners, E), usize>,
     /// Exited actors keep their seats, for the actors that they have spawned.
-    seats: BTreeMap<u64, Seat>,
+    seats: HashMap<u64, Seat>,
     /// The groups that wait, the next one first. None after an actor was added.
     line: Option<VecDeque<usize>>,
 }
 
-impl<E: Ord, T: Clone> Order<E, T> {
+impl<E: Eq + Hash, T: Clone> Order<E, T> {
     pub(super) fn new() -> Order<E, T> {
         Order {
             groups: Vec::new(),
-            indexes: BTreeMap::new(),
-            seats: BTreeMap::new(),
+            indexes: HashMap::new(),
+            seats: HashMap::new(),
             line: None,
         }
     }
@@ -185,26 +195,28 @@ impl<E: Ord, T: Clone> Order<E, T> {
 
     fn line_up(&mut self, is_alive: &impl Fn(&T) -> bool) -> VecDeque<usize> {
         for group in &mut self.groups {
-            group.waiting.sort_by_key(|(birth, _)| *birth);
+            sort_by_rank(&mut group.waiting, |(birth, _)| birth.rank());
             let mut by_age = group.waiting.iter();
             let oldest = by_age.find(|(_, it)| is_alive(it));
             group.birth = oldest.map_or(group.birth, |(birth, _)| *birth);
         }
-        let mut ranks = Vec::from_iter(self.groups.iter().map(|it| (it.leads_to_task, it.birth)));
-        let mut spawned = BTreeMap::<Option<usize>, Vec<usize>>::new();
+        let rank = |it: &Group<T>| u128::from(it.leads_to_task) << 127 | it.birth.rank();
+        let mut ranks = Vec::from_iter(self.groups.iter().map(rank));
+        // The last list has the groups without a spawner.
+        let (mut spawned, none) = (vec![Vec::new(); ranks.len() + 1], ranks.len());
         for (index, group) in self.groups.iter().enumerate().rev() {
             if let Some(supervisor) = group.owners.supervisor {
                 ranks[supervisor] = ranks[supervisor].max(ranks[index]);
             }
-            spawned.entry(group.owners.spawner).or_default().push(index);
+            spawned[group.owners.spawner.unwrap_or(none)].push(index);
         }
         let mut line = VecDeque::new();
         // The top of this stack is the next group.
         let mut stack = vec![None::<usize>];
         while let Some(group) = stack.pop() {
             line.extend(group.filter(|it| !self.groups[*it].waiting.is_empty()));
-            let mut followers = spawned.remove(&group).unwrap_or_default();
-            followers.sort_by_key(|it| ranks[*it]);
+            let mut followers = std::mem::take(&mut spawned[group.unwrap_or(none)]);
+            sort_by_rank(&mut followers, |it| ranks[*it]);
             stack.extend(followers.into_iter().map(Some));
         }
         line
