@@ -8,7 +8,7 @@ use zctor_runtime::{BreakerSettings, Failure, Handle, Kind, Protocol, Rate, Resu
 
 use crate::breaker::{CircuitBreaker, report_rate_without_window};
 use crate::guards::group::Groups;
-use crate::guards::of_actor::{breaker, limit, variant_id};
+use crate::guards::of_actor::{breaker, row_of, variant_id};
 use crate::limiter::RateLimiter;
 
 const NO_LIMIT: &str = "the variant has no `#[limit]`";
@@ -161,15 +161,16 @@ pub trait HandleGuards<P: Protocol>: Sealed {
 
 impl<P: Protocol> HandleGuards<P> for Handle<P> {
     fn breaker(&self, message: P::Kind) -> Option<CircuitBreaker> {
-        Some(breaker(self.cell(), message)?.member.guard.clone())
+        breaker(self.cell(), message).cloned()
     }
 
     fn limiter(&self, message: P::Kind) -> Option<RateLimiter> {
-        Some(limit(self.cell(), message.index())?.member.guard.clone())
+        let limit = row_of(self.cell(), message).limit.as_ref()?;
+        Some(limit.member.guard.clone())
     }
 
     fn configure_limit(&self, message: P::Kind, rate: Rate) -> Result<()> {
-        let limit = limit(self.cell(), message.index());
+        let limit = row_of(self.cell(), message).limit.as_ref();
         let limiter = &limit.ok_or_else(|| refused::<P>(message, NO_LIMIT))?.member;
         if limiter.is_shared() {
             let advice =
@@ -182,10 +183,8 @@ impl<P: Protocol> HandleGuards<P> for Handle<P> {
     }
 
     fn configure_breaker(&self, message: P::Kind, settings: BreakerSettings) -> Result<()> {
-        let breaker = breaker(self.cell(), message);
-        let breaker = &breaker
-            .ok_or_else(|| refused::<P>(message, NO_BREAKER))?
-            .member;
+        let breaker = row_of(self.cell(), message).breaker.as_ref();
+        let breaker = breaker.ok_or_else(|| refused::<P>(message, NO_BREAKER))?;
         if breaker.is_shared() {
             let advice = "its breaker is `shared`, so change it for all actors with `System::configure_breaker`";
             return Err(refused::<P>(message, advice));

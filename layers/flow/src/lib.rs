@@ -27,7 +27,7 @@ pub use crate::retry::policy::Retry;
 /// The names that generated code uses, as a part of `zctor::__private`.
 #[doc(hidden)]
 pub mod private {
-    pub use crate::guards::call::Guard;
+    pub use crate::guards::gate::Guard;
     pub use crate::guards::{guard, guard_strictly};
     pub use crate::retry::ask::{IdempotentAsk, idempotent};
 }
@@ -37,6 +37,5 @@ pub mod private {
 #[doc(hidden)]
 pub mod internals {
     pub use crate::breaker::OpenWatch;
-    pub use crate::guards::admission::ActorBreaker;
     pub use crate::guards::of_actor::breaker;
 }

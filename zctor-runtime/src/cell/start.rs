@@ -7,8 +7,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use crate::cell::Cell;
 use crate::cell::options::open_reply::OpenReply;
 use crate::gate::pass::Pass;
+use crate::protocol::terms::Terms;
 use crate::protocol::variant::used_options;
-use crate::protocol::{Fault, Kind, Protocol, caller_waits, is_withdrawn};
+use crate::protocol::{Fault, Kind, Protocol, caller_waits, filled_pass, is_withdrawn};
 use crate::util::catch_panic;
 
 /// Returns true if the messages of a protocol have to pass [`Cell::start`].
@@ -41,8 +42,12 @@ impl<P: Protocol> Cell<P> {
             self.hand_back(envelope);
             return None;
         }
-        let admission = P::pass(&mut envelope).and_then(|pass| pass.0.take());
         let is_relay = matches!(start, Start::Alone { is_relay: true, .. });
+        let pass = match is_relay || matches!(start, Start::InBatch) {
+            true => filled_pass::<P>(&mut envelope),
+            false => P::pass(&mut envelope),
+        };
+        let (has_pass, admission) = (pass.is_some(), pass.and_then(|pass| pass.0.take()));
         if is_withdrawn::<P>(&envelope) || is_relay && caller_waits::<P>(&envelope) == Some(false) {
             drop(Pass(admission));
             // The dispatch skips such an ask, so the guards are not asked.
@@ -52,10 +57,11 @@ impl<P: Protocol> Cell<P> {
         // Each run of a handler has the number of its first message.
         let run = self.handled.load(Relaxed) + 1;
         let batch = matches!(start, Start::InBatch).then_some(run);
-        if admission
-            .as_ref()
-            .is_some_and(|it| it.start(batch).is_err())
-        {
+        let started = match (&admission, P::terms(&envelope).filter(|_| has_pass)) {
+            (Some(admission), _) => admission.start(batch),
+            (None, terms) => terms.map_or(Ok(()), Terms::start_call),
+        };
+        if started.is_err() {
             self.leave_queue(kind, start);
             self.discard(envelope, Fault::CircuitOpen);
             return None;

@@ -3,6 +3,7 @@
 //! A message may wait for long after it has passed its gate, so the actor looks at the pass again before it starts the
 //! handler (`cell/start.rs`).
 
+use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
@@ -10,7 +11,7 @@ use crate::gate::refusals::CircuitOpen;
 
 /// The state of one message at its gate. Sender and actor share it, because either of them may be the first to know
 /// how the call has ended.
-pub trait Passage: Send + Sync {
+pub trait Passage: Any + Send + Sync {
     /// Asks the gate again, because the handler is about to start. `batch` is the run of a batch.
     fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen>;
     /// Frees the message's slot at its rate limit.
@@ -21,10 +22,13 @@ pub trait Passage: Send + Sync {
     fn start_elsewhere(&self, begins_now: bool);
     /// Counts a started call as refused, because the breaker has opened before the other actor has begun it.
     fn refuse(&self);
+
+    /// Notes that the caller has left without a result.
+    fn caller_left(self: Arc<Self>);
 }
 
 /// The hidden field of a message with `#[breaker]`, or with a `#[limit]` that waits. It is empty
-/// if the message has bypassed its guards.
+/// if the message has bypassed its guards, or is an ask with a [`Call`](super::call::Call).
 #[doc(hidden)]
 pub struct Pass(pub Option<Arc<dyn Passage>>);
 

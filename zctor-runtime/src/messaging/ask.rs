@@ -12,10 +12,11 @@ use std::time::Duration;
 use zctor_executor::budget::Delayed;
 
 use crate::deadlock::tracker;
+use crate::gate::pass::Passage;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::passing_on::ForwardedError;
-use crate::messaging::gate::{Ending, Gate, has_gate};
+use crate::messaging::gate::{Asking, Gate, has_gate};
 use crate::messaging::handle::Handle;
 use crate::messaging::reply_channel::{AwaitedReply, Reply};
 use crate::messaging::reply_future::Answer;
@@ -28,7 +29,6 @@ use crate::system::registry::AnyActor;
 use crate::system::shutdown::losses::Loss;
 use crate::tasks::background::spawn_detached;
 use crate::tasks::wait::wait;
-use crate::util::cold_option::ColdOption;
 
 /// A future that sends a message and waits for its reply. The handle's method for a variant with
 /// `#[reply(T)]` returns it.
@@ -71,7 +71,7 @@ use crate::util::cold_option::ColdOption;
 pub struct Ask<P: Protocol, T, E: 'static = Infallible> {
     /// Has the message until it is queued, and keeps the actor alive.
     delivery: Delivery<P>,
-    guard: ColdOption<P::Gate>,
+    guard: Option<P::Gate>,
     delayed: Delayed<Result<T, AskError<E>>>,
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
@@ -104,7 +104,7 @@ pub fn gated<P: Protocol, T, E>(
     Ask {
         delivery: Delivery::new(handle, envelope),
         answer: ManuallyDrop::new(answer),
-        guard: ColdOption::new(gate),
+        guard: gate,
         delayed: Delayed::NONE,
     }
 }
@@ -320,14 +320,15 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
         };
         let delayed = std::mem::replace(&mut self.delayed, Delayed::NONE);
         let refused = delayed.is_none().then(queue).flatten();
-        let is_queued = refused.is_none();
+        if refused.is_some() {
+            // A refused ask has nothing to report, and must not keep a trial slot until it is read.
+            self.guard.iter_mut().for_each(Gate::leave);
+            self.answer.leave_passage();
+        }
         let actor = Arc::clone(self.delivery.handle().cell()) as Arc<dyn AnyActor>;
         Sent {
             answer: ManuallyDrop::new(self.answer.take()),
-            // A refused ask has nothing to report, and must not keep a trial slot until it is read.
-            guard: ColdOption::new(
-                (self.guard.take().filter(|_| is_queued)).map(|it| Box::new(it) as _),
-            ),
+            report: P::Gate::fail,
             actor,
             refused,
             delayed,
@@ -367,7 +368,7 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
             && (!delivery.is_pending()
                 || guard.is_none() && answer.try_begin(delivery) && delivery.queue_unbounded());
         if !is_queued {
-            let queued = match &mut **guard {
+            let queued = match guard {
                 Some(guard) if const { has_gate::<P>() } && delayed.is_none() => {
                     queue_guarded(guard, delivery, answer, Patience::Await, cx)
                 }
@@ -377,12 +378,15 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
                 },
             };
             if let Err(error) = ready!(queued) {
-                return end(Err(error), guard.as_mut(), delayed, cx);
+                if const { has_gate::<P>() } {
+                    guard.iter_mut().for_each(Gate::leave);
+                }
+                return end(Err(error), answer, P::Gate::fail, delayed, cx);
             }
         }
         let cell = delivery.handle().cell();
         let result = ready!(answer.poll(&**cell, &|| Arc::clone(cell) as _, cx));
-        end(result, guard.as_mut(), delayed, cx)
+        end(result, answer, P::Gate::fail, delayed, cx)
     }
 }
 
@@ -407,16 +411,20 @@ impl<P: Protocol, T, E> Ask<P, T, E> {
     }
 }
 
+/// [`Gate::fail`], for futures that do not know their protocol.
+type Report<E> = fn(Arc<dyn Passage>, &mut AskError<E>);
+
 /// Reports the result of an ask to its guard, and returns it. It is not compiled for each protocol.
 #[inline(never)]
 fn end<T, E>(
     mut result: Result<T, AskError<E>>,
-    guard: Option<&mut (impl Ending<E> + ?Sized)>,
+    answer: &mut Answer<T, E>,
+    report: Report<E>,
     delayed: &mut Delayed<Result<T, AskError<E>>>,
     cx: &mut Context<'_>,
 ) -> Poll<Result<T, AskError<E>>> {
-    if let Some(guard) = guard {
-        guard.end(result.as_mut().err());
+    if let (Some(passage), Err(error)) = (answer.passage.take(), &mut result) {
+        report(passage, error);
     }
     delayed.pass(result, cx)
 }
@@ -457,7 +465,7 @@ fn queue_guarded<T, E>(
 ) -> Poll<Result<(), AskError<E>>> {
     ready!(pass(guard, delivery, answer, patience, cx))?;
     let queued = enter(delivery, answer, patience, cx);
-    match guard.offered(&queued, delivery.actor(), cx.waker()) {
+    match guard.offered(&queued, delivery, answer.terms(), cx.waker()) {
         Ok(()) => queued,
         Err(open) => Poll::Ready(Err(answer.refused(open, delivery))),
     }
@@ -493,19 +501,19 @@ fn pass<T, E>(
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), AskError<E>>> {
     // The timeout counts from here. It shares one reading of the clock with the limit and the breaker.
-    let needs_clock = answer.limit.is_some() || guard.needs_clock();
-    let now = needs_clock.then(|| delivery.actor().executor().now());
+    let now = answer.limit.map(|_| delivery.actor().executor().now());
     if let Some(now) = now {
         answer.begin_at(now, delivery)?;
         if patience != Patience::None && answer.is_late(now, delivery.actor()) {
             return answer.poll_late(delivery, cx).map(Err);
         }
     }
-    let (timeout, waker) = (
-        answer.limit.zip(answer.deadline()),
-        (patience != Patience::None).then_some(&*cx),
-    );
-    match guard.poll(now, timeout, delivery, waker) {
+    let ask = Asking {
+        terms: answer.terms(),
+        timeout: answer.limit.zip(answer.deadline()),
+        now,
+    };
+    match guard.poll(ask, delivery, (patience != Patience::None).then_some(&*cx)) {
         Poll::Ready(passed) => {
             Poll::Ready(passed.map_err(|refused| answer.refused(refused, delivery)))
         }
@@ -520,9 +528,6 @@ impl<P: Protocol, T, E> Future for Ask<P, T, E> {
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let this = self.get_mut();
         if let Some(value) = this.answer.take_value() {
-            if let Some(guard) = &mut *this.guard {
-                guard.succeed();
-            }
             return Poll::Ready(Ok(value));
         }
         this.poll_slowly(cx)
@@ -533,7 +538,7 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
     #[inline]
     fn drop(&mut self) {
         if !self.answer.is_empty() {
-            abandon(self.guard.as_ref(), &self.delivery, &mut self.answer);
+            abandon(self.guard.as_mut(), &self.delivery, &mut self.answer);
         }
     }
 }
@@ -542,8 +547,13 @@ impl<P: Protocol, T, E> Drop for Ask<P, T, E> {
 /// behind a stuck actor with a full mailbox, every caller gives up there.
 #[cold]
 #[inline(never)]
-fn abandon<T, E>(guard: Option<&impl Gate>, delivery: &dyn AnyDelivery, answer: &mut Answer<T, E>) {
-    let waits_for_permit = guard.is_some_and(Gate::waits_for_permit);
+fn abandon<T, E>(
+    guard: Option<&mut impl Gate>,
+    delivery: &dyn AnyDelivery,
+    answer: &mut Answer<T, E>,
+) {
+    let waits_for_permit = guard.as_deref().is_some_and(Gate::waits_for_permit);
+    guard.into_iter().for_each(Gate::leave);
     if waits_for_permit && delivery.is_pending() {
         // The ask was counted as queued while it waited for its permit. It is now counted as returned, as after a
         // timeout, so that it does not vanish from the counts.
@@ -574,7 +584,7 @@ pub struct Sent<T, E: 'static = Infallible> {
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
     /// Boxed, because this type does not know the protocol that names the gate.
-    guard: ColdOption<Box<dyn Ending<E>>>,
+    report: Report<E>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,
     delayed: Delayed<Result<T, AskError<E>>>,
@@ -616,7 +626,7 @@ impl<T, E> Future for Sent<T, E> {
             Some(value) => Ok(value),
             None => ready!(this.answer.poll(&**actor, &|| Arc::clone(actor) as _, cx)),
         };
-        end(result, this.guard.as_deref_mut(), &mut this.delayed, cx)
+        end(result, &mut this.answer, this.report, &mut this.delayed, cx)
     }
 }
 

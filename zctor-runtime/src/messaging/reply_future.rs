@@ -14,6 +14,7 @@ use crate::deadlock::tracker::{self, Note};
 use crate::deadlock::{HandedOver, Waiter};
 use crate::exit::crash::Crash;
 use crate::exit::poll_errors::CrashReceiver;
+use crate::gate::pass::Passage;
 use crate::mailbox::refused::Refused;
 use crate::messaging::ask_error::AskError;
 use crate::messaging::ask_error::count::count_dropped;
@@ -38,6 +39,8 @@ pub(crate) struct Answer<T, E: 'static> {
     note: Note,
     /// Set only for an ask with a deferred reply.
     handed_over: ColdOption<HandedOver>,
+    /// Set from the close of `reply` until the guards of the ask have heard how it has ended.
+    pub(crate) passage: ColdOption<Arc<dyn Passage>>,
     pub(crate) message: &'static str,
     pub(crate) limit: Option<Duration>,
     /// None until the time begins to count.
@@ -101,6 +104,7 @@ impl<T, E> Answer<T, E> {
         Answer {
             reply,
             rare: ColdOption::NONE,
+            passage: ColdOption::NONE,
             message,
             limit,
             deadline: ColdOption::NONE,
@@ -268,7 +272,11 @@ impl<T, E> Answer<T, E> {
     /// place of the drop of each field, so that counting cancellations costs other asks nothing.
     #[inline(always)]
     pub(crate) fn is_empty(&self) -> bool {
-        self.reply.is_done() && self.is_plain() && self.note.is_none() && self.handed_over.is_none()
+        self.reply.is_done()
+            && self.is_plain()
+            && self.note.is_none()
+            && self.handed_over.is_none()
+            && self.passage.is_none()
     }
 
     /// Drops the fields. An open ask is counted as cancelled, unless its answer has arrived, or it
@@ -280,6 +288,7 @@ impl<T, E> Answer<T, E> {
         if self.is_open() && (has_begun || self.rare.is_some()) && !self.reply.is_sent() {
             count_dropped(actor, self.message, has_crashed);
             if !actor.is_proxy() {
+                self.keep_passage();
                 self.reply.leave();
             }
             self.finish();
@@ -287,6 +296,22 @@ impl<T, E> Answer<T, E> {
         }
         self.finish();
         self.handed_over.clear();
+        self.leave_passage();
+    }
+
+    /// Called before the reply channel is closed.
+    fn keep_passage(&mut self) {
+        if let Some(call) = self.reply.terms().and_then(Terms::last_call) {
+            *self.passage = call.passage();
+        }
+    }
+
+    /// Tells the guards that the caller has left.
+    pub(crate) fn leave_passage(&mut self) {
+        self.passage
+            .take()
+            .into_iter()
+            .for_each(Passage::caller_left);
     }
 
     /// Moves the ask out, and leaves one that has ended.
@@ -334,7 +359,7 @@ impl<T, E> Answer<T, E> {
         let callers = (!is_own || uses_alarm).then_some(&actor.system.callers);
         let only_waits =
             (is_plain_poll || is_outside) && self.rare.is_none() && self.note.is_none();
-        match self.reply.poll(callers, cx) {
+        match self.reply.poll_guarded(callers, &mut self.passage, cx) {
             Poll::Pending
                 if only_waits
                     && !(actor.system.callers.were_woken() && actor.is_given_up())
@@ -468,6 +493,7 @@ impl<T, E> Answer<T, E> {
     /// Ends an ask whose timeout has expired.
     #[cold]
     fn expire(&mut self, actor: &dyn AnyActor) -> AskError<E> {
+        self.keep_passage();
         self.reply.close();
         actor.caller_left();
         self.rare.clear();
@@ -489,6 +515,7 @@ impl<T, E> Answer<T, E> {
 
     /// Closes the reply channel, and ends all waits.
     fn finish(&mut self) {
+        self.keep_passage();
         self.reply.close();
         self.rare.clear();
         self.deadline.clear();

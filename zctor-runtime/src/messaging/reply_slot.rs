@@ -9,7 +9,8 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll, Waker};
 
 use crate::deadlock::{Waiter, tracker};
-use crate::protocol::terms::{CLOSED, HOOKED, OPEN, PASSED_ON, SENT, Terms, WITHDRAWN};
+use crate::gate::pass::Passage;
+use crate::protocol::terms::{CLOSED, GUARDED, HOOKED, OPEN, PASSED_ON, SENT, Terms, WITHDRAWN};
 use crate::system::callers::{Callers, Listing};
 use crate::util::catch_panic;
 use crate::util::lock::{SpinMutex, SpinMutexGuard, spin_lock};
@@ -33,6 +34,8 @@ struct Slot<V> {
     content: SpinMutex<Content<V>>,
     /// Holds the waker of a receiver that has a timeout, or is not an actor of the sender's system.
     listing: OnceLock<Listing>,
+    /// Set by the first guarded ask.
+    inspector: OnceLock<Inspector<V>>,
     /// A pointer to [`cache`]. The receiver cannot call that function directly, because it lacks the bound
     /// `V: 'static`.
     cache: fn(Arc<Slot<V>>),
@@ -43,17 +46,13 @@ struct Content<V> {
     value: Option<V>,
     /// Valid only in the state `PASSED_ON`, so that recycling need not clear it.
     passed_on: PassedOn,
-    /// The sender takes this hook and the next one, so an empty slot has neither. Both run without the lock.
-    inspector: Option<Arc<dyn Inspector<V>>>,
-    /// Boxed, because few channels have one.
+    /// The sender takes it, so an empty slot has none. Boxed, because few channels have one.
     on_close: Option<Box<Waker>>,
 }
 
-/// A hook that gets the value on the sender's thread, before the receiver does.
-pub trait Inspector<V>: Send + Sync {
-    /// Returns the value for the receiver. `has_left` is true if the receiver has gone, and `is_late` if its timeout has expired.
-    fn inspect(&self, value: Option<V>, has_left: bool, is_late: bool) -> Option<V>;
-}
+/// A hook that gets the value of a guarded ask on the sender's thread, before the receiver does, and without the lock.
+/// The flag is true if the receiver's timeout has expired.
+type Inspector<V> = fn(&Terms, &mut Option<V>, bool);
 
 /// The actor that is to answer an ask in place of the one that was asked.
 #[derive(Default)]
@@ -104,10 +103,10 @@ fn allocate<V: 'static>() -> Arc<Slot<V>> {
             waker: None,
             value: None,
             passed_on: PassedOn::default(),
-            inspector: None,
             on_close: None,
         }),
         listing: OnceLock::new(),
+        inspector: OnceLock::new(),
         cache,
     })
 }
@@ -209,11 +208,11 @@ impl<V> Sender<V> {
 impl<V> Receiver<V> {
     pub(crate) const DONE: Receiver<V> = Receiver(None);
 
-    /// Sets the inspector. Called before the sender can finish.
-    pub fn inspect_with(&self, inspector: Arc<dyn Inspector<V>>) {
+    /// Sets the inspector, which must be the same for each `V`.
+    #[inline]
+    pub fn inspect_with(&self, inspector: Inspector<V>) {
         if let Some(slot) = &self.0 {
-            spin_lock(&slot.content).inspector = Some(inspector);
-            slot.terms.add_state(HOOKED);
+            slot.inspector.get_or_init(|| inspector);
         }
     }
 
@@ -277,11 +276,25 @@ impl<V> Receiver<V> {
     /// Ready with the value, or with None if the sender had none. See [`waits`](Receiver::waits).
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub fn poll(&mut self, callers: Option<&Arc<Callers>>, cx: &Context<'_>) -> Poll<Option<V>> {
+        self.poll_guarded(callers, &mut None, cx)
+    }
+
+    /// Like [`poll`](Receiver::poll). It sets `passage` if the guards have yet to hear from the caller.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn poll_guarded(
+        &mut self,
+        callers: Option<&Arc<Callers>>,
+        passage: &mut Option<Arc<dyn Passage>>,
+        cx: &Context<'_>,
+    ) -> Poll<Option<V>> {
         let waits = self.waits(callers, cx);
         let Some(slot) = self.0.take_if(|_| !waits) else {
             return Poll::Pending;
         };
         let value = spin_lock(&slot.content).value.take();
+        if let Some(call) = slot.terms.last_call() {
+            *passage = call.finish();
+        }
         slot.recycle();
         Poll::Ready(value)
     }
@@ -340,13 +353,13 @@ impl<V> Slot<V> {
     ) -> Option<V> {
         // The clock of an executor can be read under this lock.
         let is_late = self.terms.end();
-        if self.terms.state() & HOOKED != 0 {
-            let (inspector, on_close) = (content.inspector.take(), content.on_close.take());
+        let state = self.terms.state();
+        if state & (HOOKED | GUARDED) != 0 {
+            let on_close = content.on_close.take();
             drop(content);
             drop(on_close);
-            // The inspector is dropped before the receiver wakes, so the thread that frees it has usually allocated it.
-            if let Some(inspector) = inspector {
-                value = inspector.inspect(value, self.terms.is_closed(), is_late);
+            if let Some(inspect) = self.inspector.get().filter(|_| state & GUARDED != 0) {
+                inspect(&self.terms, &mut value, is_late);
             }
             content = spin_lock(&self.content);
         }

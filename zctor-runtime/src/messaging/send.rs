@@ -12,7 +12,7 @@ use crate::gate::pass::Pass;
 use crate::mailbox::refused::Refused;
 use crate::messaging::handle::Handle;
 use crate::protocol::variant::used_options;
-use crate::protocol::{AskDeadline, Fault, Kind, Overflow, Protocol, Variant};
+use crate::protocol::{AskDeadline, Fault, Kind, Overflow, Protocol, Variant, filled_pass};
 use crate::system::registry::AnyActor;
 use crate::util::cold_option::ColdOption;
 use crate::util::platform::Instant;
@@ -31,8 +31,10 @@ pub struct Delivery<P: Protocol> {
 /// protocol as well.
 pub trait AnyDelivery {
     fn actor(&self) -> &dyn AnyActor;
-    /// Returns the actor as the target of a wait.
-    fn waiter(&self) -> Arc<dyn Waiter>;
+    fn shared(&self) -> Arc<dyn AnyActor>;
+
+    /// Fills the pass of an ask that has begun its call.
+    fn fill_pass(&mut self);
 
     /// Returns true if the message was not queued yet.
     fn is_pending(&self) -> bool;
@@ -101,8 +103,14 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
         &**self.handle.cell()
     }
 
-    fn waiter(&self) -> Arc<dyn Waiter> {
+    fn shared(&self) -> Arc<dyn AnyActor> {
         Arc::clone(self.handle.cell()) as _
+    }
+
+    fn fill_pass(&mut self) {
+        if const { used_options(P::VARIANTS).start } {
+            self.envelope.as_mut().and_then(filled_pass::<P>);
+        }
     }
 
     fn is_pending(&self) -> bool {

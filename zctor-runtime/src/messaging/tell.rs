@@ -9,7 +9,7 @@ use zctor_executor::budget::Unit;
 use crate::cell::Core;
 use crate::cell::route::calls::Caller;
 use crate::mailbox::refused::Refused;
-use crate::messaging::gate::{Gate, has_gate};
+use crate::messaging::gate::{Asking, Gate, has_gate};
 use crate::messaging::handle::{Handle, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
@@ -97,14 +97,11 @@ impl<P: Protocol> Tell<P> {
         let Some(mut call) = self.guards.take() else {
             return self.poll_queue(cx);
         };
-        let now = call
-            .needs_clock()
-            .then(|| self.delivery.actor().executor().now());
-        let told = match call.poll(now, None, &mut self.delivery, cx) {
+        let told = match call.poll(Asking::default(), &mut self.delivery, cx) {
             Poll::Ready(Ok(())) => {
                 let told = self.poll_queue(cx);
                 let waker = cx.map_or(Waker::noop(), Context::waker);
-                call.offered(&told, self.delivery.actor(), waker)
+                call.offered(&told, &self.delivery, None, waker)
                     .map(|()| told)
             }
             Poll::Ready(Err(refused)) => Err(refused),

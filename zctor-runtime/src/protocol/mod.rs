@@ -306,6 +306,16 @@ pub fn caller_waits<P: Protocol>(envelope: &P::Envelope) -> Option<bool> {
     Some(!P::terms(envelope)?.is_closed())
 }
 
+/// Returns the pass of a message. That of an ask is empty until this fills it.
+#[inline]
+pub(crate) fn filled_pass<P: Protocol>(envelope: &mut P::Envelope) -> Option<&mut Pass> {
+    P::pass(envelope)?;
+    let passage = P::terms(envelope).and_then(Terms::take_pass);
+    let pass = P::pass(envelope)?;
+    pass.0 = pass.0.take().or(passage);
+    Some(pass)
+}
+
 /// Returns true if the message is an ask that its actor [skips](Terms::is_withdrawn).
 #[inline]
 pub fn is_withdrawn<P: Protocol>(envelope: &P::Envelope) -> bool {

@@ -3,9 +3,13 @@
 use std::fmt;
 use std::sync::atomic::AtomicU8;
 use std::sync::atomic::Ordering::{Acquire, Release};
+use std::sync::{Arc, OnceLock};
 
 use zctor_executor::deadline::Expiry;
 
+use crate::gate::call::Call;
+use crate::gate::pass::Passage;
+use crate::gate::refusals::CircuitOpen;
 use crate::request::Request;
 use crate::util::lock::{SpinMutex, spin_lock};
 
@@ -17,12 +21,14 @@ pub(crate) const SENT: u8 = 1;
 pub(crate) const CLOSED: u8 = 1 << 1;
 /// The sender has named the actor that is to answer.
 pub(crate) const PASSED_ON: u8 = 1 << 2;
-/// The sender has to run a hook.
+/// The sender has left a waker for the close.
 pub(crate) const HOOKED: u8 = 1 << 3;
 const TIMED: u8 = 1 << 4;
 const FOR_REQUEST: u8 = 1 << 5;
 /// Set beside `CLOSED` if the handler must not run.
 pub(crate) const WITHDRAWN: u8 = 1 << 6;
+/// The ask has begun a [`Call`], so the sender has to run the inspector.
+pub(crate) const GUARDED: u8 = 1 << 7;
 
 /// The state of an ask, its deadline, and the request for which it was made.
 #[doc(hidden)]
@@ -31,6 +37,8 @@ pub struct Terms {
     /// Changed under the lock of the channel's content, or while only the caller or only the actor has the ask.
     state: AtomicU8,
     given: SpinMutex<Given>,
+    /// Made by the first guarded ask.
+    call: OnceLock<Box<dyn Call>>,
 }
 
 #[derive(Default)]
@@ -108,6 +116,37 @@ impl Terms {
     pub(crate) fn take_request(&self) -> Option<Request> {
         let has_request = self.state() & FOR_REQUEST != 0;
         has_request.then(|| spin_lock(&self.given).request.take())?
+    }
+
+    /// Returns the call, which `make` makes if no earlier ask has.
+    #[inline]
+    pub fn call_or(&self, make: fn() -> Box<dyn Call>) -> &dyn Call {
+        &**self.call.get_or_init(make)
+    }
+
+    /// Notes that the ask has begun its call.
+    #[inline]
+    pub fn set_guarded(&self) {
+        self.add_state(GUARDED);
+    }
+
+    /// Returns the call of this ask or of an earlier one.
+    #[inline]
+    pub(crate) fn last_call(&self) -> Option<&dyn Call> {
+        self.call.get().map(Box::as_ref)
+    }
+
+    /// See [`Call::start`].
+    #[inline]
+    pub(crate) fn start_call(&self) -> Result<(), CircuitOpen> {
+        let call = self.last_call().filter(|_| self.state() & GUARDED != 0);
+        call.map_or(Ok(()), Call::start)
+    }
+
+    /// See [`Call::take_pass`].
+    pub(crate) fn take_pass(&self) -> Option<Arc<dyn Passage>> {
+        let call = self.last_call().filter(|_| self.state() & GUARDED != 0);
+        call?.take_pass()
     }
 
     /// Empties the terms, because the sender finishes. Returns true if it is too late for that.

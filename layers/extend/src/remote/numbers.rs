@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use zctor_executor::util::catch_panic;
-use zctor_flow::internals::{ActorBreaker, OpenWatch, breaker};
+use zctor_flow::CircuitBreaker;
+use zctor_flow::internals::{OpenWatch, breaker};
 use zctor_runtime::internals::{
     Cell, FailureKind, Fault, Mark, MessageEnd, Passage, Recall, used_options,
 };
@@ -31,7 +32,7 @@ pub(super) struct Sent<P: Protocol> {
 
 /// The breaker of a variant that was passed on.
 struct Watched {
-    breaker: Arc<ActorBreaker>,
+    breaker: CircuitBreaker,
     watch: OpenWatch,
     /// A message was passed on since the last recall.
     has_sent: bool,
@@ -96,14 +97,14 @@ impl<P: Protocol> Numbers<P> {
             .add((kind.index(), variant.is_high()), (sent, bytes), now);
         relay.set_own_waiting(self.window.len());
         if const { used_options(P::VARIANTS).breaker }
-            && let Some(breaker) = variant.breaker().and_then(|_| breaker(relay, kind))
+            && let Some(breaker) = breaker(relay, kind)
         {
             let watched = self
                 .breakers
                 .entry(kind.index())
                 .or_insert_with(|| Watched {
-                    breaker: Arc::clone(breaker),
-                    watch: OpenWatch::new(&breaker.member.guard),
+                    breaker: breaker.clone(),
+                    watch: OpenWatch::new(breaker),
                     has_sent: false,
                 });
             if !std::mem::replace(&mut watched.has_sent, true) {
@@ -115,7 +116,7 @@ impl<P: Protocol> Numbers<P> {
     /// Recalls the messages of each variant whose breaker has opened. The relay refuses them when they are back.
     pub(super) fn recall_for_breakers(&mut self) {
         for (variant, watched) in &mut self.breakers {
-            let breaker = &watched.breaker.member.guard;
+            let breaker = &watched.breaker;
             if watched.has_sent && !breaker.is_closed() && breaker.state() == CircuitState::Open {
                 watched.has_sent = false;
                 Inlet::of(&self.target).recall(Recall::Variant(P::VARIANTS[*variant].name()));
@@ -178,7 +179,7 @@ impl<P: Protocol> Numbers<P> {
         // A reply that is too late for its caller does not travel, but its service has not been silent.
         served.retain(|it| failed == 0 && !P::VARIANTS[*it].is_deferred());
         for variant in served {
-            self.breakers[&variant].breaker.member.guard.note_answer();
+            self.breakers[&variant].breaker.note_answer();
         }
         relay.count_remote_ends(handled, failed, skipped, dropped);
         self.publish();

@@ -42,7 +42,7 @@ pub(crate) enum Outcome {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[must_use]
 pub(crate) struct Admitted {
-    pub(super) term: u64,
+    pub(crate) term: u64,
     /// The start of the time by which the call is judged. None if that time does not matter, which saves the clock.
     pub(crate) began: Option<Instant>,
     trial: Option<Trial>,
@@ -71,13 +71,18 @@ enum TrialStep {
 }
 
 impl Admitted {
-    pub(super) fn new(term: u64, began: Option<Instant>) -> Admitted {
+    pub(crate) fn new(term: u64, began: Option<Instant>) -> Admitted {
         Admitted {
             term,
             began,
             trial: None,
             is_abandoned: false,
         }
+    }
+
+    #[inline]
+    pub(crate) fn is_trial(&self) -> bool {
+        self.trial.is_some()
     }
 }
 
@@ -449,6 +454,12 @@ impl BreakerMachine {
     /// Returns the term if the breaker is closed. It then admits each call, and that changes nothing.
     pub(super) fn closed_term(&self) -> Option<u64> {
         matches!(self.state, State::Closed(_)).then_some(self.term)
+    }
+
+    /// Returns the term if the breaker is *calm*: a success then changes nothing but its count, however long it has taken.
+    pub(super) fn calm_term(&self) -> Option<u64> {
+        let is_calm = matches!(self.state, State::Closed(Closed::Row(0))) && !self.times_calls();
+        is_calm.then_some(self.term)
     }
 
     /// Returns the state that a call would find.

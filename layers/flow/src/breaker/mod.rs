@@ -87,11 +87,15 @@ struct Shared {
     listeners: Mutex<Vec<Listener>>,
     /// The machine's closed term or [`NOT_CLOSED`], so that a closed breaker admits calls without its lock.
     closed_term: AtomicU64,
+    /// The machine's calm term or [`NOT_CLOSED`], so that most successes need no lock either.
+    calm_term: AtomicU64,
     /// A copy of [`BreakerMachine::times_calls`].
     times_calls: AtomicBool,
     clock: Clock,
     _gap: [u64; 7],
-    /// The number of calls that the service has answered, with a success or with an error that is ignored.
+    /// The successes that the machine has not seen.
+    calm_successes: AtomicU64,
+    /// The number of other calls that the service has answered, with a success or with an error that is ignored.
     answers: AtomicU64,
     state: Mutex<State>,
 }
@@ -155,13 +159,16 @@ impl CircuitBreaker {
     }
 
     fn make(settings: BreakerSettings, clock: Clock) -> Self {
+        let machine = BreakerMachine::new(settings);
         CircuitBreaker(Arc::new(Shared {
+            calm_term: AtomicU64::new(machine.calm_term().unwrap_or(NOT_CLOSED)),
+            calm_successes: AtomicU64::new(0),
             closed_term: AtomicU64::new(0),
             times_calls: AtomicBool::new(settings.slow.is_some()),
             answers: AtomicU64::new(0),
             clock,
             state: Mutex::new(State {
-                machine: BreakerMachine::new(settings),
+                machine,
                 unreported: Vec::new(),
                 reporting: false,
                 watchers: WaitQueue::default(),
@@ -229,7 +236,9 @@ impl CircuitBreaker {
     /// Returns the counts of calls.
     #[must_use]
     pub fn metrics(&self) -> BreakerMetrics {
-        self.step(BreakerMachine::metrics)
+        let mut metrics = self.step(BreakerMachine::metrics);
+        metrics.succeeded += self.0.calm_successes.load(Relaxed);
+        metrics
     }
 
     /// Opens the breaker until [`force_close`](CircuitBreaker::force_close).
@@ -270,6 +279,7 @@ impl CircuitBreaker {
     }
 
     /// Refuses a call while the breaker is open, without beginning it.
+    #[inline]
     pub(crate) fn refuse_if_open(&self) -> Result<(), CircuitOpen> {
         match self.0.closed_term.load(Acquire) {
             NOT_CLOSED => self.step(BreakerMachine::refuse_if_open),
@@ -315,7 +325,32 @@ impl CircuitBreaker {
 
     #[inline]
     pub(crate) fn answers(&self) -> u64 {
-        self.0.answers.load(Relaxed)
+        self.0.answers.load(Relaxed) + self.0.calm_successes.load(Relaxed)
+    }
+
+    /// Counts the success of a call of this term, and returns true, if the breaker is calm.
+    #[inline]
+    pub(crate) fn count_if_calm(&self, term: u64) -> bool {
+        let is_calm = self.0.calm_term.load(Acquire) == term;
+        if is_calm {
+            self.0.calm_successes.fetch_add(1, Relaxed);
+        }
+        is_calm
+    }
+
+    /// Counts the success of a call of this term, and returns true, if the call is not slow and the breaker is still closed.
+    /// The run of its handler does not matter then.
+    pub(crate) fn count_if_timely(&self, term: u64, began: Option<Instant>) -> bool {
+        let call = Admitted::new(term, began);
+        let is_counted = self.step_without_clock(|machine| {
+            // The clock of an executor can be read under this lock.
+            machine.slow_at(call).is_none_or(|it| self.now() < it)
+                && machine.settle_timely_success(call, || self.now())
+        });
+        if is_counted {
+            self.note_answer();
+        }
+        is_counted
     }
 
     /// Notes that the service has answered a call.
@@ -329,9 +364,10 @@ impl CircuitBreaker {
         (self.0.clock)()
     }
 
-    /// Returns true if the breaker has been closed since it admitted the call.
-    pub(crate) fn is_closed_since(&self, call: Admitted) -> bool {
-        self.0.closed_term.load(Acquire) == call.term
+    /// Returns true if the breaker has been closed since it admitted a call of this term.
+    #[inline]
+    pub(crate) fn is_closed_in(&self, term: u64) -> bool {
+        self.0.closed_term.load(Acquire) == term
     }
 
     #[doc(hidden)]
@@ -349,10 +385,16 @@ impl CircuitBreaker {
     pub(crate) fn step_without_clock<T>(&self, step: impl FnOnce(&mut BreakerMachine) -> T) -> T {
         let mut state = lock(&self.0.state);
         let result = step(&mut state.machine);
-        let term = state.machine.closed_term().unwrap_or(NOT_CLOSED);
-        // A needless store would take the cache line from the senders.
-        if self.0.closed_term.load(Acquire) != term {
-            self.0.closed_term.store(term, Release);
+        let (machine, shared) = (&state.machine, &self.0);
+        for (copy, term) in [
+            (&shared.calm_term, machine.calm_term()),
+            (&shared.closed_term, machine.closed_term()),
+        ] {
+            let term = term.unwrap_or(NOT_CLOSED);
+            // A needless store would take the cache line from the senders.
+            if copy.load(Acquire) != term {
+                copy.store(term, Release);
+            }
         }
         if let Some(change) = state.machine.take_change() {
             state.unreported.push(change);

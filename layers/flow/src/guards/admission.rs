@@ -1,8 +1,7 @@
-//! [`Admission`]: the state of one message at its guards, which its sender and its actor share.
+//! [`Admission`]: the state of a tell at its guards, or of an ask that has met a failure, a timeout or a wait. Its sender and
+//! its actor share it.
 
-use std::ptr::NonNull;
 use std::sync::Arc;
-use std::task::Waker;
 use std::time::Duration;
 
 use zctor_executor::Executor;
@@ -10,39 +9,40 @@ use zctor_executor::timer_queue::TimerId;
 use zctor_executor::util::lock::{SpinMutex, spin_lock};
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::CircuitOpen;
-use zctor_runtime::internals::Passage;
 
-use crate::breaker::machine::{Admitted, LastRuns, Outcome, Queue};
-use crate::breaker::{CircuitBreaker, OpenWatch};
-use crate::guards::group::Member;
-use crate::limiter::LimitSlot;
+use crate::breaker::CircuitBreaker;
+use crate::breaker::machine::{Admitted, Outcome};
+use crate::guards::of_actor::Row;
 
-/// The breaker of one variant, as one actor uses it.
+/// All that is known of an ask without an [`Admission`].
+#[derive(Clone, Copy)]
 #[repr(C)]
-#[allow(missing_debug_implementations)]
-pub struct ActorBreaker {
-    /// These two keep `member` out of the cache line of the `Arc`'s count, which each ask writes.
-    pub(crate) _gap: u64,
-    pub(crate) last_runs: SpinMutex<LastRuns>,
-    pub member: Member<CircuitBreaker>,
+pub(crate) struct Facts {
+    /// The term in which a closed breaker has admitted the call.
+    pub(crate) term: u64,
+    pub(crate) has_started: bool,
+    /// The message has a slot in its actor's lane at the limit.
+    pub(crate) has_slot: bool,
+    /// See [`Admitted::began`].
+    pub(crate) began: Option<Instant>,
+    sent: Sent,
 }
 
-impl ActorBreaker {
-    fn queue(&self) -> Queue {
-        NonNull::from(self).addr()
-    }
-
-    /// Returns true if the breaker would let a call into this actor's mailbox now.
-    pub(crate) fn would_admit(&self) -> bool {
-        let breaker = &self.member.guard;
-        breaker.is_closed()
-            || breaker.step(|machine, now| machine.would_admit(Some(self.queue()), now))
+impl Facts {
+    #[inline]
+    pub(crate) fn new(sent: Sent, has_slot: bool) -> Facts {
+        Facts {
+            term: 0,
+            has_started: false,
+            has_slot,
+            began: None,
+            sent,
+        }
     }
 }
 
-/// The state of one message at its guards.
 pub(crate) struct Admission {
-    breaker: Option<Arc<ActorBreaker>>,
+    pub(super) row: Arc<Row>,
     /// No step of the breaker begins under this lock, because a step may call the breaker's listeners.
     state: SpinMutex<State>,
 }
@@ -56,13 +56,7 @@ struct State {
     has_caller_left: bool,
     /// The run of a handler whose outcome the call shares with others.
     run: Option<u64>,
-    slot: Option<LimitSlot>,
-    /// Boxed, because each further cache line of a call moves between the cores of its sender and its actor.
-    rare: Option<Box<Rare>>,
-}
-
-#[derive(Default)]
-struct Rare {
+    has_slot: bool,
     /// The time of a call that waits on another node. It is not in `call` meanwhile, so that the call cannot be slow.
     behind_since: Option<Instant>,
     /// The breaker's answer, if it has refused the ask in the queue.
@@ -89,64 +83,40 @@ pub(crate) enum Silence {
 }
 
 impl Admission {
-    #[inline]
-    pub(crate) fn new(breaker: Option<&Arc<ActorBreaker>>) -> Admission {
-        let (breaker, state) = (breaker.cloned(), SpinMutex::default());
-        Admission { breaker, state }
+    pub(crate) fn new(row: Arc<Row>, facts: Facts) -> Arc<Admission> {
+        let state = SpinMutex::new(State {
+            call: row
+                .breaker()
+                .map(|_| Admitted::new(facts.term, facts.began)),
+            sent: facts.sent,
+            has_started: facts.has_started,
+            has_slot: facts.has_slot,
+            ..State::default()
+        });
+        Arc::new(Admission { row, state })
     }
 
-    #[inline]
+    /// Returns the admission of a message without a reply. Its breaker refuses it while open, but never counts it as a call.
+    pub(crate) fn of_tell(row: Arc<Row>) -> Arc<Admission> {
+        let state = SpinMutex::default();
+        Arc::new(Admission { row, state })
+    }
+
     pub(crate) fn breaker(&self) -> Option<&CircuitBreaker> {
-        Some(&self.breaker.as_ref()?.member.guard)
+        self.row.breaker()
     }
 
-    /// Fails if the breaker is open, and does not begin the call.
-    #[inline]
-    pub(crate) fn check_breaker(&self) -> Result<(), CircuitOpen> {
-        let checked = self
-            .breaker()
-            .map_or(Ok(()), CircuitBreaker::refuse_if_open);
-        // The call is counted as refused, even if the breaker had admitted it.
-        checked.inspect_err(|_| spin_lock(&self.state).call = None)
+    pub(crate) fn set_call(&self, call: Admitted) {
+        spin_lock(&self.state).call = Some(call);
     }
 
-    /// Registers `waker` to be woken when the breaker opens. Fails if the breaker is already open.
-    #[cold]
-    pub(crate) fn watch_breaker(
-        &self,
-        watch: &mut Option<Box<OpenWatch>>,
-        waker: &Waker,
-    ) -> Result<(), CircuitOpen> {
-        if let Some(breaker) = self.breaker() {
-            watch
-                .get_or_insert_with(|| Box::new(OpenWatch::new(breaker)))
-                .register(waker);
-        }
-        self.check_breaker()
+    /// Drops a call that the breaker has counted as refused.
+    pub(crate) fn forget_call(&self) {
+        spin_lock(&self.state).call = None;
     }
 
-    /// Begins the call at the breaker, with its `slot` at the limit. `now` is None if the time of the call does not
-    /// matter. A call that `is_remote` has no start on this node, so it is a running trial from now on.
-    #[inline]
-    pub(crate) fn begin(
-        &self,
-        now: Option<Instant>,
-        sent: Sent,
-        slot: Option<LimitSlot>,
-        is_remote: impl FnOnce() -> bool,
-    ) -> Result<(), CircuitOpen> {
-        let admit = |breaker: &Arc<ActorBreaker>| {
-            let queue = || (!is_remote()).then(|| breaker.queue());
-            breaker.member.guard.admit_to(queue, now)
-        };
-        let call = self.breaker.as_ref().map(admit).transpose()?;
-        let mut state = spin_lock(&self.state);
-        (state.call, state.sent, state.slot) = (call, sent, slot);
-        Ok(())
-    }
-
-    pub(crate) fn enter_backlog(&self, slot: Option<LimitSlot>) {
-        spin_lock(&self.state).slot = slot;
+    pub(crate) fn enter_backlog(&self, has_slot: bool) {
+        spin_lock(&self.state).has_slot = has_slot;
     }
 
     pub(crate) fn has_started(&self) -> bool {
@@ -154,7 +124,7 @@ impl Admission {
     }
 
     pub(crate) fn refusal(&self) -> Option<CircuitOpen> {
-        spin_lock(&self.state).rare.as_ref()?.refusal
+        spin_lock(&self.state).refusal
     }
 
     pub(crate) fn timeout(&self) -> Option<Duration> {
@@ -198,7 +168,7 @@ impl Admission {
 
     /// Keeps a timer until the call has ended.
     pub(crate) fn set_alarm(&self, timer: TimerId, executor: &Arc<dyn Executor>) {
-        spin_lock(&self.state).rare().alarm = Some((timer, Arc::clone(executor)));
+        spin_lock(&self.state).alarm = Some((timer, Arc::clone(executor)));
     }
 
     /// Judges a call whose caller has stopped waiting, and that will have no result: it was still queued, or its
@@ -207,8 +177,7 @@ impl Admission {
         let state = spin_lock(&self.state);
         // Under overload each ask gets its permit or its turn just before its timeout, and the service has no time to
         // answer. So a call is not to blame if it has had less of the timeout than the wait before it.
-        let behind_since = state.rare.as_ref().and_then(|it| it.behind_since);
-        let began = state.call.and_then(|it| it.began).or(behind_since);
+        let began = state.call.and_then(|it| it.began).or(state.behind_since);
         let is_cut_short =
             began
                 .zip(state.sent.timeout)
@@ -230,71 +199,49 @@ impl Admission {
         }
     }
 
-    /// Counts a reply that has reached its caller in time as a success. Returns true if the call is not slow, and the
-    /// breaker has been closed since it admitted the call. The run of its handler does not matter then. Otherwise
-    /// returns false, and counts nothing.
-    pub(crate) fn settle_plain_success(&self) -> bool {
-        let Some(breaker) = self.breaker() else {
-            return true;
-        };
-        let is_counted = breaker.step_without_clock(|machine| {
-            let counts = |call: &mut Admitted| {
-                // The clock of an executor can be read under these locks.
-                machine.slow_at(*call).is_none_or(|it| breaker.now() < it)
-                    && machine.settle_timely_success(*call, || breaker.now())
-            };
-            spin_lock(&self.state).call.take_if(counts).is_some()
-        });
-        if is_counted {
-            breaker.note_answer();
-        }
-        is_counted
-    }
-
     /// Counts the result of `outcome`, unless the call was counted before.
     pub(crate) fn settle(&self, outcome: impl FnOnce() -> Outcome) {
         let mut state = spin_lock(&self.state);
         let (call, run) = (state.call.take(), state.run);
         drop(state);
-        if let Some((breaker, call)) = self.breaker.as_ref().zip(call) {
+        if let Some((breaker, call)) = self.breaker().zip(call) {
             let outcome = outcome();
-            breaker.member.guard.step(|machine, now| {
-                let last = &mut spin_lock(&breaker.last_runs);
+            breaker.step(|machine, now| {
+                let last = &mut spin_lock(&self.row.last_runs);
                 let in_run = run.map(|run| machine.outcome_in_run(call, outcome, run, last, now));
                 machine.settle(call, in_run.unwrap_or(outcome), now);
             });
         }
     }
-}
 
-impl Passage for Admission {
-    fn leave_backlog(&self) {
-        let slot = spin_lock(&self.state).slot.take();
-        drop(slot);
+    /// Frees the message's slot at its limit.
+    pub(crate) fn leave_backlog(&self) {
+        let had_slot = std::mem::take(&mut spin_lock(&self.state).has_slot);
+        if had_slot {
+            self.row.free_slot();
+        }
     }
 
     /// Times the call from now. The message frees its slot at its limit, even if the breaker
     /// refuses it.
-    #[inline]
-    fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
-        // Declared before the lock's guard, so that its drop wakes senders without the lock.
-        let _slot;
+    pub(crate) fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
+        self.leave_backlog();
         let mut state = spin_lock(&self.state);
-        _slot = state.slot.take();
-        if let Some(own) = &self.breaker {
-            let breaker = &own.member.guard;
-            if !state.call.is_some_and(|call| breaker.is_closed_since(call)) {
+        if let Some(breaker) = self.breaker() {
+            if !state
+                .call
+                .is_some_and(|call| breaker.is_closed_in(call.term))
+            {
                 drop(state);
                 breaker.step(|machine, now| {
                     let state = &mut *spin_lock(&self.state);
                     let confirmed = match state.call {
-                        Some(call) => machine.confirm(call, own.queue(), now).map(Some),
+                        Some(call) => machine.confirm(call, self.row.queue(), now).map(Some),
                         None if state.has_caller_left => machine.admit_abandoned(now).map(Some),
                         // A message that was sent without a reply has no outcome, and so is no call.
                         None => machine.refuse_if_open(now).map(|()| None),
                     };
-                    (state.call, state.rare().refusal) =
-                        (confirmed.ok().flatten(), confirmed.err());
+                    (state.call, state.refusal) = (confirmed.ok().flatten(), confirmed.err());
                     confirmed
                 })?;
                 state = spin_lock(&self.state);
@@ -305,14 +252,14 @@ impl Passage for Admission {
         Ok(())
     }
 
-    fn wait_elsewhere(&self) {
+    pub(crate) fn wait_elsewhere(&self) {
         let state = &mut *spin_lock(&self.state);
         if std::mem::take(&mut state.has_started) {
-            state.rare().behind_since = state.call.as_mut().and_then(|call| call.began.take());
+            state.behind_since = state.call.as_mut().and_then(|call| call.began.take());
         }
     }
 
-    fn start_elsewhere(&self, begins_now: bool) {
+    pub(crate) fn start_elsewhere(&self, begins_now: bool) {
         let mut state = spin_lock(&self.state);
         if let Some(breaker) = self.breaker()
             && (!std::mem::replace(&mut state.has_started, true) || begins_now)
@@ -321,24 +268,19 @@ impl Passage for Admission {
         }
     }
 
-    fn refuse(&self) {
+    pub(crate) fn refuse(&self) {
         let refusal = self.breaker().and_then(|it| it.refuse_if_open().err());
         let mut state = spin_lock(&self.state);
-        (state.call, state.rare().refusal) = (None, refusal);
+        (state.call, state.refusal) = (None, refusal);
     }
 }
 
 impl State {
-    fn rare(&mut self) -> &mut Rare {
-        self.rare.get_or_insert_default()
-    }
-
     /// Restarts the time of a call that is timed.
     #[inline]
     fn time_from_now(&mut self, breaker: &CircuitBreaker) {
         if let Some(call) = &mut self.call {
-            let behind_since = self.rare.as_mut().and_then(|it| it.behind_since.take());
-            let was_timed = call.began.or(behind_since);
+            let was_timed = call.began.or(self.behind_since.take());
             call.began = was_timed.map(|_| breaker.now());
         }
     }
@@ -350,11 +292,9 @@ impl State {
 }
 
 impl Drop for Admission {
-    #[inline]
     fn drop(&mut self) {
-        if let Some(rare) = &mut self.state.get_mut().rare
-            && let Some((timer, executor)) = rare.alarm.take()
-        {
+        self.leave_backlog();
+        if let Some((timer, executor)) = self.state.get_mut().alarm.take() {
             executor.cancel_timer(timer);
         }
         if self.state.get_mut().call.is_some() {

@@ -16,7 +16,7 @@ use crate::breaker::CircuitBreaker;
 use crate::limiter::RateLimiter;
 
 /// A rate limiter or a circuit breaker. All settings were checked.
-pub trait Configurable: Clone {
+pub(crate) trait Configurable: Clone {
     type Settings: Copy;
 
     fn create(settings: Self::Settings, executor: &Arc<dyn Executor>) -> Self;
@@ -173,9 +173,8 @@ impl<G: Configurable> Group<G> {
 }
 
 /// The guard of one actor, which follows the settings of its group until it gets its own.
-#[allow(missing_debug_implementations)]
-pub struct Member<G: Configurable> {
-    pub guard: G,
+pub(crate) struct Member<G: Configurable> {
+    pub(crate) guard: G,
     group: Arc<Group<G>>,
     number: u64,
 }

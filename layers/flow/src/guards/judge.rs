@@ -16,134 +16,157 @@ use std::sync::{Arc, Weak};
 use zctor_executor::timer_queue::{TimerAction, TimerId, TimerTarget};
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::platform::Instant;
-use zctor_runtime::internals::{AnyActor, Fault, Inspector, NoReply, Passage, reply_channel};
+use zctor_runtime::internals::{AnyActor, Fault, NoReply, Passage, Terms, reply_channel};
 use zctor_runtime::{ActorLabel, AskError, CircuitOpen};
 
 use crate::breaker::machine::Outcome;
 use crate::guards::admission::{Admission, Silence};
+use crate::guards::call::SharedCall;
+use crate::guards::of_actor::{Failed, Ignores};
+
+type Reply<T, E> = Option<reply_channel::Outcome<T, E>>;
 
 /// Returns true for errors that do not count as failures.
-pub(crate) type Ignores<E> = Option<fn(&AskError<E>) -> bool>;
+pub(super) struct Predicate<E: 'static>(pub(super) fn(&AskError<E>) -> bool);
 
-/// The admission of an ask, with all that counts its outcome. The caller, the message and the reply channel share it.
-pub(super) struct Judge<E: 'static> {
-    pub(super) admission: Admission,
-    pub(super) actor: Weak<dyn AnyActor>,
-    pub(super) message: &'static str,
-    pub(super) ignores: Ignores<E>,
-}
-
-pub(super) trait AnyJudge: Any + Send + Sync {
-    fn admission(&self) -> &Admission;
-    fn actor(&self) -> Option<Arc<dyn AnyActor>>;
-    /// Returns the outcome of a call that has failed in this way, unless the predicate `ignore` accepts the error.
-    fn outcome_of(&self, failed: Failed, actor: ActorLabel) -> Outcome;
-}
-
-/// The errors for which no caller may be left to build the value that `ignore` gets.
-#[derive(Clone, Copy)]
-pub(super) enum Failed {
-    Timeout,
-    Crashed,
-    Resumed,
-    NoReply,
-}
-
-impl<E> Passage for Judge<E> {
-    fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
-        self.admission.start(batch)
-    }
-
-    fn leave_backlog(&self) {
-        self.admission.leave_backlog();
-    }
-
-    fn wait_elsewhere(&self) {
-        self.admission.wait_elsewhere();
-    }
-
-    fn start_elsewhere(&self, begins_now: bool) {
-        self.admission.start_elsewhere(begins_now);
-    }
-
-    fn refuse(&self) {
-        self.admission.refuse();
-    }
-}
-
-impl<E> AnyJudge for Judge<E> {
-    fn admission(&self) -> &Admission {
-        &self.admission
-    }
-
-    fn actor(&self) -> Option<Arc<dyn AnyActor>> {
-        self.actor.upgrade()
-    }
-
-    fn outcome_of(&self, failed: Failed, actor: ActorLabel) -> Outcome {
-        let (message, limit) = (self.message, self.admission.timeout().unwrap_or_default());
+impl<E> Ignores for Predicate<E> {
+    fn outcome_of(&self, failed: Failed, actor: ActorLabel, message: &'static str) -> Outcome {
         let error = match failed {
-            Failed::Timeout => AskError::timeout(actor, message, limit),
+            Failed::Timeout(limit) => AskError::timeout(actor, message, limit),
             Failed::Crashed => AskError::of_crash(None, actor, message),
             Failed::Resumed => AskError::handler_failed(actor, message, ""),
             Failed::NoReply => AskError::no_reply(actor, message),
         };
-        outcome_of(&error, self.ignores)
+        outcome_of(&error, Some(self))
     }
 }
 
-impl<T, E> Inspector<reply_channel::Outcome<T, E>> for Judge<E> {
-    fn inspect(
-        &self,
-        reply: Option<reply_channel::Outcome<T, E>>,
-        has_left: bool,
-        is_late: bool,
-    ) -> Option<reply_channel::Outcome<T, E>> {
-        if matches!(reply, Some(Ok(_))) && !is_late && self.admission.settle_plain_success() {
+impl Passage for Admission {
+    fn start(&self, batch: Option<u64>) -> Result<(), CircuitOpen> {
+        Admission::start(self, batch)
+    }
+
+    fn leave_backlog(&self) {
+        Admission::leave_backlog(self);
+    }
+
+    fn wait_elsewhere(&self) {
+        Admission::wait_elsewhere(self);
+    }
+
+    fn start_elsewhere(&self, begins_now: bool) {
+        Admission::start_elsewhere(self, begins_now);
+    }
+
+    fn refuse(&self) {
+        Admission::refuse(self);
+    }
+
+    fn caller_left(self: Arc<Self>) {
+        self.note_caller_left();
+        if !self.has_started() {
+            return settle(&self, None);
+        }
+        self.abandon();
+        set_alarm(&self, first_late_at(&self));
+    }
+}
+
+impl Admission {
+    fn actor(&self) -> Option<Arc<dyn AnyActor>> {
+        self.row.actor.upgrade()
+    }
+
+    /// Returns the predicate of an ask that declares the error `E`.
+    fn predicate<E>(&self) -> Option<&Predicate<E>> {
+        let predicate: &dyn Any = &**self.row.ignores.get()?;
+        Some(
+            predicate
+                .downcast_ref()
+                .expect("a variant has one type of error"),
+        )
+    }
+
+    fn timed_out(&self) -> Failed {
+        Failed::Timeout(self.timeout().unwrap_or_default())
+    }
+}
+
+/// Counts a call on the thread that sends its reply.
+pub(super) fn inspect<T, E: 'static>(terms: &Terms, reply: &mut Reply<T, E>, is_late: bool) {
+    let call = SharedCall::of(terms);
+    let admission = match reply {
+        Some(Ok(_)) if !is_late => call.succeed(),
+        _ => call.admission(),
+    };
+    if let Some(admission) = admission {
+        *reply = judge(&admission, reply.take(), terms.is_closed(), is_late);
+    }
+}
+
+/// Returns the reply for the caller.
+#[cold]
+fn judge<T, E: 'static>(
+    admission: &Admission,
+    reply: Reply<T, E>,
+    has_left: bool,
+    is_late: bool,
+) -> Reply<T, E> {
+    // The message may have been dropped in its queue.
+    admission.leave_backlog();
+    let (is_running, predicate) = (before_reply(admission, is_late), admission.predicate());
+    let failed = match reply {
+        Some(Ok(_)) => {
+            answered(admission, || Outcome::Success);
             return reply;
         }
-        let is_running = before_reply(self, is_late);
-        let failed = match reply {
-            Some(Ok(_)) => {
-                answered(&self.admission, || Outcome::Success);
-                return reply;
-            }
-            Some(Err(NoReply::Failed(error))) => {
-                let error = AskError::Failed(error);
-                answered(&self.admission, || outcome_of(&error, self.ignores));
-                return error
-                    .into_failed()
-                    .ok()
-                    .map(|error| Err(NoReply::Failed(error)));
-            }
-            Some(Err(NoReply::Crashed(_))) if resumes(self) => Some(Failed::Resumed),
-            Some(Err(NoReply::Crashed(_) | NoReply::Fault(Fault::Crashed))) => {
-                Some(Failed::Crashed)
-            }
-            Some(Err(NoReply::Forwarded(failed))) if is_running && has_left => {
-                if let Some(actor) = self.actor.upgrade() {
-                    let error = AskError::of_forward(*failed, &*actor, self.message).widen();
-                    self.admission.settle(|| outcome_of(&error, self.ignores));
-                }
-                return None;
-            }
-            Some(Err(NoReply::Forwarded(_))) if is_running => Some(Failed::NoReply),
-            // A handler may drop the reply of a caller who has left.
-            None | Some(Err(NoReply::Dropped(_))) if is_running && has_left => None,
-            None | Some(Err(NoReply::Dropped(_))) if is_running => Some(Failed::NoReply),
-            _ => return reply,
-        };
-        // Only the caller can give `ignore` the whole error, with its cause.
-        if self.admission.has_started() && (self.ignores.is_none() || has_left) {
-            settle(self, failed);
+        Some(Err(NoReply::Failed(error))) => {
+            let error = AskError::Failed(error);
+            answered(admission, || outcome_of(&error, predicate));
+            return Some(Err(NoReply::Failed(error.into_failed().ok()?)));
         }
-        reply
+        Some(Err(NoReply::Crashed(_))) if resumes(admission) => Some(Failed::Resumed),
+        Some(Err(NoReply::Crashed(_) | NoReply::Fault(Fault::Crashed))) => Some(Failed::Crashed),
+        Some(Err(NoReply::Forwarded(failed))) if is_running && has_left => {
+            let error = AskError::of_forward(*failed, &*admission.actor()?, admission.row.message);
+            admission.settle(|| outcome_of(&error.widen(), predicate));
+            return None;
+        }
+        Some(Err(NoReply::Forwarded(_))) if is_running => Some(Failed::NoReply),
+        // A handler may drop the reply of a caller who has left.
+        None | Some(Err(NoReply::Dropped(_))) if is_running && has_left => None,
+        None | Some(Err(NoReply::Dropped(_))) if is_running => Some(Failed::NoReply),
+        _ => return reply,
+    };
+    // Only the caller can give `ignore` the whole error, with its cause.
+    if admission.has_started() && (predicate.is_none() || has_left) {
+        settle(admission, failed);
     }
+    reply
+}
+
+/// Reports the error of an ask to the circuit breaker, unless the actor has done so.
+pub(super) fn caller_failed<E: 'static>(admission: &Arc<Admission>, error: &mut AskError<E>) {
+    // The ask is withdrawn. One whose caller merely leaves still runs, and so keeps its slot.
+    admission.leave_backlog();
+    match error {
+        _ if error.is_forwarded() => {}
+        AskError::Timeout { .. } if admission.has_started() => {
+            return set_alarm(admission, admission.overdue_at());
+        }
+        AskError::Timeout { .. } => return settle(admission, None),
+        AskError::CircuitOpen { retry_after, .. } => {
+            let refusal = admission.refusal();
+            *retry_after = refusal.map_or(*retry_after, |open| open.retry_after());
+        }
+        _ => {}
+    }
+    admission.settle(|| outcome_of(error, admission.predicate()));
 }
 
 /// Returns true if the handler that fails now has returned an error, and has `on_error = resume`.
-fn resumes(judge: &dyn AnyJudge) -> bool {
-    let variant = judge.actor().and_then(|actor| actor.variant_in_hand());
+fn resumes(admission: &Admission) -> bool {
+    let variant = admission.actor().and_then(|actor| actor.variant_in_hand());
     variant.is_some_and(|it| it.resumes) && !std::thread::panicking()
 }
 
@@ -151,8 +174,8 @@ fn resumes(judge: &dyn AnyJudge) -> bool {
 ///
 /// Only a reply that `is_late` for its caller can be overdue. The clock may have moved since that was decided, and the
 /// breaker must not count a timeout for a reply that the caller gets.
-fn before_reply(judge: &dyn AnyJudge, is_late: bool) -> bool {
-    let (Some(actor), admission) = (judge.actor(), judge.admission()) else {
+fn before_reply(admission: &Admission, is_late: bool) -> bool {
+    let Some(actor) = admission.actor() else {
         return false;
     };
     if actor.is_current() {
@@ -160,7 +183,7 @@ fn before_reply(judge: &dyn AnyJudge, is_late: bool) -> bool {
     }
     let has_passed = |at| at <= actor.executor().now();
     if is_late && admission.overdue_at().is_some_and(has_passed) {
-        settle(judge, Some(Failed::Timeout));
+        settle(admission, Some(admission.timed_out()));
     }
     !actor.is_ending()
 }
@@ -177,29 +200,23 @@ fn answered(admission: &Admission, outcome: impl FnOnce() -> Outcome) {
 }
 
 /// Counts a call that has `failed`, or else that has no result.
-fn settle(judge: &dyn AnyJudge, failed: Option<Failed>) {
-    let admission = judge.admission();
-    let Some(actor) = judge.actor() else {
+fn settle(admission: &Admission, failed: Option<Failed>) {
+    let Some(actor) = admission.actor() else {
         return admission.settle(|| Outcome::Ignored);
     };
     let silence = || admission.judge_silence(actor.executor().now());
     let failed = match failed.ok_or_else(silence) {
         Ok(failed) => failed,
-        Err(Silence::TimedOut) => Failed::Timeout,
+        Err(Silence::TimedOut) => admission.timed_out(),
         Err(Silence::Other(outcome)) => return admission.settle(|| outcome),
     };
-    admission.settle(|| judge.outcome_of(failed, actor.label()));
+    admission.settle(|| match admission.row.ignores.get() {
+        Some(ignores) => ignores.outcome_of(failed, actor.label(), admission.row.message),
+        None => Outcome::Failure,
+    });
 }
 
-/// Returns the predicate of a judge whose ask declares the error `E`.
-pub(super) fn ignores_of<E: 'static>(judge: &dyn AnyJudge) -> Ignores<E> {
-    let judge = (judge as &dyn Any).downcast_ref::<Judge<E>>();
-    judge
-        .expect("an ask and its judge have one type of error")
-        .ignores
-}
-
-pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome {
+fn outcome_of<E>(error: &AskError<E>, predicate: Option<&Predicate<E>>) -> Outcome {
     let is_failure = error.is_forwarded()
         || matches!(
             error,
@@ -213,31 +230,11 @@ pub(super) fn outcome_of<E>(error: &AskError<E>, ignores: Ignores<E>) -> Outcome
                 | AskError::NoReply { .. }
         );
     // The predicate is the user's code. If it panics, the error counts.
-    let is_ignored =
-        |ignores: fn(&_) -> bool| catch_panic::catch(|| ignores(error)).unwrap_or(false);
-    match is_failure && !ignores.is_some_and(is_ignored) {
+    let is_ignored = |it: &Predicate<E>| catch_panic::catch(|| it.0(error)).unwrap_or(false);
+    match is_failure && !predicate.is_some_and(is_ignored) {
         true => Outcome::Failure,
         false => Outcome::Ignored,
     }
-}
-
-#[cold]
-pub(super) fn caller_timed_out(judge: &Arc<dyn AnyJudge>) {
-    match judge.admission().has_started() {
-        true => set_alarm(judge, judge.admission().overdue_at()),
-        false => settle(&**judge, None),
-    }
-}
-
-#[cold]
-pub(super) fn caller_left(judge: &Arc<dyn AnyJudge>) {
-    let admission = judge.admission();
-    admission.note_caller_left();
-    if !admission.has_started() {
-        return settle(&**judge, None);
-    }
-    admission.abandon();
-    set_alarm(judge, first_late_at(admission));
 }
 
 /// Returns the time at which a running call becomes overdue or slow.
@@ -247,42 +244,42 @@ fn first_late_at(admission: &Admission) -> Option<Instant> {
 }
 
 /// Counts a running call at this time, unless its handler replies before.
-fn set_alarm(judge: &Arc<dyn AnyJudge>, at: Option<Instant>) {
-    let Some((at, actor)) = at.zip(judge.actor()) else {
+fn set_alarm(admission: &Arc<Admission>, at: Option<Instant>) {
+    let Some((at, actor)) = at.zip(admission.actor()) else {
         return;
     };
     let executor = actor.executor();
     if at <= executor.now() {
-        return count_late(&**judge, at);
+        return count_late(admission, at);
     }
-    let alarm = Arc::new(Alarm(Arc::downgrade(judge)));
+    let alarm = Arc::new(Alarm(Arc::downgrade(admission)));
     let timer = executor.set_timer(at, TimerAction::Notify(alarm));
-    judge.admission().set_alarm(timer, executor);
+    admission.set_alarm(timer, executor);
 }
 
 /// Counts a running call that has become overdue or slow at this time.
-fn count_late(judge: &dyn AnyJudge, at: Instant) {
-    match judge.admission().overdue_at() == Some(at) {
-        true => settle(judge, Some(Failed::Timeout)),
-        false => judge.admission().settle(|| Outcome::Abandoned),
+fn count_late(admission: &Admission, at: Instant) {
+    match admission.overdue_at() == Some(at) {
+        true => settle(admission, Some(admission.timed_out())),
+        false => admission.settle(|| Outcome::Abandoned),
     }
 }
 
-struct Alarm(Weak<dyn AnyJudge>);
+struct Alarm(Weak<Admission>);
 
 impl TimerTarget for Alarm {
     fn timer_fired(&self, timer: TimerId) {
         // A shutdown fires all timers early.
-        let is_due = |judge: &Arc<dyn AnyJudge>| {
-            judge
+        let is_due = |admission: &Arc<Admission>| {
+            admission
                 .actor()
                 .is_some_and(|it| !it.executor().is_terminated())
         };
-        if let Some(judge) = self.0.upgrade().filter(is_due) {
-            match first_late_at(judge.admission()).filter(|at| *at > timer.at) {
+        if let Some(admission) = self.0.upgrade().filter(is_due) {
+            match first_late_at(&admission).filter(|at| *at > timer.at) {
                 // Another node has reported a later start meanwhile.
-                Some(at) => set_alarm(&judge, Some(at)),
-                None => count_late(&*judge, timer.at),
+                Some(at) => set_alarm(&admission, Some(at)),
+                None => count_late(&admission, timer.at),
             }
         }
     }

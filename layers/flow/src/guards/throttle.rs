@@ -3,21 +3,18 @@
 //! A permit is spent only on a message that gets in. So a sender takes its permit and tries the mailbox in one poll, and
 //! puts the permit back if that fails. While it waits for capacity it has no permit, and afterwards it needs a new one.
 
-use std::task::{Context, Poll, Waker, ready};
+use std::task::{Context, Poll, Waker};
 
 use zctor_executor::util::cold_option::ColdOption;
 use zctor_executor::util::platform::Instant;
-use zctor_runtime::internals::{AnyActor, AnyDelivery, Awaited, Note, Passage, Refused, Waiting};
+use zctor_runtime::internals::{AnyActor, AnyDelivery, Awaited, Note, Refused, Waiting};
 use zctor_runtime::{Limited, Overflow};
 
-use crate::guards::admission::Admission;
-use crate::guards::of_actor::{Limit, OfMessage, limit};
-use crate::limiter::{LimitSlot, Waiter};
+use crate::guards::of_actor::Limit;
+use crate::limiter::Waiter;
 
-/// The rate limit of one message.
+/// One message at its rate limit.
 pub(crate) struct Throttle {
-    /// The index of the variant. The actor has its limiter, which saves a count of references for each message.
-    variant: usize,
     may_wait: bool,
     /// Made when the sender first has to wait.
     wait: ColdOption<Box<Wait>>,
@@ -45,9 +42,9 @@ impl Wait {
         now: Instant,
         takes_slot: bool,
         delivery: &dyn AnyDelivery,
-        variant: usize,
+        message: &'static str,
         cx: &Context<'_>,
-    ) -> Poll<Result<Option<LimitSlot>, Limited>> {
+    ) -> Poll<Result<bool, Limited>> {
         let actor = delivery.actor();
         // The actor can start no message while it waits for this sender, so only the rate applies.
         if actor.is_current() || self.note.verdict().is_some() {
@@ -63,9 +60,8 @@ impl Wait {
             .then(|| self.counted.take().unwrap_or_else(|| actor.wait_outside()));
         // A handler that forwards an ask polls it without a waker, and does not wait for it.
         if polled.is_pending() && !self.waiter.is_in_open_lane() && !cx.waker().data().is_null() {
-            let message = actor.variants()[variant].name();
             self.note
-                .pending(cx, &|| delivery.waiter(), message, Awaited::Permit);
+                .pending(cx, &|| delivery.shared(), message, Awaited::Permit);
         } else {
             self.note.clear();
         }
@@ -74,15 +70,10 @@ impl Wait {
 }
 
 impl Throttle {
-    /// Returns None without a limit.
     #[inline]
-    pub(crate) fn new(guards: &OfMessage<'_>) -> Option<Throttle> {
-        let may_wait = guards.waits?;
-        Some(Throttle {
-            variant: guards.variant,
-            may_wait,
-            wait: ColdOption::NONE,
-        })
+    pub(crate) fn new(may_wait: bool) -> Throttle {
+        let wait = ColdOption::NONE;
+        Throttle { may_wait, wait }
     }
 
     /// Returns true if the message may wait for a permit.
@@ -95,116 +86,61 @@ impl Throttle {
         self.wait.as_ref().is_some_and(|it| it.counted.is_some())
     }
 
-    /// Takes a permit, and with `cx` waits for one if that is the option. A message with an `admission` gets a
-    /// slot too, and neither takes nor awaits a permit while its breaker is open.
+    /// Takes a permit, and with `cx` waits for one if that is the option. Returns true if it has taken a slot too.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn poll(
         &mut self,
+        limit: &Limit,
+        message: &'static str,
+        takes_slot: bool,
         now: Instant,
-        admission: Option<&Admission>,
-        delivery: &mut dyn AnyDelivery,
+        delivery: &dyn AnyDelivery,
         cx: Option<&Context<'_>>,
-    ) -> Poll<Result<Option<LimitSlot>, Refused>> {
-        let polled = match admission.map_or(Ok(()), Admission::check_breaker) {
-            Ok(()) => self.poll_permit(now, admission, delivery, cx.filter(|_| self.may_wait)),
-            Err(open) => Poll::Ready(Err(Refused::CircuitOpen(open))),
+    ) -> Poll<Result<bool, Refused>> {
+        let (limiter, lane) = (&limit.member.guard, limit.lane.as_ref());
+        let polled = match cx.filter(|_| self.may_wait) {
+            None => {
+                self.leave();
+                Poll::Ready(limiter.take(lane, takes_slot, now))
+            }
+            // Most senders find a free permit, and need no `Wait`.
+            Some(_)
+                if self.wait.is_none()
+                    && !delivery.actor().is_current()
+                    && let Ok(has_slot) = limiter.take_in_turn(lane, takes_slot, now) =>
+            {
+                Poll::Ready(Ok(has_slot))
+            }
+            Some(cx) => {
+                let wait = self.wait.get_or_insert_with(|| Wait::new(limit));
+                wait.poll(now, takes_slot, delivery, message, cx)
+            }
         };
         let refused = match polled {
-            Poll::Ready(Ok(_)) => return polled,
+            Poll::Ready(Ok(has_slot)) => return Poll::Ready(Ok(has_slot)),
             // The sender has joined the line before this check, so it is interrupted if the actor stops later.
-            Poll::Ready(Err(Refused::Limited(_))) | Poll::Pending
-                if refuses_senders(delivery.actor()) =>
-            {
-                Refused::Closed
-            }
-            Poll::Ready(Err(refused)) => refused,
-            Poll::Pending => {
-                // It may have been woken for a slot of the mailbox, which it cannot use now.
-                delivery.stop_waiting();
-                return Poll::Pending;
-            }
+            _ if refuses_senders(delivery.actor()) => Refused::Closed,
+            Poll::Ready(Err(limited)) => Refused::Limited(limited),
+            Poll::Pending => return Poll::Pending,
         };
-        self.wait.clear();
+        self.leave();
         Poll::Ready(Err(refused))
     }
 
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn poll_permit(
-        &mut self,
-        now: Instant,
-        admission: Option<&Admission>,
-        delivery: &dyn AnyDelivery,
-        cx: Option<&Context<'_>>,
-    ) -> Poll<Result<Option<LimitSlot>, Refused>> {
-        let actor = delivery.actor();
-        let Some(limit) = limit(actor, self.variant) else {
-            return Poll::Ready(Ok(None));
-        };
-        let (limiter, takes_slot) = (&limit.member.guard, admission.is_some());
-        let taken = match cx {
-            None => {
-                self.wait.clear();
-                limiter.take(limit.lane.as_ref(), takes_slot, now)
-            }
-            Some(cx) => {
-                // Most senders find a free permit, and need no `Wait`.
-                let is_first_try = self.wait.is_none() && !actor.is_current();
-                let taken = is_first_try
-                    .then(|| limiter.take_in_turn(limit.lane.as_ref(), takes_slot, now));
-                match taken {
-                    Some(Ok(slot)) => Ok(slot),
-                    _ => ready!(self.wait.get_or_insert_with(|| Wait::new(limit)).poll(
-                        now,
-                        takes_slot,
-                        delivery,
-                        self.variant,
-                        cx
-                    )),
-                }
-            }
-        };
-        Poll::Ready(taken.map_err(Refused::Limited))
-    }
-
-    /// Returns the permit of a message that its breaker has refused.
-    #[cold]
-    pub(crate) fn put_back(&self, actor: &dyn AnyActor) {
-        if let Some(limit) = limit(actor, self.variant) {
-            limit.member.guard.put_back();
-        }
-    }
-
-    /// Returns the permit and the slot of a message that the mailbox has not taken. A sender has a `waker` if it waits
-    /// for the mailbox, and then keeps its position in the line.
-    #[cold]
-    pub(crate) fn bounce(
-        &mut self,
-        admission: Option<&Admission>,
-        actor: &dyn AnyActor,
-        waker: Option<&Waker>,
-    ) {
-        match limit(actor, self.variant).filter(|_| self.may_wait) {
-            Some(limit) => self
-                .wait
-                .get_or_insert_with(|| Wait::new(limit))
-                .waiter
-                .put_back(waker),
-            None => self.put_back(actor),
-        }
-        admission.into_iter().for_each(Admission::leave_backlog);
-    }
-
-    /// Drops a message that has its permit, if `overflow = drop_newest` would. The mailbox does not tell its sender.
+    /// Leaves the line of the senders that wait.
     #[inline]
-    pub(crate) fn drop_if_full(
-        &mut self,
-        admission: Option<&Admission>,
-        delivery: &mut dyn AnyDelivery,
-    ) {
-        if would_drop(delivery.actor(), self.variant) {
-            self.bounce(admission, delivery.actor(), None);
-            delivery.drop_as_newest();
+    pub(crate) fn leave(&mut self) {
+        self.wait.clear();
+    }
+
+    /// Returns the permit of a message that the mailbox has not taken. A sender has a `waker` if it waits for the mailbox,
+    /// and then keeps its position in the line.
+    pub(crate) fn put_back(&mut self, limit: &Limit, waker: Option<&Waker>) {
+        if !self.may_wait {
+            return limit.member.guard.put_back();
         }
+        let wait = self.wait.get_or_insert_with(|| Wait::new(limit));
+        wait.waiter.put_back(waker);
     }
 }
 
@@ -217,7 +153,7 @@ fn refuses_senders(actor: &dyn AnyActor) -> bool {
 
 /// Returns true if the mailbox is full, and would drop a new message of this variant.
 #[inline]
-fn would_drop(actor: &dyn AnyActor, variant: usize) -> bool {
+pub(crate) fn would_drop(actor: &dyn AnyActor, variant: usize) -> bool {
     actor.overflow == Overflow::DropNewest && {
         let (variant, state) = (&actor.variants()[variant], actor.mailbox_state());
         let is_full = actor

@@ -124,14 +124,15 @@ impl RateLimiter {
         Acquire(Waiter::new(self, None), Unit::Owed)
     }
 
-    /// Takes a permit without waiting. With `takes_slot`, it also takes a slot in the lane.
+    /// Takes a permit without waiting. With `takes_slot`, it also takes a slot in the lane. Returns true if it has,
+    /// and the caller must then [free](Lane::free_slot) that slot.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn take(
         &self,
         lane: Option<&Arc<Lane>>,
         takes_slot: bool,
         now: Instant,
-    ) -> Result<Option<LimitSlot>, Limited> {
+    ) -> Result<bool, Limited> {
         self.take_if(lane, takes_slot, now, |_| true)
     }
 
@@ -142,7 +143,7 @@ impl RateLimiter {
         lane: Option<&Arc<Lane>>,
         takes_slot: bool,
         now: Instant,
-    ) -> Result<Option<LimitSlot>, Limited> {
+    ) -> Result<bool, Limited> {
         self.take_if(lane, takes_slot, now, |line| {
             !line.has_senders_at_mailbox(index_of(lane))
         })
@@ -155,11 +156,11 @@ impl RateLimiter {
         takes_slot: bool,
         now: Instant,
         is_its_turn: impl FnOnce(&Line) -> bool,
-    ) -> Result<Option<LimitSlot>, Limited> {
+    ) -> Result<bool, Limited> {
         let (now, lane_with_slot) = (self.0.nanos(now), lane.filter(|_| takes_slot));
         let mut state = spin_lock(&self.0.state);
         if state.has_ended {
-            return Ok(None);
+            return Ok(false);
         }
         if state.line.has_turns() {
             drop(state);
@@ -173,7 +174,7 @@ impl RateLimiter {
         };
         drop(state);
         match taken {
-            Ok(()) => Ok(lane_with_slot.cloned().map(LimitSlot)),
+            Ok(()) => Ok(lane_with_slot.is_some()),
             Err(wait) => Err(Limited {
                 retry_after: Duration::from_nanos(wait),
             }),
@@ -291,10 +292,7 @@ impl fmt::Debug for RateLimiter {
 }
 
 /// The lane of one actor in the line of a limiter.
-#[repr(C)]
 pub(crate) struct Lane {
-    /// Keeps the other fields out of the cache line of the `Arc`'s count, which each message writes.
-    _gap: [u64; 6],
     limiter: RateLimiter,
     index: usize,
 }
@@ -306,11 +304,17 @@ fn index_of(lane: Option<&Arc<Lane>>) -> usize {
 impl Lane {
     pub(crate) fn new(limiter: &RateLimiter) -> Arc<Lane> {
         let (limiter, index) = (limiter.clone(), spin_lock(&limiter.0.state).line.add_lane());
-        Arc::new(Lane {
-            _gap: [0; 6],
-            limiter,
-            index,
-        })
+        Arc::new(Lane { limiter, index })
+    }
+
+    /// Frees the slot that an admitted message has had until the start of its handler.
+    pub(crate) fn free_slot(&self) {
+        let mut state = spin_lock(&self.limiter.0.state);
+        state.line.free_slot(self.index);
+        if state.line.has_turns() {
+            drop(state);
+            self.limiter.resume();
+        }
     }
 
     /// Like [`RateLimiter::interrupt`], for the senders to this actor.
@@ -327,21 +331,6 @@ impl Drop for Lane {
         spin_lock(&self.limiter.0.state)
             .line
             .remove_lane(self.index);
-    }
-}
-
-/// A slot in a lane, which an admitted message has until its handler starts.
-pub(crate) struct LimitSlot(Arc<Lane>);
-
-impl Drop for LimitSlot {
-    fn drop(&mut self) {
-        let Lane { limiter, index, .. } = &*self.0;
-        let mut state = spin_lock(&limiter.0.state);
-        state.line.free_slot(*index);
-        if state.line.has_turns() {
-            drop(state);
-            limiter.resume();
-        }
     }
 }
 
@@ -374,7 +363,7 @@ impl Waiter {
         room: usize,
         now: Instant,
         cx: &Context<'_>,
-    ) -> Poll<Result<Option<LimitSlot>, Limited>> {
+    ) -> Poll<Result<bool, Limited>> {
         // At a full mailbox, a new sender only takes its permit to join the senders that wait there.
         let take = match room > 0 {
             true => RateLimiter::take_in_turn,
@@ -402,7 +391,7 @@ impl Waiter {
             limiter.serve(now, &mut |state, woken| {
                 let line = &mut state.line;
                 match ticket.filter(|_| *has_joined) {
-                    _ if state.has_ended => polled = Some(Poll::Ready(None)),
+                    _ if state.has_ended => polled = Some(Poll::Ready(false)),
                     None => {
                         line.join(index, ticket);
                         *has_joined = true;
@@ -422,7 +411,7 @@ impl Waiter {
                         } else {
                             *has_joined = false;
                             if line.collect(index, ticket, lane.is_some(), now) {
-                                polled = Some(Poll::Ready(lane.cloned().map(LimitSlot)));
+                                polled = Some(Poll::Ready(lane.is_some()));
                             }
                         }
                     }

@@ -37,6 +37,7 @@ use crate::cell::start::{Start, needs_start};
 use crate::mailbox::batch_gathered::Gathered;
 use crate::mailbox::batch_settings::Due;
 use crate::mailbox::batch_shared::{Kept, Open};
+use crate::protocol::filled_pass;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
 use crate::util::shrink;
@@ -271,7 +272,7 @@ impl<P: Protocol> Collecting<P> {
             self.requests.extend(self.cell.end_request());
         }
         // Otherwise a batch could never be larger than the burst of its rate limit.
-        P::pass(&mut envelope)
+        filled_pass::<P>(&mut envelope)
             .into_iter()
             .for_each(|pass| pass.leave_backlog());
         self.items.push_back(envelope);

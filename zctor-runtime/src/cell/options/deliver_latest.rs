@@ -11,6 +11,7 @@ use crate::cell::route::calls::Mark;
 use crate::mailbox::conflate::{Latest, Put};
 use crate::mailbox::refused::Refused;
 use crate::meter::MessageEnd;
+use crate::protocol::filled_pass;
 use crate::protocol::variant::used_options;
 use crate::protocol::{Fault, Kind, Protocol};
 use crate::util::catch_panic;
@@ -37,7 +38,7 @@ impl<P: Protocol> Cell<P> {
         let kind = P::kind(&envelope);
         let observed = self.observed(Some(&key));
         let push = |envelope| self.enqueue(envelope);
-        let admission = P::pass(&mut envelope).and_then(|pass| pass.0.clone());
+        let admission = filled_pass::<P>(&mut envelope).and_then(|pass| pass.0.clone());
         let mut oldest = None;
         // Room is made under the lock of the keys: of two senders with the same key, the second only
         // replaces the message of the first, and needs no room.
