@@ -1,6 +1,5 @@
 //! The rows of the table, in groups.
 
-use crate::figures::median;
 use crate::work::Unit::{self, Allocations, Bytes, Nanoseconds, Quantile, WakesPerSecond};
 use crate::work::Work::{
     self, AllToAll, Ask, Bounded, FromTokio, Idle, LoadedAsk, Neighbour, Panic, Ring, Spawn, Tell,
@@ -46,6 +45,10 @@ const fn shared(name: &'static str, what: &'static str, options: Options, tasks:
         Nanoseconds,
         1_600_000,
     )
+}
+
+const fn busy_64(name: &'static str, what: &'static str, options: Options) -> Row {
+    busy(1_600_000, shared(name, what, options, 64))
 }
 
 const fn tokens(active: usize, alive: usize) -> Work {
@@ -130,6 +133,19 @@ const OPTIONS: &[Row] = &[
     shared("breaker-64", "64 to 1, breaker, ns", Options::Breaker, 64),
     shared("limit-64", "64 to 1, limit, ns", Options::Limit, 64),
     shared("all-64", "64 to 1, all options, ns", Options::All, 64),
+    shared(
+        "metrics-64",
+        "64 to 1, all and metrics, ns",
+        Options::Measured,
+        64,
+    ),
+    row(
+        "actors-64",
+        "64 actors to 1, ns",
+        Work::FromActors(64),
+        Nanoseconds,
+        1_600_000,
+    ),
 ];
 
 const BUSY: &[Row] = &[
@@ -141,27 +157,27 @@ const BUSY: &[Row] = &[
         400_000,
         shared("busy-8", "busy, 8 to 1, ns", Options::Plain, 8),
     ),
-    busy(
-        1_600_000,
-        shared("busy-64", "busy, 64 to 1, ns", Options::Plain, 64),
+    busy_64("busy-64", "busy, 64 to 1, ns", Options::Plain),
+    busy_64(
+        "busy-timeout-64",
+        "busy, 64 to 1, timeout, ns",
+        Options::Timeout,
     ),
-    busy(
-        1_600_000,
-        shared(
-            "busy-timeout-64",
-            "busy, 64 to 1, timeout, ns",
-            Options::Timeout,
-            64,
-        ),
+    busy_64(
+        "busy-breaker-64",
+        "busy, 64 to 1, breaker, ns",
+        Options::Breaker,
     ),
-    busy(
-        1_600_000,
-        shared(
-            "busy-all-64",
-            "busy, 64 to 1, all options, ns",
-            Options::All,
-            64,
-        ),
+    busy_64("busy-limit-64", "busy, 64 to 1, limit, ns", Options::Limit),
+    busy_64(
+        "busy-all-64",
+        "busy, 64 to 1, all options, ns",
+        Options::All,
+    ),
+    busy_64(
+        "busy-metrics-64",
+        "busy, 64 to 1, all and metrics, ns",
+        Options::Measured,
     ),
     busy(
         160_000,
@@ -443,14 +459,10 @@ impl Figures {
         found.map(|(_, figures)| &**figures)
     }
 
-    /// Returns the median over all rounds of one library's value, relative to the other library's.
-    pub fn ratio(&self, library: &str, rival: &str) -> Option<f64> {
-        let (ours, theirs) = (self.of(library)?, self.of(rival)?);
-        let ratios: Vec<_> = ours
-            .iter()
-            .zip(theirs)
-            .map(|(ours, theirs)| ours / theirs)
-            .collect();
-        median(&ratios).filter(|ratio| ratio.is_finite())
+    /// Returns for each round one library's value, relative to the other library's.
+    pub fn ratios(&self, library: &str, rival: &str) -> Option<Vec<f64>> {
+        let rounds = self.of(library)?.iter().zip(self.of(rival)?);
+        let ratios = rounds.map(|(ours, theirs)| ours / theirs);
+        Some(ratios.filter(|ratio| ratio.is_finite()).collect())
     }
 }

@@ -1,7 +1,7 @@
 //! Prints the results as a table.
 
 use crate::arguments::{Measure, Plan};
-use crate::figures::median;
+use crate::figures::{median, spread};
 use crate::rows::Figures;
 use crate::valgrind::Event;
 
@@ -19,14 +19,16 @@ pub fn print(all: &[Figures], plan: &Plan, workers: usize) {
     if plan.measure == Measure::Wakes {
         println!("voluntary context switches for each 1000 repetitions");
     }
-    println!("medians of {rounds} rounds in turn; behind it, {subject}'s part of a rival's\n");
+    println!(
+        "medians of {rounds} rounds in turn; behind it, {subject}'s part of a rival's, with its least and greatest\n"
+    );
     print!("| {:<34} |", "work");
     first
         .of
         .iter()
-        .for_each(|(library, _)| print!(" {library:>14} |"));
+        .for_each(|(library, _)| print!(" {library:>26} |"));
     print!("\n|{:-<36}|", "");
-    first.of.iter().for_each(|_| print!("{:->15}:|", ""));
+    first.of.iter().for_each(|_| print!("{:->27}:|", ""));
     println!();
     for figures in all {
         print!(
@@ -34,12 +36,15 @@ pub fn print(all: &[Figures], plan: &Plan, workers: usize) {
             figures.row.what.replace(", ns", &format!(", {unit}"))
         );
         for (library, of) in &figures.of {
-            let ratio = figures
-                .ratio(subject, library)
+            let ratios = figures
+                .ratios(subject, library)
                 .filter(|_| *library != subject);
-            let ratio = ratio.map_or(String::new(), |ratio| format!("{ratio:.2}"));
+            let ratio = ratios.and_then(|it| median(&it).zip(spread(&it)));
+            let ratio = ratio.map_or(String::new(), |(ratio, (least, most))| {
+                format!("({ratio:.2}, {least:.2}–{most:.2})")
+            });
             print!(
-                " {:>8} {ratio:>5} |",
+                " {:>8} {ratio:>17} |",
                 median(of).map_or(String::new(), short)
             );
         }

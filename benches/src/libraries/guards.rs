@@ -65,6 +65,8 @@ where
         Options::Timeout => measure_shared(runtime, trial, tasks, Timed(callee)),
         Options::Breaker => measure_shared(runtime, trial, tasks, guarded(callee)),
         Options::Limit => measure_shared(runtime, trial, tasks, limited(callee)),
-        Options::All => measure_shared(runtime, trial, tasks, guarded(limited(Timed(callee)))),
+        Options::All | Options::Measured => {
+            measure_shared(runtime, trial, tasks, guarded(limited(Timed(callee))))
+        }
     }
 }

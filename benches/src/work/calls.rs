@@ -2,6 +2,7 @@
 
 use std::future::Future;
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::time::Duration;
 
 use axum::Router;
@@ -98,6 +99,32 @@ pub fn measure_shared(runtime: &Runtime, trial: &Trial, tasks: u64, callee: impl
         trial,
         (0..tasks).map(|_| Caller::Direct(callee.clone())).collect(),
     )
+}
+
+pub type Job = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// Measures `actors` actors that share one actor. `start` has a new actor await a job in a handler.
+pub fn measure_from_actors<A>(
+    trial: &Trial,
+    actors: u64,
+    callee: impl Callee,
+    start: impl Fn(Job) -> A,
+) -> f64 {
+    figure(trial, |times| {
+        let (done, finished) = std::sync::mpsc::channel();
+        let start = |index| {
+            let (callee, done) = (callee.clone(), done.clone());
+            start(Box::pin(async move {
+                for _ in 0..share(times, actors, index) {
+                    assert!(callee.call().await > 0);
+                }
+                done.send(()).expect("the measurement waits");
+            }))
+        };
+        let callers = Vec::from_iter((0..actors).map(start));
+        (0..actors).for_each(|_| finished.recv().expect("all asks are answered"));
+        callers
+    })
 }
 
 fn run<C: Callee>(runtime: &Runtime, trial: &Trial, mut callers: Vec<Caller<C>>) -> f64 {

@@ -42,6 +42,8 @@ pub enum Work {
     FromTokio(Call, u64),
     /// This many tokio tasks ask the same actor.
     Shared(Options, u64),
+    /// This many actors ask the same actor.
+    FromActors(u64),
     /// A plain thread sends ten messages a second.
     Trickle,
 }
@@ -62,8 +64,10 @@ pub enum Options {
     Timeout,
     Breaker,
     Limit,
-    /// All three. zctor and kameo also have a capacity, and zctor has sampled metrics.
+    /// All three, and a capacity in each library that can have one.
     All,
+    /// Like `All`, and zctor also has sampled metrics.
+    Measured,
 }
 
 /// The first four are from the Savina suite: see [`savina`].

@@ -315,6 +315,7 @@ fn measure_on(threads: usize, trial: &Trial) -> Option<f64> {
         | Work::Neighbour(_)
         | Work::FromTokio(..)
         | Work::Shared(..)
+        | Work::FromActors(_)
         | Work::Trickle => {
             return None;
         }

@@ -173,6 +173,13 @@ impl Callee for Timed<ActorRef<Server>> {
     }
 }
 
+impl Message<calls::Job> for Tally {
+    type Reply = ();
+    async fn handle(&mut self, job: calls::Job, _: &mut Context<Self, ()>) {
+        job.await;
+    }
+}
+
 fn unbounded() -> ActorRef<Tally> {
     Tally::spawn_with_mailbox(Tally(0), mailbox::unbounded())
 }
@@ -187,11 +194,20 @@ pub fn measure(trial: &Trial) -> Option<f64> {
         }
         Work::Shared(options, tasks) => {
             let mailbox = match options {
-                Options::All => mailbox::bounded(calls::CAPACITY),
+                Options::All | Options::Measured => mailbox::bounded(calls::CAPACITY),
                 _ => mailbox::unbounded(),
             };
             let server = Server::spawn_with_mailbox(Server(Service::default()), mailbox);
             guards::measure(&runtime, trial, (options, tasks), server)
+        }
+        Work::FromActors(actors) => {
+            let server =
+                Server::spawn_with_mailbox(Server(Service::default()), mailbox::unbounded());
+            calls::measure_from_actors(trial, actors, server, |job| {
+                let caller = unbounded();
+                assert!(caller.tell(job).try_send().is_ok());
+                caller
+            })
         }
         Work::Trickle => {
             let counter = unbounded();

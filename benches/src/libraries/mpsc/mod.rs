@@ -13,7 +13,8 @@ use super::guards::{self, Timed};
 use super::tokio::{run, start};
 use crate::work::calls::{self, Callee, Service};
 use crate::work::{
-    CROWD, Caller, PAIRS, Pings, Trial, Work, figure, from_threads, latency, trickle, uncounted,
+    CROWD, Caller, Options, PAIRS, Pings, Trial, Work, figure, from_threads, latency, trickle,
+    uncounted,
 };
 
 enum Counter {
@@ -135,6 +136,33 @@ impl Callee for Server {
     }
 }
 
+type BoundedServer = mpsc::Sender<oneshot::Sender<u64>>;
+
+impl Callee for BoundedServer {
+    async fn call(&self) -> u64 {
+        let (reply, answer) = oneshot::channel();
+        assert!(self.send(reply).await.is_ok());
+        answer.await.expect("it answers")
+    }
+}
+
+impl Callee for Timed<BoundedServer> {
+    async fn call(&self) -> u64 {
+        let reply = tokio::time::timeout(calls::TIMEOUT, self.0.call()).await;
+        reply.expect("it answers in time")
+    }
+}
+
+async fn bounded_server(mut service: Service) -> BoundedServer {
+    let (server, mut inbox): (BoundedServer, _) = mpsc::channel(calls::CAPACITY);
+    tokio::spawn(async move {
+        while let Some(reply) = inbox.recv().await {
+            assert!(reply.send(service.serve().await).is_ok());
+        }
+    });
+    server
+}
+
 impl Callee for Timed<Server> {
     async fn call(&self) -> u64 {
         tokio::time::timeout(calls::TIMEOUT, self.0.call())
@@ -162,6 +190,14 @@ pub fn measure(trial: &Trial) -> Option<f64> {
     };
     Some(match trial.work {
         Work::FromTokio(call, tasks) => calls::measure(&runtime, trial, (call, tasks), server),
+        Work::FromActors(actors) => {
+            let server = runtime.block_on(server(Service::default()));
+            calls::measure_from_actors(trial, actors, server, |job| runtime.spawn(job))
+        }
+        Work::Shared(options @ (Options::All | Options::Measured), tasks) => {
+            let server = runtime.block_on(bounded_server(Service::default()));
+            guards::measure(&runtime, trial, (options, tasks), server)
+        }
         Work::Shared(options, tasks) => {
             let server = runtime.block_on(server(Service::default()));
             guards::measure(&runtime, trial, (options, tasks), server)

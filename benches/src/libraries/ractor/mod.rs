@@ -169,6 +169,23 @@ async fn counter() -> ActorRef<Count> {
     Actor::spawn(None, Counter, ()).await.expect("it starts").0
 }
 
+struct Runner;
+
+impl Actor for Runner {
+    type Msg = calls::Job;
+    type State = ();
+    type Arguments = ();
+
+    async fn pre_start(&self, _: ActorRef<calls::Job>, (): ()) -> Done {
+        Ok(())
+    }
+
+    async fn handle(&self, _: ActorRef<calls::Job>, job: calls::Job, (): &mut ()) -> Done {
+        job.await;
+        Ok(())
+    }
+}
+
 struct Server;
 
 struct Request(RpcReplyPort<u64>);
@@ -229,6 +246,15 @@ pub fn measure(trial: &Trial) -> Option<f64> {
                 (options, tasks),
                 spawned.expect("it starts").0,
             )
+        }
+        Work::FromActors(actors) => {
+            let server = run(&runtime, Actor::spawn(None, Server, Service::default()));
+            calls::measure_from_actors(trial, actors, server.expect("it starts").0, |job| {
+                let caller = run(&runtime, Actor::spawn(None, Runner, ()));
+                let caller = caller.expect("it starts").0;
+                assert!(caller.send_message(job).is_ok());
+                caller
+            })
         }
         Work::Trickle => {
             let counter = run(&runtime, counter());

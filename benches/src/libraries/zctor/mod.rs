@@ -90,6 +90,7 @@ enum Driver {
     Crash(BombHandle, u64),
     #[reply(Vec<Duration>)]
     Time(CounterHandle, u64),
+    Run(calls::Job),
 }
 
 struct Wheel;
@@ -102,6 +103,9 @@ impl DriverActor for Wheel {
             child.total().await?;
         }
         Ok(())
+    }
+    async fn run(&mut self, job: calls::Job) {
+        job.await;
     }
     async fn time(&mut self, counter: CounterHandle, times: u64) -> Vec<Duration> {
         latency::of_futures(times, || async {
@@ -187,6 +191,14 @@ fn measure_in(system: &System, trial: &Trial) -> Option<f64> {
         Work::Trickle => {
             let counter = counter();
             trickle(trial, || counter.add(1).expect("the counter lives"))
+        }
+        Work::FromActors(actors) => {
+            let server = Server::spawn(system, calls::Service::default());
+            calls::measure_from_actors(trial, actors, server, |job| {
+                let driver = Driver::spawn(system, Wheel);
+                driver.run(job).expect("the driver lives");
+                driver
+            })
         }
         Work::AllToAll => figure(trial, |times| {
             let (peers, finished) = start_crowd(system, times);

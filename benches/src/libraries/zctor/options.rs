@@ -51,7 +51,7 @@ server!(
 
 pub fn measure(runtime: &Runtime, trial: &Trial, options: Options, tasks: u64) -> f64 {
     let metrics = match options {
-        Options::All => Metrics::Sampled,
+        Options::Measured => Metrics::Sampled,
         _ => Metrics::Off,
     };
     let system =
@@ -70,6 +70,8 @@ pub fn measure(runtime: &Runtime, trial: &Trial, options: Options, tasks: u64) -
         Options::Limit => {
             measure_shared(runtime, trial, tasks, limited::Server::spawn(system, state))
         }
-        Options::All => measure_shared(runtime, trial, tasks, all::Server::spawn(system, state)),
+        Options::All | Options::Measured => {
+            measure_shared(runtime, trial, tasks, all::Server::spawn(system, state))
+        }
     }
 }
