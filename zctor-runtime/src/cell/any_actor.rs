@@ -168,6 +168,12 @@ impl dyn AnyActor + '_ {
         self.core().stats(outside + self.queued())
     }
 
+    /// Returns [`Stats::sent`], without a reading of the clock.
+    pub fn sent(&self) -> u64 {
+        let queued = self.waiting_outside() + self.queued();
+        self.core().stats_without_age(queued).sent()
+    }
+
     /// Returns the number of messages that wait, also in a batch that is being collected.
     pub fn queued(&self) -> usize {
         self.queued_with(0)

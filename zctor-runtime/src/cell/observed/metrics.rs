@@ -42,6 +42,13 @@ impl Core {
     /// moves on meanwhile is counted twice rather than not at all. (But it leaves the mailbox
     /// a moment before it is counted elsewhere.)
     pub(crate) fn stats(&self, queued: usize) -> Stats {
+        let mut stats = self.stats_without_age(queued);
+        stats.age = self.age();
+        stats
+    }
+
+    #[inline]
+    pub(crate) fn stats_without_age(&self, queued: usize) -> Stats {
         // In the order in which messages move on, and without an allocation of the tally.
         let of = |count: fn(&Tally) -> &AtomicU64| {
             self.rare
@@ -57,7 +64,7 @@ impl Core {
             dropped,
             skipped,
             returned,
-            age: self.age(),
+            age: std::time::Duration::ZERO,
         }
     }
 }

@@ -24,7 +24,7 @@ impl Choices {
     /// Returns the state of a worker that has no open choice.
     fn none(worker: &dyn AnyActor) -> Choices {
         Choices {
-            expected: worker.stats().sent() as u32,
+            expected: worker.sent() as u32,
             handles: worker.holders() as u32,
         }
     }

@@ -75,9 +75,9 @@ use crate::routing::pool::selection::PoolWorkers;
 /// the usual error. A worker can also exit between the choice and the send, so any worker can
 /// return that error. [`tell`](ActorPool::tell) then tries the other workers.
 ///
-/// Choosing a worker costs about as much as a tell, except that `least_loaded` costs that much for
-/// every eight workers. You can reuse a worker's handle for many messages. Choosing again for each
-/// message only spreads the load more evenly.
+/// Choosing a worker costs about as much as a tell. `least_loaded` takes the first idle worker that it
+/// finds, so it looks at all workers only if all are busy. You can reuse a worker's handle for many
+/// messages. Choosing again for each message only spreads the load more evenly.
 ///
 /// Each worker has its own mailbox, circuit breakers and rate limits. So a pool of four workers
 /// admits four times the rate of `#[limit]`.

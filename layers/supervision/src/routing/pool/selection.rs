@@ -171,13 +171,23 @@ pub(crate) fn least_loaded<P: Protocol>(
 ) -> Option<&Handle<P>> {
     let position = position.checked_rem(workers.len())?;
     let in_turn = workers[position..].iter().chain(&workers[..position]);
-    let least = in_turn.min_by_key(|worker| {
+    let mut least = (&workers[position], (Rank::Closed, usize::MAX));
+    for worker in in_turn {
         let cell = worker.cell();
-        (
-            rank(worker),
-            cell.load() + choices::unsent(&**cell) as usize,
-        )
-    })?;
+        let load = cell.load();
+        // The rank and the open choices cost more to read, and can only make a worker worse.
+        if (Rank::Serves, load) >= least.1 {
+            continue;
+        }
+        let found = (rank(worker), load + choices::unsent(&**cell) as usize);
+        if found < least.1 {
+            least = (worker, found);
+        }
+        if found == (Rank::Serves, 0) {
+            break;
+        }
+    }
+    let (least, _) = least;
     choices::note(&**least.cell());
     Some(least)
 }
