@@ -10,6 +10,7 @@ mod arena_allocations;
 mod arenas;
 mod bursts;
 mod child_handles;
+mod guarded_asks;
 mod heap;
 mod large_supervisors;
 mod links_and_monitors;

@@ -8,6 +8,7 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use crate::ticker::Mark;
 use crate::timer_queue::{TimerAction, TimerId};
 use crate::util::platform::Instant;
 use crate::{Executor, threads};
@@ -17,22 +18,27 @@ pub struct Expiry {
     at: Instant,
     /// None for the real clock, which spares each ask the contended count of its executor.
     clock: Option<Weak<dyn Executor>>,
+    /// A moment long before `at`.
+    early: Option<Mark>,
 }
 
 impl Expiry {
     #[inline]
-    pub fn in_real_time(at: Instant) -> Expiry {
-        Expiry { at, clock: None }
+    pub fn in_real_time(at: Instant, early: Option<Mark>) -> Expiry {
+        let clock = None;
+        Expiry { at, clock, early }
     }
 
     pub fn by(executor: &Arc<dyn Executor>, at: Instant) -> Expiry {
         let clock = Some(Arc::downgrade(executor));
-        Expiry { at, clock }
+        let early = None;
+        Expiry { at, clock, early }
     }
 
     #[inline]
     pub fn has_passed(&self) -> bool {
         match &self.clock {
+            None if self.early.is_some_and(Mark::is_recent) => false,
             None => threads::real_now() >= self.at,
             Some(clock) => clock.upgrade().is_some_and(|it| it.now() >= self.at),
         }

@@ -22,6 +22,27 @@ const TICKING: u32 = 1;
 /// The other bits count the ticks.
 const ONE_TICK: u32 = 2;
 
+/// The number of times that the driver thread of any system has checked its threads, which wraps.
+static CHECKS: CachePadded<AtomicU32> = CachePadded::new(AtomicU32::new(0));
+
+/// A moment at which a driver thread was ticking. A reading of the clock costs as much as a seventh of an ask, and this
+/// tells with one load that hardly any time has passed.
+#[derive(Debug, Clone, Copy)]
+pub struct Mark(u32);
+
+impl Mark {
+    /// Returns true if less than a tick has passed, unless the driver thread is late.
+    #[inline]
+    pub fn is_recent(self) -> bool {
+        CHECKS.load(Relaxed) == self.0
+    }
+}
+
+/// Ends all marks. A driver thread calls it after each check, in which it may have stopped its ticks.
+pub(crate) fn end_marks() {
+    CHECKS.fetch_add(1, SeqCst);
+}
+
 thread_local! {
     /// The reading at the start of the current poll, always with `TICKING`.
     static POLL_BEGAN: Cell<u32> = const { Cell::new(TICKING) };
@@ -59,6 +80,13 @@ impl Ticker {
     #[inline]
     pub(crate) fn is_ticking(&self) -> bool {
         self.reading.load(Relaxed) & TICKING != 0
+    }
+
+    /// Returns a mark of this moment, if a driver thread ticks. That thread then ends the mark within a tick.
+    #[inline]
+    pub fn mark(&self) -> Option<Mark> {
+        let checks = CHECKS.load(SeqCst);
+        (self.is_ticking() && self.driver.is_some()).then_some(Mark(checks))
     }
 
     /// Records that this thread begins to poll an actor.

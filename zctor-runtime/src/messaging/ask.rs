@@ -503,8 +503,9 @@ fn pass<T, E>(
     // The timeout counts from here. It shares one reading of the clock with the limit and the breaker.
     let now = answer.limit.map(|_| delivery.actor().executor().now());
     if let Some(now) = now {
+        let has_waited = answer.deadline().is_some();
         answer.begin_at(now, delivery)?;
-        if patience != Patience::None && answer.is_late(now, delivery.actor()) {
+        if has_waited && patience != Patience::None && answer.is_late(now, delivery.actor()) {
             return answer.poll_late(delivery, cx).map(Err);
         }
     }
@@ -512,6 +513,7 @@ fn pass<T, E>(
         terms: answer.terms(),
         timeout: answer.limit.zip(answer.deadline()),
         now,
+        mark: answer.mark(delivery.actor()),
     };
     match guard.poll(ask, delivery, (patience != Patience::None).then_some(&*cx)) {
         Poll::Ready(passed) => {

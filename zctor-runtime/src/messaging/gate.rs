@@ -7,6 +7,8 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use zctor_executor::ticker::Mark;
+
 use crate::cell::Cell;
 use crate::gate::pass::{Pass, Passage};
 use crate::mailbox::refused::Refused;
@@ -25,6 +27,8 @@ pub struct Asking<'a> {
     pub timeout: Option<(Duration, Instant)>,
     /// The time, if the ask has just read it.
     pub now: Option<Instant>,
+    /// A mark of that time, if a tick is nothing beside the timeout.
+    pub mark: Option<Mark>,
 }
 
 /// The way of one message into its mailbox. It is a field of the message's future.

@@ -6,7 +6,9 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use zctor_executor::deadline::{Deadline, Expiry};
+use zctor_executor::ticker::Mark;
 
+use crate::cell::Core;
 use crate::cell::route::calls::Caller;
 use crate::cell::route::remote::Outstanding;
 use crate::deadlock::cycle::Awaited;
@@ -261,6 +263,14 @@ impl<T, E> Answer<T, E> {
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
         Some(self.deadline.as_ref()?.at)
+    }
+
+    /// See [`Timeout::mark`].
+    #[inline]
+    pub(crate) fn mark(&self, actor: &Core) -> Option<Mark> {
+        self.deadline
+            .as_ref()?
+            .mark(self.limit?, &actor.system.ticker)
     }
 
     /// Returns true until the ask has ended with a reply or an error.
@@ -524,7 +534,7 @@ impl<T, E> Answer<T, E> {
 }
 
 /// Fills the empty `timeout`, unless `limit` is beyond the range of the clock.
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn start_timeout(
     timeout: &mut Option<Timeout>,
     terms: Option<&Terms>,
@@ -532,11 +542,12 @@ fn start_timeout(
     limit: Duration,
     delivery: &mut dyn AnyDelivery,
 ) {
-    let (at, executor) = (now.checked_add(limit), delivery.actor().executor());
+    let (at, system) = (now.checked_add(limit), &delivery.actor().system);
+    let executor = &system.executor;
     *timeout = at.map(|at| Timeout::new(at, &**executor));
     if let Some((timeout, terms)) = timeout.as_ref().zip(terms) {
         terms.set_expiry(match timeout.uses_alarm {
-            true => Expiry::in_real_time(timeout.at),
+            true => Expiry::in_real_time(timeout.at, timeout.mark(limit, &system.ticker)),
             false => Expiry::by(executor, timeout.at),
         });
     }

@@ -7,12 +7,17 @@
 
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use zctor_executor::Executor;
 use zctor_executor::deadline::Deadline;
+use zctor_executor::ticker::{Mark, Ticker};
 
 use crate::system::callers::Listing;
 use crate::util::platform::Instant;
+
+/// A timeout of this length is not changed much by a tick of the driver thread, even by a late one.
+const LONG: Duration = Duration::from_secs(1);
 
 pub(crate) struct Timeout {
     pub(crate) at: Instant,
@@ -28,6 +33,13 @@ impl Timeout {
             uses_alarm: executor.has_real_clock(),
             timer: None,
         }
+    }
+
+    /// Returns a mark of this moment, if the timeout is long and in real time. While the mark is recent, the actor need not
+    /// read the clock for this ask.
+    #[inline]
+    pub(crate) fn mark(&self, limit: Duration, ticker: &Ticker) -> Option<Mark> {
+        ticker.mark().filter(|_| self.uses_alarm && limit >= LONG)
     }
 
     /// Returns true if the timeout has expired, or no timer fires any more.

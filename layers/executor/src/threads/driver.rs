@@ -13,6 +13,7 @@ use crate::threads::pace::{Findings, Pace, Sleep};
 use crate::threads::scheduler::Scheduler;
 use crate::threads::standby::Standby;
 use crate::threads::thread_checks::ThreadChecks;
+use crate::ticker::end_marks;
 use crate::timer_queue::{TimerAction, TimerId, TimerQueue};
 use crate::util::lock::lock;
 use crate::util::platform::{Instant, park_until};
@@ -105,12 +106,15 @@ impl Driver {
             let passed = now.saturating_duration_since(std::mem::replace(&mut last_check, now));
             // Before the timers: their tasks would look like a busy system.
             self.check(&mut pace, &mut standby, passed);
+            end_marks();
             if let Some(clock) = &self.queue.coarse_clock {
                 clock.tick(Instant::now(), pace.sleep() == Sleep::Tick);
             }
             self.fire_timers(now);
             self.sleep(parker, pace.interval().map(|time| last_tick + time));
         }
+        self.queue.ticker.set_ticking(false);
+        end_marks();
         // Futures that wait for a time see that the clock has stopped.
         let left = lock(&self.timers).queue.clear();
         for (id, action) in left {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_executor::Executor;
+use zctor_executor::ticker::Mark;
 use zctor_executor::timer_queue::TimerId;
 use zctor_executor::util::lock::{SpinMutex, spin_lock};
 use zctor_executor::util::platform::Instant;
@@ -23,6 +24,8 @@ pub(crate) struct Facts {
     pub(crate) has_started: bool,
     /// The message has a slot in its actor's lane at the limit.
     pub(crate) has_slot: bool,
+    /// A mark of `began`. While it is recent, the call may keep that time when it starts.
+    pub(crate) mark: Option<Mark>,
     /// See [`Admitted::began`].
     pub(crate) began: Option<Instant>,
     sent: Sent,
@@ -30,11 +33,12 @@ pub(crate) struct Facts {
 
 impl Facts {
     #[inline]
-    pub(crate) fn new(sent: Sent, has_slot: bool) -> Facts {
+    pub(crate) fn new(sent: Sent, has_slot: bool, mark: Option<Mark>) -> Facts {
         Facts {
             term: 0,
             has_started: false,
             has_slot,
+            mark,
             began: None,
             sent,
         }

@@ -7,6 +7,7 @@ use std::any::Any;
 use std::mem::{replace, take};
 use std::sync::{Arc, Weak};
 
+use zctor_executor::ticker::Mark;
 use zctor_executor::util::lock::{SpinMutex, spin_lock};
 use zctor_runtime::CircuitOpen;
 use zctor_runtime::internals::{Call, Passage, Terms};
@@ -116,7 +117,9 @@ impl Call for SharedCall {
             && row.breaker().is_none_or(|it| it.is_closed_in(facts.term))
         {
             facts.has_started = true;
-            if let (Some(began), Some(breaker)) = (&mut facts.began, row.breaker()) {
+            if let (Some(began), Some(breaker)) = (&mut facts.began, row.breaker())
+                && !facts.mark.is_some_and(Mark::is_recent)
+            {
                 *began = breaker.now();
             }
             let had_slot = take(&mut facts.has_slot);

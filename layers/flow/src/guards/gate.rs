@@ -179,7 +179,11 @@ impl Gate for Guard {
             admission.enter_backlog(has_slot);
         } else if let Some(terms) = ask.terms.filter(|_| self.has_pass) {
             let timeout = ask.timeout;
-            let facts = Facts::new(Sent { timeout, answers }, has_slot);
+            // The time from which a call is slow may be as short as a tick.
+            let mark = ask
+                .mark
+                .filter(|_| !timed.is_some_and(|it| it.times_calls()));
+            let facts = Facts::new(Sent { timeout, answers }, has_slot, mark);
             is_remote = actor.is_proxy();
             let now = now.filter(|_| timed.is_some());
             if let Err(open) = Guard::begin(row, terms, facts, now, is_remote) {
