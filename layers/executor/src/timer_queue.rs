@@ -5,7 +5,7 @@ use std::task::Waker;
 use std::time::Duration;
 
 use crate::util::catch_panic;
-use crate::util::ordered_map::{Key, OrderedMap, Rank};
+use crate::util::ordered_map::{Key, OrderedMap};
 use crate::util::platform::Instant;
 
 /// Timers within this time of the clock's last instant never fire.
@@ -29,8 +29,10 @@ pub struct TimerId {
 }
 
 impl Key for TimerId {
-    fn rank(self) -> Rank {
-        Rank::Time(self.at, self.number)
+    type Rank = TimerId;
+
+    fn rank(self) -> TimerId {
+        self
     }
 }
 

@@ -7,7 +7,7 @@ use zctor_executor::timer_queue::TimerId;
 
 use crate::exit::Exit;
 use crate::util::lock::lock;
-use crate::util::ordered_map::{Key, Rank};
+use crate::util::ordered_map::{Key, pair};
 
 /// Identifies a pipe, a stream or a monitor of an actor. No actor uses a tag twice, so a signal of
 /// one that was cancelled, or set by an earlier incarnation, finds nothing.
@@ -18,8 +18,11 @@ pub struct Tag {
 }
 
 impl Key for Tag {
-    fn rank(self) -> Rank {
-        Rank::Pair(self.incarnation, self.number)
+    type Rank = u128;
+
+    #[inline]
+    fn rank(self) -> u128 {
+        pair(self.incarnation, self.number)
     }
 }
 
@@ -72,8 +75,9 @@ impl Arrivals {
         Ok(())
     }
 
-    pub(crate) fn take(&self) -> Vec<Signal> {
-        std::mem::take(&mut lock(&self.0).queue)
+    /// Takes the signals, and keeps the memory of the `empty` list for the next ones.
+    pub(crate) fn take(&self, empty: Vec<Signal>) -> Vec<Signal> {
+        std::mem::replace(&mut lock(&self.0).queue, empty)
     }
 
     /// Takes all signals, and refuses later ones.
@@ -98,7 +102,10 @@ mod tests {
         assert!(arrivals.push(Signal::StreamItem(tag, 1)).is_err());
         arrivals.open();
         assert!(arrivals.push(Signal::StreamItem(tag, 2)).is_ok());
-        assert!(matches!(arrivals.take()[..], [Signal::StreamItem(_, 2)]));
+        assert!(matches!(
+            arrivals.take(Vec::new())[..],
+            [Signal::StreamItem(_, 2)]
+        ));
         assert!(arrivals.push(Signal::StreamEnded(tag)).is_ok());
         assert_eq!(arrivals.close().len(), 1);
         assert!(arrivals.push(Signal::StreamItem(tag, 3)).is_err());

@@ -33,10 +33,16 @@ impl<'a, M> Gathered<'a, M> {
     /// empty batch.
     pub fn batch<T: Send + 'static>(&mut self, item: impl Fn(M) -> Option<T>) -> Option<Batch<T>> {
         let whole = self.items.len();
-        // An ask that is left out is dropped here, which may panic.
-        let item = |message| catch_panic::catch(|| item(message)).flatten();
-        let mut items = Vec::with_capacity(whole);
-        items.extend(self.items.drain(..).filter_map(item));
+        let (mut items, mut messages) = (Vec::with_capacity(whole), self.items.drain(..));
+        let mut convert = || {
+            for message in &mut messages {
+                if let Some(item) = item(message) {
+                    items.push(item);
+                }
+            }
+        };
+        // An ask that is left out is dropped here, which may panic. The next round continues behind it.
+        while catch_panic::catch(&mut convert).is_none() {}
         let batch = Batch::from(items);
         self.skipped += (whole - batch.len()) as u64;
         (!batch.is_empty()).then_some(batch)

@@ -266,7 +266,8 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
     /// Takes a message out of the queue of a bounded mailbox, if there is one. It is still counted.
     #[inline]
     fn pop_bounded(&mut self, slot: &mut Option<T>) -> bool {
-        let popped = self.mailbox.pop_into(slot);
+        // The count is cheaper to read than the queue.
+        let popped = self.mailbox.state.ordinary() > 0 && self.mailbox.pop_into(slot);
         if !popped && shrink::is_large::<T>(self.longest as usize) {
             self.free_memory(0);
         }

@@ -146,6 +146,7 @@ impl MailboxState {
 
     /// Counts a message into a bounded mailbox, if fewer ordinary ones than
     /// `capacity` are.
+    #[inline]
     fn enter_bounded(&self, capacity: usize) -> Result<bool, Refused> {
         self.enter_if(1, |word| number(word & ORDINARY) < capacity)
     }
@@ -156,6 +157,7 @@ impl MailboxState {
         self.enter_if(ONE_EXTRA, |word| word & EXTRA != EXTRA)
     }
 
+    #[inline]
     fn enter_if(&self, step: u64, room: impl Fn(u64) -> bool) -> Result<bool, Refused> {
         let mut word = self.0.load(SeqCst);
         loop {
@@ -198,6 +200,7 @@ impl MailboxState {
     }
 
     /// Counts an ordinary message out of a bounded mailbox. Returns how many there were.
+    #[inline]
     pub(crate) fn take(&self) -> usize {
         number(self.0.fetch_sub(1, SeqCst) & ORDINARY)
     }
@@ -214,6 +217,7 @@ impl MailboxState {
 
     /// The actor of a bounded mailbox has nothing in hand but the `held`
     /// messages. False if more is counted in, in which case it stays busy.
+    #[inline]
     pub(crate) fn rest(&self, held: usize) -> bool {
         let mut word = self.0.load(SeqCst);
         while both(word) == held {
@@ -282,6 +286,7 @@ impl MailboxState {
         }
     }
 
+    #[inline]
     pub fn is_closed(&self) -> bool {
         self.0.load(Acquire) & CLOSED != 0
     }
@@ -292,6 +297,7 @@ impl MailboxState {
     }
 
     /// Returns the view of a bounded mailbox.
+    #[inline]
     pub(crate) fn look_at_both(&self) -> View {
         let word = self.0.load(Acquire);
         View {
@@ -311,6 +317,7 @@ impl MailboxState {
     }
 
     /// Returns the number of occupied slots of a bounded mailbox.
+    #[inline]
     pub fn ordinary(&self) -> usize {
         number(self.0.load(SeqCst) & ORDINARY)
     }

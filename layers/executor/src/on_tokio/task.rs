@@ -12,16 +12,16 @@
 //! - A wake during a move may still go to tokio. The first poll on our threads comes after a fence too.
 //! - A future that is being polled cannot be taken. Its task is woken, and moves it in its next poll or in its drop.
 
-use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
-use std::sync::atomic::{AtomicBool, AtomicU64, fence};
+use std::sync::atomic::{AtomicBool, AtomicUsize, fence};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::task::{Context, Poll, Wake, Waker};
 
 use async_task::{ScheduleInfo, WithInfo};
+use slab::Slab;
 
 use crate::Executor;
 use crate::hosted::{BoxedFuture, Host, HostedTask};
@@ -31,13 +31,15 @@ use crate::threads::BesideHost;
 use crate::util::catch_panic::{self, Contained};
 use crate::util::lock::{SpinMutex, lock};
 
+/// The number of tasks for which the list keeps its memory.
+const KEPT: usize = 256;
+
 /// The tasks that a system has on a tokio runtime.
 pub(super) struct Tasks {
     pub(super) workers: Arc<Workers>,
     pub(super) own: BesideHost,
-    made: AtomicU64,
-    /// By their numbers. None once the system has left the runtime.
-    running: Mutex<Option<BTreeMap<u64, Arc<Task>>>>,
+    /// None once the system has left the runtime.
+    running: Mutex<Option<Slab<Arc<Task>>>>,
 }
 
 impl Tasks {
@@ -45,8 +47,7 @@ impl Tasks {
         Arc::new(Tasks {
             workers,
             own,
-            made: AtomicU64::new(0),
-            running: Mutex::new(Some(BTreeMap::new())),
+            running: Mutex::new(Some(Slab::new())),
         })
     }
 
@@ -54,7 +55,7 @@ impl Tasks {
     pub(super) fn leave(&self) {
         self.workers.leave();
         let running = lock(&self.running).take();
-        for task in running.unwrap_or_default().into_values() {
+        for (_, task) in running.unwrap_or_default() {
             if let Some(future) = task.take_future() {
                 task.move_home(future);
             }
@@ -82,7 +83,7 @@ impl Host for Arc<Tasks> {
     ) -> Arc<dyn HostedTask> {
         Arc::new(Task {
             tasks: Arc::clone(self),
-            number: self.made.fetch_add(1, Relaxed),
+            key: AtomicUsize::new(0),
             tag,
             future: SpinMutex::new(Some(future)),
             is_cancelled: AtomicBool::new(false),
@@ -96,7 +97,8 @@ impl Host for Arc<Tasks> {
 
 struct Task {
     tasks: Arc<Tasks>,
-    number: u64,
+    /// Its key in `running`, which that lock guards.
+    key: AtomicUsize,
     tag: TaskTag,
     /// None once it has finished or moved. No thread ever waits for this lock.
     future: SpinMutex<Option<BoxedFuture>>,
@@ -195,7 +197,7 @@ impl HostedTask for Task {
         let mut running = lock(&self.tasks.running);
         // Otherwise the drop of `tokio_task` moves the future, after the lock is released.
         if let Some(all) = &mut *running {
-            all.insert(self.number, Arc::clone(&self));
+            self.key.store(all.insert(Arc::clone(&self)), Relaxed);
             drop(running);
             self.tasks.workers.runtime.spawn(tokio_task);
         }
@@ -247,7 +249,14 @@ impl Drop for TokioTask {
     fn drop(&mut self) {
         let (task, tasks) = (&self.task, &self.task.tasks);
         if let Some(running) = &mut *lock(&tasks.running) {
-            running.remove(&task.number);
+            running.remove(task.key.load(Relaxed));
+            // The memory of a burst is freed.
+            if running.capacity() > (8 * running.len()).max(KEPT) {
+                running.compact(|task, _, key| {
+                    task.key.store(key, Relaxed);
+                    true
+                });
+            }
         }
         if let Some(future) = task.take_future() {
             tasks.leave_dropped_runtime();

@@ -1,7 +1,7 @@
 //! A map in the order of its keys that compiles quickly.
 //!
 //! The code of a `BTreeMap` is long, and compiled anew for each type of keys and values. So each
-//! [`OrderedMap`] uses the same type of `BTreeMap`, from ranks to positions in a list of values.
+//! [`OrderedMap`] uses one of two types of `BTreeMap`, from ranks to positions in a list of values.
 
 use std::collections::{BTreeMap, btree_map};
 use std::fmt;
@@ -9,42 +9,44 @@ use std::mem::ManuallyDrop;
 use std::ops::Bound::{self, Excluded, Included, Unbounded};
 use std::ops::Range;
 
-use crate::util::platform::Instant;
-
 /// A key of the map.
 pub trait Key: Copy {
-    fn rank(self) -> Rank;
-}
+    /// The order of a key. Each type costs a program the code of a tree, so use `u128` if that fits.
+    type Rank: Copy + Ord;
 
-/// The order of a key, which is of the same type for all keys.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Rank {
-    Number(u64),
-    Pair(u64, u64),
-    Time(Instant, u64),
+    fn rank(self) -> Self::Rank;
 }
 
 impl Key for u64 {
-    fn rank(self) -> Rank {
-        Rank::Number(self)
+    type Rank = u128;
+
+    #[inline]
+    fn rank(self) -> u128 {
+        self.into()
     }
 }
 
+/// Returns the rank of two numbers.
+#[inline]
+pub fn pair(first: u64, second: u64) -> u128 {
+    u128::from(first) << 64 | u128::from(second)
+}
+
 /// The positions of the values. No method is inlined, so that a program has the tree's code once.
-#[derive(Clone, Default)]
-struct Positions(ManuallyDrop<BTreeMap<Rank, usize>>);
+#[derive(Clone)]
+struct Positions<Rank>(ManuallyDrop<BTreeMap<Rank, usize>>);
 
-struct Between<'a>(btree_map::Range<'a, Rank, usize>);
+struct Between<'a, Rank>(btree_map::Range<'a, Rank, usize>);
 
-impl Positions {
+impl<Rank: Copy + Ord> Positions<Rank> {
     #[inline(never)]
     fn get(&self, rank: Rank) -> Option<usize> {
         self.0.get(&rank).copied()
     }
 
     #[inline(never)]
-    fn insert(&mut self, rank: Rank, position: usize) {
-        self.0.insert(rank, position);
+    fn insert(&mut self, rank: Rank, position: usize) -> Option<usize> {
+        self.0.insert(rank, position)
     }
 
     #[inline(never)]
@@ -53,23 +55,23 @@ impl Positions {
     }
 
     #[inline(never)]
-    fn between(&self, from: Bound<Rank>, to: Bound<Rank>) -> Between<'_> {
+    fn between(&self, from: Bound<Rank>, to: Bound<Rank>) -> Between<'_, Rank> {
         Between(self.0.range((from, to)))
     }
 
-    fn all(&self) -> Between<'_> {
+    fn all(&self) -> Between<'_, Rank> {
         self.between(Unbounded, Unbounded)
     }
 }
 
-impl Drop for Positions {
+impl<Rank> Drop for Positions<Rank> {
     #[inline(never)]
     fn drop(&mut self) {
         self.0.clear();
     }
 }
 
-impl Iterator for Between<'_> {
+impl<Rank> Iterator for Between<'_, Rank> {
     type Item = usize;
 
     #[inline(never)]
@@ -78,7 +80,7 @@ impl Iterator for Between<'_> {
     }
 }
 
-impl DoubleEndedIterator for Between<'_> {
+impl<Rank> DoubleEndedIterator for Between<'_, Rank> {
     #[inline(never)]
     fn next_back(&mut self) -> Option<usize> {
         Some(*self.0.next_back()?.1)
@@ -88,14 +90,14 @@ impl DoubleEndedIterator for Between<'_> {
 /// A list of values in any order, with a map of their positions.
 #[derive(Clone)]
 pub struct OrderedMap<K: Key, V> {
-    positions: Positions,
+    positions: Positions<K::Rank>,
     values: Vec<(K, V)>,
 }
 
 impl<K: Key, V> OrderedMap<K, V> {
     pub fn new() -> OrderedMap<K, V> {
         OrderedMap {
-            positions: Positions::default(),
+            positions: Positions(ManuallyDrop::default()),
             values: Vec::new(),
         }
     }
@@ -110,10 +112,10 @@ impl<K: Key, V> OrderedMap<K, V> {
 
     /// Inserts a value, and returns the one before.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        if let Some(before) = self.get_mut(&key) {
-            return Some(std::mem::replace(before, value));
+        if let Some(position) = self.positions.insert(key.rank(), self.values.len()) {
+            self.positions.insert(key.rank(), position);
+            return Some(std::mem::replace(&mut self.values[position].1, value));
         }
-        self.positions.insert(key.rank(), self.values.len());
         self.values.push((key, value));
         None
     }
@@ -178,8 +180,8 @@ impl<K: Key, V> OrderedMap<K, V> {
 
     fn between(
         &self,
-        from: Bound<Rank>,
-        to: Bound<Rank>,
+        from: Bound<K::Rank>,
+        to: Bound<K::Rank>,
     ) -> impl DoubleEndedIterator<Item = (K, &V)> {
         self.positions.between(from, to).map(|position| {
             let (key, value) = &self.values[position];

@@ -81,6 +81,8 @@ pub struct LocalEvents<P: Protocol> {
     /// The time that the handler of the last such item has taken.
     item_took: Duration,
     tags: u64,
+    /// An empty list for the next signals.
+    spare: Vec<Signal>,
     /// Signals that are not handled yet, except for `notices`.
     signals: SignalQueue<Lane<P>, Signal>,
     /// The exits of monitored and linked actors, each with the value of `mails` at which it is due. So an exit is
@@ -276,6 +278,7 @@ impl<P: Protocol> LocalEvents<P> {
             timed_item: None,
             item_took: Duration::ZERO,
             tags: 0,
+            spare: Vec::new(),
             signals: SignalQueue::new(),
             notices: VecDeque::new(),
             mails: 0,
@@ -376,19 +379,22 @@ impl<P: Protocol> LocalEvents<P> {
 
     /// Takes the signals that have arrived. Returns true if there was a notice.
     fn take_signals(&mut self, cell: &Cell<P>) -> bool {
-        let Some(arrived) = cell.take_arrived() else {
+        let Some(mut arrived) = cell.take_arrived(&mut self.spare) else {
             return false;
         };
         // Not `queued`, which may be too low for a moment.
-        let after = self.mails + (cell.mailbox.len() + cell.collected()) as u64;
+        let after = || self.mails + (cell.mailbox.len() + cell.collected()) as u64;
         let before = self.notices.len();
-        for signal in arrived {
+        for signal in arrived.drain(..) {
             match signal {
                 Signal::ActorEnded(..) | Signal::LinkEnded(..) => {
-                    self.notices.push_back((after, signal));
+                    self.notices.push_back((after(), signal));
                 }
                 _ => self.signals.push(signal),
             }
+        }
+        if !shrink::is_large::<Signal>(arrived.capacity()) {
+            self.spare = arrived;
         }
         self.notices.len() > before
     }

@@ -96,6 +96,10 @@ impl<P: Protocol> Results<P> {
         }
         let number = queue.next;
         queue.next += 1;
+        if counted.is_some() {
+            // A future has only this output.
+            queue.messages.reserve_exact(1);
+        }
         queue.messages.push_back((number, message));
         queue.counted = counted;
         Ok(number)

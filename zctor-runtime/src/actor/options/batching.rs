@@ -42,8 +42,8 @@ use crate::protocol::{Fault, Kind, Protocol};
 use crate::request::Request;
 use crate::util::shrink;
 
-/// The number of messages that are taken before the clock is read again.
-const MESSAGES_PER_CLOCK_READ: u32 = 16;
+/// The number of messages that are taken in a row before the clock and the limits are read again.
+const MESSAGES_PER_CLOCK_READ: u32 = 128;
 
 /// The source of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -101,6 +101,8 @@ pub(crate) struct Collecting<P: Protocol> {
     /// The kinds to flush, each with the value of `taken` at which all earlier messages are here.
     flushes: Vec<(usize, u64)>,
     until_clock_read: u32,
+    /// The size of a full batch of the open kind.
+    max: usize,
     /// The source of the message that was returned last.
     from: Origin,
     /// The source of that message or batch, and of the open batch.
@@ -145,6 +147,7 @@ impl<P: Protocol> Collecting<P> {
             taken: 0,
             flushes: Vec::new(),
             until_clock_read: 0,
+            max: 0,
             from: Origin::Mail,
             source: Source::Work,
             open_source: Source::Work,
@@ -178,8 +181,8 @@ impl<P: Protocol> Collecting<P> {
         if !self.flushes.is_empty() {
             self.check_flushes();
         }
-        if self.open.is_some() && self.until_clock_read == 0 {
-            self.until_clock_read = MESSAGES_PER_CLOCK_READ;
+        if let Some(open) = self.open.filter(|_| self.until_clock_read == 0) {
+            self.read_limits(open.kind);
             self.closing |= self.due() == Some(Due::Now);
         }
         loop {
@@ -224,6 +227,7 @@ impl<P: Protocol> Collecting<P> {
     }
 
     /// Collects a message, or returns it if it has to be handled now.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn take_in(
         &mut self,
         mut envelope: P::Envelope,
@@ -237,10 +241,15 @@ impl<P: Protocol> Collecting<P> {
             self.taken += 1;
         }
         (self.from, self.source) = (from, source);
+        if from == Origin::Mail && self.open.is_some_and(|it| it.kind == P::kind(&envelope)) {
+            self.open_source = self.open_source.min(source);
+            self.add(envelope);
+            return None;
+        }
         self.put(envelope, from)
     }
 
-    fn put(&mut self, mut envelope: P::Envelope, from: Origin) -> Option<Work<P>> {
+    fn put(&mut self, envelope: P::Envelope, from: Origin) -> Option<Work<P>> {
         let kind = P::kind(&envelope);
         match &self.open {
             _ if from == Origin::High => return Some(Work::One(envelope)),
@@ -262,7 +271,7 @@ impl<P: Protocol> Collecting<P> {
                 let since = self.cell.system.executor.now();
                 self.open = Some(Open { kind, since });
                 self.open_source = self.source;
-                self.until_clock_read = MESSAGES_PER_CLOCK_READ;
+                self.read_limits(kind);
             }
             None => return Some(Work::One(envelope)),
         }
@@ -271,16 +280,37 @@ impl<P: Protocol> Collecting<P> {
             self.own.push(self.items.len());
             self.requests.extend(self.cell.end_request());
         }
+        self.add(envelope);
+        None
+    }
+
+    fn read_limits(&mut self, kind: P::Kind) {
+        self.until_clock_read = MESSAGES_PER_CLOCK_READ;
+        self.max = self
+            .cell
+            .batches()
+            .plan(kind.index())
+            .map_or(0, |it| it.max());
+    }
+
+    /// Adds a message to the open batch.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn add(&mut self, envelope: P::Envelope) {
         // Otherwise a batch could never be larger than the burst of its rate limit.
-        filled_pass::<P>(&mut envelope)
-            .into_iter()
-            .for_each(|pass| pass.leave_backlog());
-        self.items.push_back(envelope);
+        if let Some(pass) = filled_pass::<P>(self.items.push_back_mut(envelope)) {
+            pass.leave_backlog();
+        }
         self.until_clock_read = self.until_clock_read.saturating_sub(1);
         self.count();
-        let plan = self.cell.batches().plan(kind.index());
-        self.closing |= plan.is_none_or(|plan| self.items.len() >= plan.max());
-        None
+        self.closing |= self.items.len() >= self.max;
+    }
+
+    /// Returns true if [`ready`](Collecting::ready) has nothing to do before the next message, unless a flush was asked
+    /// for meanwhile. That may hand over a few more messages.
+    #[inline]
+    pub(crate) fn only_collects(&self) -> bool {
+        let is_busy = self.closing || !self.waiting.is_empty() || !self.flushes.is_empty();
+        self.open.is_some() && !is_busy && self.until_clock_read > 0
     }
 
     /// Called after a message was handled: reads the clock next, and calls the hook `ready` again.

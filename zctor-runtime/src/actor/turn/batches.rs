@@ -39,7 +39,10 @@ impl<P: Protocol> Turn<'_, P> {
             }
             let (inbox, refusals) = (&self.inbox, &mut self.refusals);
             let is_ready = |kind| !S::HOLDS || is_ready_for(refusals, kind, &*state, ctx.cell());
-            let mut work = batches.ready(|| inbox.ahead(), is_ready);
+            let mut work = None;
+            if !batches.only_collects() {
+                work = batches.ready(|| inbox.ahead(), is_ready);
+            }
             // Also of a batch that is skipped, since all its asks are withdrawn.
             if let Some(counts) = batches.handed_over() {
                 ctx.count_mail(counts.mail);

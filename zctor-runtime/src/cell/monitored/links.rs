@@ -89,13 +89,13 @@ impl Core {
         }
     }
 
-    /// Takes the signals that have arrived since the last call.
-    pub(crate) fn take_arrived(&self) -> Option<Vec<Signal>> {
+    /// Takes the signals that have arrived since the last call, and leaves the memory of `spare` in their place.
+    pub(crate) fn take_arrived(&self, spare: &mut Vec<Signal>) -> Option<Vec<Signal>> {
         if !self.has_flag(ARRIVED) {
             return None;
         }
         self.flags.fetch_and(!ARRIVED, AcqRel);
-        Some(self.links().arrivals.take())
+        Some(self.links().arrivals.take(std::mem::take(spare)))
     }
 
     /// Returns the key of this actor among the links of another one.

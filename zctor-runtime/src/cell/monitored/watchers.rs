@@ -7,7 +7,7 @@ use crate::exit::Exit;
 use crate::id::ActorId;
 use crate::lifecycle::signals::Tag;
 use crate::system::registry::AnyActor;
-use crate::util::ordered_map::{Key, OrderedMap, Rank};
+use crate::util::ordered_map::{Key, OrderedMap, pair};
 
 /// Identifies an actor among the links of another one, also of another system. Ordered by the
 /// actor's number, so that links end in the same order in each run. (The address of its cell
@@ -19,8 +19,11 @@ pub(crate) struct Peer {
 }
 
 impl Key for Peer {
-    fn rank(self) -> Rank {
-        Rank::Pair(self.id.get(), self.address as u64)
+    type Rank = u128;
+
+    #[inline]
+    fn rank(self) -> u128 {
+        pair(self.id.get(), self.address as u64)
     }
 }
 

@@ -2,6 +2,7 @@
 //! are still being answered, and the state of its guards and its arena. It is made when an actor first needs it.
 
 use std::any::Any;
+use std::collections::VecDeque;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -13,7 +14,7 @@ use crate::cell::options::guards::Guards;
 use crate::exit::Crash;
 use crate::request::Request;
 use crate::util::lock::lock;
-use crate::util::ordered_map::OrderedMap;
+use crate::util::shrink;
 
 #[derive(Default)]
 pub(crate) struct Traffic {
@@ -50,7 +51,7 @@ pub trait Scratch: Any + Send + Sync {
 #[derive(Default)]
 struct Outside {
     /// The time since which each waits, in the order of their arrival.
-    since: OrderedMap<u64, Duration>,
+    since: VecDeque<(u64, Duration)>,
     arrived: u64,
 }
 
@@ -62,7 +63,16 @@ pub struct Waiting {
 
 impl Drop for Waiting {
     fn drop(&mut self) {
-        lock(&self.traffic.outside).since.remove(&self.arrival);
+        let since = &mut lock(&self.traffic.outside).since;
+        // Most leave in their order.
+        let position = match since.front() {
+            Some((first, _)) if *first == self.arrival => Ok(0),
+            _ => since.binary_search_by_key(&self.arrival, |(arrival, _)| *arrival),
+        };
+        if let Ok(position) = position {
+            since.remove(position);
+            shrink::trim(since);
+        }
     }
 }
 
@@ -92,7 +102,7 @@ impl Core {
         let mut outside = lock(&traffic.outside);
         outside.arrived += 1;
         let number = outside.arrived;
-        outside.since.insert(number, now);
+        outside.since.push_back((number, now));
         Waiting {
             traffic: Arc::clone(traffic),
             arrival: number,
@@ -106,6 +116,7 @@ impl Core {
     }
 
     /// Returns the number of messages that wait outside the mailbox.
+    #[inline]
     pub fn waiting_outside(&self) -> usize {
         let own = self
             .rare
@@ -119,7 +130,7 @@ impl Core {
     /// Returns how long the oldest of them has waited.
     pub fn oldest_outside(&self) -> Option<Duration> {
         let outside = lock(&self.traffic_if_any()?.outside);
-        let since = *outside.since.get(&outside.since.first_key()?)?;
+        let (_, since) = *outside.since.front()?;
         Some(self.system.events.since_start().saturating_sub(since))
     }
 
