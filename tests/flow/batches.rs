@@ -640,3 +640,33 @@ fn monitor_notification_arrives_after_the_batch() {
         }
     });
 }
+
+#[actor]
+enum Importer {
+    #[batch(max = 100, within = "1h")]
+    Row(u32),
+}
+
+struct ImporterState(std::sync::mpsc::Sender<usize>);
+
+#[handlers]
+impl ImporterActor for ImporterState {
+    fn on_start(&mut self, ctx: &mut Context<Importer>) {
+        let rows = ctx.attach(futures_util::stream::iter(0..50), Importer::Row);
+        ctx.one_at_a_time(rows);
+    }
+    fn row(&mut self, rows: Batch<u32>) {
+        self.0.send(rows.len()).unwrap();
+    }
+}
+
+#[test]
+fn item_of_a_stream_that_reads_one_at_a_time_does_not_wait_for_its_batch() {
+    within(20, || {
+        let system = executors::system();
+        let (sender, sizes) = std::sync::mpsc::channel();
+        let _importer = Importer::spawn(&system, ImporterState(sender));
+        assert!(sizes.iter().take(50).eq([1; 50]));
+        system.shutdown().wait().unwrap();
+    });
+}

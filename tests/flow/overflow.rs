@@ -220,6 +220,41 @@ impl NarrowActor for Slow {
     }
 }
 
+#[actor(mailbox = 1, overflow = wait)]
+enum Restless {
+    Pass,
+    Again,
+}
+
+#[handlers]
+impl RestlessActor for Slow {
+    fn on_start(&mut self, ctx: &mut Context<Restless>) {
+        self.gate.pass();
+        ctx.send(Restless::Again).unwrap();
+    }
+    fn pass(&mut self) {}
+    fn again(&mut self, ctx: &mut Context<Restless>) {
+        ctx.send(Restless::Again).unwrap();
+    }
+}
+
+#[test]
+fn woken_sender_that_is_never_polled_does_not_block_an_actor_that_never_rests() {
+    within(20, || {
+        let system = executors::system();
+        let (state, gate, _) = slow();
+        let actor = Restless::spawn(&system, state);
+        actor.pass().wait().unwrap();
+        let cx = &mut TaskContext::from_waker(Waker::noop());
+        let mut forgotten = pin!(actor.pass());
+        assert!(forgotten.as_mut().poll(cx).is_pending());
+        gate.open();
+        (0..100).for_each(|_| actor.pass().wait().unwrap());
+        actor.kill();
+        actor.stopped().wait().unwrap();
+    });
+}
+
 #[test]
 fn woken_sender_that_is_never_polled_does_not_keep_the_only_slot() {
     within(20, || {

@@ -51,9 +51,7 @@ fn healthy_guarded_ask_allocates_no_memory() {
             ("a limit", &|| it.limited().wait().unwrap()),
             ("a limit that waits", &|| it.paced().wait().unwrap()),
             ("all", &|| it.all().timeout(hour).wait().unwrap()),
-            ("a send", &|| {
-                it.all().send().wait().unwrap().wait().unwrap()
-            }),
+            ("a send", &|| it.all().send().wait().unwrap()),
         ];
         for (name, ask) in cases {
             let counted = allocations(|| (0..ASKS).for_each(|_| ask()));

@@ -35,10 +35,15 @@ impl Expiry {
         Expiry { at, clock, early }
     }
 
+    /// Like [`has_passed`](Expiry::has_passed), but may return false for as long as the driver thread is blocked.
+    #[inline]
+    pub fn has_passed_roughly(&self) -> bool {
+        !self.early.is_some_and(Mark::is_recent) && self.has_passed()
+    }
+
     #[inline]
     pub fn has_passed(&self) -> bool {
         match &self.clock {
-            None if self.early.is_some_and(Mark::is_recent) => false,
             None => threads::real_now() >= self.at,
             Some(clock) => clock.upgrade().is_some_and(|it| it.now() >= self.at),
         }

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use crate::gate::pass::Passage;
 use crate::gate::refusals::CircuitOpen;
 
-/// It stays in its reply slot for the next ask, so an ask that goes well allocates nothing. Any other gets a [`Passage`].
+/// It stays in its reply slot for the next ask, so most asks allocate nothing. One that fails, waits, is batched or may be
+/// replaced, or goes to another node, gets a [`Passage`].
 pub trait Call: Any + Send + Sync {
     /// Like [`Passage::start`]. It has no effect after the first time, or after [`take_pass`](Call::take_pass).
     fn start(&self) -> Result<(), CircuitOpen>;

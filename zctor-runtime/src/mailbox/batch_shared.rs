@@ -79,10 +79,15 @@ impl<M, K> SharedBatches<M, K> {
         self.asked.store(true, Release);
     }
 
+    #[inline]
+    pub(crate) fn has_flushes(&self) -> bool {
+        self.asked.load(Acquire)
+    }
+
     /// Returns the variants that were requested since the last call.
     pub fn take_flushes(&self) -> Vec<usize> {
         // Without requests, the usual case, this takes no lock.
-        if !self.asked.load(Acquire) {
+        if !self.has_flushes() {
             return Vec::new();
         }
         let mut flushes = lock(&self.flushes);

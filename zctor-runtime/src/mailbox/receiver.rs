@@ -294,6 +294,13 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         }
     }
 
+    /// Called after [`Next::Nothing`] by an actor that does not go idle, because it has a message of its own.
+    pub(crate) fn end_debt(&self) {
+        if let Some(room) = self.mailbox.room.as_ref().filter(|room| room.end_debt()) {
+            room.offer_spare(&self.mailbox.state);
+        }
+    }
+
     // ---- for an actor that holds messages until they are ready
 
     /// Returns the next message of a lane, to be held.
@@ -377,6 +384,7 @@ impl<'a, T, Q: MailQueue<T>> Inbox<'a, T, Q> {
         let is_idle = state.rest(held.as_ref().map_or(0, |held| held.len()));
         // A waker is foreign code.
         drop(held);
+        room.end_debt();
         room.offer_spare(state);
         is_idle
     }

@@ -1,7 +1,7 @@
 //! Backpressure: senders that wait until a bounded mailbox has capacity.
 //!
-//! Each freed slot wakes one sender, and is *owed* to it: other senders that can wait leave it alone. That holds only while
-//! the actor is busy, so a woken sender that is never polled cannot stall the mailbox.
+//! Each freed slot wakes one sender, and is *owed* to it: other senders that can wait leave it alone. The debt ends when
+//! the actor finds its mailbox empty, so a woken sender that is never polled does not keep its slot.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -154,9 +154,28 @@ impl SendWaiters {
     pub(super) fn rest(&self, mailbox: &MailboxState) -> bool {
         let is_idle = mailbox.rest(0);
         if is_idle {
+            self.end_debt();
             self.offer();
         }
         is_idle
+    }
+
+    /// Frees the slots that are owed. Returns true if there were any.
+    #[inline]
+    pub(super) fn end_debt(&self) -> bool {
+        let has_debt = self.owed.load(SeqCst) > 0;
+        if has_debt {
+            self.forget_wakes();
+        }
+        has_debt
+    }
+
+    #[cold]
+    fn forget_wakes(&self) {
+        self.change(|line| {
+            line.woken.clear();
+            shrink::trim(&mut line.woken);
+        });
     }
 
     /// Offers a free slot that is not owed. If there is none, the actor offers the next one that it frees.

@@ -585,7 +585,7 @@ impl<P: Protocol, T, E> fmt::Debug for Ask<P, T, E> {
 pub struct Sent<T, E: 'static = Infallible> {
     /// Dropped by [`Answer::abandon`].
     answer: ManuallyDrop<Answer<T, E>>,
-    /// Boxed, because this type does not know the protocol that names the gate.
+    /// A pointer, because this type does not know the protocol that names the gate.
     report: Report<E>,
     actor: Arc<dyn AnyActor>,
     refused: Option<AskError<E>>,

@@ -19,7 +19,7 @@ use crate::protocol::terms::Terms;
 use crate::protocol::variant::used_options;
 use crate::util::platform::Instant;
 
-/// What a gate knows of an ask. The default is for a message without a reply.
+/// The facts about an ask that a gate needs. The default is for a message without a reply.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Asking<'a> {
     pub terms: Option<&'a Terms>,

@@ -253,7 +253,7 @@ impl SlotWait {
         let mut outcome = match actor.room() {
             Some(room) if actor.overflow == Overflow::Wait => {
                 let (ticket, waker) = (&mut self.ticket, cx.waker());
-                // The actor frees no slot while it waits for its own.
+                // An actor that waits at its own mailbox frees no slot.
                 match needs_slot && !actor.is_current() {
                     true => room.poll_in_turn(ticket, waker, actor.mailbox_state(), attempt),
                     false => room.poll(ticket, waker, attempt),

@@ -306,7 +306,7 @@ pub fn caller_waits<P: Protocol>(envelope: &P::Envelope) -> Option<bool> {
     Some(!P::terms(envelope)?.is_closed())
 }
 
-/// Returns the pass of a message. That of an ask is empty until this fills it.
+/// Returns the pass of a message. The pass of an ask is empty until this fills it.
 #[inline]
 pub(crate) fn filled_pass<P: Protocol>(envelope: &mut P::Envelope) -> Option<&mut Pass> {
     P::pass(envelope)?;

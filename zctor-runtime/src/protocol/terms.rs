@@ -162,7 +162,7 @@ impl Terms {
     #[inline]
     fn has_expired(&self) -> bool {
         let expiry = spin_lock(&self.given).expiry.take();
-        expiry.is_some_and(|expiry| expiry.has_passed())
+        expiry.is_some_and(|expiry| expiry.has_passed_roughly())
     }
 }
 

@@ -62,24 +62,6 @@ impl<T> Drop for ColdOption<T> {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use std::rc::Rc;
-
-    use super::*;
-
-    #[test]
-    fn value_is_dropped_once_by_clear_or_by_drop() {
-        let value = Rc::new(());
-        let mut option = ColdOption::new(Some(Rc::clone(&value)));
-        option.clear();
-        assert!(option.is_none() && Rc::strong_count(&value) == 1);
-        *option = Some(Rc::clone(&value));
-        drop(option);
-        assert_eq!(Rc::strong_count(&value), 1);
-    }
-}
-
 /// A `OnceLock` whose drop is compiled once, like that of a [`ColdOption`].
 pub struct ColdOnce<T>(ManuallyDrop<OnceLock<T>>);
 
@@ -103,5 +85,23 @@ impl<T> Drop for ColdOnce<T> {
     #[inline(never)]
     fn drop(&mut self) {
         *self.0 = OnceLock::new();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::rc::Rc;
+
+    use super::*;
+
+    #[test]
+    fn value_is_dropped_once_by_clear_or_by_drop() {
+        let value = Rc::new(());
+        let mut option = ColdOption::new(Some(Rc::clone(&value)));
+        option.clear();
+        assert!(option.is_none() && Rc::strong_count(&value) == 1);
+        *option = Some(Rc::clone(&value));
+        drop(option);
+        assert_eq!(Rc::strong_count(&value), 1);
     }
 }

@@ -65,11 +65,12 @@ impl SharedCall {
             state.row = Arc::downgrade(row);
         }
         state.must_start = true;
-        // The last ask has left it over, so this saves the code for a drop.
+        // The last ask has ended its call, so this saves the code for a drop.
+        debug_assert!(!matches!(state.stage, Stage::Built(_)));
         std::mem::forget(replace(&mut state.stage, Stage::Plain(facts)));
     }
 
-    /// Returns None if the call is over, or has not begun.
+    /// Returns None if the call has ended, or has not begun.
     pub(super) fn admission(&self) -> Option<Arc<Admission>> {
         spin_lock(&self.0).admission()
     }

@@ -2,7 +2,7 @@
 //!
 //! A sender has a [`Guard`] (`gate.rs`), which takes a permit (`throttle.rs`) and begins a call at the breaker. `call.rs`
 //! has what it then shares with the actor, and counts the calls that go well. The others get an `Admission`, and `judge.rs`
-//! decides how they count. `of_actor.rs` has the guards of one actor, and `group.rs` those of all actors of an enum.
+//! decides how they count. `of_actor.rs` has the guards of one actor, and `group.rs` the guards of all actors of an enum.
 
 mod admission;
 mod call;

@@ -305,12 +305,14 @@ impl<P: Protocol> Collecting<P> {
         self.closing |= self.items.len() >= self.max;
     }
 
-    /// Returns true if [`ready`](Collecting::ready) has nothing to do before the next message, unless a flush was asked
-    /// for meanwhile. That may hand over a few more messages.
+    /// Returns true if [`ready`](Collecting::ready) has nothing to do before the next message.
     #[inline]
     pub(crate) fn only_collects(&self) -> bool {
         let is_busy = self.closing || !self.waiting.is_empty() || !self.flushes.is_empty();
-        self.open.is_some() && !is_busy && self.until_clock_read > 0
+        self.open.is_some()
+            && !is_busy
+            && self.until_clock_read > 0
+            && !self.cell.batches().has_flushes()
     }
 
     /// Called after a message was handled: reads the clock next, and calls the hook `ready` again.

@@ -78,6 +78,7 @@ impl<P: Protocol> Turn<'_, P> {
                 Next::Nothing => {}
             }
             if ctx.has_own() && fill(message, self.own(state, ctx, true)) {
+                self.inbox.end_debt();
                 return Poll::Ready(());
             }
             if !ctx.cell().has_holders() {

@@ -50,9 +50,29 @@ pub trait Scratch: Any + Send + Sync {
 /// The messages that wait for a permit, or are the results of pipes.
 #[derive(Default)]
 struct Outside {
-    /// The time since which each waits, in the order of their arrival.
-    since: VecDeque<(u64, Duration)>,
+    /// The time since which each waits, in the order of their arrival. None marks one that has left out of that order.
+    since: VecDeque<(u64, Option<Duration>)>,
+    count: usize,
     arrived: u64,
+}
+
+impl Outside {
+    fn remove(&mut self, arrival: u64) {
+        let since = &mut self.since;
+        let position = match since.front() {
+            Some((first, _)) if *first == arrival => Ok(0),
+            _ => since.binary_search_by_key(&arrival, |(arrival, _)| *arrival),
+        };
+        if let Ok(position) = position {
+            since[position].1 = None;
+            self.count -= 1;
+        }
+        while since.pop_front_if(|(_, time)| time.is_none()).is_some() {}
+        if since.len() > 2 * self.count {
+            since.retain(|(_, time)| time.is_some());
+        }
+        shrink::trim(since);
+    }
 }
 
 /// Counts one message as waiting outside the mailbox, until this is dropped.
@@ -63,16 +83,7 @@ pub struct Waiting {
 
 impl Drop for Waiting {
     fn drop(&mut self) {
-        let since = &mut lock(&self.traffic.outside).since;
-        // Most leave in their order.
-        let position = match since.front() {
-            Some((first, _)) if *first == self.arrival => Ok(0),
-            _ => since.binary_search_by_key(&self.arrival, |(arrival, _)| *arrival),
-        };
-        if let Ok(position) = position {
-            since.remove(position);
-            shrink::trim(since);
-        }
+        lock(&self.traffic.outside).remove(self.arrival);
     }
 }
 
@@ -102,7 +113,8 @@ impl Core {
         let mut outside = lock(&traffic.outside);
         outside.arrived += 1;
         let number = outside.arrived;
-        outside.since.push_back((number, now));
+        outside.since.push_back((number, Some(now)));
+        outside.count += 1;
         Waiting {
             traffic: Arc::clone(traffic),
             arrival: number,
@@ -124,13 +136,13 @@ impl Core {
             .map_or(0, |rare| rare.own_waiting.load(Relaxed));
         own + self
             .traffic_if_any()
-            .map_or(0, |traffic| lock(&traffic.outside).since.len())
+            .map_or(0, |traffic| lock(&traffic.outside).count)
     }
 
     /// Returns how long the oldest of them has waited.
     pub fn oldest_outside(&self) -> Option<Duration> {
         let outside = lock(&self.traffic_if_any()?.outside);
-        let (_, since) = *outside.since.front()?;
+        let since = outside.since.front()?.1?;
         Some(self.system.events.since_start().saturating_sub(since))
     }
 
