@@ -27,9 +27,9 @@ const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("ask from an actor on tokio", Work::ActorAsks, Tokio, 2_080),
     ("ask from a task on tokio", Work::TaskAsks, Tokio, 1_620),
     ("ask with a timeout", Work::Timeout, Tokio, 2_050),
-    ("ask with a breaker", Work::Breaker, Tokio, 2_770),
+    ("ask with a breaker", Work::Breaker, Tokio, 2_360),
     ("ask with a limit", Work::Limit, Tokio, 2_180),
-    ("ask with all options", Work::AllOptions, Tokio, 3_560),
+    ("ask with all options", Work::AllOptions, Tokio, 2_900),
 ];
 
 const IDLE_BYTES: [(&str, Executor, u64); 2] = [

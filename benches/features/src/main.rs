@@ -30,7 +30,7 @@ type Twin = fn(Case) -> BoxFuture<'static, Duration>;
 
 struct Feature {
     name: &'static str,
-    /// What `sizes` counts.
+    /// The unit of `sizes`.
     of: &'static str,
     sizes: [usize; 2],
     times: usize,

@@ -1,4 +1,4 @@
-//! What all features and libraries share.
+//! The messages, counts and timing that all features and libraries share.
 
 use std::hint::black_box;
 use std::time::{Duration, Instant};
