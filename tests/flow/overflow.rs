@@ -7,6 +7,7 @@ use std::pin::pin;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::task::{Context as TaskContext, Poll, Waker};
 use std::thread::{self, JoinHandle};
+use zctor::Handle;
 use zctor::prelude::*;
 
 /// Passes its gate before each number, and then reports the number.
@@ -443,6 +444,45 @@ fn messages_to_itself_do_not_count_for_the_capacity() {
             numbers.iter().take(10).collect::<Vec<_>>(),
             (0..10).collect::<Vec<_>>()
         );
+        system.shutdown().wait().unwrap();
+    });
+}
+
+#[actor(mailbox = 1)]
+enum Outbox {
+    Send(u32),
+    #[limit(1, per = "1h")]
+    Rare,
+}
+
+#[handlers]
+impl OutboxActor for Slow {
+    fn send(&mut self, value: u32) {
+        self.gate.pass();
+        let _ = self.handled.send(value);
+    }
+    fn rare(&mut self) {}
+}
+
+#[test]
+fn send_of_any_message_waits_for_a_slot_and_passes_its_limit() {
+    within(20, || {
+        let system = executors::system();
+        let (state, gate, numbers) = slow();
+        let outbox = Outbox::spawn(&system, state);
+        // The variant's own method shadows the one of `Handle`.
+        outbox.send(0).wait().unwrap();
+        Handle::send(&outbox, Outbox::Send(1)).wait().unwrap();
+        let mut third = Handle::send(&outbox, Outbox::Send(2));
+        let cx = &mut TaskContext::from_waker(Waker::noop());
+        assert!(std::pin::Pin::new(&mut third).poll(cx).is_pending());
+        gate.open();
+        third.wait().unwrap();
+        assert!(numbers.iter().take(3).eq(0..3));
+
+        Handle::send(&outbox, Outbox::Rare).wait().unwrap();
+        let refused = Handle::send(&outbox, Outbox::Rare).wait().unwrap_err();
+        assert!(matches!(refused.into_message(), Outbox::Rare));
         system.shutdown().wait().unwrap();
     });
 }

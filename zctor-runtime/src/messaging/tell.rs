@@ -14,7 +14,7 @@ use crate::messaging::handle::{Handle, tell_refused};
 use crate::messaging::send::{AnyDelivery, Delivery};
 use crate::messaging::tell_error::TellError;
 use crate::meter::MessageEnd;
-use crate::protocol::Protocol;
+use crate::protocol::{Kind, Protocol};
 use crate::tasks::wait::wait;
 use crate::util::cold_option::ColdOption;
 
@@ -63,6 +63,43 @@ pub struct Tell<P: Protocol> {
 
 // Nothing in it is pinned.
 impl<P: Protocol> Unpin for Tell<P> {}
+
+impl<P: Protocol> Handle<P> {
+    /// Returns a future that queues any message with backpressure, as the message's own method does. It waits for a slot
+    /// or a permit if the mailbox or the `#[limit]` has `overflow = wait`, and otherwise follows their policy.
+    ///
+    /// If the message is an ask, its reply is discarded. Its breaker refuses it while open, but does not count it.
+    ///
+    /// An enum with a variant `Send` has its own method of this name. Write `Handle::send(&handle, message)` to call
+    /// this one.
+    ///
+    /// ```
+    /// use zctor::prelude::*;
+    ///
+    /// #[actor(mailbox = 1)]
+    /// enum Press { Print(String), Clean }
+    /// # struct PressState;
+    /// # #[handlers] impl PressActor for PressState { fn print(&mut self, _value: String) {} fn clean(&mut self) {} }
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> zctor::Result<()> {
+    /// # let system = System::new()?;
+    /// let press = Press::spawn(&system, PressState);
+    /// for job in [Press::Print("front".into()), Press::Clean, Press::Print("back".into())] {
+    ///     press.send(job).await?;
+    /// }
+    /// # system.shutdown().await }
+    /// ```
+    pub fn send(&self, message: P) -> Tell<P> {
+        let envelope = message.seal();
+        let kind = P::kind(&envelope);
+        let variant = &P::VARIANTS[kind.index()];
+        let tell = tell_wait(self, envelope);
+        match variant.limit().is_some() || variant.breaker().is_some() {
+            true => limit(tell, kind),
+            false => tell,
+        }
+    }
+}
 
 /// Returns a tell that waits for room.
 pub fn tell_wait<P: Protocol>(handle: &Handle<P>, envelope: P::Envelope) -> Tell<P> {

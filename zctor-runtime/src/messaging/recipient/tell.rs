@@ -6,9 +6,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use crate::messaging::handle::Handle;
-use crate::messaging::tell::{OrDrop, Tell, limit, tell_wait};
+use crate::messaging::tell::{OrDrop, Tell};
 use crate::messaging::tell_error::TellError;
-use crate::protocol::{Kind, Protocol};
+use crate::protocol::Protocol;
 
 type Told = Result<(), TellError<Box<dyn Any + Send>>>;
 
@@ -50,14 +50,7 @@ impl<P: Protocol> AnyTell for Tell<P> {
 
 impl RecipientTell {
     pub(super) fn new<P: Protocol>(handle: &Handle<P>, message: P) -> RecipientTell {
-        let envelope = message.seal();
-        let kind = P::kind(&envelope);
-        let variant = &P::VARIANTS[kind.index()];
-        let mut tell = tell_wait(handle, envelope);
-        if variant.limit().is_some() || variant.breaker().is_some() {
-            tell = limit(tell, kind);
-        }
-        RecipientTell(Box::new(tell))
+        RecipientTell(Box::new(handle.send(message)))
     }
 
     /// Blocks this thread until the message is queued.
