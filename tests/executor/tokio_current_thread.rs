@@ -208,3 +208,15 @@ fn drop_inside_own_runtime_runs_all_stop_hooks() {
         assert_eq!(pot.stops.load(SeqCst), 1);
     });
 }
+
+#[tokio::test]
+async fn size_of_an_own_runtime_is_refused_for_a_borrowed_one() {
+    let builders = [
+        System::builder().on_tokio().tokio(),
+        System::builder().tokio().tokio_handle(Handle::current()),
+    ];
+    for builder in builders {
+        let error = builder.build().unwrap_err().to_string();
+        assert!(error.contains("remove `tokio()`"), "{error}");
+    }
+}

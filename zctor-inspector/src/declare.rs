@@ -73,6 +73,7 @@ impl Builder {
     /// tenant or job. If it gives up, that is reported, but does not fail `/healthz` and `/readyz`.
     pub fn optional_root<P: Protocol>(mut self) -> Self {
         self.0.declared.optional_roots.insert(P::NAME);
+        self.0.declared.has_plain_root |= P::SUPERVISES.is_none();
         self
     }
 }

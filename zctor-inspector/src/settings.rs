@@ -32,6 +32,8 @@ pub(crate) struct Declarations {
     /// The number of actors up to which each protocol may grow.
     pub(crate) expected_actors: BTreeMap<&'static str, u64>,
     pub(crate) optional_roots: BTreeSet<&'static str>,
+    /// One of those has no children, so that the declaration would have no effect.
+    pub(crate) has_plain_root: bool,
 }
 
 impl Default for Settings {
@@ -90,6 +92,18 @@ impl Settings {
                 self.history_bytes >= 4 << 20,
                 "history_bytes",
                 "at least 4 MiB",
+            ),
+            (
+                self.declared
+                    .strict_errors
+                    .is_disjoint(&self.declared.expected_failures),
+                "strict_errors",
+                "a message that is not given to `expect_failures` too",
+            ),
+            (
+                !self.declared.has_plain_root,
+                "optional_root",
+                "a supervisor or a pool",
             ),
         ];
         match rules.into_iter().find(|(holds, ..)| !holds) {

@@ -360,13 +360,15 @@ impl<P: DurableActor> DurableBuilder<P> {
     /// Limits the stored tells that wait for one key, to about 100,000 by default. Beyond that, a
     /// handler that tells the key fails as a whole: its caller gets `AskError::Unavailable`, and a
     /// stored message waits. This is the backpressure for a receiver that is too slow.
+    ///
+    /// A sender on a node that does not run this enum uses the lowest limit of that node's own enums.
     pub fn max_backlog(mut self, tells: u64) -> Self {
         self.settings.max_backlog = tells.clamp(1, u64::MAX >> 1);
         self
     }
 
     /// Limits how many timers fire in a second, to 10,000 by default. After an outage, this keeps
-    /// the overdue timers from crowding out requests. The lowest rate is 10.
+    /// the overdue timers from crowding out requests. The rate is rounded up to a multiple of 10.
     #[doc(alias = "rate_limit")]
     pub fn timer_rate(mut self, per_second: u32) -> Self {
         self.timer_rate = per_second;

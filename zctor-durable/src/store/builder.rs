@@ -162,11 +162,11 @@ impl StoreBuilder {
         let owned = system.unowned();
         Pending::named(system, "opening the store".to_owned(), async move {
             #[cfg(feature = "postgres")]
-            let exposure = self.exposure();
+            let exposure = self.exposure()?;
             match self.into_location()? {
                 #[cfg(feature = "postgres")]
                 Location::Postgres(target) => {
-                    Store::listening(&owned, target, exposure?, None).await
+                    Store::listening(&owned, target, exposure, None).await
                 }
                 Location::File(path) => Store::on_file(&owned, path).await,
             }
@@ -183,9 +183,9 @@ impl StoreBuilder {
         let (owned, is_file_url) = (cluster.clone(), self.is_file_url);
         let call = "opening the store".to_owned();
         Pending::named(cluster.system(), call, async move {
-            match (self.exposure().transpose(), self.into_location()?) {
+            match (self.exposure()?, self.into_location()?) {
                 (Some(exposure), Location::Postgres(target)) => {
-                    Store::listening(owned.system(), target, Some(exposure?), Some(&owned)).await
+                    Store::listening(owned.system(), target, Some(exposure), Some(&owned)).await
                 }
                 (_, location) => Store::in_cluster(&owned, location, is_file_url).await,
             }

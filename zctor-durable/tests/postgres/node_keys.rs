@@ -313,7 +313,7 @@ fn bridge_moves_a_service_from_join_to_open_and_back() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn wrong_options_name_their_remedy_and_sqlite_ignores_them() {
+fn wrong_options_name_their_remedy_and_sqlite_ignores_right_ones() {
     let server = Server::start();
     let url = &server.url();
     has(
@@ -333,4 +333,8 @@ fn wrong_options_name_their_remedy_and_sqlite_ignores_them() {
     );
     let file = server.folder().path().join("actors.db");
     open(on_network(file.to_str().unwrap()).node_port(server.port())).stop();
+    has(
+        &refusal(Store::builder(file.to_str().unwrap()).node_port(7400)),
+        &["`on_private_network`"],
+    );
 }

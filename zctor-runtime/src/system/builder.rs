@@ -54,7 +54,9 @@ impl SystemBuilder {
             clock: None,
             census: false,
             #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-            tokio: Tokio::Own { as_workers: false },
+            runtime: None,
+            #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+            wants_own_runtime: false,
             on_tokio: false,
         }
     }
@@ -91,21 +93,14 @@ pub struct SystemBuilder {
     pub(super) clock: Option<Arc<ManualClock>>,
     /// All actors are remembered, also after their end.
     census: bool,
+    /// The tokio runtime that handlers run in. Without one, the system makes its own or uses the current one.
     #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-    pub(super) tokio: Tokio,
+    pub(super) runtime: Option<tokio::runtime::Handle>,
+    /// The system's own runtime has a thread for each worker, instead of one.
+    #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+    pub(super) wants_own_runtime: bool,
     /// The actors run on the workers of a tokio runtime.
     pub(super) on_tokio: bool,
-}
-
-/// The tokio runtime that handlers run in.
-#[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-#[derive(Debug, Clone)]
-pub(super) enum Tokio {
-    /// A runtime that is made for the system, with one thread or as many as there are workers.
-    Own {
-        as_workers: bool,
-    },
-    Borrowed(tokio::runtime::Handle),
 }
 
 /// The argument of [`SystemBuilder::clock`].
@@ -322,10 +317,10 @@ impl SystemBuilder {
         #[cfg(not(all(feature = "tokio", not(target_family = "wasm"))))]
         let context = TokioContext::default();
         #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
-        let context = match &self.tokio {
-            Tokio::Own { as_workers: true } => TokioContext::new(&self.name, settings.workers)?,
-            Tokio::Own { as_workers: false } => TokioContext::new(&self.name, 1)?,
-            Tokio::Borrowed(handle) => TokioContext::of(&self.name, handle.clone()),
+        let context = match (&self.runtime, self.wants_own_runtime) {
+            (None, true) => TokioContext::new(&self.name, settings.workers)?,
+            (None, false) => TokioContext::new(&self.name, 1)?,
+            (Some(handle), _) => TokioContext::of(&self.name, handle.clone()),
         };
         Ok(threads::start(settings, context)?)
     }
@@ -349,6 +344,12 @@ impl SystemBuilder {
         if self.name.as_bytes().contains(&0) {
             let text = format!("the name {:?} of a system contains a zero byte", self.name);
             return Err(Failure::msg(text));
+        }
+        #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
+        if self.wants_own_runtime && (self.on_tokio || self.runtime.is_some()) {
+            return Err(Failure::msg(
+                "`tokio()` sizes the system's own tokio runtime, but with `on_tokio` or `tokio_handle` it has none; remove `tokio()`",
+            ));
         }
         let stack_size = stacks::checked_size(self.stack_size)?;
         let metrics = self.metrics.as_ref();

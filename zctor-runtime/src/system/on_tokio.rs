@@ -8,7 +8,7 @@ use zctor_executor::{Executor, on_tokio};
 
 use crate::failure::Failure;
 use crate::system::System;
-use crate::system::builder::{SystemBuilder, Tokio};
+use crate::system::builder::SystemBuilder;
 
 // Repeats the module's condition, which the reference of `zctor` would not show.
 #[cfg(all(feature = "tokio", not(target_family = "wasm")))]
@@ -82,7 +82,8 @@ impl SystemBuilder {
 
     /// Gives the system's own tokio runtime as many threads as the system has workers, instead of
     /// one. These threads run the tasks of `tokio::spawn`; handlers run on the workers in any case.
-    /// So use it if your handlers spawn tasks that need much CPU time.
+    /// So use it if your handlers spawn tasks that need much CPU time. With `on_tokio` or `tokio_handle` the system has
+    /// no runtime of its own, and `build` fails.
     ///
     /// See [`System`](System#with-tokio) for the default. Needs the feature `tokio` of zctor.
     ///
@@ -105,7 +106,7 @@ impl SystemBuilder {
     /// # system.shutdown().wait() }
     /// ```
     pub fn tokio(mut self) -> Self {
-        self.tokio = Tokio::Own { as_workers: true };
+        self.wants_own_runtime = true;
         self
     }
 
@@ -147,7 +148,7 @@ impl SystemBuilder {
     /// }
     /// ```
     pub fn tokio_handle(mut self, handle: Handle) -> Self {
-        self.tokio = Tokio::Borrowed(handle);
+        self.runtime = Some(handle);
         self
     }
 
@@ -168,9 +169,9 @@ impl SystemBuilder {
                  `#[tokio::test(start_paused = true)]`, or leave out `on_tokio`",
             ));
         }
-        match &self.tokio {
-            Tokio::Borrowed(handle) => Ok(handle.clone()),
-            Tokio::Own { .. } => Handle::try_current().map_err(|_| {
+        match &self.runtime {
+            Some(handle) => Ok(handle.clone()),
+            None => Handle::try_current().map_err(|_| {
                 Failure::msg(
                     "`on_tokio` was called outside a tokio runtime; call it in `#[tokio::main]` or \
                      `block_on`, name a runtime with `.tokio_handle(…)`, or use `System::new()`",

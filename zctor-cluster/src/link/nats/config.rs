@@ -1,6 +1,7 @@
 //! The configuration of the NATS link.
 
 use std::fmt;
+use std::mem::discriminant;
 use std::path::PathBuf;
 
 use async_nats::ServerAddr;
@@ -41,6 +42,8 @@ pub struct Nats {
     login: Option<LoginSetting>,
     encryption: Encryption,
     insecure: bool,
+    /// The error for two settings of which one would replace the other.
+    conflict: Option<&'static str>,
 }
 
 #[derive(Clone)]
@@ -61,6 +64,7 @@ impl Nats {
             login: None,
             encryption: Encryption::Platform,
             insecure: false,
+            conflict: None,
         }
     }
 
@@ -72,29 +76,22 @@ impl Nats {
     }
 
     /// Logs in with a token.
-    pub fn token(mut self, token: impl Into<String>) -> Self {
-        self.login = Some(LoginSetting::Token(token.into()));
-        self
+    pub fn token(self, token: impl Into<String>) -> Self {
+        self.with_login(LoginSetting::Token(token.into()))
     }
 
     /// Logs in with a user name and a password.
-    pub fn user_and_password(
-        mut self,
-        user: impl Into<String>,
-        password: impl Into<String>,
-    ) -> Self {
-        self.login = Some(LoginSetting::Password {
+    pub fn user_and_password(self, user: impl Into<String>, password: impl Into<String>) -> Self {
+        self.with_login(LoginSetting::Password {
             user: user.into(),
             password: password.into(),
-        });
-        self
+        })
     }
 
     /// Logs in with the contents of a `.creds` file: a JWT and its seed. To renew the credentials
     /// without a restart, use `credentials_file` instead.
-    pub fn credentials(mut self, text: impl Into<String>) -> Self {
-        self.login = Some(LoginSetting::Credentials(text.into()));
-        self
+    pub fn credentials(self, text: impl Into<String>) -> Self {
+        self.with_login(LoginSetting::Credentials(text.into()))
     }
 
     /// Logs in with a `.creds` file, which may be renewed while the node runs.
@@ -108,28 +105,50 @@ impl Nats {
     /// let link = Nats::new("tls://nats.example:4222").credentials_file("/etc/nats/shop.creds");
     /// # let _ = link;
     /// ```
-    pub fn credentials_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.login = Some(LoginSetting::CredentialsFile(path.into()));
-        self
+    pub fn credentials_file(self, path: impl Into<PathBuf>) -> Self {
+        self.with_login(LoginSetting::CredentialsFile(path.into()))
     }
 
     /// Requires TLS, and trusts the certificate authorities in `pem` instead of the operating
     /// system's.
-    pub fn authority(mut self, pem: impl Into<Vec<u8>>) -> Self {
-        self.encryption = Encryption::Authority(pem.into());
-        self
+    pub fn authority(self, pem: impl Into<Vec<u8>>) -> Self {
+        self.with_encryption(Encryption::Authority(pem.into()))
     }
 
     /// Like [`authority`](Self::authority), but also shows the server a certificate. With
     /// [`Tls::from_files`], each reconnect uses the latest files.
-    pub fn tls(mut self, tls: Tls) -> Self {
-        self.encryption = Encryption::Mutual(tls);
-        self
+    pub fn tls(self, tls: Tls) -> Self {
+        self.with_encryption(Encryption::Mutual(tls))
     }
 
     /// Allows servers beyond loopback, even without credentials.
     pub fn insecure(mut self) -> Self {
         self.insecure = true;
+        self
+    }
+
+    fn with_login(mut self, login: LoginSetting) -> Self {
+        let kind = discriminant(&login);
+        if self
+            .login
+            .replace(login)
+            .is_some_and(|it| discriminant(&it) != kind)
+        {
+            self.conflict = Some(
+                "a NATS link has one login: call only one of `token`, `user_and_password`, `credentials` and `credentials_file`",
+            );
+        }
+        self
+    }
+
+    fn with_encryption(mut self, encryption: Encryption) -> Self {
+        if !matches!(self.encryption, Encryption::Platform)
+            && discriminant(&self.encryption) != discriminant(&encryption)
+        {
+            self.conflict =
+                Some("`Nats::tls` has its own authority: call `tls` or `authority`, and not both");
+        }
+        self.encryption = encryption;
         self
     }
 
@@ -176,6 +195,7 @@ impl Nats {
     fn start(&self, owner: Owner) -> Opening<Box<dyn Endpoint>> {
         let link = self.clone();
         Box::pin(async move {
+            link.conflict.map_or(Ok(()), |text| Err(invalid(text)))?;
             let servers = link.servers()?;
             let subjects = Subjects::new(&link.prefix)?;
             let thread = IoThread::start().await?;

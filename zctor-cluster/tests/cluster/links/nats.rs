@@ -101,6 +101,18 @@ fn bad_configuration_is_refused_without_its_secrets() {
                 "prefix",
             ),
             (Nats::new(&address).token(""), "empty"),
+            (
+                Nats::new(&address)
+                    .token("secret")
+                    .user_and_password("ada", "secret"),
+                "one login",
+            ),
+            (
+                Nats::new(&address)
+                    .authority(Authority::new().pem())
+                    .tls(Authority::new().tls("a")),
+                "not both",
+            ),
             (Nats::new(&address).credentials("secret"), ".creds"),
         ] {
             let result = link.listen("a").await.map(drop);
