@@ -8,11 +8,10 @@
 //!
 //! The prelude imports the methods of [`SupervisorExt`] and [`SystemExt`].
 
-pub use zctor_runtime::{
-    AutoShutdown, Backoff, ChildName, Patience, Restart, StateSource, Strategy,
-};
+pub use zctor_runtime::{Backoff, ChildName, Patience, StateSource};
 #[cfg(feature = "supervision")]
 pub use zctor_supervision::{
-    Administer, ChildCounts, ChildError, ChildInfo, ChildState, Node, StartArguments, StartChild,
-    Starting, StopSignal, SupervisorExt, SystemExt, Task, Tree,
+    Administer, AutoShutdown, ChildCounts, ChildError, ChildInfo, ChildState, Node, Restart,
+    StartArguments, StartChild, Starting, StopSignal, Strategy, SupervisorExt, SystemExt, Task,
+    Tree,
 };

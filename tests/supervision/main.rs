@@ -31,6 +31,7 @@ mod pools;
 mod restart_cleanup;
 mod restart_under_backpressure;
 mod restarts;
+mod spawned_restarts;
 mod stderr_reports;
 mod strategies;
 mod stress;

@@ -36,8 +36,10 @@ pub use crate::cell::supervised::family::{Children, Parent};
 pub use crate::cell::{Cell, Core};
 pub use crate::children::arguments::Arguments;
 pub use crate::children::backoff::delay;
-pub use crate::children::factory::{AnyChild, ChildSettings, Factories, State, States, Supervises};
-pub use crate::children::options::{LIMIT, *};
+pub use crate::children::factory::{
+    AnyChild, ChildSettings, Factories, RestartType, State, States, Supervises,
+};
+pub use crate::children::options::LIMIT;
 pub use crate::children::stop::{Entry, NextChild, ON_THE_CHILD, StopChildren};
 pub use crate::deadlock::cycle::{Awaited, WaitStep};
 pub use crate::deadlock::detector::search;

@@ -79,7 +79,7 @@ pub use crate::actor::spawning::spawn_error::{NotSpawned, SpawnError};
 pub use crate::actor::spawning::state_source::StateSource;
 pub use crate::child_name::ChildName;
 pub use crate::children::backoff::Backoff;
-pub use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
+pub use crate::children::options::Patience;
 pub use crate::deadlock::cycle::WaitCycle;
 pub use crate::exit::{Crash, Departure, Exit, ExitKind, ExitReason, Place, ShutdownReason};
 pub use crate::failure::{Failure, Result};

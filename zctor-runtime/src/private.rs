@@ -38,7 +38,7 @@ pub use crate::actor::spawning::with_context::MakesState;
 pub use crate::child_name::ChildName;
 pub use crate::children::arguments::{Arguments, Repeatable};
 pub use crate::children::factory::{AnyChild, Supervises};
-pub use crate::children::options::{AutoShutdown, Patience, Restart, Strategy};
+pub use crate::children::options::Patience;
 pub use crate::children::stop_time::{StopTime, dynamic_stop_time, gets_messages, stop_time};
 pub use crate::exit::Exit;
 pub use crate::failure::Failure;

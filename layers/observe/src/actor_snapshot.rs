@@ -47,16 +47,15 @@ pub struct ActorSnapshot {
     /// The number of states that the actor has had under this ID. A child that was replaced by a
     /// new actor starts counting again.
     pub incarnation: u64,
-    /// The number of times that its supervisor has started it again, for any reason.
+    /// The number of times that it was started again, for any reason.
     pub restarts: u64,
     /// The restart limit of a supervisor or pool, which all its children share. None for a pool
     /// with [`max_restarts_per_worker`](zctor_supervision::ActorPoolBuilder::max_restarts_per_worker), whose
     /// workers share no limit, and with `max_restarts = unlimited`.
     pub restart_budget: Option<RestartBudget>,
     /// How many restarts are [`left`](RestartBudget::left) in the budget of the actor's supervisor,
-    /// or in the actor's own budget if its pool has one for each worker. `None` for an actor that
-    /// is never restarted, because it has no supervisor or is a temporary child. `u32::MAX`
-    /// with `max_restarts = unlimited`.
+    /// or in the actor's own budget if it is a child of `spawn_child`, or its pool has one for each worker. `None`
+    /// for an actor that is never restarted. `u32::MAX` with `max_restarts = unlimited`.
     pub restarts_left: Option<u32>,
     /// The actors that this actor is waiting for, at most 64 for one handler. Waits in piped
     /// futures do not block the actor, and are not listed.

@@ -3,10 +3,11 @@
 use std::error::Error;
 use std::fmt;
 
-use zctor_runtime::{ActorId, Restart, System};
-use zctor_supervision::internals::InTree;
+use zctor_runtime::{ActorId, System};
+use zctor_supervision::Restart;
 use zctor_supervision::internals::queue::Command;
 use zctor_supervision::internals::queue::Request;
+use zctor_supervision::internals::{InTree, OwnRestarts};
 
 /// The reason why [`System::restart_actor`](crate::Observe::restart_actor) refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +27,7 @@ pub enum RestartError {
 
 pub(crate) fn stop_actor(system: &System, id: ActorId) -> bool {
     let actor = system.inner().registry.find(id);
-    if let Some(actor) = actor.as_ref().filter(|actor| !actor.is_paused()) {
+    if let Some(actor) = actor.as_ref().filter(|actor| !actor.ignores_stop()) {
         actor.stop();
     }
     actor.is_some()
@@ -34,7 +35,10 @@ pub(crate) fn stop_actor(system: &System, id: ActorId) -> bool {
 
 pub(crate) fn kill_actor(system: &System, id: ActorId) -> bool {
     let actor = system.inner().registry.find(id);
-    if let Some(actor) = actor.as_ref().filter(|actor| !actor.is_paused()) {
+    if let Some(actor) = actor
+        .as_ref()
+        .filter(|it| !it.ignores_kill(it.mailbox_state()))
+    {
         actor.kill();
     }
     actor.is_some()
@@ -46,6 +50,16 @@ pub(crate) fn restart_actor(system: &System, id: ActorId) -> Result<(), RestartE
         .registry
         .find(id)
         .ok_or(RestartError::NoSuchActor)?;
+    if let Some(own) = OwnRestarts::of(&actor) {
+        return match (actor.is_final(), actor.is_paused() || actor.is_suspended()) {
+            (true, _) => Err(RestartError::Stopping),
+            (false, true) => Err(RestartError::Restarting),
+            (false, false) => {
+                own.renew(&*actor);
+                Ok(())
+            }
+        };
+    }
     let link = actor.parent_link().ok_or(RestartError::NotSupervised)?;
     if link.restart == Restart::Temporary {
         return Err(RestartError::Temporary);
@@ -74,7 +88,7 @@ impl fmt::Display for RestartError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             RestartError::NoSuchActor => "no live actor has this id: take one from a new snapshot",
-            RestartError::NotSupervised => "the actor has no supervisor that could make its next state: only children of supervisors and pools can be restarted",
+            RestartError::NotSupervised => "the actor has no supervisor that could make its next state: only children of supervisors and pools, and children with a restart type, can be restarted",
             RestartError::Temporary => "the actor is a temporary child, which is never restarted: make it transient or permanent",
             RestartError::Restarting => "the actor is being restarted already: wait until it runs",
             RestartError::Stopping => "the actor is being stopped for good by its supervisor",

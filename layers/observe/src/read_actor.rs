@@ -3,12 +3,16 @@
 //! Nothing here wakes the actor, or calls `Core::rare`, which would allocate.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::lock::lock;
-use zctor_runtime::internals::{AnyActor, Awaited, Core, Waiter};
-use zctor_runtime::{ActorId, ChildName, CircuitState, Place, Restart};
-use zctor_supervision::internals::{ChildTable, InTree, Key, ParentLink, QueueState, Supervision};
+use zctor_runtime::internals::{AnyActor, Awaited, Core, SystemInner, Waiter};
+use zctor_runtime::{ActorId, ChildName, CircuitState, Place};
+use zctor_supervision::Restart;
+use zctor_supervision::internals::{
+    ChildTable, InTree, Key, OwnRestarts, ParentLink, QueueState, Supervision,
+};
 
 use crate::actor_snapshot::{ActorSnapshot, ActorState, RestartBudget, Role, WaitKind, WaitsFor};
 use crate::meters::actor::ActorMeter;
@@ -31,6 +35,11 @@ pub(crate) fn read<'a>(
     // A supervisor without a shared budget has one for each worker.
     let own_budget = || Some(budget(supervisor.as_ref()?.child_table()?, Some(link?.key)));
     let charged_budget = parent.and_then(|parent| parent.restart_budget.or_else(own_budget));
+    let own = OwnRestarts::of(core);
+    let restarts = restarts.or_else(|| own.map(|_| core.incarnation() - 1));
+    let charged_budget = charged_budget.filter(|_| is_restarted).or_else(|| {
+        own.map(|own| budget_of(&core.system, own.budget, |start| own.count_since(start)))
+    });
     let state = state(&**actor);
     let metrics = ActorMeter::of(core).map(ActorMeter::read);
     let mut queued = metrics.iter().flat_map(|metrics| &metrics.mail);
@@ -59,9 +68,7 @@ pub(crate) fn read<'a>(
             .filter(|table| !table.supervision().budget_per_worker)
             .map(|table| budget(table, None))
             .filter(|budget| budget.max != Supervision::UNLIMITED),
-        restarts_left: charged_budget
-            .filter(|_| is_restarted)
-            .map(|budget| budget.left),
+        restarts_left: charged_budget.map(|budget| budget.left),
         waits_for: waits(actor),
         breakers: breaker_states(core),
         waiting_senders: actor.room().map_or(0, |room| room.count()),
@@ -109,27 +116,30 @@ fn record(child: &Core, supervisor: &Core) -> Option<(ChildName, u64)> {
 /// Returns the budget of one worker, or for None the budget that all children share.
 fn budget(table: &ChildTable, worker: Option<Key>) -> RestartBudget {
     let rules = table.supervision().rules;
-    let start = table
-        .system
-        .events
-        .since_start()
-        .saturating_sub(rules.within);
-    let used = lock(&table.restart_times).count_since(worker, start);
-    let used = u32::try_from(used).unwrap_or(u32::MAX);
-    RestartBudget {
-        left: match rules.max_restarts {
-            Supervision::UNLIMITED => u32::MAX,
-            most => most.saturating_sub(used),
-        },
-        max: rules.max_restarts,
-        within: rules.within,
-    }
+    let used = |start| lock(&table.restart_times).count_since(worker, start);
+    budget_of(&table.system, (rules.max_restarts, rules.within), used)
+}
+
+/// `used` returns the number of restarts since a time.
+fn budget_of(
+    system: &SystemInner,
+    (max, within): (u32, Duration),
+    used: impl FnOnce(Duration) -> usize,
+) -> RestartBudget {
+    let used = used(system.events.since_start().saturating_sub(within));
+    let left = match max {
+        Supervision::UNLIMITED => u32::MAX,
+        _ => max.saturating_sub(u32::try_from(used).unwrap_or(u32::MAX)),
+    };
+    RestartBudget { left, max, within }
 }
 
 fn state(actor: &dyn AnyActor) -> ActorState {
     let core = actor.core();
     let link = core.parent_link();
-    let started = link.map_or_else(|| core.stage.has_started(), ParentLink::is_started);
+    let started = (link.map(ParentLink::is_started))
+        .or_else(|| OwnRestarts::of(core).map(OwnRestarts::is_started))
+        .unwrap_or_else(|| core.stage.has_started());
     let table = core.child_table();
     let between_states = core.is_paused()
         || link.is_some_and(ParentLink::is_between_states)

@@ -18,7 +18,7 @@ mod system_ext;
 
 pub use crate::children::error::{ChildError, StartArguments};
 pub use crate::children::info::{ChildCounts, ChildInfo, ChildState};
-pub use crate::children::tree::{Node, Tree};
+pub use crate::children::options::{AutoShutdown, Restart, Strategy};
 pub use crate::routing::pool::ActorPool;
 pub use crate::routing::pool::PoolOf;
 pub use crate::routing::pool::builder::{ActorPoolBuilder, SpawnPool};
@@ -32,11 +32,13 @@ pub use crate::supervision::handle_calls::{Administer, StartChild};
 pub use crate::supervision::starting::Starting;
 pub use crate::supervision::supervisor::Supervisor;
 pub use crate::supervision::task::{StopSignal, Task};
+pub use crate::supervision::tree::{Node, Tree};
 pub use crate::system_ext::SystemExt;
 
 /// The names that generated code uses, as a part of `zctor::__private`.
 #[doc(hidden)]
 pub mod private {
+    pub use crate::children::options::{AutoShutdown, Restart, Strategy};
     pub use crate::children::spec::{ChildSpec, HasVariantsForChildren, Supervision};
     pub use crate::routing::pool::ActorPool;
     pub use crate::routing::pool::builder::{ActorPoolBuilder, SpawnPool};
@@ -57,8 +59,9 @@ pub mod internals {
     pub use crate::children::record::Key;
     pub use crate::children::spec::Supervision;
     pub use crate::children::table::ChildTable;
-    pub use crate::children::tree_format;
-    pub use crate::children::tree_format::Entities;
+    pub use crate::supervision::own_restarts::OwnRestarts;
+    pub use crate::supervision::tree_format;
+    pub use crate::supervision::tree_format::Entities;
     pub use crate::system::roots::FailedRoot;
     pub use crate::system::roots::Roots;
 }

@@ -20,7 +20,7 @@ const GAVE_UP: &str = "gave up restarting its children";
 pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
     let (actor, clock) = (&facts.actors[index], facts.clock);
     let exited_at = own_exit(facts, actor).filter(|_| actor.state != State::Ended)?;
-    let parent = actor.parent.and_then(|id| find(facts.actors, id));
+    let parent = supervisor_of(actor).and_then(|id| find(facts.actors, id));
     let budget = parent.and_then(|parent| parent.budget.as_ref());
     let count = actor.track.faults.sum().restarts;
     let since = actor.track.faults.first(|faults| faults.restarts);
@@ -64,6 +64,7 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
         Some(parent) if is_last => {
             format!("{crashes_with}ends {} with one more crash", parent.name)
         }
+        None if is_last => format!("{crashes_with}exits permanently with one more crash"),
         _ if is_down => format!("{crashes_with}waits for its restart"),
         _ => format!("{crashes_with}restarts again and again"),
     };
@@ -72,7 +73,11 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
     } else if is_ongoing {
         format!("{crash_with}restart again and again")
     } else {
-        "have used the last restart of their supervisor".to_owned()
+        let whose = parent.map_or(
+            "their last restart",
+            |_| "the last restart of their supervisor",
+        );
+        format!("have used {whose}")
     };
     let mut finding = Finding::about(actor, Check::Restarts, since, [&singular, &plural], detail);
     finding.key.topic.clear();
@@ -82,6 +87,11 @@ pub(super) fn restarts(facts: &Facts<'_>, index: usize) -> Option<Finding> {
         finding.ties.depends_on = named_in(facts, actor.protocol, Some(cause));
     }
     Some(finding.critical_if(is_ongoing && (is_last || actor.state == State::Restarting)))
+}
+
+/// Returns None for a child of `spawn_child`, which has its own budget.
+fn supervisor_of(actor: &Actor) -> Option<u64> {
+    actor.parent.filter(|_| actor.child_name.is_some())
 }
 
 /// Returns the last time that the actor exited for a reason of its own. The children of a killed
@@ -101,9 +111,9 @@ pub(super) fn relatives(facts: &Facts<'_>, actor: &Actor) -> Vec<ActorRef> {
     let is_hurt = |other: &&Actor| {
         let is_near = other
             .parent
-            .is_some_and(|id| id == actor.id || Some(id) == actor.parent);
+            .is_some_and(|id| id == actor.id || Some(id) == supervisor_of(actor));
         if actor.restarts_left == Some(0) {
-            is_near || Some(other.id) == actor.parent
+            is_near || Some(other.id) == supervisor_of(actor)
         } else {
             is_near
                 && other.track.faults.sum().restarts > 0
@@ -117,11 +127,14 @@ pub(super) fn relatives(facts: &Facts<'_>, actor: &Actor) -> Vec<ActorRef> {
 /// Reports deadlocks, failed starts and supervisors that give up, while they keep happening.
 pub(super) fn incident(facts: &Facts<'_>, incident: &Incident) -> Option<Finding> {
     let since = incident.recent.first();
-    let since = since.filter(|_| incident.recent.is_ongoing(facts.clock))?;
+    // A child without restarts stays dead, so its one event stands for as long as it is remembered.
+    let lasts = incident.mishap == Mishap::OutOfRestarts;
+    let since = since.filter(|_| lasts || incident.recent.is_ongoing(facts.clock))?;
     let (check, predicate) = match incident.mishap {
         Mishap::Deadlock => (Check::Circle, "was in a deadlock"),
         Mishap::NotStarted => (Check::Restarts, "could not start a child"),
         Mishap::GaveUp => (Check::Restarts, GAVE_UP),
+        Mishap::OutOfRestarts => (Check::Restarts, "used up its restarts, and has exited"),
     };
     // A dead tree is the same problem, and lasts.
     let is_dead = |tree: &DeadTree| tree.protocol == incident.protocol;

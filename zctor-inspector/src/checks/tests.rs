@@ -56,6 +56,7 @@ fn fills(actor: &mut Actor) {
 
 fn restarts(actor: &mut Actor, restarts: u64) {
     (actor.parent, actor.restarts) = (Some(0), restarts);
+    actor.child_name = Some(actor.name.clone());
     actor.track.faults.note(
         70.0,
         Faults {

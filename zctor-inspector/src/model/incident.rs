@@ -11,6 +11,8 @@ pub(crate) enum Mishap {
     NotStarted,
     /// A supervisor needed more restarts than it allows.
     GaveUp,
+    /// A child of `spawn_child` has used up its own budget.
+    OutOfRestarts,
 }
 
 /// The recent mishaps of one sort in one kind of actor.

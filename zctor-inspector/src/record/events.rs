@@ -250,7 +250,7 @@ fn draft(actors: &[Actor], source: &zctor::Event) -> Option<Draft> {
     if draft
         .incident
         .as_ref()
-        .is_some_and(|incident| incident.mishap == Mishap::GaveUp)
+        .is_some_and(|incident| matches!(incident.mishap, Mishap::GaveUp | Mishap::OutOfRestarts))
     {
         draft.event.level = Level::Error;
     }

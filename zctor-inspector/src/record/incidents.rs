@@ -47,7 +47,15 @@ pub(super) fn occurrence(actors: &[Actor], event: &zctor::Event) -> Option<Occur
             (Mishap::Deadlock, others.collect(), None)
         }
         EventKind::Stopped(reason) | EventKind::Exited(reason) => {
-            (Mishap::GaveUp, Vec::new(), Some(last_exit(reason)?))
+            let last = last_exit(reason)?;
+            // A child of `spawn_child` names itself as the child that needed the restarts.
+            let is_own = matches!(reason, ExitReason::ShutdownFor(why) if matches!(&**why, ShutdownReason::GaveUp { child, .. } if child.as_str() == label.short().to_string()));
+            let mishap = if is_own {
+                Mishap::OutOfRestarts
+            } else {
+                Mishap::GaveUp
+            };
+            (mishap, Vec::new(), Some(last))
         }
         _ => return None,
     };

@@ -253,3 +253,87 @@ fn ten_minutes_of_bursty_traffic_raise_no_alarm() {
         );
     }
 }
+
+#[test]
+fn declaration_without_an_effect_is_refused() {
+    let both = Inspector::builder().strict_errors::<Db>(DbKind::Query);
+    let cases = [
+        (both.expect_failures::<Db>(DbKind::Query), "strict_errors"),
+        (Inspector::builder().optional_root::<Db>(), "optional_root"),
+    ];
+    for (builder, setting) in cases {
+        assert!(
+            builder
+                .0
+                .validate()
+                .unwrap_err()
+                .to_string()
+                .contains(setting)
+        );
+    }
+    Inspector::builder()
+        .optional_root::<Shop>()
+        .0
+        .validate()
+        .unwrap();
+}
+
+mod spawned_child {
+    use zctor::prelude::*;
+    use zctor::supervising::Restart;
+
+    use super::Watched;
+
+    #[actor]
+    enum Pump {
+        Jam,
+    }
+
+    #[actor]
+    enum Well {
+        #[reply(PumpHandle)]
+        Install,
+    }
+
+    struct Ground;
+
+    #[handlers]
+    impl PumpActor for Ground {
+        fn jam(&mut self) -> zctor::Result<()> {
+            Err("jammed".into())
+        }
+    }
+
+    #[handlers]
+    impl WellActor for Ground {
+        fn install(&mut self, ctx: &mut Context<Well>) -> zctor::Result<PumpHandle> {
+            let pump = Pump::child_with(|| Ground).name("pump");
+            Ok(ctx.spawn_child(pump.restart(Restart::Transient))?)
+        }
+    }
+
+    #[test]
+    fn last_restart_and_exit_are_named_without_blame_for_the_parent() {
+        let mut shop = Watched::idle(0);
+        let well = Well::spawn(shop.sim.system(), Ground);
+        let pump = shop.sim.block_on(well.install()).unwrap().unwrap();
+        shop.assert_well(3, "before the crashes");
+        let mut crash = |times, frames| {
+            (0..times).for_each(|_| pump.jam().unwrap());
+            (1..frames).for_each(|_| _ = shop.next());
+            let health = shop.next();
+            assert!(health.problems.iter().all(|it| it.hurts.is_empty()));
+            health.text.clone()
+        };
+        let text = crash(3, 1);
+        assert!(
+            text.contains("exits permanently with one more crash"),
+            "{text}"
+        );
+        let text = crash(1, 10);
+        assert!(
+            text.contains("“jammed”, so pump used up its restarts"),
+            "{text}"
+        );
+    }
+}

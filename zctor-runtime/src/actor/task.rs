@@ -220,7 +220,12 @@ impl ActorTask {
                         (false, true) => self.actor.stop_as_child(false),
                         (false, false) => return Poll::Pending,
                     }
-                    let reason = reason.clone();
+                    let reason = match core.restarts_itself() && core.is_paused() {
+                        // Its last exit is not the cause, and must not end a linked parent.
+                        true if core.is_killed() => core.kill_reason(),
+                        true => core.orderly_reason(),
+                        false => reason.clone(),
+                    };
                     report_lost_queue(&*self.actor);
                     self.end_incarnation(reason);
                     return Poll::Ready(());
@@ -395,13 +400,17 @@ fn reason_of(core: &Core, end: std::thread::Result<LoopEnd>) -> ExitReason {
     ExitReason::Crashed(crash)
 }
 
-/// Reports the queue of a child that is stopped while it waits for its restart.
+/// Reports the queue of a child that has kept it for a restart which does not come.
 fn report_lost_queue(actor: &dyn AnyActor) {
     let queued = actor.queued();
     if queued > 0 {
+        let fate = match actor.is_paused() {
+            true => "is stopped while it waits for its restart",
+            false => "is not restarted",
+        };
         actor.system.report_cut_short(
             &actor.label(),
-            format_args!("is stopped while it waits for its restart, so its queued messages are dropped: {queued}"),
+            format_args!("{fate}, so its queued messages are dropped: {queued}"),
         );
     }
 }

@@ -246,7 +246,8 @@ impl dyn AnyActor + '_ {
     fn kill_with(&self, flags: u32) {
         let core = self.core();
         core.set_flags(flags);
-        if core.supervised_by().is_some_and(|it| it.is_supervised()) || core.is_on_demand() {
+        let is_supervised = core.supervised_by().is_some_and(|it| it.is_supervised());
+        if is_supervised || core.restarts_itself() || core.is_on_demand() {
             // The mail waits for the next incarnation, if there is one.
             core.wake();
         } else {

@@ -6,7 +6,6 @@
 //! restarter, and ends with its first incarnation.
 
 use crate::cell::core::Core;
-use crate::cell::flags::{FINAL, GIVEN_UP};
 use crate::exit::{Exit, ExitKind, ExitReason};
 use crate::lifecycle::event::EventKind;
 use crate::lifecycle::event_kinds::EventKinds;
@@ -62,7 +61,9 @@ impl Core {
     #[inline]
     pub(crate) fn restarter_after(&self, kind: ExitKind) -> Option<&dyn Restarter> {
         let restarter = self.restarter()?;
-        let goes_on = !self.has_flag(FINAL | GIVEN_UP) && restarter.restarts_after(self, kind);
+        // A child that restarts itself may still need a state for its queue.
+        let is_over = self.is_given_up() || self.is_final() && !self.restarts_itself();
+        let goes_on = !is_over && restarter.restarts_after(self, kind);
         goes_on.then_some(restarter)
     }
 

@@ -18,10 +18,9 @@ use crate::util::lock::lock;
 impl Core {
     /// Returns the supervisor of the actor, or the actor that has called `spawn_child`.
     pub(crate) fn parent(&self) -> Option<Arc<dyn AnyActor>> {
-        match self.supervised_by() {
-            Some(link) => link.supervisor().upgrade(),
-            None if self.has_flag(SPAWNED_CHILD) => self.system.registry.find(self.spawner()?),
-            None => None,
+        match self.has_flag(SPAWNED_CHILD) {
+            true => self.system.registry.find(self.spawner()?),
+            false => self.supervisor(),
         }
     }
 

@@ -17,6 +17,21 @@ pub struct Backoff {
     pub max: Duration,
 }
 
+impl Backoff {
+    /// Returns a backoff that grows, which one that begins at zero would not.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn between(min: Duration, max: Duration) -> Backoff {
+        let min = if min.is_zero() {
+            Duration::from_millis(1)
+        } else {
+            min
+        };
+        let max = max.max(min);
+        Backoff { min, max }
+    }
+}
+
 /// Returns the delay before the restart number `attempt` in a row, from 0.
 ///
 /// A random part of up to one half is subtracted, so that children that ended together do not restart

@@ -2,11 +2,13 @@
 //! `actor/spawning/child.rs`.
 
 use std::any::Any;
-use std::sync::Arc;
+use std::fmt::Debug;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use crate::children::arguments::Arguments;
 use crate::children::backoff::Backoff;
-use crate::children::options::{Patience, Restart};
+use crate::children::options::Patience;
 use crate::lifecycle::state::MessageLoop;
 use crate::system::registry::AnyActor;
 use crate::util::catch_panic::Contained;
@@ -31,7 +33,9 @@ pub struct ChildSettings {
     /// The capacity of its mailbox, unless its enum or its supervisor decides that.
     pub capacity: Option<usize>,
     pub limit: Option<Patience>,
-    pub restart: Option<Restart>,
+    pub restart: Option<Arc<dyn RestartType>>,
+    /// Its own budget: the most restarts, and the time in which they are counted.
+    pub max_restarts: Option<(u32, Duration)>,
     pub significant: bool,
     pub ends_with_last_handle: bool,
     pub stops_concurrently: bool,
@@ -39,6 +43,24 @@ pub struct ChildSettings {
     pub backoff: Option<Arc<Backoff>>,
     /// Its factory has left it out.
     pub is_ignored: bool,
+}
+
+/// The argument of [`Child::restart`](crate::Child::restart). It brings the code for restarts into the program.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is no `zctor::supervising::Restart`",
+    label = "pass `Restart::Transient`, for example"
+)]
+pub trait RestartType: Any + Debug + Send + Sync {
+    /// Returns false if the child is never restarted.
+    fn restarts(&self) -> bool;
+
+    /// Gives a child of `spawn_child` its restarter, which gets each state from `factory`. Returns the first incarnation.
+    fn attach(
+        &self,
+        child: &Arc<dyn AnyActor>,
+        parent: Weak<dyn AnyActor>,
+        factory: AnyChild,
+    ) -> MessageLoop;
 }
 
 /// A state, as the function that begins an incarnation of an actor with it. It returns None for

@@ -1,4 +1,4 @@
-//! The children of `ctx.spawn_child`, which end with their parent and are never restarted.
+//! The children of `ctx.spawn_child`, which end with their parent.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -77,7 +77,7 @@ impl SpawnedChildren {
         self.0.is_some()
     }
 
-    pub(crate) fn all(&self) -> Vec<Arc<dyn AnyActor>> {
+    pub fn all(&self) -> Vec<Arc<dyn AnyActor>> {
         match &self.0 {
             Some(spawned) => spawned.all.pick(|entry| Some(Arc::clone(&entry.child))),
             None => Vec::new(),

@@ -106,13 +106,15 @@ impl fmt::Debug for AnyHandle {
 }
 
 pub(super) fn stop(actor: &dyn AnyActor) {
-    if !actor.is_paused() && !actor.command_remote(Command::Stop) {
+    if actor.supervised_by().is_some_and(|it| it.is_stop_final()) {
+        actor.stop_as_child(false);
+    } else if !actor.ignores_stop() && !actor.command_remote(Command::Stop) {
         actor.stop();
     }
 }
 
 pub(super) fn kill(actor: &dyn AnyActor) {
-    if !actor.is_paused() && !actor.command_remote(Command::Kill) {
+    if !actor.ignores_kill(actor.mailbox_state()) && !actor.command_remote(Command::Kill) {
         actor.kill();
     }
 }

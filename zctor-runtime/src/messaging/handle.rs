@@ -112,7 +112,7 @@ impl<P: Protocol> Handle<P> {
     ///
     /// # Errors
     /// If the actor has exited or is stopping, or its mailbox is full and the overflow policy does
-    /// not drop messages. The error contains the message.
+    /// not drop messages. The error contains the message. To wait for a slot instead, use [`send`](Handle::send).
     ///
     /// # Examples
     ///
@@ -135,7 +135,6 @@ impl<P: Protocol> Handle<P> {
     /// assert_eq!(counter.get().await?, 5);
     /// # system.shutdown().await }
     /// ```
-    #[doc(alias = "send")]
     #[doc(alias = "cast")]
     pub fn tell(&self, message: P) -> Result<(), TellError<P>> {
         tell(self, message.seal())
@@ -217,6 +216,8 @@ impl<P: Protocol> Handle<P> {
     /// instead.
     ///
     /// The call has no effect on an actor that is waiting for its supervisor to restart it.
+    /// A child of `spawn_child` with a [restart type](crate::Child::restart) is restarted like a supervised one, but a
+    /// transient child that was [stopped](Handle::stop) first is not.
     ///
     /// # Examples
     ///

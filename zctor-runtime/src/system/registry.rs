@@ -54,6 +54,8 @@ pub enum NotRegistered {
     Ended,
     /// The actor is a pool with too few or too many workers.
     NoWorkers,
+    /// A setting would have no effect. The text names it, and says where it belongs.
+    Setting(&'static str),
 }
 
 #[derive(Default)]

@@ -5,7 +5,6 @@ use std::any::TypeId;
 use std::fmt;
 use std::sync::atomic::Ordering::Relaxed;
 
-use crate::exit::ShutdownReason;
 use crate::exit::crash::Crash;
 use crate::failure::Failure;
 use crate::id::ActorLabel;
@@ -37,12 +36,9 @@ impl SystemInner {
         );
     }
 
-    pub fn report_gave_up(&self, supervisor: &ActorLabel, why: &ShutdownReason) {
-        let (entry, text) = (LogEntry::error("gave_up"), or_else(why, "gave up"));
-        self.report(
-            entry.actor(supervisor),
-            format_args!("supervisor {supervisor} {text}"),
-        );
+    pub fn report_gave_up(&self, role: &str, actor: &ActorLabel, why: &dyn fmt::Display) {
+        let (entry, text) = (LogEntry::error("gave_up"), or_else(&why, "gave up"));
+        self.report(entry.actor(actor), format_args!("{role} {actor} {text}"));
     }
 
     /// Returns whether a blocked thread has to be reported: not after the shutdown, whose error

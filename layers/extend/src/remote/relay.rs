@@ -24,7 +24,7 @@ use zctor_runtime::{
     Child, Context, Departure, ExitReason, Failure, Handle, Kind, Place, Protocol, Spawn,
 };
 use zctor_supervision::ActorPoolBuilder;
-use zctor_supervision::internals::{Cost, InTree, ParentLink};
+use zctor_supervision::internals::{Cost, InTree, OwnRestarts};
 use zctor_trace::scoped;
 
 use crate::cells::proxy::MaybeProxy;
@@ -160,6 +160,8 @@ where
     cell.at_opening();
     if let Some(link) = cell.parent_link() {
         link.is_relay.store(true, Release);
+    } else if let Some(own) = OwnRestarts::of(cell) {
+        own.is_relay.store(true, Release);
     }
     let cell = Arc::clone(cell);
     Box::pin(async move {
@@ -180,9 +182,9 @@ where
                 Err(NoTarget::ChooseAgain(node)) => {
                     // The relay reports a successful start before it exits, because a failed start would count
                     // against the restart budget.
-                    cell.parent_link()
+                    cell.supervised_by()
                         .into_iter()
-                        .for_each(ParentLink::report_start);
+                        .for_each(Parent::report_start);
                     let departure = Departure::new(node, "it is absent".to_owned());
                     return end_with(&cell, Cost::Repeated, ExitReason::NodeLeft(departure));
                 }
@@ -273,6 +275,9 @@ fn end_pacing<P: Protocol>(mut pacing: Pacing<P>) {
 
 /// Returns the time for which the relay's supervisor remembers a restart.
 fn budget_period(relay: &Core) -> Option<Duration> {
+    if let Some(own) = OwnRestarts::of(relay) {
+        return Some(own.budget.1);
+    }
     let supervisor = relay.parent_link()?.supervisor.upgrade()?;
     Some(supervisor.child_table()?.supervision().rules.within)
 }
@@ -294,6 +299,8 @@ fn report_lost_queue<P: Protocol>(relay: &Cell<P>, reason: &ExitReason) {
 fn end_with(relay: &Core, cost: Cost, reason: ExitReason) -> LoopEnd {
     if let Some(link) = relay.parent_link() {
         link.set_cost(cost);
+    } else if let Some(own) = OwnRestarts::of(relay) {
+        own.set_cost(cost);
     }
     match reason {
         ExitReason::Normal => LoopEnd::Orderly,

@@ -2,7 +2,9 @@
 
 use std::fmt;
 
-use zctor_runtime::{ActorLabel, ChildName, Restart};
+use zctor_runtime::{ActorLabel, ChildName};
+
+use crate::children::options::Restart;
 
 /// The state of a child.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -16,10 +16,11 @@ use zctor_runtime::internals::{
     MessageLoop, PAUSED, Parent, Restarter, SUSPENDED, Scope, Wait,
 };
 use zctor_runtime::{
-    ActorLabel, ChildName, EventKind, EventKinds, Exit, ExitKind, ExitReason, Patience, Restart,
+    ActorLabel, ChildName, EventKind, EventKinds, Exit, ExitKind, ExitReason, Patience,
 };
 
 use crate::children::in_tree::InTree;
+use crate::children::options::Restart;
 use crate::children::queue::{ChildExit, Cost, Queued};
 use crate::children::record::Key;
 use crate::children::wait_node::{PlanNode, plan_key};
@@ -100,8 +101,8 @@ impl ParentLink {
 }
 
 impl Parent for ParentLink {
-    fn supervisor(&self) -> &Weak<dyn AnyActor> {
-        &self.supervisor
+    fn supervisor(&self) -> Option<&Weak<dyn AnyActor>> {
+        Some(&self.supervisor)
     }
 
     fn patience(&self) -> Option<Patience> {
@@ -176,8 +177,8 @@ impl Parent for ParentLink {
         Some(Wait::by_state(number, plan, Awaited::Begin))
     }
 
-    fn plan(&self) -> u64 {
-        plan_key(&self.supervisor)
+    fn plan(&self) -> Option<u64> {
+        Some(plan_key(&self.supervisor))
     }
 }
 

@@ -11,9 +11,10 @@ use std::sync::Arc;
 use zctor_executor::util::catch_panic;
 use zctor_executor::util::platform::Instant;
 use zctor_runtime::internals::{AnyActor, AnyChild, Arguments, Entry, ON_THE_CHILD, States};
-use zctor_runtime::{ChildName, ExitKind, Restart};
+use zctor_runtime::{ChildName, ExitKind};
 
 use crate::children::info::{ChildInfo, ChildState};
+use crate::children::options::Restart;
 use crate::children::spec::ChildSpec;
 
 /// The position of a child among those of its supervisor, in the order in which they start.

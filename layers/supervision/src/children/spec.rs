@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_runtime::internals::{AnyActor, AnyChild, LIMIT, SystemInner};
-use zctor_runtime::{AutoShutdown, Backoff, Patience, Restart, Strategy};
+use zctor_runtime::{Backoff, Patience};
+
+use crate::children::options::{AutoShutdown, Restart, Strategy};
 
 /// The most workers of a pool, and the highest `count` of a child. All are allocated in one step that nothing can
 /// interrupt, so a wrong number would use up the memory.

@@ -10,20 +10,21 @@ use std::sync::atomic::Ordering::Relaxed;
 use zctor_executor::timer_queue::TimerId;
 use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{
-    AnyActor, Cause, ChildSettings, Core, Factories, LoopEnd, MOST, NextChild, NotRegistered,
-    POOL_SIZES, State, StopChildren, delay, made, task, tracker,
+    AnyActor, Cause, ChildSettings, Core, Factories, LoopEnd, NextChild, NotRegistered, POOL_SIZES,
+    State, StopChildren, delay, made, task, tracker,
 };
-use zctor_runtime::{
-    ActorLabel, ChildName, Crash, EventKinds, ExitReason, Failure, Place, Restart,
-};
+use zctor_runtime::{ActorLabel, ChildName, Crash, EventKinds, ExitReason, Failure, Place};
 
 use crate::children::error::ChildError;
 use crate::children::in_tree::InTree;
-use crate::children::in_tree::{capacity_of, prepare};
+use crate::children::in_tree::prepare;
 use crate::children::info::ChildState;
+use crate::children::options::Restart;
 use crate::children::queue::{Cost, Request};
 use crate::children::record::{Key, StateOrigin};
 use crate::children::root;
+use crate::children::settings::unusable;
+use crate::children::spec::ChildSpec;
 use crate::supervision::engine::Engine;
 use crate::supervision::plan::{Action, CommandError, Down, Event};
 use crate::supervision::planner;
@@ -75,15 +76,10 @@ impl Engine {
     ) -> Result<(), ExitReason> {
         let child = self.table.record(key, |child| {
             let actor = Arc::clone(&child.actor);
-            (
-                child.origin.take(),
-                child.spec.name,
-                actor,
-                (child.is_passing, child.spec.together),
-            )
+            (child.origin.take(), child.spec, actor, child.is_passing)
         });
-        let (origin, declaration, mut actor, (is_passing, is_worker)) =
-            child.ok_or(ExitReason::Shutdown)?;
+        let (origin, spec, mut actor, is_passing) = child.ok_or(ExitReason::Shutdown)?;
+        let declaration = spec.name;
         let Some(mut origin) = origin else {
             if !actor.has_ended() {
                 return Err(ExitReason::Shutdown);
@@ -142,13 +138,13 @@ impl Engine {
         let is_relay = actor
             .parent_link()
             .is_some_and(|link| link.is_relay.load(Relaxed));
-        let may_be_slow = self.table.record(key, |it| it.spec.retries_start) == Some(true);
         // The start of a child may need the plan that its restart has interrupted.
-        let restarts_alone = is_worker || is_relay || may_be_slow || self.interrupted.is_some();
+        let restarts_alone =
+            spec.together || is_relay || spec.retries_start || self.interrupted.is_some();
         let is_independent = is_passing || restarts_alone && self.planner.is_restarting();
         let is_alone =
             is_independent && (self.planner.starts_one_child() || self.is_being_added(key));
-        begin(&actor, declaration, settings, state, start, is_alone)?;
+        begin(&actor, &spec, settings, state, start, is_alone)?;
         match is_alone {
             true => self.leave_alone(key, start),
             false => self.step = Step::Start { child: key, start },
@@ -306,7 +302,9 @@ impl Engine {
             Down::GaveUp(_) => {
                 let rules = self.table.supervision().rules;
                 let reason = made::gave_up(child, last, rules.max_restarts, rules.within);
-                self.table.system.report_gave_up(&supervisor, &reason);
+                self.table
+                    .system
+                    .report_gave_up("supervisor", &supervisor, &reason);
                 reason
             }
         }))
@@ -334,7 +332,7 @@ fn make_state(
 /// the child, as its supervisor sees it, if that fails.
 fn begin(
     actor: &Arc<dyn AnyActor>,
-    declaration: &'static str,
+    spec: &ChildSpec,
     settings: ChildSettings,
     state: State,
     start: u64,
@@ -344,19 +342,9 @@ fn begin(
         let cause = Cause::Error(Failure::msg(text));
         ExitReason::Crashed(Crash::new(actor.label(), place, cause))
     };
-    let unsuitable = |text| Err(crashed(Place::Factory(declaration), text));
-    if let Some(capacity) = settings.capacity
-        && capacity_of(&**actor).map(|has| has.min(MOST)) != Some(capacity.min(MOST))
-    {
-        return unsuitable(format!(
-            "`.mailbox({capacity})` has no effect on a declared child, which has its mailbox before its factory is called: write `#[child(mailbox = {capacity})]` in the enum of its supervisor"
-        ));
-    }
-    if settings.ends_with_last_handle {
-        return unsuitable(
-            "`.ends_with_last_handle()` is for `ctx.spawn_child`: a supervisor holds its children, so remove it, and let the child call `ctx.stop()` when it is done"
-                .to_owned(),
-        );
+    let unsuitable = |text| Err(crashed(Place::Factory(spec.name), text));
+    if let Some(text) = unusable(&settings, spec, &**actor) {
+        return unsuitable(text);
     }
     let Some(first) = (state.into_inner())(actor) else {
         return unsuitable("it made something else".to_owned());
@@ -365,6 +353,10 @@ fn begin(
         && !actor.has_ended()
         && actor.is_paused()
     {
+        if let Some(name) = settings.name.filter(|it| actor.name() != Some(it)) {
+            let label = actor.label();
+            (actor.system).report_child(|| format!("the factory of {label} has named it {name:?} at a restart, but an actor keeps its first name"));
+        }
         link.begin(&**actor, start, is_alone, Some(first));
         return Ok(());
     }
@@ -388,6 +380,7 @@ fn begin(
                 format!("it cannot have a thread of its own: {error}")
             }
             NotRegistered::NoWorkers => POOL_SIZES.to_owned(),
+            NotRegistered::Setting(text) => text.to_owned(),
         };
         return Err(crashed(Place::Start, text));
     }

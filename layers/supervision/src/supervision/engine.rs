@@ -25,10 +25,11 @@ use zctor_executor::util::ordered_map::OrderedMap;
 use zctor_runtime::internals::{
     Awaited, Core, Factories, Fate, LoopEnd, Wait, Waiter, made, search,
 };
-use zctor_runtime::{EventKinds, ExitReason, Strategy};
+use zctor_runtime::{EventKinds, ExitReason};
 
 use crate::children::in_tree::InTree;
 use crate::children::in_tree::starting;
+use crate::children::options::Strategy;
 use crate::children::parent_link::StartPhase;
 use crate::children::queue::{ChildExit, Command, Cost, Queued, Request};
 use crate::children::record::{ChildRecord, Key};

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{Arguments, Cell};
-use zctor_runtime::{ChildName, Context, Handle, Protocol, Restart};
+use zctor_runtime::{ChildName, Context, Handle, Protocol};
 
 use crate::children::error::ChildError;
 use crate::children::in_tree::InTree;
+use crate::children::options::Restart;
 use crate::children::queue::{Command, Request};
 use crate::children::record::StateOrigin;
 use crate::children::spec::{ChildFunctions, ChildRules, ChildSpec};

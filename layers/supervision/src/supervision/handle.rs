@@ -3,19 +3,21 @@
 use std::borrow::Borrow;
 
 use zctor_runtime::internals::{Sealed, States};
-use zctor_runtime::{ActorLabel, AutoShutdown, Child, ChildName, Handle, Protocol, Restart};
+use zctor_runtime::{ActorLabel, Child, ChildName, Handle, Protocol};
 
 use crate::children::error::ChildError;
 use crate::children::in_tree::InTree;
 use crate::children::info::{ChildCounts, ChildInfo};
+use crate::children::options::{AutoShutdown, Restart};
 use crate::children::queue::Request;
 use crate::children::record::StateOrigin;
+use crate::children::settings::restart_of;
 use crate::children::spec::ChildSpec;
 use crate::children::table::ChildTable;
-use crate::children::tree::Tree;
 use crate::supervision::handle_calls::CommandCall;
 use crate::supervision::handle_calls::{Administer, StartChild};
 use crate::supervision::supervisor::Supervisor;
+use crate::supervision::tree::Tree;
 
 impl<P: Supervisor> SupervisorExt<P> for Handle<P> {}
 
@@ -237,7 +239,7 @@ fn spec_of<Q: Protocol>(
 ) -> Result<ChildSpec, ChildError> {
     let (settings, names) = (&child.any.settings, || (supervisor.clone(), name.clone()));
     let again = matches!(child.any.states, States::Many(_));
-    let restart = settings.restart.unwrap_or(match again {
+    let restart = restart_of(settings).unwrap_or(match again {
         true => Restart::Permanent,
         false => Restart::Temporary,
     });

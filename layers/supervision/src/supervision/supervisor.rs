@@ -4,8 +4,8 @@ use zctor_runtime::internals::{Plain, opening, spawn, spawn_with};
 use zctor_runtime::{Handle, HandledBy, HandlerError, Protocol, System};
 
 use crate::children::spec::{ChildSpec, Supervision};
-use crate::children::tree::Tree;
 use crate::supervision::starting::Starting;
+use crate::supervision::tree::Tree;
 
 /// The protocol of a supervisor: an actor that starts, restarts and stops its children.
 /// `#[supervisor]` implements it.

@@ -2,10 +2,11 @@
 
 use zctor::ExitReason;
 use zctor::prelude::*;
+use zctor::supervising::Restart;
 use zctor_cluster::{Cluster, ClusterError};
 
 use super::net::{MOMENT, SECOND, simulate};
-use super::store::{Shelf, Store, assert_names, log, lost, share};
+use super::store::{Shelf, Store, StoreHandle, assert_names, log, lost, share};
 
 /// Registers a kind whose actors begin with `mark` and their argument.
 fn offer(node: &Cluster, mark: u32) {
@@ -281,6 +282,41 @@ fn factory_that_has_chosen_a_node_during_its_shutdown_chooses_again() {
         c.system().shutdown().wait()?;
         c.leave().wait()?;
         assert_eq!(shop.stock().items().timeout(SECOND).wait()?, [1, 7]);
+        Ok(())
+    });
+}
+
+#[actor]
+enum Owner {
+    #[reply(StoreHandle)]
+    Open,
+}
+
+#[handlers]
+impl OwnerActor for Premises {
+    fn open(&mut self, ctx: &mut Context<Owner>) -> zctor::Result<StoreHandle> {
+        let child = self.0.child_on::<Store>("b", "store", 7_u32);
+        Ok(ctx.spawn_child(
+            child
+                .restart(Restart::Transient)
+                .max_restarts(1, 3600 * SECOND),
+        )?)
+    }
+}
+
+#[test]
+fn remote_child_of_a_plain_actor_is_restarted_within_its_budget() {
+    simulate(|net, a, b| {
+        offer(b, 2);
+        let owner = Owner::spawn(a.system(), Premises(a.clone()));
+        let stock = owner.open().wait()?;
+        assert_eq!(stock.append(0).wait()?, 3);
+        assert!(stock.panic().wait().is_err());
+        assert_eq!(stock.items().wait()?, [2, 7]);
+        assert!(stock.panic().wait().is_err());
+        net.pass(SECOND);
+        assert!(!stock.is_alive() && owner.is_alive());
+        assert_eq!(b.system().actor_count(), 0);
         Ok(())
     });
 }

@@ -78,6 +78,7 @@ impl<P: Protocol> Context<P> {
 
     /// Like [`monitor`](Context::monitor), but sends the notification even if a supervisor restarts
     /// `other`. Use it if you rely on the state of `other`, because a restart replaces that state.
+    /// Before you monitor `other` again, check `is_alive`, because the notification for a dead actor comes immediately.
     pub fn monitor_incarnation<Q: Protocol>(
         &mut self,
         other: &Handle<Q>,
@@ -131,6 +132,9 @@ impl<P: Protocol> Context<P> {
     /// An actor that [traps exits](Context::trap_exits) gets a message instead. If `other` has
     /// already exited, the link acts as if `other` exited now. Linking twice creates only one link.
     /// A link keeps neither actor alive.
+    ///
+    /// A link ends with the first state of a supervised actor. Only the link to a [restarted](crate::Child::restart) child
+    /// of this actor's `spawn_child` lasts until that child has used up its budget.
     ///
     /// ```
     /// use zctor::prelude::*;

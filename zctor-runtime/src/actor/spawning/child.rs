@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use crate::cell::Cell;
 use crate::children::backoff::Backoff;
-use crate::children::factory::{AnyChild, ChildSettings, State, States};
-use crate::children::options::{Patience, Restart};
+use crate::children::factory::{AnyChild, ChildSettings, RestartType, State, States};
+use crate::children::options::Patience;
 use crate::lifecycle::state::MessageLoop;
 use crate::protocol::{Mailbox, Protocol};
 use crate::util::catch_panic::Contained;
@@ -93,14 +93,12 @@ impl<P: Protocol> Child<P> {
     }
 
     /// Sets the [backoff](Backoff) before each restart of this child, in place of its supervisor's. Use it for delays
-    /// that come from your configuration. Both are at least 1 ms, and `max` is at least `min`.
+    /// that come from your configuration. A `min` of zero means 1 ms, and `max` is at least `min`.
     ///
-    /// It has no effect on a child of `spawn_child`, which is never restarted. For the workers of a pool, call
-    /// `backoff` on the pool's builder or on the `Child` of each worker.
+    /// A child that is never restarted does not start with this setting. For the workers of a pool, call `backoff` on the
+    /// pool's builder or on the `Child` of each worker.
     pub fn backoff(mut self, min: Duration, max: Duration) -> Self {
-        let min = min.max(Duration::from_millis(1));
-        let max = max.max(min);
-        self.any.settings.backoff = Some(Arc::new(Backoff { min, max }));
+        self.any.settings.backoff = Some(Arc::new(Backoff::between(min, max)));
         self
     }
 
@@ -160,7 +158,7 @@ impl<P: Protocol> Child<P> {
     ///
     /// The option works for [`spawn_child`](crate::Context::spawn_child),
     /// `start_child` and the factories of a supervisor. In a group
-    /// restart, only children with the same [`Restart`] stop together. The option has no effect on
+    /// restart, only children with the same restart type stop together. The option has no effect on
     /// the dynamic children of one declaration, which always stop concurrently, as the workers of a
     /// pool do.
     ///
@@ -204,16 +202,71 @@ impl<P: Protocol> Child<P> {
         self
     }
 
-    /// Sets the restart type of a child for `start_child`. By
-    /// default, a child made with `child_with` is permanent, and one made with `child` is
-    /// temporary. For declared children `#[child]` decides.
-    pub fn restart(mut self, restart: Restart) -> Self {
-        self.any.settings.restart = Some(restart);
+    /// Sets the restart type, a `zctor::supervising::Restart`, which says after which exits the child is restarted. Make
+    /// such a child with [`child_with`](crate::Spawn::child_with), or pass a closure to [`child_from`](crate::Spawn::child_from).
+    ///
+    /// A child of [`spawn_child`](crate::Context::spawn_child) is restarted only with this setting. It keeps its handles
+    /// and its queued messages. A `Transient` child ends at any `stop`, and a `Permanent` child only if its parent calls
+    /// that.
+    ///
+    /// For `start_child`, the default is permanent with `child_with`, and temporary with `child`. For a declared child
+    /// `#[child]` decides, and the child does not start if its factory says otherwise.
+    ///
+    /// ```
+    /// # #[cfg(not(feature = "supervision"))] fn main() {}
+    /// # #[cfg(feature = "supervision")] fn main() -> zctor::Result<()> {
+    /// use std::time::Duration;
+    /// use zctor::prelude::*;
+    /// use zctor::supervising::Restart;
+    ///
+    /// #[actor] enum Pump { Jam, #[reply(())] Ping }
+    /// struct PumpState;
+    /// #[handlers]
+    /// impl PumpActor for PumpState {
+    ///     fn jam(&mut self) -> zctor::Result<()> { Err("jammed".into()) }
+    ///     fn ping(&self) {}
+    /// }
+    ///
+    /// #[actor] enum Well { #[reply(PumpHandle)] Install }
+    /// struct WellState;
+    /// #[handlers]
+    /// impl WellActor for WellState {
+    ///     fn install(&mut self, ctx: &mut Context<Well>) -> zctor::Result<PumpHandle> {
+    ///         let pump = Pump::child_with(|| PumpState)
+    ///             .restart(Restart::Transient)
+    ///             .max_restarts(10, Duration::from_secs(60));
+    ///         Ok(ctx.spawn_child(pump)?)
+    ///     }
+    /// }
+    ///
+    /// # let system = System::builder().quiet().build()?;
+    /// let well = Well::spawn(&system, WellState);
+    /// let pump = well.install().wait()?;
+    /// pump.jam()?;
+    /// pump.ping().wait()?;
+    /// # system.shutdown().wait() }
+    /// ```
+    pub fn restart(mut self, restart: impl RestartType) -> Self {
+        self.any.settings.restart = Some(Arc::new(restart));
+        self
+    }
+
+    /// Sets the restart budget of a child of [`spawn_child`](crate::Context::spawn_child) that has a
+    /// [restart type](Child::restart), where there is an example. The default is 3 restarts within 60 seconds, and
+    /// `u32::MAX` sets no limit. A start that fails counts too, even the first one.
+    ///
+    /// If the child needs one more restart, it exits permanently with its last crash, and that is reported. Its parent
+    /// continues, unless the two are [linked](crate::Context::link).
+    ///
+    /// Under a supervisor, a child with this setting does not start, because the supervisor's `max_restarts` applies.
+    pub fn max_restarts(mut self, most: u32, within: Duration) -> Self {
+        self.any.settings.max_restarts = Some((most, within));
         self
     }
 
     /// Marks the child as significant, so that its exit can shut down the supervisor, according to
-    /// the supervisor's `auto_shutdown`. Use it with `start_child`.
+    /// the supervisor's `auto_shutdown`. Use it with `start_child`. A factory may only repeat what `#[child]` says, and
+    /// `spawn_child` refuses the setting.
     pub fn significant(mut self) -> Self {
         self.any.settings.significant = true;
         self
@@ -229,6 +282,8 @@ impl<P: Protocol> fmt::Debug for Child<P> {
             .field("mailbox", &self.own_mailbox())
             .field("shutdown", &settings.limit)
             .field("restart", &settings.restart)
+            .field("max_restarts", &settings.max_restarts)
+            .field("backoff", &settings.backoff)
             .field("significant", &settings.significant)
             .field("ends_with_last_handle", &settings.ends_with_last_handle)
             .field("stops_concurrently", &settings.stops_concurrently)

@@ -11,13 +11,14 @@ use crate::actor::spawning::spawn_error::SpawnError;
 use crate::actor::task;
 use crate::cell::Cell;
 use crate::cell::flags::SPAWNED_CHILD;
+use crate::children::factory::{AnyChild, States};
 use crate::children::options::LIMIT;
 use crate::children::stop::Entry;
 use crate::children::stop::ON_THE_CHILD;
 use crate::exit::ExitReason;
 use crate::messaging::handle::Handle;
 use crate::protocol::Protocol;
-use crate::system::registry::AnyActor;
+use crate::system::registry::{AnyActor, NotRegistered};
 use crate::util::catch_panic::Contained;
 use crate::util::lock::lock;
 
@@ -69,11 +70,13 @@ impl<P: Protocol> Context<P> {
     /// children do not depend on each other, spawn them with
     /// [`stops_concurrently`](Child::stops_concurrently), and they are all told to stop together.
     ///
-    /// The exit of a child, even a crash, has no effect on this actor, unless this actor
-    /// [monitors](Context::monitor) the child.
+    /// A child with a [restart type](Child::restart) is restarted, even while this actor is in a handler. The permanent
+    /// exit of a child, even by a crash, has no effect on this actor, unless this actor [monitors](Context::monitor) the
+    /// child or is [linked](Context::link) to it.
     ///
     /// # Errors
-    /// If the name is taken, or a shutdown has told all actors to stop.
+    /// If the name is taken, a shutdown has told all actors to stop, or a setting of the child would have no effect, such as
+    /// `backoff` without `restart`.
     ///
     /// ```
     /// use zctor::prelude::*;
@@ -109,7 +112,11 @@ impl<P: Protocol> Context<P> {
         not_durable!("spawn_child", child);
         let mailbox = child.own_mailbox();
         let mut child = child.any;
-        let settings = std::mem::take(&mut child.settings);
+        let settings = child.settings.clone();
+        if let Some(text) = child.unusable_setting() {
+            let refusal = NotRegistered::Setting(text);
+            return Err(SpawnError::new::<Q>(settings.name, refusal, ()));
+        }
         let ends_with_last_handle = settings.ends_with_last_handle;
         let system = Arc::clone(&self.cell().system);
         let handle = Handle::first(Cell::<Q>::new(system, settings.name.clone(), mailbox));
@@ -118,11 +125,15 @@ impl<P: Protocol> Context<P> {
             actor.end_unstarted(ExitReason::left_out());
             return Ok(Q::Handle::from(handle));
         }
-        // The user's code, which may panic, is called before the registration.
-        let state = child.next_state().map(Contained::into_inner);
-        let first = state.and_then(|state| state(&actor));
-        let first = first.expect("a child that was not started has a state of its protocol");
         actor.set_flags(SPAWNED_CHILD);
+        let first = if let Some(restart) = settings.restart.filter(|it| it.restarts()) {
+            restart.attach(&actor, Arc::<Cell<P>>::downgrade(self.cell()), child)
+        } else {
+            // The user's code, which may panic, is called before the registration.
+            let state = child.next_state().map(Contained::into_inner);
+            let first = state.and_then(|state| state(&actor));
+            first.expect("a child that was not started has a state of its protocol")
+        };
         if let Err(refusal) = actor.register() {
             return Err(SpawnError::new::<Q>(settings.name, refusal, ()));
         }
@@ -152,6 +163,27 @@ impl<P: Protocol> Context<P> {
             Arc::new(ForgetChild { parent, child }).wake();
         }
         Ok(Q::Handle::from(handle))
+    }
+}
+
+impl AnyChild {
+    /// Returns the error for a setting that would have no effect on a child of `spawn_child`.
+    fn unusable_setting(&self) -> Option<&'static str> {
+        let settings = &self.settings;
+        let restarts = settings.restart.as_ref().is_some_and(|it| it.restarts());
+        Some(if settings.is_ignored {
+            return None;
+        } else if settings.significant {
+            "`.significant()` is for the child of a supervisor; to exit with a child of `spawn_child`, call `ctx.link` or `ctx.monitor`"
+        } else if restarts && !matches!(self.states, States::Many(_)) {
+            "it has only one state, and so cannot be restarted; make it with `child_with`, or pass a closure to `child_from`, and use the context in `on_start`; to restart a `Task` or a pool, declare it in a `#[supervisor]`"
+        } else if !restarts && settings.backoff.is_some() {
+            "`.backoff(…)` is for a child that is restarted; add `.restart(Restart::Transient)`"
+        } else if !restarts && settings.max_restarts.is_some() {
+            "`.max_restarts(…)` is for a child that is restarted; add `.restart(Restart::Transient)`"
+        } else {
+            return None;
+        })
     }
 }
 

@@ -42,6 +42,8 @@ pub enum NotSpawned {
     Ended,
     /// The size of the pool is zero or above 100,000.
     NoWorkers,
+    /// A setting of the [`Child`](crate::Child) would have no effect. The error says where the setting belongs.
+    Setting,
 }
 
 impl<S> SpawnError<S> {
@@ -76,6 +78,7 @@ impl<S> SpawnError<S> {
             NotRegistered::NameTaken(holder) => NotSpawned::NameTaken(*holder),
             NotRegistered::Ended => NotSpawned::Ended,
             NotRegistered::NoWorkers => NotSpawned::NoWorkers,
+            NotRegistered::Setting(_) => NotSpawned::Setting,
             NotRegistered::NoThread(error) => NotSpawned::NoThread(error.kind()),
         }
     }
@@ -95,6 +98,7 @@ impl<S> fmt::Display for SpawnError<S> {
             }
             NotRegistered::Ended => write!(f, ": it has ended already"),
             NotRegistered::NoWorkers => write!(f, ": {POOL_SIZES}"),
+            NotRegistered::Setting(text) => write!(f, ": {text}"),
         }
     }
 }

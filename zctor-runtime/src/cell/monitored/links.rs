@@ -22,12 +22,15 @@ impl Links {
 
 impl Core {
     /// Tells the monitors and links of the actor that it has ended: permanently, or in the
-    /// scope of an incarnation only the one that ran. Links do not outlive an incarnation.
+    /// scope of an incarnation only the one that ran. Links do not outlive an incarnation, except for the link
+    /// between a child of `spawn_child` and its parent.
     ///
     /// A permanent end is announced after it can be seen, since a new monitor looks for it
     /// under the same lock. All monitors are told in one turn (50,000 take some ten
     /// milliseconds), so that each is told exactly once without a list that outlives the actor.
     pub fn announce(&self, scope: Scope, exit: &Exit) {
+        let is_kept = scope == Scope::Incarnation && self.restarts_itself();
+        let kept = is_kept.then(|| self.parent()).flatten().map(|it| it.peer());
         let mut watchers = lock(&self.links().watchers);
         let is_told = |_, monitor: &Monitor| scope == Scope::Actor || monitor.scope == scope;
         let monitors = watchers.monitors.take_if(is_told);
@@ -37,7 +40,7 @@ impl Core {
                 watchers.add(Monitor { watcher, scope });
             }
         }
-        let links = watchers.links.take_all();
+        let links = watchers.links.take_if(|peer, _| Some(peer) != kept);
         drop(watchers);
         let mut observers = Vec::new();
         for monitor in monitors {
@@ -51,7 +54,7 @@ impl Core {
                 Watcher::Observer(observer) => observers.push(observer),
             }
         }
-        for actor in links.iter().filter_map(|(_, link)| link.upgrade()) {
+        for actor in links.iter().filter_map(|link| link.upgrade()) {
             let link = lock(&actor.links().watchers).links.remove(&self.peer());
             // None if it was unlinked meanwhile.
             if link.is_some() {

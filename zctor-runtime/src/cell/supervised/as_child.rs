@@ -39,7 +39,7 @@ impl Core {
         let link = self.supervised_by().filter(|_| told && !self.is_settled());
         link.is_some_and(|link| {
             let is_stopped = |supervisor: Arc<dyn AnyActor>| supervisor.core().is_stopped_by(plan);
-            link.plan() == plan || link.supervisor().upgrade().is_some_and(is_stopped)
+            link.plan() == Some(plan) || self.supervisor().is_some_and(is_stopped)
         })
     }
 
@@ -59,10 +59,10 @@ impl Core {
 
 /// Methods that the parent calls: the supervisor of a child that has a `Parent`, or the actor
 /// that has spawned it.
-impl dyn AnyActor {
+impl dyn AnyActor + '_ {
     /// Ready when the parent has nothing more to wait for.
     pub(crate) fn poll_settled(&self, ticket: &mut Option<Ticket>, cx: &Context<'_>) -> Poll<()> {
-        if self.supervised_by().is_none() {
+        if self.supervised_by().is_none() || self.restarts_itself() {
             return self.stage.poll_ended(ticket, cx).map(drop);
         }
         // Without a waker: the reports of the child wake its supervisor.

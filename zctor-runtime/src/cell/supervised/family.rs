@@ -17,14 +17,18 @@ use crate::deadlock::{Wait, Waiter};
 use crate::exit::ExitReason;
 use crate::id::ActorLabel;
 use crate::lifecycle::state::LoopEnd;
+use crate::mailbox::state::MailboxState;
 use crate::system::registry::AnyActor;
 
-/// The link of a child to the supervisor that gives it its states.
+/// The link of a child to the supervisor that gives it its states. A child of `spawn_child` that is restarted has one
+/// without a supervisor, and keeps the provided methods.
 pub trait Parent: Restarter + Any + Send + Sync {
-    fn supervisor(&self) -> &Weak<dyn AnyActor>;
+    fn supervisor(&self) -> Option<&Weak<dyn AnyActor>>;
 
     /// Returns the name of the child among its siblings.
-    fn name(&self) -> Option<&Arc<str>>;
+    fn name(&self) -> Option<&Arc<str>> {
+        None
+    }
 
     /// Returns the time that the child has to stop. None if its supervisor has forgotten it.
     fn patience(&self) -> Option<Patience>;
@@ -35,14 +39,28 @@ pub trait Parent: Restarter + Any + Send + Sync {
     /// Returns true while the handlers of an incarnation that will be restarted still run.
     fn is_giving_way(&self) -> bool;
 
+    /// Returns true if a stop of the child holds through its restarts.
+    fn keeps_stop(&self) -> bool {
+        false
+    }
+
+    /// Returns true if the caller of `stop` is the parent of a permanent child, which has no other way to end it.
+    fn is_stop_final(&self) -> bool {
+        false
+    }
+
     /// Returns true if the child's state is on another node.
     fn is_relay(&self) -> bool;
 
     /// Returns true if the supervisor has begun to stop its children permanently.
-    fn is_supervisor_ending(&self) -> bool;
+    fn is_supervisor_ending(&self) -> bool {
+        false
+    }
 
     /// Returns the supervisor further up whose last handle was dropped.
-    fn dropped_supervisor(&self) -> Option<&ActorLabel>;
+    fn dropped_supervisor(&self) -> Option<&ActorLabel> {
+        None
+    }
 
     /// Marks the start as succeeded, and wakes the supervisor, which waits for that.
     fn report_start(&self);
@@ -51,21 +69,25 @@ pub trait Parent: Restarter + Any + Send + Sync {
     fn report_end(&self, reason: &ExitReason, by_itself: bool);
 
     /// Returns the wait of the child for its next state, if it has none.
-    fn wait_for_state(&self, child: &Core) -> Option<Wait>;
+    fn wait_for_state(&self, _child: &Core) -> Option<Wait> {
+        None
+    }
 
     /// Returns the key of the supervisor's plan in the wait-for graph.
-    fn plan(&self) -> u64;
+    fn plan(&self) -> Option<u64> {
+        None
+    }
 }
 
 impl dyn Parent {
     /// Returns true if there is a supervisor that can give the child another state.
     pub fn is_supervised(&self) -> bool {
-        self.supervisor().strong_count() > 0
+        self.supervisor().is_some_and(|it| it.strong_count() > 0)
     }
 
     /// Wakes the supervisor, which may wait for this child.
     pub fn wake_supervisor(&self) {
-        if let Some(supervisor) = self.supervisor().upgrade() {
+        if let Some(supervisor) = self.supervisor().and_then(Weak::upgrade) {
             supervisor.wake();
         }
     }
@@ -148,7 +170,23 @@ impl Core {
 
     /// Returns the actor's supervisor or pool.
     pub fn supervisor(&self) -> Option<Arc<dyn AnyActor>> {
-        self.supervised_by()?.supervisor().upgrade()
+        self.supervised_by()?.supervisor()?.upgrade()
+    }
+
+    /// Returns true for a child of `spawn_child` that is restarted.
+    pub fn restarts_itself(&self) -> bool {
+        self.supervised_by()
+            .is_some_and(|it| it.supervisor().is_none())
+    }
+
+    /// Returns true while the actor waits for a restart that would undo a stop.
+    pub fn ignores_stop(&self) -> bool {
+        self.is_paused() && !self.supervised_by().is_some_and(Parent::keeps_stop)
+    }
+
+    /// Returns true while the actor waits for a restart that would undo a kill.
+    pub fn ignores_kill(&self, mailbox: &MailboxState) -> bool {
+        self.ignores_stop() || self.is_paused() && !mailbox.is_closed()
     }
 
     /// Returns true for a supervisor or a pool without a parent.

@@ -9,8 +9,8 @@ use zctor_runtime::internals::{
     AnyActor, Cell, NotRegistered, POOL_SIZES, Plain, Supervises, boxed, end_refused, task,
 };
 use zctor_runtime::{
-    Child, ExitReason, Handle, HandledBy, HandlerError, Mailbox, Patience, Protocol, Spawn,
-    SpawnError, System,
+    Backoff, Child, ExitReason, Handle, HandledBy, HandlerError, Mailbox, Patience, Protocol,
+    Spawn, SpawnError, System,
 };
 
 use crate::children::in_tree::InTree;
@@ -278,9 +278,9 @@ where
 
     /// Sets an exponential backoff before each restart of a worker. The delay starts at `min`, and
     /// doubles with each consecutive restart, up to `max`. Random jitter shortens it by up to half.
-    /// The worker's messages wait meanwhile. By default there is no delay.
+    /// The worker's messages wait meanwhile. A `min` of zero means 1 ms, and `max` is at least `min`. By default there is no delay.
     pub fn backoff(mut self, min: Duration, max: Duration) -> Self {
-        self.pool.supervision = self.pool.supervision.backoff(min, max);
+        self.pool.supervision.rules.backoff = Some(Backoff::between(min, max));
         self
     }
 

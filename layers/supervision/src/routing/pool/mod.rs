@@ -18,8 +18,8 @@ use zctor_runtime::{Handle, Spawn, Started, Stats, Stopped};
 
 use crate::children::in_tree::InTree;
 use crate::children::info::ChildInfo;
-use crate::children::tree::Tree;
 use crate::routing::pool::selection::PoolWorkers;
+use crate::supervision::tree::Tree;
 
 /// A pool of supervised actors of one protocol, which share a load. Create it with
 /// [`Counter::pool(&system, n, factory)`](crate::SpawnPool::pool).

@@ -14,11 +14,11 @@ use zctor_runtime::internals::{
     Running, Supervises, hook,
 };
 use zctor_runtime::{
-    AutoShutdown, Child, Context, Failure, Handle, HandledBy, Mailbox, Patience, Protocol, Spawn,
-    Strategy, Variant,
+    Child, Context, Failure, Handle, HandledBy, Mailbox, Patience, Protocol, Spawn, Variant,
 };
 
 use crate::children::in_tree::InTree;
+use crate::children::options::{AutoShutdown, Strategy};
 use crate::children::spec::{ChildSpec, Supervision, is_pool_size};
 use crate::routing::pool::{ActorPool, PoolOf};
 
@@ -119,7 +119,7 @@ where
         _: Option<Arguments>,
     ) -> AnyChild {
         let mut worker = (state.make)(&mut state.factory, index);
-        worker.any.settings.limit = state.shutdown;
+        worker.any.settings.limit = worker.any.settings.limit.or(state.shutdown);
         AnyChild::of(worker)
     }
 

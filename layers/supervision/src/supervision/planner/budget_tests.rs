@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use zctor_runtime::{AutoShutdown, Backoff, ExitKind, Restart, Strategy};
+use zctor_runtime::{Backoff, ExitKind};
 
+use crate::children::options::{AutoShutdown, Restart, Strategy};
 use crate::children::record::Key;
 use crate::supervision::plan::{Action, ChildRules, Down, Event, Rules};
 use crate::supervision::planner::Planner;

@@ -2,8 +2,7 @@
 
 use std::ops::Range;
 
-use zctor_runtime::Restart;
-
+use crate::children::options::Restart;
 use crate::children::record::Key;
 use crate::supervision::plan::{Action, ChildRules, CommandError};
 use crate::supervision::planner::{Planner, Purpose, State};

@@ -11,6 +11,7 @@ mod budget_tests;
 pub(crate) mod commands;
 #[cfg(test)]
 pub(crate) mod model;
+pub(crate) mod one_child;
 #[cfg(test)]
 pub(crate) mod schedules;
 
@@ -21,8 +22,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use zctor_executor::util::ordered_map::OrderedMap;
-use zctor_runtime::{AutoShutdown, Backoff, ExitKind, Restart, Strategy};
+use zctor_runtime::{Backoff, ExitKind};
 
+use crate::children::options::{AutoShutdown, Restart, Strategy};
 use crate::children::record::{ALL_KEYS, Key};
 use crate::supervision::plan::{Action, ChildRules, CommandError, Cost, Down, Event, Rules};
 

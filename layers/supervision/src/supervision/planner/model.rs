@@ -3,8 +3,9 @@
 //! principles), in another manner than the planner: it does what it decides at
 //! once, in a plain list, and retries in a loop.
 
-use zctor_runtime::{AutoShutdown, ExitKind, Restart, Strategy};
+use zctor_runtime::ExitKind;
 
+use crate::children::options::{AutoShutdown, Restart, Strategy};
 use crate::supervision::planner::schedules::{Schedule, Step, of_the_planner, schedule};
 
 pub(crate) struct Model<'a> {

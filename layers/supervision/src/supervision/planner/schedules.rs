@@ -7,11 +7,12 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use zctor_runtime::ExitKind;
-use zctor_runtime::internals::*;
 
+use crate::children::options::{AutoShutdown, Restart, Strategy};
 use crate::children::record::Key;
 use crate::supervision::plan::{Action, ChildRules, CommandError, Down, Event, Rules};
 use crate::supervision::planner::Planner;
+use crate::supervision::planner::one_child::{OneChild, Verdict};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Schedule {
@@ -147,6 +148,62 @@ struct World<'a> {
     now: Duration,
     log: Vec<String>,
     down: bool,
+}
+
+/// Returns the schedule of a supervisor with one child, without the commands that a child of `spawn_child` lacks.
+fn of_one_child(mut schedule: Schedule) -> Schedule {
+    schedule.children.truncate(1);
+    (schedule.children[0].significant, schedule.children[0].fails) = (false, 0);
+    (schedule.declared, schedule.auto_shutdown) = (1, AutoShutdown::Never);
+    let steps = schedule.steps.iter().filter_map(|step| match *step {
+        Step::Exit(_, kind) => Some(Step::Exit(0, kind)),
+        Step::Fail(_, times) => Some(Step::Fail(0, times)),
+        Step::Sleep(_) => Some(*step),
+        _ => None,
+    });
+    schedule.steps = steps.collect();
+    schedule
+}
+
+/// Returns the log of such a schedule for a child of `spawn_child`.
+fn of_a_spawned_child(schedule: &Schedule) -> Vec<String> {
+    let budget = (schedule.max_restarts, Duration::from_secs(schedule.within));
+    let (mut now, mut fails) = (Duration::ZERO, 0);
+    let mut planner = OneChild::new(schedule.children[0].restart, budget, None, now);
+    let mut log = vec!["start 0", "up"];
+    'steps: for step in &schedule.steps {
+        match *step {
+            Step::Fail(_, times) => fails = times,
+            Step::Sleep(seconds) => now += Duration::from_secs(seconds),
+            Step::Exit(_, mut kind) => loop {
+                match planner.exited(kind, Default::default(), now) {
+                    Verdict::Start if fails == 0 => break log.push("start 0"),
+                    Verdict::Start => log.push("fail 0"),
+                    Verdict::Retry(_) => unreachable!("it has no backoff"),
+                    Verdict::End => break 'steps,
+                    Verdict::GiveUp => {
+                        log.push("down shutdown");
+                        break 'steps;
+                    }
+                }
+                (fails, kind) = (fails - 1, ExitKind::Error);
+            },
+            _ => unreachable!("it takes no commands"),
+        }
+    }
+    log.into_iter().map(str::to_owned).collect()
+}
+
+#[test]
+fn spawned_child_is_restarted_like_the_only_child_of_a_supervisor() {
+    for seed in 0..5_000 {
+        let schedule = of_one_child(schedule(seed, true));
+        assert_eq!(
+            of_a_spawned_child(&schedule),
+            of_the_planner(&schedule),
+            "{schedule:?}"
+        );
+    }
 }
 
 impl World<'_> {
@@ -301,11 +358,15 @@ fn write_schedules_for_otp() {
     let count = std::env::var("ZCTOR_OTP_COUNT").map_or(500, |count| count.parse().unwrap());
     let (mut schedules, mut logs) = (String::new(), String::new());
     for seed in 0..count {
-        let schedule = schedule(seed, false);
+        // Every fifth one is for a child of `spawn_child`, which OTP runs as a supervisor of one child.
+        let (schedule, log): (_, fn(&Schedule) -> _) = match seed % 5 {
+            4 => (of_one_child(schedule(seed, false)), of_a_spawned_child),
+            _ => (schedule(seed, false), of_the_planner),
+        };
         writeln!(schedules, "schedule {seed}").unwrap();
         schedule.write(&mut schedules);
         writeln!(logs, "schedule {seed}").unwrap();
-        for line in of_the_planner(&schedule) {
+        for line in log(&schedule) {
             writeln!(logs, "{line}").unwrap();
         }
     }

@@ -2,13 +2,16 @@
 
 use std::sync::Arc;
 
+use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::AnyActor;
-use zctor_runtime::{ActorId, Patience, Restart, Strategy};
+use zctor_runtime::{ActorId, Patience};
 
 use crate::children::in_tree::InTree;
 use crate::children::info::ChildState;
+use crate::children::options::{Restart, Strategy};
 use crate::children::spec::{ChildSpec, Rules, Supervision};
 use crate::children::table::ChildTable;
+use crate::supervision::own_restarts::OwnRestarts;
 
 /// A supervision tree, as it was declared ([`Supervisor::tree`](crate::Supervisor::tree)) or as it
 /// is now ([`Handle::running_tree`](crate::SupervisorExt::running_tree)).
@@ -102,20 +105,7 @@ impl Tree {
     }
 
     pub(crate) fn running(supervisor: &dyn AnyActor) -> Tree {
-        let mut root = Node::new(supervisor.core().profile.name);
-        root.now = Some(Now {
-            id: supervisor.id,
-            state: if supervisor.has_ended() {
-                ChildState::Stopped
-            } else if supervisor.is_paused() {
-                ChildState::Restarting
-            } else {
-                ChildState::Running
-            },
-            incarnation: supervisor.incarnation(),
-            restarts: 0,
-        });
-        root.add_running(supervisor);
+        let root = Node::of_actor(supervisor, 0);
         Tree { root }
     }
 }
@@ -184,7 +174,26 @@ impl Node {
         }
     }
 
-    /// Adds the rules and the children of a running supervisor. It locks one table at a time.
+    fn of_actor(actor: &dyn AnyActor, restarts: u64) -> Node {
+        let mut node = Node::new(actor.core().profile.name);
+        node.now = Some(Now {
+            id: actor.id,
+            state: if actor.has_ended() {
+                ChildState::Stopped
+            } else if actor.is_paused() {
+                ChildState::Restarting
+            } else {
+                ChildState::Running
+            },
+            incarnation: actor.incarnation(),
+            restarts,
+        });
+        node.add_running(actor);
+        node
+    }
+
+    /// Adds the rules and the children of a running supervisor, and the children of `spawn_child` that are restarted. It
+    /// locks one table at a time.
     fn add_running(&mut self, actor: &dyn AnyActor) {
         if let Some(table) = actor.child_table() {
             let supervision = table.supervision();
@@ -195,9 +204,30 @@ impl Node {
                 self.children.push(node);
             }
         }
+        let spawned = actor
+            .links_if_any()
+            .map(|links| lock(&links.children).all());
+        for child in spawned
+            .unwrap_or_default()
+            .iter()
+            .filter(|it| !it.has_ended())
+        {
+            if let Some(own) = OwnRestarts::of(child) {
+                let mut node = Node::of_actor(&**child, child.incarnation() - 1);
+                node.name = child.name().map(ToString::to_string);
+                node.child = Some(Terms {
+                    restart: own.restart,
+                    shutdown: own.limit,
+                    significant: false,
+                    dynamic: true,
+                    count: None,
+                });
+                self.children.push(node);
+            }
+        }
     }
 
-    /// Returns the actor's name among its siblings, or `None` for the root.
+    /// Returns the actor's name among its siblings, or `None` for the root and for a child of `spawn_child` without a name.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
         self.name.as_deref()

@@ -2,11 +2,12 @@
 
 use std::fmt::{self, Write};
 
-use zctor_runtime::{AutoShutdown, Backoff};
+use zctor_runtime::Backoff;
 
 use crate::children::info::ChildState;
+use crate::children::options::AutoShutdown;
 use crate::children::spec::Supervision;
-use crate::children::tree::{Node, Tree};
+use crate::supervision::tree::{Node, Tree};
 
 impl Tree {
     /// Returns a [Mermaid](https://mermaid.js.org) flowchart, which Markdown viewers draw.
