@@ -1,5 +1,7 @@
 //! The items of MessagePack, and the framing of a message's fields.
 
+use rmp::Marker;
+
 pub const NIL: &[u8] = &[0xc0];
 
 /// A whole value, or the start of a list or a map with its length.
@@ -15,36 +17,45 @@ pub enum Item<'a> {
 
 #[inline]
 pub fn read_item<'a>(bytes: &mut &'a [u8]) -> Option<Item<'a>> {
+    use Marker::*;
+
     let start = *bytes;
-    let marker = *bytes.split_off_first()?;
-    let length = match marker {
-        0x80..=0x8f => return Some(Item::Map((marker - 0x80).into())),
-        0xde | 0xdf => return read_length(bytes, marker - 0xdd).map(Item::Map),
-        0x90..=0x9f => return Some(Item::List((marker - 0x90).into())),
-        0xdc | 0xdd => return read_length(bytes, marker - 0xdb).map(Item::List),
-        0xa0..=0xbf => {
-            return bytes
-                .split_off(..usize::from(marker - 0xa0))
-                .map(Item::Text);
-        }
-        0xd9..=0xdb => {
-            let length = read_length(bytes, marker - 0xd9)?;
-            return bytes.split_off(..length).map(Item::Text);
-        }
-        0x00..=0x7f | 0xc0..=0xc3 | 0xe0..=0xff => 0,
-        0xc4..=0xc6 => read_length(bytes, marker - 0xc4)?,
-        0xc7..=0xc9 => read_length(bytes, marker - 0xc7)?.checked_add(1)?,
-        0xca..=0xd3 => 1 << (marker & 3),
-        0xd4..=0xd8 => 1 + (1 << (marker - 0xd4)),
+    let text = |length, bytes: &mut &'a [u8]| bytes.split_off(..length).map(Item::Text);
+    let length = match Marker::from_u8(*bytes.split_off_first()?) {
+        FixMap(length) => return Some(Item::Map(length.into())),
+        Map16 => return read_length(bytes, 2).map(Item::Map),
+        Map32 => return read_length(bytes, 4).map(Item::Map),
+        FixArray(length) => return Some(Item::List(length.into())),
+        Array16 => return read_length(bytes, 2).map(Item::List),
+        Array32 => return read_length(bytes, 4).map(Item::List),
+        FixStr(length) => return text(length.into(), bytes),
+        Str8 => return text(read_length(bytes, 1)?, bytes),
+        Str16 => return text(read_length(bytes, 2)?, bytes),
+        Str32 => return text(read_length(bytes, 4)?, bytes),
+        FixPos(_) | FixNeg(_) | Null | True | False | Reserved => 0,
+        U8 | I8 => 1,
+        U16 | I16 => 2,
+        U32 | I32 | F32 => 4,
+        U64 | I64 | F64 => 8,
+        Bin8 => read_length(bytes, 1)?,
+        Bin16 => read_length(bytes, 2)?,
+        Bin32 => read_length(bytes, 4)?,
+        // An extension has one more byte, for its type.
+        Ext8 => read_length(bytes, 1)? + 1,
+        Ext16 => read_length(bytes, 2)? + 1,
+        Ext32 => read_length(bytes, 4)?.checked_add(1)?,
+        FixExt1 => 1 + 1,
+        FixExt2 => 2 + 1,
+        FixExt4 => 4 + 1,
+        FixExt8 => 8 + 1,
+        FixExt16 => 16 + 1,
     };
     bytes.split_off(..length)?;
     Some(Item::Atom(passed(start, bytes)))
 }
 
-fn read_length(bytes: &mut &[u8], log_width: u8) -> Option<usize> {
-    big_endian(bytes.split_off(..1_usize << log_width)?)
-        .try_into()
-        .ok()
+fn read_length(bytes: &mut &[u8], width: usize) -> Option<usize> {
+    big_endian(bytes.split_off(..width)?).try_into().ok()
 }
 
 #[inline]

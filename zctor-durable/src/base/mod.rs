@@ -3,4 +3,5 @@
 pub(crate) mod backoff;
 pub(crate) mod error;
 pub(crate) mod ids;
+pub(crate) mod percent;
 pub(crate) mod time;

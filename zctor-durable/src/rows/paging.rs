@@ -10,7 +10,6 @@ use std::sync::Arc;
 use crate::backend::records::Write;
 use crate::backend::table::layout::{Cells, KEY, seq_of};
 use crate::backend::table::selection::Selection;
-use crate::backend::table::text::{hex, unhex};
 use crate::backend::table::value::{Type, Value};
 use crate::backend::table::writes::TableWrite;
 use crate::base::error::StoreError;
@@ -87,11 +86,11 @@ async fn may_have_rows(
 }
 
 fn encode(position: &[Value]) -> String {
-    hex(&serde_json::to_vec(position).expect("values are plain data"))
+    hex::encode(serde_json::to_vec(position).expect("values are plain data"))
 }
 
 fn decode(all: &Selection, cursor: &str) -> Option<Vec<Value>> {
-    let json = unhex(Some(cursor).filter(|cursor| cursor.len() <= MAX_CURSOR)?)?;
+    let json = hex::decode(Some(cursor).filter(|cursor| cursor.len() <= MAX_CURSOR)?).ok()?;
     let (rest, segment): (Vec<Value>, _) = (serde_json::from_slice(&json).ok()?, &all.segments[0]);
     let columns = &all.order[segment.equal.len()..];
     let fits = |(value, at): (&Value, &usize)| match value {

@@ -17,7 +17,6 @@ use crate::backend::lookup::{
     Summary,
 };
 use crate::backend::records::{Address, Lane, MessageKey};
-use crate::backend::table::text::{hex, unhex};
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
 use crate::format::json::shard_of;
@@ -114,7 +113,7 @@ pub(super) async fn jobs(
         kind = literal(&search.kind),
         sender = literal(&escape(&search.sender)),
         after = literal(&search.after),
-        text = hex(search.containing.as_bytes()),
+        text = hex::encode(search.containing.as_bytes()),
         max_body = search.max_body,
     );
     let select = format!(
@@ -133,7 +132,7 @@ pub(super) async fn jobs(
     let rows: Vec<(String, MessageId, String, u64, bool)> =
         json_rows(connection, scope, "zctor_messages", &select).await?;
     let found = rows.into_iter().map(|(key, id, body, bytes, is_dead)| {
-        let body = unhex(&body).unwrap_or_default();
+        let body = hex::decode(&body).unwrap_or_default();
         search.row(key.into(), id, body.into(), bytes, is_dead)
     });
     Ok(search.page(found.collect()))

@@ -9,6 +9,7 @@ use super::io_thread::IoThread;
 use super::statement::Statement;
 use crate::backend::debris;
 use crate::base::error::StoreError;
+use crate::base::percent;
 
 /// A warning names at most so many schemas.
 const NAMED: usize = 10;
@@ -79,7 +80,7 @@ fn objection(target: &Target, stores: &[String]) -> Option<String> {
         (.., Some(similar)) => Some(format!(
             "the schema `{similar}` has a store, and nearly the same name; write `schema={}` to \
              open that store, or {IF_MEANT}",
-            percent_encoded(similar)
+            percent::escape(similar)
         )),
         (None, None, None) => None,
     }
@@ -90,12 +91,4 @@ fn cleaned(schema: &str) -> &str {
     let name = schema.split(['#', ';', ',', '?', '&', '$']).next();
     let name = debris::cleaned(name.unwrap_or_default());
     debris::cleaned(name.trim_matches(['/', '.', '(', ')', '[', ']', '{', '}']))
-}
-
-fn percent_encoded(name: &str) -> String {
-    let encoded = name.bytes().map(|byte| match byte {
-        b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' | b'_' | b'-' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    });
-    encoded.collect()
 }

@@ -9,6 +9,7 @@ use zctor::extend::guard::plain;
 
 use crate::backend::debris;
 use crate::base::error::StoreError;
+use crate::base::percent;
 
 pub(crate) const SCHEMES: [&str; 3] = ["sqlite", "sqlite3", "file"];
 
@@ -66,7 +67,7 @@ pub(crate) fn path_of(location: &OsStr) -> Result<PathBuf, StoreError> {
         (Some((_, rest)), _) => {
             // Options such as sqlx's `?mode=rwc` say nothing that applies here.
             let path = rest.split('?').next().unwrap_or_default();
-            percent_decoded(path.strip_prefix("//").unwrap_or(path))
+            percent::unescape(path.strip_prefix("//").unwrap_or(path))
         }
         // The rest of the URL may have a password, so it is not shown.
         (None, Some((scheme, _))) => {
@@ -183,20 +184,6 @@ fn similar_file(path: &Path, name: &str) -> Option<PathBuf> {
 /// has open on it.
 fn is_database(file: &fs::Metadata) -> bool {
     file.is_file() && file.len() > 0 && file.len().is_multiple_of(512)
-}
-
-/// A `%` without two hexadecimal digits stays as it is.
-pub(crate) fn percent_decoded(text: &str) -> String {
-    let mut pieces = text.split('%');
-    let mut bytes = Vec::from(pieces.next().unwrap_or_default());
-    for piece in pieces {
-        let digits = piece.get(..2).filter(|digits| !digits.starts_with('+'));
-        match digits.and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => bytes.extend([byte].iter().chain(&piece.as_bytes()[2..])),
-            None => bytes.extend(b"%".iter().chain(piece.as_bytes())),
-        }
-    }
-    String::from_utf8(bytes).unwrap_or_else(|_| text.to_owned())
 }
 
 #[cfg(test)]

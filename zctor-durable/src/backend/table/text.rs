@@ -1,5 +1,8 @@
 //! The texts of times and UUIDs, as SQLite stores them and as serde passes them on. They are a stored format.
 
+use uuid::Uuid;
+use uuid::fmt::Hyphenated;
+
 use super::value::Type;
 
 pub(crate) const SECOND: i64 = 1_000_000;
@@ -98,41 +101,12 @@ fn date_of(days: i64) -> (i64, i64, i64) {
     )
 }
 
-const HYPHENS: [usize; 4] = [8, 13, 18, 23];
-
 /// Returns the UUID in lower case, with hyphens.
 pub(crate) fn format_uuid(uuid: &[u8; 16]) -> String {
-    let mut text = format!("{:032x}", u128::from_be_bytes(*uuid));
-    for at in HYPHENS {
-        text.insert(at, '-');
-    }
-    text
+    Hyphenated::from_uuid(Uuid::from_bytes(*uuid)).to_string()
 }
 
 /// Reads a UUID with hyphens, in either case.
 pub(crate) fn parse_uuid(text: &str) -> Option<[u8; 16]> {
-    if text.len() != 36 {
-        return None;
-    }
-    let number = text.char_indices().try_fold(0, |sum, (at, digit)| {
-        if HYPHENS.contains(&at) {
-            return (digit == '-').then_some(sum);
-        }
-        Some(sum << 4 | u128::from(digit.to_digit(16)?))
-    });
-    number.map(u128::to_be_bytes)
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    digits
-        .filter_map(|digit| char::from_digit(digit.into(), 16))
-        .collect()
-}
-
-pub(crate) fn unhex(text: &str) -> Option<Vec<u8>> {
-    let pairs = (0..text.len()).step_by(2);
-    pairs
-        .map(|at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok())
-        .collect()
+    Some(text.parse::<Hyphenated>().ok()?.into_uuid().into_bytes())
 }

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(super) use crate::base::percent::{escape, unescape};
+
 pub(super) type Sections = BTreeMap<Subject, Section>;
 
 /// The parts of a type by their paths. A path is [`ROOT`], and steps such as `.field`, `/Variant` and `[]`.
@@ -159,26 +161,4 @@ pub(super) fn split_path(path: &str) -> (&str, &str) {
 /// Returns the name of the field or the variant at a path.
 pub(super) fn name_at(path: &str) -> Option<&str> {
     split_path(path).1.strip_prefix(['.', '/'])
-}
-
-/// Percent-encodes a name, so that it has no separator of the file.
-pub(super) fn escape(name: &str) -> String {
-    let spell = |byte: u8| {
-        if byte.is_ascii_alphanumeric() || b"_-".contains(&byte) {
-            char::from(byte).to_string()
-        } else {
-            format!("%{byte:02X}")
-        }
-    };
-    name.bytes().map(spell).collect()
-}
-
-pub(super) fn unescape(name: &str) -> String {
-    let mut pieces = name.split('%');
-    let mut bytes = Vec::from(pieces.next().unwrap_or_default());
-    for (digits, rest) in pieces.filter_map(|piece| piece.split_at_checked(2)) {
-        bytes.extend(u8::from_str_radix(digits, 16).ok());
-        bytes.extend(rest.bytes());
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }

@@ -302,7 +302,7 @@ fn unknown(name: &str, follows_password: bool) -> String {
     let lowercase = name.to_ascii_lowercase();
     let honoured = HONOURED.iter().map(|(known, _)| *known);
     let closest = honoured
-        .map(|known| (edits(&lowercase, known), known))
+        .map(|known| (strsim::levenshtein(&lowercase, known), known))
         .min();
     let closest = closest.filter(|(edits, known)| *edits <= known.len() / 3);
     let is_word = name
@@ -321,19 +321,4 @@ fn unknown(name: &str, follows_password: bool) -> String {
         }
         None => format!("{subject}; remove it"),
     }
-}
-
-/// Returns the Levenshtein distance.
-fn edits(from: &str, to: &str) -> usize {
-    let mut row: Vec<usize> = (0..=to.len()).collect();
-    for old in from.bytes() {
-        let mut diagonal = row[0];
-        row[0] += 1;
-        for (at, new) in to.bytes().enumerate() {
-            let replaced = diagonal + usize::from(old != new);
-            diagonal = row[at + 1];
-            row[at + 1] = replaced.min(row[at] + 1).min(diagonal + 1);
-        }
-    }
-    row[to.len()]
 }

@@ -3,7 +3,7 @@
 //! In malformed text any part may be a piece of the password, so no error quotes the text.
 
 use super::parameters::{Pairs, is_known};
-use crate::backend::sqlite::location::percent_decoded;
+use crate::base::percent;
 
 const ENCODE: &str = "percent-encode special characters in the user name and the password: `/` as \
     %2F, `?` as %3F, `#` as %23, `@` as %40, `&` as %26 and `%` as %25";
@@ -31,7 +31,7 @@ pub(super) fn url(text: &str) -> Result<Pairs, String> {
     }
     let (login, servers) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
-    if percent_decoded(user).contains([':', ';', '=']) && password.is_empty() {
+    if percent::unescape(user).contains([':', ';', '=']) && password.is_empty() {
         return Err("its user name must be followed by a plain `:` and the password".into());
     }
     let servers: Result<Vec<_>, _> = servers.split(',').map(host_and_port).collect();
@@ -50,7 +50,7 @@ pub(super) fn url(text: &str) -> Result<Pairs, String> {
         ("dbname", database.trim_end_matches('/')),
     ] {
         if !value.is_empty() || (name == "dbname" && has_path) {
-            pairs.push((name.to_owned(), percent_decoded(value)));
+            pairs.push((name.to_owned(), percent::unescape(value)));
         }
     }
     for pair in query {
@@ -64,11 +64,11 @@ pub(super) fn url(text: &str) -> Result<Pairs, String> {
                     .into(),
             );
         }
-        pairs.push((percent_decoded(name), percent_decoded(value)));
+        pairs.push((percent::unescape(name), percent::unescape(value)));
     }
     // It comes last, because errors do not name the parameters that follow a password.
     if !password.is_empty() && !pairs.iter().any(|(name, _)| name == "password") {
-        pairs.push(("password".to_owned(), percent_decoded(password)));
+        pairs.push(("password".to_owned(), percent::unescape(password)));
     }
     Ok(pairs)
 }

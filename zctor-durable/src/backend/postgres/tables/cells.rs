@@ -5,7 +5,7 @@ use std::error::Error;
 use bytes::{BufMut, BytesMut};
 use tokio_postgres::types::{FromSql, IsNull, ToSql, Type as Sql, to_sql_checked};
 
-use crate::backend::table::text::{DAY, format_time, format_uuid, hex};
+use crate::backend::table::text::{DAY, format_time, format_uuid};
 use crate::backend::table::value::{Float, Type, Value};
 
 /// The server counts from this time.
@@ -81,7 +81,7 @@ impl Cell<'_> {
             Value::Large(number) => number.to_string(),
             Value::Float(number) => format!("{:e}", number.0),
             Value::Text(text) => text.clone(),
-            Value::Bytes(bytes) => format!("\\x{}", hex(bytes)),
+            Value::Bytes(bytes) => format!("\\x{}", hex::encode(bytes)),
             Value::Uuid(uuid) => format_uuid(uuid),
             Value::Time(micros) => format_time(self.0, *micros),
         })

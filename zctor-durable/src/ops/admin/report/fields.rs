@@ -5,8 +5,6 @@ use std::fmt;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
-use crate::backend::table::text::hex;
-
 /// Returns the fields of an encoded message as an object, or None if it is damaged.
 pub(super) fn as_json(message: &[u8]) -> Option<String> {
     // A name that is not UTF-8 has the context of a trace.
@@ -51,7 +49,7 @@ impl<'de> Visitor<'de> for Writer {
     scalars!(visit_bool: bool, visit_i64: i64, visit_u64: u64, visit_f64: f64, visit_str: &str);
 
     fn visit_bytes<E>(self, bytes: &[u8]) -> Result<String, E> {
-        Ok(format!("\"{}\"", hex(bytes)))
+        Ok(format!("\"{}\"", hex::encode(bytes)))
     }
 
     fn visit_unit<E>(self) -> Result<String, E> {

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::backend::lookup::{Listed, Lookup, WHOLE_BODY};
 use crate::backend::records::{Address, Lane, Message, RunningOn};
-use crate::backend::table::text::{hex, unhex};
 use crate::base::error::StoreError;
 use crate::base::ids::MessageId;
 use crate::base::time::WallTime;
@@ -235,8 +234,8 @@ impl StoredMessage {
         let error = error.or_else(|| Some(row.failure.as_ref()?.error.to_string()));
         let is_running = matches!(row.claim(), Some(RunningOn::Begun(_)));
         StoredMessage {
-            id: hex(
-                &serde_json::to_vec(&Locator::of(row)).expect("it has only strings and numbers")
+            id: hex::encode(
+                &serde_json::to_vec(&Locator::of(row)).expect("it has only strings and numbers"),
             ),
             kind: lane.to.kind.to_string(),
             key: lane.to.key.to_string(),
@@ -279,7 +278,9 @@ impl Locator {
 
     /// Reads the `id` of a [`StoredMessage`].
     pub(crate) fn parse(id: &str) -> Result<Locator, StoreError> {
-        let bytes = Some(id).filter(|id| id.len() <= 32 << 10).and_then(unhex);
+        let bytes = Some(id)
+            .filter(|id| id.len() <= 32 << 10)
+            .and_then(|id| hex::decode(id).ok());
         let locator = bytes.and_then(|bytes| serde_json::from_slice::<Locator>(&bytes).ok());
         let locator =
             locator.filter(|Locator(_, kind, key, ..)| !kind.contains('\0') && !key.contains('\0'));
