@@ -235,7 +235,7 @@ impl StoredMessage {
         let is_running = matches!(row.claim(), Some(RunningOn::Begun(_)));
         StoredMessage {
             id: hex::encode(
-                &serde_json::to_vec(&Locator::of(row)).expect("it has only strings and numbers"),
+                serde_json::to_vec(&Locator::of(row)).expect("it has only strings and numbers"),
             ),
             kind: lane.to.kind.to_string(),
             key: lane.to.key.to_string(),
