@@ -4,7 +4,7 @@
 //! cargo run --release --manifest-path benches/counts/Cargo.toml   # needs valgrind
 //! ```
 //!
-//! Unlike times, these counts vary by less than 1 % on a busy machine, so CI checks them. The limits are for
+//! Unlike times, these counts vary by less than 3 % on a busy machine, so CI checks them. The limits are for
 //! x86-64 and the Rust of `.ci/rust-version`. On other processors only the bytes are checked.
 
 #![forbid(unsafe_code)]
@@ -29,7 +29,7 @@ const INSTRUCTIONS: [(&str, Work, Executor, u64); 11] = [
     ("ask with a timeout", Work::Timeout, Tokio, 2_050),
     ("ask with a breaker", Work::Breaker, Tokio, 2_360),
     ("ask with a limit", Work::Limit, Tokio, 2_180),
-    ("ask with all options", Work::AllOptions, Tokio, 2_900),
+    ("ask with all options", Work::AllOptions, Tokio, 3_110),
 ];
 
 const IDLE_BYTES: [(&str, Executor, u64); 2] = [

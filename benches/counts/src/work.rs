@@ -102,10 +102,12 @@ async fn ask(counter: CounterHandle, times: u64) -> zctor::Result<()> {
     Ok(())
 }
 
+// From a second on, a timeout saves readings of the clock while the driver thread ticks. Under valgrind that is a matter
+// of chance, so these timeouts are shorter.
 #[actor]
 enum Single {
     #[reply(())]
-    #[timeout("1h")]
+    #[timeout("900ms")]
     Timed,
     #[reply(())]
     #[breaker]
@@ -115,7 +117,7 @@ enum Single {
     Limited,
 }
 
-#[actor(mailbox = 1024, timeout = "1h")]
+#[actor(mailbox = 1024, timeout = "900ms")]
 enum Combined {
     #[reply(())]
     #[breaker]
@@ -139,11 +141,15 @@ async fn ask_with_options(system: System, work: Work, times: u64) -> zctor::Resu
     let single = Single::spawn(&system, DriverState);
     let combined = Combined::spawn(&system, DriverState);
     for _ in 0..times {
-        match work {
-            Work::Timeout => single.timed().await?,
-            Work::Breaker => single.guarded().await?,
-            Work::Limit => single.limited().await?,
-            _ => combined.call().await?,
+        let asked = match work {
+            Work::Timeout => single.timed().await,
+            Work::Breaker => single.guarded().await,
+            Work::Limit => single.limited().await,
+            _ => combined.call().await,
+        };
+        // A stalled machine may cause a timeout, which hardly changes the count.
+        if !matches!(asked, Err(AskError::Timeout { .. })) {
+            asked?;
         }
     }
     Ok(())
