@@ -24,7 +24,7 @@ pub struct SendWaiters {
     /// attempt, and the actor frees a slot before it reads this. So either the attempt succeeds,
     /// or the actor wakes the sender.
     count: AtomicU32,
-    /// The number of `woken` senders.
+    /// The number of `woken` senders that have not `lapsed`.
     owed: AtomicU32,
     /// The slots that are taken by messages which the target of a relay holds.
     pub(super) held_elsewhere: AtomicU32,
@@ -37,12 +37,15 @@ struct Line {
     waiting: WaitQueue,
     /// The senders that were woken for a slot, and have not come back yet. Most come back in this order.
     woken: VecDeque<Ticket>,
+    /// The number of the first of those that are owed no slot any more. They still come before the later ones.
+    lapsed: usize,
 }
 
 impl Line {
     fn forget_wake(&mut self, ticket: Option<Ticket>) {
         if let Some(at) = self.woken.iter().position(|it| Some(*it) == ticket) {
             self.woken.remove(at);
+            self.lapsed -= usize::from(at < self.lapsed);
             shrink::trim(&mut self.woken);
         }
     }
@@ -75,7 +78,8 @@ impl SendWaiters {
         let mut line = lock(&self.line);
         let result = change(&mut line);
         // In this order, so that a sender which is being woken is always in one of the counts.
-        self.owed.store(line.woken.len() as u32, SeqCst);
+        self.owed
+            .store((line.woken.len() - line.lapsed) as u32, SeqCst);
         self.count.store(line.waiting.len() as u32, SeqCst);
         result
     }
@@ -165,17 +169,14 @@ impl SendWaiters {
     pub(super) fn end_debt(&self) -> bool {
         let has_debt = self.owed.load(SeqCst) > 0;
         if has_debt {
-            self.forget_wakes();
+            self.let_lapse();
         }
         has_debt
     }
 
     #[cold]
-    fn forget_wakes(&self) {
-        self.change(|line| {
-            line.woken.clear();
-            shrink::trim(&mut line.woken);
-        });
+    fn let_lapse(&self) {
+        self.change(|line| line.lapsed = line.woken.len());
     }
 
     /// Offers a free slot that is not owed. If there is none, the actor offers the next one that it frees.

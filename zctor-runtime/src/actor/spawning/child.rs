@@ -213,8 +213,6 @@ impl<P: Protocol> Child<P> {
     /// `#[child]` decides, and the child does not start if its factory says otherwise.
     ///
     /// ```
-    /// # #[cfg(not(feature = "supervision"))] fn main() {}
-    /// # #[cfg(feature = "supervision")] fn main() -> zctor::Result<()> {
     /// use std::time::Duration;
     /// use zctor::prelude::*;
     /// use zctor::supervising::Restart;
@@ -239,6 +237,7 @@ impl<P: Protocol> Child<P> {
     ///     }
     /// }
     ///
+    /// # fn main() -> zctor::Result<()> {
     /// # let system = System::builder().quiet().build()?;
     /// let well = Well::spawn(&system, WellState);
     /// let pump = well.install().wait()?;
