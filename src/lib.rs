@@ -299,14 +299,14 @@ pub use crate::{
     sending::{Ask, NotSent, Tell, wait},
     spawning::{ActorId, NotSpawned},
     stopping::{ExitReason, ShutdownError, Stopped},
-    supervising::{Backoff, ChildName, Patience, Strategy},
+    supervising::{Backoff, ChildName, Patience},
     timers::{Blocking, BlockingError, Stream, TimedOut, TimerName},
 };
 #[cfg(feature = "supervision")]
 #[doc(no_inline)]
 pub use crate::{
     pools_and_topics::{ActorPool, PoolOf, ResizeError, Slow, Subscription, Topic},
-    supervising::ChildError,
+    supervising::{ChildError, Strategy},
 };
 
 #[cfg(feature = "flow-control")]

@@ -58,7 +58,7 @@ impl Task {
     /// Prepares a child that runs the future which `make` returns.
     ///
     /// If the future returns `Ok`, the child has exited normally. An `Err` or a panic is a crash. The child's
-    /// [`Restart`](zctor_runtime::Restart) then decides whether the factory is called again: by default it is, even after `Ok`.
+    /// [`Restart`](crate::Restart) then decides whether the factory is called again: by default it is, even after `Ok`.
     ///
     /// The [`StopSignal`] is ready when the child should stop. Its supervisor then gives the future the child's
     /// [shutdown timeout](Child::shutdown) to finish, and drops it when that expires. `stop()` on its handle only gives
