@@ -191,6 +191,10 @@ impl<P: Protocol> Delivery<P> {
             None => ("", false),
         };
         let whom = || Arc::clone(cell) as Arc<dyn Waiter>;
+        // A sender may skip its attempt for a slot that is owed. The one after its registration must then be a new one.
+        if cell.overflow == Overflow::Wait && cell.mailbox.capacity().is_some() {
+            first.take_if(|first| matches!(first, Err(Refused::Full)));
+        }
         let attempt = &mut || first.take().unwrap_or_else(|| deliver(cell, envelope));
         wait.poll(&**cell, (message, needs_slot), &whom, attempt, deadline, cx)
     }
