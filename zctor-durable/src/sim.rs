@@ -4,7 +4,6 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 
 use zctor::System;
-use zctor::extend::Services;
 use zctor::extend::guard::lock;
 
 use crate::backend::memory::MemoryDatabase;
@@ -149,6 +148,8 @@ impl Database {
     /// Fails if the join meets a fault, as a start fails while the database is down.
     #[cfg(feature = "postgres")]
     pub fn join(&self, cluster: &zctor_cluster::Cluster) -> crate::Pending<Store> {
+        use zctor::extend::Services;
+
         use crate::backend::memory::Memory;
 
         let (cluster, name) = (cluster.clone(), cluster.name().to_owned());
