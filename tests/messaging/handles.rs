@@ -136,6 +136,24 @@ fn weak_handle_does_not_keep_the_actor_alive() {
     });
 }
 
+#[test]
+fn name_and_detach_hold_an_actor_only_until_its_exit() {
+    within(20, || {
+        let system = executors::system();
+        let named = Node::builder(Ends(Arc::default())).name("named");
+        let detached = Node::spawn(&system, Ends(Arc::default()));
+        detached.detach();
+        for node in [named.spawn(&system).unwrap(), detached] {
+            // The second future keeps the actor's memory, as its task does for a moment.
+            let (weak, stopped, _kept) = (node.downgrade(), node.stopped(), node.stopped());
+            node.stop();
+            drop(node);
+            stopped.wait().unwrap();
+            assert!(weak.upgrade().is_none());
+        }
+    });
+}
+
 #[actor]
 enum Late {
     First,

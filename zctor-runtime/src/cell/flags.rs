@@ -57,6 +57,8 @@ pub(crate) const EXITED: u32 = 1 << 22;
 pub const ABANDONED: u32 = 1 << 23;
 /// The actor stops for a failure or a restart, which must not wait for the backlogs of its children.
 pub const HURRIED: u32 = 1 << 24;
+/// The name or `detach` counts as one holder, until the actor exits.
+pub(super) const PINNED: u32 = 1 << 25;
 
 impl Core {
     pub fn set_flags(&self, flags: u32) {

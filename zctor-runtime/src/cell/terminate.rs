@@ -96,6 +96,10 @@ impl Core {
         self.system.ending.fetch_add(1, AcqRel);
         let ending = scopeguard::guard(&self.system.ending, |count| _ = count.fetch_sub(1, AcqRel));
         self.system.registry.remove(self.id, self.name());
+        // Otherwise a weak handle could be upgraded until the task is dropped. A route decides itself when its cell ends.
+        if !self.is_on_demand() && !self.is_proxy() {
+            self.unpin();
+        }
         self.end_thread();
         self.record_end(&reason);
 

@@ -325,9 +325,9 @@ impl<P: Protocol> Handle<P> {
         self.cell.any().stats()
     }
 
-    /// Returns the reference count of this actor. Each handle counts as one, and so do its name,
-    /// its parent and each call of [`detach`](Handle::detach). The actor stops when the count
-    /// reaches zero.
+    /// Returns the reference count of this actor. Each handle counts as one, and so does its parent.
+    /// A name, a call of [`detach`](Handle::detach), or both, add one more until the actor exits.
+    /// The actor stops when the count reaches zero.
     ///
     /// ```
     /// # use zctor::prelude::*;
@@ -375,7 +375,7 @@ impl<P: Protocol> Handle<P> {
 
     /// Keeps the actor alive without handles, until it is stopped or its system shuts down.
     pub fn detach(&self) {
-        self.cell.add_holder();
+        self.cell.pin();
     }
 
     /// Returns a handle that does not keep the actor alive.

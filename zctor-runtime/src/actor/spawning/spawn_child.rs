@@ -153,10 +153,8 @@ impl<P: Protocol> Context<P> {
         let ended = lock(&self.cell().links().children).add(entry);
         drop(ended);
         if ends_with_last_handle {
-            if handle.name().is_some() {
-                // A name holds an actor like a handle.
-                handle.cell().release();
-            }
+            // A name would hold the child like a handle.
+            handle.cell().unpin();
             let parent = Arc::<Cell<P>>::downgrade(self.cell());
             let child = Arc::<Cell<Q>>::downgrade(handle.cell());
             // The first call registers the waker. The parent has the child in its list already.
