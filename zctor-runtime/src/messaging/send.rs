@@ -173,7 +173,7 @@ impl<P: Protocol> Delivery<P> {
     #[cold]
     fn wait_for_room(
         &mut self,
-        mut first: Option<Result<(), Refused>>,
+        first: Option<Result<(), Refused>>,
         deadline: Option<&Instant>,
         cx: &Context<'_>,
     ) -> Poll<Result<(), Refused>> {
@@ -191,12 +191,15 @@ impl<P: Protocol> Delivery<P> {
             None => ("", false),
         };
         let whom = || Arc::clone(cell) as Arc<dyn Waiter>;
-        // A sender may skip its attempt for a slot that is owed. The one after its registration must then be a new one.
-        if cell.overflow == Overflow::Wait && cell.mailbox.capacity().is_some() {
-            first.take_if(|first| matches!(first, Err(Refused::Full)));
-        }
-        let attempt = &mut || first.take().unwrap_or_else(|| deliver(cell, envelope));
-        wait.poll(&**cell, (message, needs_slot), &whom, attempt, deadline, cx)
+        let attempts = (first, &mut (|| deliver(cell, envelope)) as _);
+        wait.poll(
+            &**cell,
+            (message, needs_slot),
+            &whom,
+            attempts,
+            deadline,
+            cx,
+        )
     }
 }
 
@@ -228,6 +231,12 @@ fn needs_slot(variants: &[Variant], index: usize) -> bool {
         .is_some_and(|it| !it.is_high() && !it.is_latest())
 }
 
+/// The result of an attempt that this poll has made already, and the function that makes the next one.
+type Attempts<'a> = (
+    Option<Result<(), Refused>>,
+    &'a mut dyn FnMut() -> Result<(), Refused>,
+);
+
 /// A sender's position among those that wait for room.
 #[derive(Default)]
 struct SlotWait {
@@ -246,7 +255,7 @@ impl SlotWait {
         actor: &dyn AnyActor,
         (message, needs_slot): (&'static str, bool),
         whom: &dyn Fn() -> Arc<dyn Waiter>,
-        attempt: &mut dyn FnMut() -> Result<(), Refused>,
+        (first, attempt): Attempts<'_>,
         deadline: Option<&Instant>,
         cx: &Context<'_>,
     ) -> Poll<Result<(), Refused>> {
@@ -255,7 +264,12 @@ impl SlotWait {
             return Poll::Ready(Err(Refused::Deadlock(cycle)));
         }
         let mut outcome = match actor.room() {
-            Some(room) if actor.overflow == Overflow::Wait => {
+            // A sender may skip its attempt for a slot that is owed, and the attempt after its registration must be a new
+            // one. So `first` is not used for a full mailbox.
+            Some(room)
+                if actor.overflow == Overflow::Wait
+                    && matches!(first, None | Some(Err(Refused::Full))) =>
+            {
                 let (ticket, waker) = (&mut self.ticket, cx.waker());
                 // An actor that waits at its own mailbox frees no slot.
                 match needs_slot && !actor.is_current() {
@@ -263,7 +277,7 @@ impl SlotWait {
                     false => room.poll(ticket, waker, attempt),
                 }
             }
-            _ => Poll::Ready(attempt()),
+            _ => Poll::Ready(first.unwrap_or_else(attempt)),
         };
         if outcome.is_pending() && tracker::is_leaving() && actor.is_paused() {
             // The sender and the receiver are being restarted together. The receiver frees no slot until the sender
