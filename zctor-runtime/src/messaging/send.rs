@@ -164,7 +164,7 @@ impl<P: Protocol> AnyDelivery for Delivery<P> {
                 refused => first = Some(refused),
             }
         }
-        self.wait_for_room(first, deadline, cx)
+        self.wait_for_room(&mut first, deadline, cx)
     }
 }
 
@@ -173,7 +173,7 @@ impl<P: Protocol> Delivery<P> {
     #[cold]
     fn wait_for_room(
         &mut self,
-        first: Option<Result<(), Refused>>,
+        first: &mut Option<Result<(), Refused>>,
         deadline: Option<&Instant>,
         cx: &Context<'_>,
     ) -> Poll<Result<(), Refused>> {
@@ -233,7 +233,7 @@ fn needs_slot(variants: &[Variant], index: usize) -> bool {
 
 /// The result of an attempt that this poll has made already, and the function that makes the next one.
 type Attempts<'a> = (
-    Option<Result<(), Refused>>,
+    &'a mut Option<Result<(), Refused>>,
     &'a mut dyn FnMut() -> Result<(), Refused>,
 );
 
@@ -277,7 +277,7 @@ impl SlotWait {
                     false => room.poll(ticket, waker, attempt),
                 }
             }
-            _ => Poll::Ready(first.unwrap_or_else(attempt)),
+            _ => Poll::Ready(first.take().unwrap_or_else(attempt)),
         };
         if outcome.is_pending() && tracker::is_leaving() && actor.is_paused() {
             // The sender and the receiver are being restarted together. The receiver frees no slot until the sender
