@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use zctor_executor::Executor;
 
-use crate::cell::flags::PINNED;
 use crate::cell::monitored::watchers::Watchers;
 use crate::cell::observed::inspection::Inspection;
 use crate::cell::options::batches::AnyBatches;
@@ -162,16 +161,16 @@ impl Core {
                 overflow.evicts(),
             )
         });
-        Core {
+        let core = Core {
             id,
             spawner: tracker::spawner_in(system.address()).and_then(|it| NonZeroU64::new(it.get())),
             meter,
-            holders: AtomicUsize::new(1 + usize::from(name.is_some())),
+            holders: AtomicUsize::new(1),
             spawned: u64::try_from(spawned).unwrap_or(u64::MAX),
             system,
             profile,
             overflow,
-            flags: AtomicU32::new(if name.is_some() { PINNED } else { 0 }),
+            flags: AtomicU32::new(0),
             doing: AtomicU8::new(0),
             waits: AtomicBool::new(false),
             place: AtomicU16::new(0),
@@ -187,7 +186,11 @@ impl Core {
             rest: Default::default(),
             waker: OnceLock::new(),
             stage: Stage::default(),
+        };
+        if core.name().is_some() {
+            core.pin();
         }
+        core
     }
 
     pub fn executor(&self) -> &Arc<dyn Executor> {
@@ -294,20 +297,6 @@ impl Core {
     pub(crate) fn add_holder_if_any(&self) -> bool {
         let added = |holders: usize| (holders > 0).then_some(holders + 1);
         self.holders.try_update(AcqRel, Acquire, added).is_ok()
-    }
-
-    /// Lets the actor live without handles.
-    pub(crate) fn pin(&self) {
-        if self.flags.fetch_or(PINNED, AcqRel) & PINNED == 0 {
-            self.add_holder();
-        }
-    }
-
-    #[inline]
-    pub(crate) fn unpin(&self) {
-        if self.has_flag(PINNED) && self.flags.fetch_and(!PINNED, AcqRel) & PINNED != 0 {
-            self.release();
-        }
     }
 
     /// Removes a holder. The last one wakes the actor, which ends.

@@ -1,7 +1,10 @@
-//! [`Holder`]: keeps an actor of any protocol alive, as a handle does.
+//! Ways to keep an actor of any protocol alive, as a handle does: a [`Holder`], and the *pin* of a name or of `detach`.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::AcqRel;
 
+use crate::cell::core::Core;
+use crate::cell::flags::PINNED;
 use crate::system::registry::AnyActor;
 
 pub struct Holder(Arc<dyn AnyActor>);
@@ -26,5 +29,21 @@ impl Clone for Holder {
 impl Drop for Holder {
     fn drop(&mut self) {
         self.0.release();
+    }
+}
+
+impl Core {
+    /// Lets the actor live without handles.
+    pub(crate) fn pin(&self) {
+        if self.flags.fetch_or(PINNED, AcqRel) & PINNED == 0 {
+            self.add_holder();
+        }
+    }
+
+    #[inline]
+    pub(crate) fn unpin(&self) {
+        if self.has_flag(PINNED) && self.flags.fetch_and(!PINNED, AcqRel) & PINNED != 0 {
+            self.release();
+        }
     }
 }
