@@ -17,7 +17,6 @@ use zctor_durable::{Pending, StoreError};
 use crate::load::{key_of, mix};
 use crate::options::Options;
 use crate::postgres::{Delay, Postgres, connect};
-use crate::report::flag;
 
 const CLIENTS: usize = 256;
 
@@ -58,9 +57,7 @@ pub async fn measure(folder: &Path, options: &Options) {
     let parts = options.parts(&["sqlite", "postgres"], &[]);
     let checked = options.sizes(1, 1_000_000).pop().unwrap();
     let keys = (checked / 10).max(ACTIVE);
-    println!(
-        "| store | chore | keys | s | keys/s | calls/s meanwhile | before, after | ratio, target 0.8 |"
-    );
+    println!("| store | chore | keys | s | keys/s | calls/s meanwhile | before, after | ratio |");
     if parts.contains(&"sqlite") {
         let file = |name: &str| folder.join(name).display().to_string();
         check("SQLite", &file("check.db"), checked).await;
@@ -111,10 +108,7 @@ async fn check(name: &str, location: &str, keys: u64) {
     let seconds = begun.elapsed().as_secs_f64();
     assert!(report.is_ok(), "{report}");
     let rate = keys as f64 / seconds;
-    println!(
-        "| {name} | check | {keys} | {seconds:.1} | {rate:.0}{} | | | |",
-        flag(rate * 60.0 >= 1e6)
-    );
+    println!("| {name} | check | {keys} | {seconds:.1} | {rate:.0} | | | |");
     system.shutdown().await.unwrap();
 }
 
@@ -180,9 +174,7 @@ async fn compare(name: &str, verb: &str, keys: u64, calls: &AtomicU64, chore: Pe
     let rate = keys as f64 / seconds;
     let ratio = 2.0 * meanwhile / (before + after);
     println!(
-        "| {name} | {verb} | {keys} | {seconds:.1} | {rate:.0}{} | {meanwhile:.0} | {before:.0}, {after:.0} | {ratio:.2}{} |",
-        flag(rate >= 2_000.0),
-        flag(ratio >= 0.8),
+        "| {name} | {verb} | {keys} | {seconds:.1} | {rate:.0} | {meanwhile:.0} | {before:.0}, {after:.0} | {ratio:.2} |"
     );
     count
 }

@@ -116,7 +116,7 @@ pub async fn on_postgres(wanted: &[&str], folder: &Path, options: &Options) {
     drop(postgres);
     columns.extend(take_turns(restate(wanted, folder).await, &rows, rounds).await);
     report::rates(&rows, &columns);
-    report::targets(&rows, &columns);
+    report::ratios(&rows, &columns);
     println!("\nThe run took {:.0?}.", begun.elapsed());
 }
 

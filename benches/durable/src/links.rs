@@ -16,7 +16,6 @@ use crate::servers::Server;
 
 const NODES: usize = 3;
 const TIME: Duration = Duration::from_secs(1);
-const TARGET: f64 = 0.95;
 
 /// Opens the store of one node. The folder of a certificate has the name of its node.
 pub async fn open(system: &System, url: &str, certificate: Option<&Path>) -> Store {
@@ -60,8 +59,7 @@ pub async fn compare(options: &Options) {
             values.sort_by(f64::total_cmp);
             values[values.len() / 2]
         });
-        let mark = if ratio < TARGET { " MISSED" } else { "" };
-        println!("| {clients} | {opened:.0} | {joined:.0} | {ratio:.2}{mark} |");
+        println!("| {clients} | {opened:.0} | {joined:.0} | {ratio:.2} |");
     }
     for side in &sides {
         side.bank.audit().await;

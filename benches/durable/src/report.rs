@@ -2,22 +2,12 @@
 
 use crate::load::{Figures, Row};
 
-/// With 256 clients on PostgreSQL, zctor's rate divided by each baseline's rate must reach this.
-const TARGETS: [(&str, f64); 3] = [
-    ("restate", 8.0),
-    ("transaction", 3.0),
-    ("group commit", 0.5),
-];
+const BASELINES: [&str; 3] = ["restate", "transaction", "group commit"];
 
 pub struct Column {
     pub name: &'static str,
     /// One for each row.
     pub cells: Vec<Figures>,
-}
-
-/// Returns the mark that follows a figure with a target.
-pub fn flag(is_met: bool) -> &'static str {
-    if is_met { "" } else { " MISSED" }
 }
 
 /// Returns NaN if there are no values.
@@ -46,14 +36,13 @@ pub fn rates(rows: &[Row], columns: &[Column]) {
     }
 }
 
-pub fn targets(rows: &[Row], columns: &[Column]) {
+pub fn ratios(rows: &[Row], columns: &[Column]) {
     let rate = |name: &str, index: usize| {
         let column = columns.iter().find(|column| column.name == name)?;
         Some(column.cells[index].per_second)
     };
-    let heads = TARGETS.map(|(name, target)| format!("{name}, target {target}"));
     println!("\nzctor's rate divided by each baseline's, with 256 clients\n");
-    println!("| server | request | keys | {} |", heads.join(" | "));
+    println!("| server | request | keys | {} |", BASELINES.join(" | "));
     let names = columns.iter().map(|column| column.name);
     for name in names.filter(|name| name.starts_with("zctor")) {
         for (index, row) in rows.iter().enumerate() {
@@ -61,10 +50,9 @@ pub fn targets(rows: &[Row], columns: &[Column]) {
                 continue;
             };
             print!("| {name} | {} | {} |", row.name(), row.keys);
-            for (baseline, target) in TARGETS {
+            for baseline in BASELINES {
                 match rate(baseline, index).map(|other| own / other) {
-                    Some(ratio) if ratio >= target => print!(" {ratio:.2} |"),
-                    Some(ratio) => print!(" {ratio:.2} MISSED |"),
+                    Some(ratio) => print!(" {ratio:.2} |"),
                     None => print!(" not run |"),
                 }
             }

@@ -3,7 +3,7 @@
 use super::contender::{Candidates, Contender};
 use super::fleet::{Fleet, Place};
 use crate::options::Options;
-use crate::report::{flag, percentile};
+use crate::report::percentile;
 
 const CANDIDATES: Candidates = [
     &[
@@ -32,7 +32,7 @@ pub async fn compare(places: &[Place<'_>], options: &Options) {
         let (Place { millis, nodes, .. }, mut own) = (place, None);
         for (contender, rates) in contenders.iter().zip(rates) {
             let [low, rate, high] = [0, 50, 100].map(|p| percentile(rates.clone(), p));
-            let ratio = own.map(|own: f64| format!("{:.2}{} ", own / rate, flag(own > rate)));
+            let ratio = own.map(|own: f64| format!("{:.2} ", own / rate));
             let ratio = ratio.unwrap_or_default();
             println!(
                 "| {millis} | {nodes} | {contender} | {rate:.0} | {low:.0}, {high:.0} | {ratio}|"

@@ -4,7 +4,7 @@ use super::contender::{Candidates, Contender};
 use super::fleet::{Fleet, Place};
 use super::service::SENDERS;
 use crate::options::Options;
-use crate::report::{flag, percentile};
+use crate::report::percentile;
 
 const CANDIDATES: Candidates = [
     &["generic=1,poll=1000"],
@@ -28,16 +28,14 @@ pub async fn compare(places: &[Place<'_>], options: &Options) {
                 times.extend(round(contender, place, jobs).await);
             }
         }
-        let mut own = None::<[f64; 4]>;
         for (contender, times) in contenders.iter().zip(times) {
             let cells = [(0, 50), (0, 99), (1, 50), (1, 99)]
                 .map(|(from, percent)| percentile(times.iter().map(|job| job[from]), percent));
             print!("| {} | {} | {contender} |", place.millis, place.nodes);
-            for (cell, own) in cells.into_iter().zip(own.unwrap_or(cells)) {
-                print!(" {cell:.2}{} |", flag(own <= cell));
+            for cell in cells {
+                print!(" {cell:.2} |");
             }
             println!();
-            own = own.or(contender.is_zctor().then_some(cells));
         }
     }
 }

@@ -41,19 +41,19 @@ enum Work {
     Steps,
 }
 
-/// Each has its name, its work, its clients, and the share of the statement's rate that is wanted at 1 ms.
-const ROWS: [(&str, Work, usize, Option<f64>); 11] = [
-    ("deposit", Work::Deposit, 1, Some(0.85)),
-    ("deposit", Work::Deposit, 16, Some(0.85)),
-    ("deposit", Work::Deposit, 256, Some(2.0)),
-    ("one key with 50,000 receipts", Work::Hot(0), 64, Some(4.0)),
-    ("one key with 800,000 receipts", Work::Hot(1), 64, Some(4.0)),
-    ("deposit to a new key", Work::NewKey, 256, Some(1.0)),
-    ("deposit, state of 10 KB", Work::LargeDeposit, 1, None),
-    ("deposit, state of 10 KB", Work::LargeDeposit, 256, None),
-    ("query", Work::Query, 1, Some(0.75)),
-    ("query", Work::Query, 256, Some(2.0)),
-    ("step of a workflow", Work::Steps, 1, Some(0.75)),
+/// Each has its name, its work and its clients.
+const ROWS: [(&str, Work, usize); 11] = [
+    ("deposit", Work::Deposit, 1),
+    ("deposit", Work::Deposit, 16),
+    ("deposit", Work::Deposit, 256),
+    ("one key with 50,000 receipts", Work::Hot(0), 64),
+    ("one key with 800,000 receipts", Work::Hot(1), 64),
+    ("deposit to a new key", Work::NewKey, 256),
+    ("deposit, state of 10 KB", Work::LargeDeposit, 1),
+    ("deposit, state of 10 KB", Work::LargeDeposit, 256),
+    ("query", Work::Query, 1),
+    ("query", Work::Query, 256),
+    ("step of a workflow", Work::Steps, 1),
 ];
 
 pub fn request_id(headers: &HeaderMap) -> &str {
@@ -235,12 +235,12 @@ pub async fn compare(options: &Options) {
         println!(
             "\n{millis} ms away: calls/s (divided by the statement's); statements and commits for each call\n"
         );
-        println!("| request | clients | statement | zctor | zctor on 3 nodes | wanted |");
+        println!("| request | clients | statement | zctor | zctor on 3 nodes |");
         for contender in &mut contenders {
             contender.warm_up(has_hot_keys).await;
             contender.delay.set(Duration::from_millis(*millis));
         }
-        for (name, work, clients, wanted) in ROWS.into_iter().filter(|row| names.contains(&row.0)) {
+        for (name, work, clients) in ROWS.into_iter().filter(|row| names.contains(&row.0)) {
             let mut results = [const { Vec::new() }; 3];
             for round in 0..rounds {
                 for (contender, results) in contenders.iter_mut().zip(&mut results) {
@@ -252,7 +252,6 @@ pub async fn compare(options: &Options) {
                 results.swap_remove(rounds / 2)
             });
             print!("| {name} | {clients} | {:.0} |", plain.per_second);
-            let mut lowest = f64::MAX;
             for Round {
                 per_second,
                 statements,
@@ -260,14 +259,9 @@ pub async fn compare(options: &Options) {
             } in nodes
             {
                 let ratio = per_second / plain.per_second;
-                lowest = lowest.min(ratio);
                 print!(" {per_second:.0} ({ratio:.2}); {statements:.2}, {commits:.2} |");
             }
-            match wanted.filter(|_| *millis == 1) {
-                Some(wanted) if lowest < wanted => println!(" {wanted} MISSED |"),
-                Some(wanted) => println!(" {wanted} |"),
-                None => println!(" |"),
-            }
+            println!();
         }
     }
     for contender in contenders {

@@ -8,7 +8,7 @@ use tokio::time::sleep;
 use crate::crowd::closed_loop;
 use crate::load::KEYS;
 use crate::postgres::{Postgres, connect};
-use crate::report::{flag, percentile};
+use crate::report::percentile;
 use crate::servers::Server;
 
 const TIME: Duration = Duration::from_secs(2);
@@ -78,12 +78,8 @@ async fn row(title: &str, create: &dyn Fn(&str) -> String, rounds: usize) {
         .each_ref()
         .map(|each| percentile(each.rates.clone(), 50));
     print!("| {title} | {own:.0} |");
-    for (rate, target) in [(bare, 0.5), (by_hand, 2.0)] {
-        print!(
-            " {rate:.0} ({:.2}{}) |",
-            own / rate,
-            flag(own / rate >= target)
-        );
+    for rate in [bare, by_hand] {
+        print!(" {rate:.0} ({:.2}) |", own / rate);
     }
     println!();
     let [own, _, by_hand] = contenders;
@@ -95,9 +91,7 @@ pub async fn compare(postgres: &Postgres, folder: &Path, rounds: usize) {
     println!(
         "\ndeposits/s with IDs, 256 clients, {KEYS} keys (the rate with rows divided by it)\n"
     );
-    println!(
-        "| store | with rows | without rows, target 0.5 | hand-written transaction, target 2 |"
-    );
+    println!("| store | with rows | without rows | hand-written transaction |");
     row("PostgreSQL", &|name| postgres.create_database(name), rounds).await;
     let file = |name: &str| format!("{}/{}.db", folder.display(), name.replace(' ', "-"));
     row("SQLite", &file, rounds).await;

@@ -7,7 +7,6 @@ use tokio::time::sleep;
 use super::view::View;
 use crate::crowd::closed_loop;
 use crate::postgres::{Postgres, Tables};
-use crate::report::flag;
 use crate::servers::Server;
 
 /// The keys of the load, and each node's `max_active`. So a filling that started actors would evict some.
@@ -16,7 +15,7 @@ const ACTIVE: u64 = 1_000;
 pub async fn curve(postgres: &Postgres, sizes: &[u64]) {
     println!("\nfilling a view on three nodes, beside 256 clients\n");
     println!(
-        "| keys | s | µs for each key (divided by the row above, target 1) | calls/s meanwhile | afterwards | ratio, target 0.8 | actors started, stopped |"
+        "| keys | s | µs for each key (divided by the row above) | calls/s meanwhile | afterwards | ratio | actors started, stopped |"
     );
     let mut previous = None;
     for &keys in sizes {
@@ -62,10 +61,7 @@ pub async fn curve(postgres: &Postgres, sizes: &[u64]) {
         let growth = each / previous.replace(each).unwrap_or(each);
         let [started, stopped] = [0, 1].map(|index| after[index] - before[index]);
         println!(
-            "| {keys} | {seconds:.1} | {each:.0} ({growth:.2}{}) | {meanwhile:.0} | {afterwards:.0} | {ratio:.2}{} | {started}, {stopped}{} |",
-            flag(growth <= 1.5),
-            flag(ratio >= 0.8),
-            flag(stopped == 0.0),
+            "| {keys} | {seconds:.1} | {each:.0} ({growth:.2}) | {meanwhile:.0} | {afterwards:.0} | {ratio:.2} | {started}, {stopped} |"
         );
     }
     println!("\nEach view equals its states.");

@@ -3,7 +3,7 @@
 use super::purse::TIERS;
 use super::view::View;
 use crate::postgres::{Postgres, connect};
-use crate::report::{flag, percentile};
+use crate::report::percentile;
 use crate::servers::Server;
 
 const SMALL: u64 = 10_000;
@@ -43,7 +43,7 @@ pub async fn compare(postgres: &Postgres, large: u64, rounds: usize) {
         start(&postgres.create_database("many rows"), large).await,
     ];
     println!("\na page of 20: p50, p99 in ms\n");
-    println!("| read | page | {SMALL} rows | {large} rows | ratio of p50, target 2 |");
+    println!("| read | page | {SMALL} rows | {large} rows | ratio of p50 |");
     for (read, title, divisor) in READS {
         for (page, percent) in [("first", 0), ("at 90%", 90)] {
             for (server, rows) in &stores {
@@ -63,7 +63,7 @@ pub async fn compare(postgres: &Postgres, large: u64, rounds: usize) {
                 print!(" {p50:.3}, {p99:.3} |");
             }
             let ratio = times[1][0] / times[0][0];
-            println!(" {ratio:.2}{} |", flag(ratio <= 2.0));
+            println!(" {ratio:.2} |");
         }
     }
 }

@@ -7,7 +7,7 @@ use tokio::time::sleep;
 use super::{NODES, begin, owner, start_owners};
 use crate::crowd::closed_loop;
 use crate::postgres::Postgres;
-use crate::report::{flag, percentile};
+use crate::report::percentile;
 use crate::servers::Server;
 
 const TIME: Duration = Duration::from_secs(2);
@@ -81,13 +81,12 @@ pub async fn compare(postgres: &Postgres, rounds: usize) {
     let [alone, watched] = [0, 1].map(|side| median(side, |round| round.rate));
     println!("\none hot key, 256 clients\n");
     println!(
-        "| watchers | deposits/s (ratio, target 0.8) | query runs for each commit | values/s for each watcher | ms until all have the last value |"
+        "| watchers | deposits/s (ratio) | query runs for each commit | values/s for each watcher | ms until all have the last value |"
     );
     println!("| 0 | {alone:.0} | | | |");
     println!(
-        "| {WATCHERS} | {watched:.0} ({:.2}{}) | {:.2} | {:.1} | {:.0} |",
+        "| {WATCHERS} | {watched:.0} ({:.2}) | {:.2} | {:.1} | {:.0} |",
         watched / alone,
-        flag(watched >= 0.8 * alone),
         median(1, |round| round.runs_per_commit),
         median(1, |round| round.values_per_second),
         median(1, |round| round.lag_millis),

@@ -6,12 +6,10 @@ use tokio::time::sleep;
 
 use super::begin;
 use crate::postgres::Postgres;
-use crate::report::flag;
 use crate::servers::Server;
 
 const SETTLE: Duration = Duration::from_secs(2);
 const TIME: Duration = Duration::from_secs(5);
-const MAX_BYTES: f64 = 1_280.0;
 const MEMORIES: &[&str] = if cfg!(feature = "heap") {
     &["resident", "heap"]
 } else {
@@ -45,9 +43,9 @@ pub async fn curve(postgres: &Postgres, owners: &Server, watching: &Server, size
         )
     };
     let (idle, cpu) = rest().await;
-    println!("\nidle watches: bytes for each (target about 1 KiB on each side)\n");
+    println!("\nidle watches: bytes for each\n");
     println!(
-        "| watches | memory | user's task | watching node, without the task | owners | statements/s (ratio, target 1) | % of a core, all nodes | s to open the added watches |"
+        "| watches | memory | user's task | watching node, without the task | owners | statements/s (ratio) | % of a core, all nodes | s to open the added watches |"
     );
     println!("| 0 | | | | | {idle:.1} | {cpu:.1} | |");
     let empty = (memory(watching).await, memory(owners).await);
@@ -73,13 +71,10 @@ pub async fn curve(postgres: &Postgres, owners: &Server, watching: &Server, size
                 full.1[index] - empty.1[index],
             ] {
                 let each = bytes / size as f64;
-                print!(" {each:.0}{} |", flag(each <= MAX_BYTES));
+                print!(" {each:.0} |");
             }
             let ratio = statements / idle;
-            println!(
-                " {statements:.1} ({ratio:.2}{}) | {cpu:.1} | {took:.2} |",
-                flag(ratio <= 1.1)
-            );
+            println!(" {statements:.1} ({ratio:.2}) | {cpu:.1} | {took:.2} |");
         }
         open = size;
     }

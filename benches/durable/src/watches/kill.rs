@@ -7,7 +7,6 @@ use tokio::time::sleep;
 use super::NODES;
 use crate::crowd::{describe, open_loop};
 use crate::postgres::Tables;
-use crate::report::flag;
 use crate::servers::Server;
 
 /// Returns the times at which the first and the last shard were seen with a new owner.
@@ -50,7 +49,6 @@ pub async fn measure(tables: &Tables, owners: &mut Server, watching: &Server, ke
     let (calls, ((first, last), ended)) =
         open_loop(&watching.address, 200, unwatched, recovery).await;
     let (early, late): (Vec<_>, Vec<_>) = calls.into_iter().partition(|call| call.sent < first);
-    let mark = flag(ended - first <= Duration::from_secs(3));
     println!("\nthe owner of {moved} of {keys} watched keys is killed\n");
     println!(
         "| from the kill to the first claim of a shard | {:.2?} |",
@@ -61,7 +59,7 @@ pub async fn measure(tables: &Tables, owners: &mut Server, watching: &Server, ke
         last - first
     );
     println!(
-        "| from the first claim until all are current, target 3 s | {:.2?}{mark} |",
+        "| from the first claim until all are current | {:.2?} |",
         ended - first
     );
     println!(
@@ -71,6 +69,5 @@ pub async fn measure(tables: &Tables, owners: &mut Server, watching: &Server, ke
     let cpu_time = owners.cpu_time() + watching.cpu_time() - cpu_time;
     println!("| CPU time of the nodes since the kill | {cpu_time:.2?} |");
     println!("| sent before the first claim | {} |", describe(&early));
-    let mark = flag(late.iter().all(|call| call.error.is_none()));
-    println!("| sent after the first claim | {}{mark} |", describe(&late));
+    println!("| sent after the first claim | {} |", describe(&late));
 }

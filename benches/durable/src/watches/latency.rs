@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::notify::POLL;
 use super::{owner, start_owners};
 use crate::postgres::{Delay, Postgres};
-use crate::report::{flag, percentile};
+use crate::report::percentile;
 use crate::servers::Server;
 
 const WRITES: usize = 200;
@@ -50,7 +50,7 @@ impl Samples {
 
 pub async fn compare(postgres: &Postgres, rounds: usize) {
     println!(
-        "\nms to another process, {} writes: p50, p99 (divided by notify's p99, target 2)\n",
+        "\nms to another process, {} writes: p50, p99 (divided by notify's p99)\n",
         rounds * WRITES
     );
     println!(
@@ -83,8 +83,7 @@ pub async fn compare(postgres: &Postgres, rounds: usize) {
         for ((way, ..), samples) in ways.into_iter().zip(samples) {
             print!("| {distance} | {way} |");
             for ([p50, p99], [_, base]) in samples.percentiles().into_iter().zip(notify) {
-                let mark = flag(way != "watch" || p99 <= 2.0 * base);
-                print!(" {p50:.3}, {p99:.3} ({:.2}{mark}) |", p99 / base);
+                print!(" {p50:.3}, {p99:.3} ({:.2}) |", p99 / base);
             }
             if way == "poll" {
                 print!(

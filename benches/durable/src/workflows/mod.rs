@@ -77,6 +77,6 @@ async fn take_turns(contenders: &[&Contender], rounds: usize) {
     }
     println!();
     for (clients, medians) in rows {
-        report::targets(clients, &medians);
+        report::ratios(clients, &medians);
     }
 }

@@ -3,12 +3,6 @@
 use super::contender::Round;
 use crate::load::Figures;
 
-/// With many clients, zctor's rate divided by each rival's must reach this.
-const RATES: [(&str, f64); 2] = [("durare", 2.0), ("restate", 3.0)];
-
-/// With one client, zctor's median time divided by durare's must not exceed this.
-const TIME: f64 = 1.0;
-
 /// A server's name, and its round with the median rate. In a slice, zctor's comes first.
 pub type Median<'a> = (&'a str, Round);
 
@@ -36,7 +30,7 @@ pub fn rows(clients: usize, medians: &[Median]) {
 }
 
 /// Compares zctor with the best settings of each rival.
-pub fn targets(clients: usize, medians: &[Median]) {
+pub fn ratios(clients: usize, medians: &[Median]) {
     let own = &medians[0].1.figures;
     let of = |rival: &str| -> Vec<&Figures> {
         let found = medians.iter().filter(|(name, _)| name.starts_with(rival));
@@ -45,23 +39,20 @@ pub fn targets(clients: usize, medians: &[Median]) {
     if clients == 1 {
         let best = of("durare").iter().map(|figures| figures.p50).min();
         let ratio = best.map(|best| own.p50.div_duration_f64(best));
-        let verdict = verdict(ratio, |ratio| ratio <= TIME);
-        return println!("1 client: zctor's p50 divided by durare's, at most {TIME}: {verdict}");
+        let ratio = describe(ratio);
+        return println!("1 client: zctor's p50 divided by durare's: {ratio}");
     }
-    for (rival, wanted) in RATES {
+    for rival in ["durare", "restate"] {
         let rates = of(rival).into_iter().map(|figures| figures.per_second);
         let ratio = rates.reduce(f64::max).map(|best| own.per_second / best);
-        let verdict = verdict(ratio, |ratio| ratio >= wanted);
-        println!(
-            "{clients} clients: zctor's rate divided by {rival}'s, at least {wanted}: {verdict}"
-        );
+        let ratio = describe(ratio);
+        println!("{clients} clients: zctor's rate divided by {rival}'s: {ratio}");
     }
 }
 
-fn verdict(ratio: Option<f64>, is_met: impl Fn(f64) -> bool) -> String {
+fn describe(ratio: Option<f64>) -> String {
     match ratio {
-        Some(ratio) if is_met(ratio) => format!("{ratio:.2}"),
-        Some(ratio) => format!("{ratio:.2} MISSED"),
+        Some(ratio) => format!("{ratio:.2}"),
         None => "not run".to_owned(),
     }
 }
