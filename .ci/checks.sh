@@ -93,11 +93,6 @@ only_generated_code_names_private() {
 strict_crate_has_no_warnings() {
   # Generated code causes no lint in a crate that allows none, and its documentation has no internal name.
   local strict=(--manifest-path ui-tests/strict/Cargo.toml --target-dir "$target")
-  # Here `syn` has only the features of the macros themselves, and so parses as in a user's crate.
-  if cargo tree --manifest-path ui-tests/strict/Cargo.toml -e features -i syn | grep 'feature "full"'; then
-    echo "syn has the feature full, which the macros do not enable"
-    return 1
-  fi
   # Twice, because one member turns on the macros' feature `durable` for all.
   cargo clippy "${strict[@]}" --workspace --all-targets --exclude strict-beside-durable || return 1
   cargo clippy "${strict[@]}" --workspace --all-targets || return 1
@@ -110,6 +105,13 @@ strict_crate_has_no_warnings() {
   cargo doc "${strict[@]}" -p strict-2024 --no-deps || return 1
   [ -f "$pages/account/enum.Account.html" ] || { echo "no pages in $pages"; return 1; }
   ! grep -rlE '__(private|[zZ]ctor)' "$pages"
+}
+
+in_debians_rust_analyzer() {
+  # Rustup's sources of std would change the compiler's messages for ui-tests/, so this takes Debian's.
+  local sources=/usr/lib/rustlib/src/rust/library
+  [ -d "$sources" ] || install "$sources:rust-web-src" || return 1
+  RUST_ANALYZER=/usr/bin/rust-analyzer RUST_SRC_PATH=$sources scripts/ask-rust-analyzer
 }
 
 counter_links_no_layer() {

@@ -52,7 +52,7 @@ fn all_mistakes_get_the_expected_messages() {
 }
 
 #[test]
-#[ignore = "slow: builds some 60 programs"]
+#[ignore = "slow: builds some 130 programs"]
 fn correct_programs_compile_and_run() {
     correct::build_and_run();
 }

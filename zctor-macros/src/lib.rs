@@ -9,8 +9,8 @@
 // `tokens` joins token streams in a few plain loops (each type of iterator that is collected into a
 // stream costs more than a thousand lines of LLVM IR), templates name lists of attributes as a
 // whole (`model::attributes`), and short lists are searched linearly (a map or a set costs some ten
-// thousand lines for each type of key). With this the crate has 385,000 lines of LLVM IR instead of
-// 573,000.
+// thousand lines for each type of key). A visitor that enters expressions is compiled for the whole
+// grammar, so only `syntax::Ungroup` does.
 //
 // A message generates a declaration, a handler, a method of the handle and a check of the parameter
 // names: some seventy bodies for an actor with ten messages. The largest is `call_handler`, which
@@ -30,7 +30,6 @@ mod editor;
 mod expand;
 mod features;
 mod handlers;
-mod manifest;
 mod model;
 mod parse;
 mod pipeline;
@@ -72,7 +71,7 @@ use proc_macro::TokenStream;
 /// | option of the enum | meaning |
 /// |---|---|
 /// | `mailbox = unbounded` | an unbounded mailbox, the default |
-/// | `mailbox = 1024` | a bounded mailbox with this capacity: a number, or the path of a constant |
+/// | `mailbox = 1024` | a bounded mailbox with this capacity: a number, the path of a constant, or arithmetic on these such as `4 * SHARDS` |
 /// | `mailbox = lock_free` | an unbounded mailbox with a lock-free queue: see [below](#a-mailbox-without-a-lock) |
 /// | `mailbox = lock_free(1024)` | a bounded mailbox with a lock-free queue |
 /// | `overflow = wait` | the sender waits while the mailbox is full (backpressure); the default of a bounded mailbox |
@@ -498,7 +497,7 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// | `strategy = one_for_one` | restarts only the child that has exited; the default |
 /// | `strategy = one_for_all` | stops all children and starts them again |
 /// | `strategy = rest_for_one` | restarts the child that has exited, and the children that were declared after it |
-/// | `max_restarts = 3` | the supervisor gives up and exits if it needs more restarts than this in the window `within`. A number, or the path of a constant |
+/// | `max_restarts = 3` | the supervisor gives up and exits if it needs more restarts than this in the window `within`. A number, a constant, or arithmetic on these |
 /// | `max_restarts = unlimited` | the supervisor never gives up. It needs a `backoff` |
 /// | `within = "60s"` | the length of the sliding window in which restarts are counted |
 /// | `auto_shutdown = never` | the supervisor exits only when it is stopped, or after too many restarts; the default |
@@ -522,7 +521,7 @@ pub fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
 /// | `significant` | the child's exit can shut down the supervisor: see `auto_shutdown` |
 /// | `retry_start` | if the child's first start fails, the supervisor starts anyway, and restarts the child as after a crash |
 /// | `count = 4` | starts this many children, each with its index; at most 100,000 |
-/// | `mailbox = 64` | the capacity of the child's mailbox, or for a pool of each worker's mailbox: a number or the path of a constant. The default capacity and all other mailbox settings come from the child's enum |
+/// | `mailbox = 64` | the capacity of the child's mailbox, or for a pool of each worker's mailbox: a number, a constant, or arithmetic on these. The default capacity and all other mailbox settings come from the child's enum |
 /// | `dynamic` | the child is not started with the supervisor, but by `start_…`, any number of times |
 ///
 /// Start arguments must be `Clone`, because each restart needs them again. The arguments of a

@@ -6,37 +6,20 @@ use quote::{ToTokens, quote};
 use crate::diag::Report;
 use crate::editor::hints;
 use crate::model::declared::Options;
-use crate::syntax::constants::Constants;
 use crate::{expand, features, parse, validate};
 
 /// `#[actor(options)] item`
 pub(crate) fn actor(options: TokenStream, item: TokenStream) -> TokenStream {
     let mut all = hints::actor(&options, &item);
-    all.extend(with_constants(options, item, BRACES_OF_ENUM, actor_of));
+    all.extend(actor_of(options, item));
     all
-}
-
-/// Runs `macro_of` with the constants in types wrapped, down to `braces` levels of braces.
-fn with_constants(
-    options: TokenStream,
-    item: TokenStream,
-    braces: usize,
-    macro_of: fn(TokenStream, TokenStream) -> TokenStream,
-) -> TokenStream {
-    let mut constants = Constants::default();
-    let options = constants.mark(options, usize::MAX);
-    let item = constants.mark(item, braces);
-    constants.unmark(macro_of(options, item))
 }
 
 /// Returns the attribute that calls the macro `name` once more.
 fn again(name: TokenStream, options: &Options, written: &TokenStream) -> TokenStream {
-    let root = validate::root(options);
+    let root = validate::root(options.root.as_ref());
     quote!(#[#root::#name(#written)])
 }
-
-/// The braces of the enum, and those of a variant with named fields.
-const BRACES_OF_ENUM: usize = 2;
 
 fn actor_of(written: TokenStream, item: TokenStream) -> TokenStream {
     let mut report = Report::new();
@@ -65,7 +48,7 @@ pub(crate) fn supervisor(options: TokenStream, item: TokenStream) -> TokenStream
         return quote!(::core::compile_error!(#message););
     }
     let mut all = hints::supervisor(&options, &item);
-    all.extend(with_constants(options, item, BRACES_OF_ENUM, supervisor_of));
+    all.extend(supervisor_of(options, item));
     all
 }
 
@@ -90,8 +73,7 @@ fn supervisor_of(written: TokenStream, item: TokenStream) -> TokenStream {
 /// `#[handlers(arguments)] item`
 pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let mut all = hints::handlers(&arguments);
-    // One level: the bodies of handlers are not searched.
-    all.extend(with_constants(arguments, item, 1, handlers_of));
+    all.extend(handlers_of(arguments, item));
     all
 }
 
@@ -101,7 +83,7 @@ fn handlers_of(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let Some(parsed) = crate::handlers::item(item.clone(), &mut report) else {
         return report.emit_with(item);
     };
-    if crate::handlers::makes_children(&parsed, &arguments, &mut report) {
+    if crate::handlers::makes_children(&parsed.head, &arguments, &mut report) {
         return report.emit_with(item);
     }
     let checked = crate::handlers::check(parsed, arguments, &mut report);

@@ -59,9 +59,22 @@ pub(crate) fn map_trees(
     all
 }
 
+/// Returns the name with another span. A span has an edition, and only the macro's own knows the keyword `gen`.
+pub(crate) fn name_with_span(name: &Ident, span: Span) -> Ident {
+    if name == "gen" {
+        return Ident::new_raw("gen", span);
+    }
+    let mut name = name.clone();
+    name.set_span(span);
+    name
+}
+
 /// Sets the span of all tokens, but not of those in groups.
 pub(crate) fn with_span(tokens: TokenStream, span: Span) -> TokenStream {
     map_trees(tokens, &mut |mut tree| {
+        if let TokenTree::Ident(name) = &tree {
+            return name_with_span(name, span).into();
+        }
         tree.set_span(span);
         tree
     })
@@ -75,11 +88,15 @@ pub(crate) fn located_at(tokens: TokenStream, span: Span) -> TokenStream {
     })
 }
 
-/// Replaces the contents of a group.
-pub(crate) fn replace_contents(group: &Group, inside: TokenStream) -> TokenTree {
+/// Returns a group with the delimiter and the span of `group`.
+pub(crate) fn with_contents(group: &Group, inside: TokenStream) -> Group {
     let mut changed = Group::new(group.delimiter(), inside);
     changed.set_span(group.span());
-    TokenTree::Group(changed)
+    changed
+}
+
+pub(crate) fn is_mark(tree: &TokenTree, mark: char) -> bool {
+    matches!(tree, TokenTree::Punct(one) if one.as_char() == mark)
 }
 
 /// Returns true if one of the names is among the tokens, also in groups.
@@ -111,7 +128,24 @@ pub(crate) fn as_allow(meta: TokenStream) -> TokenStream {
         TokenTree::Ident(word) if word == "expect" || word == "allow" => {
             TokenTree::Ident(Ident::new("allow", Span::call_site()))
         }
-        TokenTree::Group(group) => replace_contents(&group, as_allow(group.stream())),
+        TokenTree::Group(group) => with_contents(&group, as_allow(group.stream())).into(),
         other => other,
     })
+}
+
+/// Formats tokens for a message, approximately as a user would write them.
+pub(crate) fn compact(tokens: &dyn ToTokens) -> String {
+    let mut text = tokens.to_token_stream().to_string();
+    for (loose, tight) in [
+        (" :: ", "::"),
+        (" < ", "<"),
+        (" >", ">"),
+        (" ,", ","),
+        ("& ", "&"),
+        (" (", "("),
+        ("- ", "-"),
+    ] {
+        text = text.replace(loose, tight);
+    }
+    text
 }

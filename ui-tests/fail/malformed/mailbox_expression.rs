@@ -1,6 +1,6 @@
 use zctor::prelude::*;
 
-#[actor(mailbox = 2 * 32)]
+#[actor(mailbox = limit() << 1, overflow = reject)]
 enum Counter {
     Add(i64),
     #[reply(i64)]

@@ -1,9 +1,9 @@
-//! A dependency that is renamed in the manifest needs no `crate = …`.
+//! A dependency that is renamed in the manifest is named by `crate = …`.
 
 use actors::prelude::*;
 
 /// Messages of a lamp.
-#[actor]
+#[actor(crate = actors)]
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub enum Lamp {
@@ -24,7 +24,7 @@ pub struct Bulb {
     on: bool,
 }
 
-#[handlers]
+#[handlers(crate = actors)]
 impl LampActor for Bulb {
     fn turn(&mut self, on: bool) {
         self.on = on;

@@ -13,7 +13,7 @@ use quote::{ToTokens, quote};
 
 use super::rust_analyzer;
 use super::words::{ACTOR, HANDLERS, MARKS, OTHERS, SUPERVISOR, Word};
-use crate::parse::list::{Entry, Form, entries, split_missing_comma};
+use crate::parse::list::{Form, pieces};
 use crate::tokens;
 
 /// Returns the hints for `#[actor(options)] item`.
@@ -33,7 +33,7 @@ pub(crate) fn handlers(arguments: &TokenStream) -> TokenStream {
         return TokenStream::new();
     }
     let mut found = Vec::new();
-    for entry in entries(arguments.clone()) {
+    for entry in pieces(arguments.clone()) {
         let is_word = |key: &Ident| !key.to_string().starts_with(char::is_uppercase);
         if !matches!(entry.form, Form::Other) {
             found.extend(entry.key.filter(is_word));
@@ -92,17 +92,8 @@ impl Hints {
         if words.is_empty() {
             return;
         }
-        let mut all = Vec::new();
-        for entry in entries(tokens) {
-            let mut rest = Some(entry);
-            while let Some(entry) = rest {
-                let (first, next) = split_missing_comma(entry);
-                all.push(first);
-                rest = next;
-            }
-        }
-        let is_option = |entry: &Entry| matches!(entry.form, Form::Value(_) | Form::Missing);
-        if behind && all.first().is_some_and(|first| !is_option(first)) {
+        let mut all = pieces(tokens);
+        if behind && all.first().is_some_and(|first| !first.is_assignment()) {
             all.remove(0);
         }
         let mut found = Vec::new();

@@ -216,11 +216,7 @@ pub(super) fn methods(actor: &Actor) -> Option<TokenStream> {
     if methods.is_empty() {
         return None;
     }
-    let (parameters, arguments, clause) = (
-        actor.generics.parameters(),
-        actor.generics.arguments(),
-        actor.generics.clause(),
-    );
+    let (parameters, arguments, clause) = actor.generics.split();
     let handle = &actor.names.handle;
     let named = |name: &str| Ident::new(name, Span::call_site());
     let shadowable = super::locals::shadowable(&[named("max"), named("within")]);

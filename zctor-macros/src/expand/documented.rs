@@ -5,8 +5,7 @@ use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 
 use super::locals::PREFIX;
 use super::vouch::BELIEVED;
-use crate::model::names::with_span;
-use crate::tokens::replace_contents;
+use crate::tokens::{self, with_contents};
 
 pub(crate) fn documented(item: TokenStream) -> TokenStream {
     let mut trees = item.into_iter();
@@ -24,7 +23,7 @@ pub(crate) fn documented(item: TokenStream) -> TokenStream {
 fn tidied(tree: TokenTree) -> TokenTree {
     match tree {
         TokenTree::Ident(name) => TokenTree::Ident(without_prefix(name)),
-        TokenTree::Group(group) => replace_contents(&group, documented(group.stream())),
+        TokenTree::Group(group) => with_contents(&group, documented(group.stream())).into(),
         other => other,
     }
 }
@@ -79,7 +78,7 @@ fn only_for_readers(predicate: &mut Vec<TokenTree>) -> Vec<TokenTree> {
 fn without_prefix(name: Ident) -> Ident {
     let text = name.to_string();
     match text.strip_prefix(PREFIX).map(syn::parse_str::<Ident>) {
-        Some(Ok(short)) => with_span(&short, name.span()),
+        Some(Ok(short)) => tokens::name_with_span(&short, name.span()),
         _ => name,
     }
 }

@@ -34,11 +34,7 @@ pub(super) fn implementation(actor: &Actor) -> Option<TokenStream> {
     let name = actor.names.double.as_ref()?;
     let (vis, names) = (&actor.vis, &actor.names);
     let (zp, handle, protocol) = (&names.private, &names.handle, &actor.generics.actor);
-    let (parameters, arguments, clause) = (
-        actor.generics.parameters(),
-        actor.generics.arguments(),
-        actor.generics.clause(),
-    );
+    let (parameters, arguments, clause) = actor.generics.split();
     let closure = script_parameter(actor);
     let scripting = each(actor, &actor.variants, &closure, scripting);
     let (interface, holds) = (&names.interface, holds());

@@ -127,7 +127,7 @@ pub(super) fn constants(actor: &Actor) -> TokenStream {
 fn with_span_in_groups(tokens: TokenStream, at: Span) -> TokenStream {
     tokens::map_trees(tokens, &mut |mut tree| {
         if let TokenTree::Group(group) = &tree {
-            tree = tokens::replace_contents(group, with_span_in_groups(group.stream(), at));
+            tree = tokens::with_contents(group, with_span_in_groups(group.stream(), at)).into();
         }
         tree.set_span(at);
         tree

@@ -1,6 +1,6 @@
 //! `struct CounterHandle`, with a method for each message.
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Ident, TokenStream};
 use quote::quote;
 
 use super::durations::optional;
@@ -9,14 +9,19 @@ use super::locals::{
     allow_many, library, link, list, local, parameters, section, shadowable, slots,
 };
 use super::vouch::{Bound, Vouching};
-use crate::model::actor::{Actor, Variant};
+use crate::model::actor::{Actor, Ask, Field, Variant};
 use crate::model::names::fixed_name;
 use crate::tokens;
 
 pub(super) fn structure(actor: &Actor) -> TokenStream {
-    let (vis, cfg, names) = (&actor.vis, &actor.cfg, &actor.names);
-    let (zp, name, protocol) = (&names.private, &names.handle, &actor.generics.actor);
-    let (declaration, clause) = (actor.generics.declaration(), actor.generics.clause());
+    let vis = &actor.vis;
+    let cfg = &actor.cfg;
+    let names = &actor.names;
+    let zp = &names.private;
+    let name = &names.handle;
+    let protocol = &actor.generics.actor;
+    let declaration = actor.generics.declaration();
+    let clause = actor.generics.clause();
     let (what, methods) = match (&actor.supervisor, actor.variants.is_empty()) {
         (None, _) => ("an actor", "message"),
         (Some(_), true) => ("the supervisor", "child"),
@@ -38,38 +43,17 @@ pub(super) fn structure(actor: &Actor) -> TokenStream {
 }
 
 pub(super) fn methods(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
-    let (vis, names) = (&actor.vis, &actor.names);
-    let (zp, name, protocol) = (library(), &names.handle, &actor.generics.actor);
-    let (parameters, arguments, clause) = (
-        actor.generics.parameters(),
-        actor.generics.arguments(),
-        actor.generics.clause(),
-    );
+    let zp = library();
+    let vis = &actor.vis;
+    let name = &actor.names.handle;
+    let protocol = &actor.generics.actor;
+    let (parameters, arguments, clause) = actor.generics.split();
     let methods = tokens::each(&actor.variants, |variant| {
         variant.on_handle.then(|| method(actor, variant, vouching))
     });
-    let (other, f) = (local("other"), local("f"));
-    let (state, handle) = (local("state"), local("handle"));
-    let hasher = actor
-        .generics
-        .unused_name(&["H", "Hasher", "__ZctorHasher"], &|_| false);
-    let mut own = Vec::new();
-    for variant in &actor.variants {
-        for field in &variant.fields {
-            // The user chose the names of other parameters.
-            if field.ident.is_none() {
-                own.push(field.parameter.clone());
-            }
-        }
-    }
-    if names.double.is_some() {
-        own.extend(super::double::parameters(actor));
-    }
-    if let Some(supervisor) = &actor.supervisor {
-        own.extend(super::supervisor::parameter_names(supervisor));
-    }
-    let shadowable = shadowable(&own);
-    let general = fixed_name("actor", names.actor.span());
+    let shadowable = shadowable(&chosen_parameters(actor));
+    let general = fixed_name("actor", actor.names.actor.span());
+    let traits = standard_traits(actor);
     quote! {
         #shadowable
         impl #parameters #name #arguments #clause {
@@ -80,6 +64,38 @@ pub(super) fn methods(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
             }
             #methods
         }
+        #traits
+    }
+}
+
+/// Returns the names of parameters that the macro has chosen, and not the user.
+fn chosen_parameters(actor: &Actor) -> Vec<Ident> {
+    let mut names = Vec::new();
+    for field in actor.variants.iter().flat_map(|variant| &variant.fields) {
+        if field.ident.is_none() {
+            names.push(field.parameter.clone());
+        }
+    }
+    if actor.names.double.is_some() {
+        names.extend(super::double::parameters(actor));
+    }
+    if let Some(supervisor) = &actor.supervisor {
+        names.extend(super::supervisor::parameter_names(supervisor));
+    }
+    names
+}
+
+/// Returns impls that forward to the general handle. Derived ones would put bounds on type parameters.
+fn standard_traits(actor: &Actor) -> TokenStream {
+    let zp = library();
+    let name = &actor.names.handle;
+    let protocol = &actor.generics.actor;
+    let (parameters, arguments, clause) = actor.generics.split();
+    let [other, f, state, handle] = ["other", "f", "state", "handle"].map(local);
+    let hasher = actor
+        .generics
+        .unused_name(&["H", "Hasher", "__ZctorHasher"], &|_| false);
+    quote! {
         impl #parameters #zp::Clone for #name #arguments #clause {
             fn clone(&self) -> Self {
                 Self { actor: #zp::Clone::clone(&self.actor) }
@@ -116,17 +132,14 @@ pub(super) fn methods(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
 }
 
 fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStream {
-    let (vis, zp, protocol, envelope) = (
-        &actor.vis,
-        library(),
-        &actor.generics.actor,
-        &actor.names.envelope,
-    );
-    let (cfg, docs, deprecated) = (&variant.cfg, &variant.docs, &variant.deprecated);
-    let (method, ident, parameters) = (&variant.method, &variant.ident, parameters(variant));
-    let kind = &actor.names.kind;
-    let mut fields = slots(&variant.fields, |field| &field.parameter);
-    fields.extend(super::hidden_fields::values(actor, variant));
+    let Variant {
+        cfg,
+        docs,
+        deprecated,
+        method,
+        ..
+    } = variant;
+    let vis = &actor.vis;
     let verb = if variant.ask.is_some() {
         "Asks"
     } else {
@@ -136,92 +149,109 @@ fn method(actor: &Actor, variant: &Variant, vouching: &Vouching<'_>) -> TokenStr
         let text = format!("{verb} the actor {}.", link(actor, variant));
         quote!(#[doc = #text])
     });
-    // A message of high priority never waits for room.
-    let rate = variant.limit.as_ref();
-    let waits = actor.tells_wait && !variant.high || rate.is_some_and(|limit| limit.waits);
+    let list = list(variant);
+    let errors = (variant.ask.is_none() && !waits(actor, variant)).then(|| errors(variant));
+    let allow = allow_many(variant.fields.len() + 1);
+    let parameters = parameters(variant);
     let (output, body) = match &variant.ask {
-        Some(ask) => {
-            let (answer, limit, port) = (
-                answer(ask),
-                optional(&actor.names.private, ask.limit.as_ref()),
-                local("port"),
-            );
-            // Both ends of the channel stay in one tuple. As two variables they would need drop flags, which would
-            // double the code of the method.
-            let channel = local("channel");
-            let open = match ask.deferred {
-                Some(_) => quote!(open_deferred),
-                None => quote!(open),
-            };
-            let ask = |handle: TokenStream| {
-                let envelope = quote!(#envelope::#ident { #fields #port: #channel.0 });
-                let ask = super::flow::ask(
-                    actor,
-                    variant,
-                    quote!(#handle, #limit, #envelope, #channel.1),
-                );
-                quote!({
-                    let #channel = #zp::#open();
-                    #ask
-                })
-            };
-            if variant.idempotent {
-                let handle = local("handle");
-                let ask = ask(quote!(#handle));
-                let clones = tokens::each(&variant.fields, |field| {
-                    let (cfg, name) = (&field.cfg, &field.parameter);
-                    let clone = vouching.function(field, Bound::Again, "again");
-                    quote!(#cfg let #name = #clone(&#name);)
-                });
-                (
-                    quote!(#zp::IdempotentAsk<#protocol, #answer>),
-                    quote!(#zp::idempotent(&self.actor, move |#handle| { #clones #ask })),
-                )
-            } else {
-                (
-                    quote!(#zp::Ask<#protocol, #answer>),
-                    ask(quote!(&self.actor)),
-                )
-            }
-        }
-        None if waits || rate.is_some() => {
-            let tell = quote!(#zp::tell_wait(&self.actor, #envelope::#ident { #fields }));
-            let tell = match rate {
-                Some(_) => quote!(#zp::limit(#tell, #kind::#ident)),
-                None => tell,
-            };
-            match waits {
-                true => (quote!(#zp::Tell<#protocol>), tell),
-                false => (
-                    quote!(#zp::Result<(), #zp::TellError<#protocol>>),
-                    quote!(#zp::Tell::try_now(#tell)),
-                ),
-            }
-        }
-        None => (
-            quote!(#zp::Result<(), #zp::TellError<#protocol>>),
-            quote!(#zp::tell(&self.actor, #envelope::#ident { #fields })),
-        ),
+        Some(ask) => asking(actor, variant, ask, vouching),
+        None => telling(actor, variant),
     };
-    let errors = (variant.ask.is_none() && !waits).then(|| {
-        let when = match (rate, variant.high) {
-            (Some(_), true) => "has ended, or the rate limit is reached",
-            (Some(_), false) => {
-                "has ended, its mailbox refuses the message, or the rate limit is reached"
-            }
-            (None, true) => "has ended",
-            (None, false) => "has ended or its mailbox refuses the message",
-        };
-        section(
-            "# Errors",
-            &format!("If the actor {when}. The error returns the message."),
-        )
-    });
-    let (allow, list) = (allow_many(variant.fields.len() + 1), list(variant));
     quote! {
         #cfg #docs #doc #list #errors #deprecated #allow
         #vis fn #method(&self, #parameters) -> #output {
             #body
         }
     }
+}
+
+/// Returns the envelope for the parameters of the method, with the `port` of an ask.
+fn envelope(actor: &Actor, variant: &Variant, port: Option<TokenStream>) -> TokenStream {
+    let envelope = &actor.names.envelope;
+    let ident = &variant.ident;
+    let fields = slots(&variant.fields, |field| &field.parameter);
+    let hidden = super::hidden_fields::values(actor, variant);
+    quote!(#envelope::#ident { #fields #hidden #port })
+}
+
+/// Returns the return type and the body of an ask's method.
+fn asking(
+    actor: &Actor,
+    variant: &Variant,
+    ask: &Ask,
+    vouching: &Vouching<'_>,
+) -> (TokenStream, TokenStream) {
+    let zp = library();
+    let protocol = &actor.generics.actor;
+    let answer = answer(ask);
+    let limit = optional(&actor.names.private, ask.limit.as_ref());
+    // Both ends of the channel stay in one tuple. As two variables they would need drop flags, which would
+    // double the code of the method.
+    let [channel, port, handle] = ["channel", "port", "handle"].map(local);
+    let open = match ask.deferred {
+        Some(_) => quote!(open_deferred),
+        None => quote!(open),
+    };
+    let envelope = envelope(actor, variant, Some(quote!(#port: #channel.0)));
+    let body = |handle: TokenStream| {
+        let parts = quote!(#handle, #limit, #envelope, #channel.1);
+        let ask = super::flow::ask(actor, variant, parts);
+        quote!({ let #channel = #zp::#open(); #ask })
+    };
+    if !variant.idempotent {
+        return (
+            quote!(#zp::Ask<#protocol, #answer>),
+            body(quote!(&self.actor)),
+        );
+    }
+    let body = body(quote!(#handle));
+    let clones = tokens::each(&variant.fields, |field| {
+        let Field { cfg, parameter, .. } = field;
+        let clone = vouching.function(field, Bound::Again, "again");
+        quote!(#cfg let #parameter = #clone(&#parameter);)
+    });
+    (
+        quote!(#zp::IdempotentAsk<#protocol, #answer>),
+        quote!(#zp::idempotent(&self.actor, move |#handle| { #clones #body })),
+    )
+}
+
+/// Returns the return type and the body of a tell's method.
+fn telling(actor: &Actor, variant: &Variant) -> (TokenStream, TokenStream) {
+    let zp = library();
+    let protocol = &actor.generics.actor;
+    let envelope = envelope(actor, variant, None);
+    let mut tell = quote!(#zp::tell_wait(&self.actor, #envelope));
+    if variant.limit.is_some() {
+        let kind = &actor.names.kind;
+        let ident = &variant.ident;
+        tell = quote!(#zp::limit(#tell, #kind::#ident));
+    }
+    if waits(actor, variant) {
+        return (quote!(#zp::Tell<#protocol>), tell);
+    }
+    let body = match variant.limit {
+        Some(_) => quote!(#zp::Tell::try_now(#tell)),
+        None => quote!(#zp::tell(&self.actor, #envelope)),
+    };
+    (quote!(#zp::Result<(), #zp::TellError<#protocol>>), body)
+}
+
+/// Returns true if a tell may wait. A message of high priority never waits for a slot.
+fn waits(actor: &Actor, variant: &Variant) -> bool {
+    actor.tells_wait && !variant.high || variant.limit.as_ref().is_some_and(|limit| limit.waits)
+}
+
+/// Returns the documentation of the errors of a tell that does not wait.
+fn errors(variant: &Variant) -> TokenStream {
+    let when = match (&variant.limit, variant.high) {
+        (Some(_), true) => "has ended, or the rate limit is reached",
+        (Some(_), false) => {
+            "has ended, its mailbox refuses the message, or the rate limit is reached"
+        }
+        (None, true) => "has ended",
+        (None, false) => "has ended or its mailbox refuses the message",
+    };
+    let text = format!("If the actor {when}. The error returns the message.");
+    section("# Errors", &text)
 }

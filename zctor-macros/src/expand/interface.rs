@@ -7,7 +7,7 @@ use super::as_written;
 use super::locals::{allow_many, holds, link, list, parameters};
 use crate::editor::rust_analyzer;
 use crate::model::actor::{Actor, Ask, Variant};
-use crate::model::names::{call_site_at, definition_span, fixed_name, with_span};
+use crate::model::names::{call_site_at, definition_span, fixed_name};
 use crate::tokens;
 use crate::wording::traits::{self as say, Unimplemented};
 
@@ -86,7 +86,7 @@ fn part(actor: &Actor, name: &Ident) -> TokenStream {
     // the trait from its first token to its last, so those are located at the name in `#[part]`.
     let at = call_site_at(name.span());
     let vis = tokens::located_at(quote!(#vis), at);
-    let name = with_span(name, definition_span(name.span()));
+    let name = tokens::name_with_span(name, definition_span(name.span()));
     let head = quote!(#name #declaration: #zp::Sized #send + 'static #clause);
     let item = quote_spanned!(at=> #vis trait #head { #items });
     quote! {

@@ -5,7 +5,7 @@ use quote::quote;
 
 use super::locals::local;
 use super::vouch::{Bound, Vouching};
-use crate::model::actor::{Actor, Variant};
+use crate::model::actor::{Actor, Field, Variant};
 use crate::tokens;
 
 fn name() -> Ident {
@@ -29,66 +29,22 @@ pub(super) fn keys(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStream
     if all.is_empty() {
         return None;
     }
-    let (vis, zp, name) = (&actor.vis, &actor.names.private, name());
-    let (parameters, arguments, clause) = (
-        actor.generics.parameters(),
-        actor.generics.arguments(),
-        actor.generics.clause(),
-    );
-    let (one, two, state) = (local("one"), local("two"), local("state"));
-    let other = local("other");
+    let vis = &actor.vis;
+    let zp = &actor.names.private;
+    let name = name();
+    let (parameters, arguments, clause) = actor.generics.split();
+    let [other, state] = ["other", "state"].map(local);
     let rest = super::batches::phantom_variant(actor);
     let phantom = super::batches::phantom_variant_arm(actor, &quote!(Self));
     let variants = tokens::each(&all, |variant| {
-        let (cfg, ident) = (&variant.cfg, &variant.ident);
-        let ty = variant.key().map(|field| {
-            let ty = &field.ty;
-            quote!((#ty))
-        });
+        let Variant { cfg, ident, .. } = variant;
+        let ty = variant.key().map(|Field { ty, .. }| quote!((#ty)));
         quote!(#cfg #ident #ty,)
     });
     let equal = tokens::each(&all, |variant| {
-        let (cfg, ident) = (&variant.cfg, &variant.ident);
-        let (this, that, equal) = match variant.key() {
-            Some(field) => {
-                let same = vouching.function(field, Bound::Key, "same_key");
-                (
-                    quote!((ref #one)),
-                    quote!((ref #two)),
-                    quote!(#same(#one, #two)),
-                )
-            }
-            None => (quote!(), quote!(), quote!(true)),
-        };
-        let others = tokens::each(&all, |other| {
-            let (cfg, name) = (&other.cfg, &other.ident);
-            let fields = other.key().map(|_| quote!((..)));
-            (name != ident).then(|| quote!(#cfg Self::#name #fields => false,))
-        });
-        quote! {
-            #cfg Self::#ident #this => match *#other {
-                Self::#ident #that => #equal,
-                #others
-                #phantom
-            },
-        }
+        comparison(variant, &all, &phantom, vouching)
     });
-    let mut hashes = TokenStream::new();
-    for (number, variant) in all.iter().enumerate() {
-        let (cfg, ident) = (&variant.cfg, &variant.ident);
-        hashes.extend(match variant.key() {
-            Some(field) => {
-                let hash = vouching.function(field, Bound::Key, "hash_key");
-                quote! {
-                    #cfg Self::#ident(ref #one) => {
-                        #zp::Hash::hash(&#number, #state);
-                        #hash(#one, #state);
-                    }
-                }
-            }
-            None => quote!(#cfg Self::#ident => #zp::Hash::hash(&#number, #state),),
-        });
-    }
+    let hashes = hashes(zp, &all, vouching);
     Some(quote! {
         #[doc(hidden)]
         #vis enum #name #parameters #clause {
@@ -115,21 +71,72 @@ pub(super) fn keys(actor: &Actor, vouching: &Vouching<'_>) -> Option<TokenStream
     })
 }
 
+/// Returns the match arm of `eq` for the key of a variant.
+fn comparison(
+    variant: &Variant,
+    all: &[&Variant],
+    phantom: &Option<TokenStream>,
+    vouching: &Vouching<'_>,
+) -> TokenStream {
+    let Variant { cfg, ident, .. } = variant;
+    let [one, two, other] = ["one", "two", "other"].map(local);
+    let [this, that] = [&one, &two].map(|name| variant.key().map(|_| quote!((ref #name))));
+    let equal = variant.key().map_or(quote!(true), |field| {
+        let same = vouching.function(field, Bound::Key, "same_key");
+        quote!(#same(#one, #two))
+    });
+    let others = tokens::each(all, |other| {
+        let Variant {
+            cfg, ident: name, ..
+        } = other;
+        let fields = other.key().map(|_| quote!((..)));
+        (name != ident).then(|| quote!(#cfg Self::#name #fields => false,))
+    });
+    quote! {
+        #cfg Self::#ident #this => match *#other {
+            Self::#ident #that => #equal,
+            #others
+            #phantom
+        },
+    }
+}
+
+/// Returns the match arms of `hash`.
+fn hashes(zp: &TokenStream, all: &[&Variant], vouching: &Vouching<'_>) -> TokenStream {
+    let [one, state] = ["one", "state"].map(local);
+    let mut arms = TokenStream::new();
+    for (number, variant) in all.iter().enumerate() {
+        let Variant { cfg, ident, .. } = variant;
+        let of_variant = quote!(#zp::Hash::hash(&#number, #state));
+        arms.extend(match variant.key() {
+            Some(field) => {
+                let hash = vouching.function(field, Bound::Key, "hash_key");
+                quote!(#cfg Self::#ident(ref #one) => { #of_variant; #hash(#one, #state); })
+            }
+            None => quote!(#cfg Self::#ident => #of_variant,),
+        });
+    }
+    arms
+}
+
 /// Returns the items of `impl Protocol` for keys.
 pub(super) fn key(actor: &Actor, vouching: &Vouching<'_>) -> TokenStream {
-    let (zp, name) = (&actor.names.private, name());
+    let zp = &actor.names.private;
+    let name = name();
     if latest(actor).is_empty() {
         return quote!(type Latest = #zp::NoLatest;);
     }
-    let (arguments, envelope) = (actor.generics.arguments(), &actor.names.envelope);
+    let arguments = actor.generics.arguments();
+    let envelope = &actor.names.envelope;
     let message = local("message");
     let phantom = super::locals::phantom_arm(actor, &quote!(#envelope));
     let arms = tokens::each(&actor.variants, |variant| {
-        let (cfg, ident) = (&variant.cfg, &variant.ident);
+        let Variant { cfg, ident, .. } = variant;
         match (&variant.latest, variant.key()) {
             (None, _) => quote!(#cfg #envelope::#ident { .. } => #zp::None,),
             (Some(_), Some(field)) => {
-                let (slot, clone) = (&field.slot, vouching.function(field, Bound::Key, "key"));
+                let slot = &field.slot;
+                let clone = vouching.function(field, Bound::Key, "key");
                 quote! {
                     #cfg #envelope::#ident { ref #slot, .. } => {
                         #zp::Some(#name::#ident(#clone(#slot)))

@@ -27,6 +27,13 @@ pub(super) fn library() -> Ident {
     Ident::new("__zctor", Span::call_site())
 }
 
+/// Returns an associated constant that is true, if `holds`. The trait's default is false.
+pub(super) fn flag(name: &str, holds: bool) -> Option<TokenStream> {
+    let zp = library();
+    let name = Ident::new(name, Span::call_site());
+    holds.then(|| quote!(const #name: #zp::bool = true;))
+}
+
 /// Declares functions with these names, in the scope where they are parameters. A parameter may
 /// shadow a function, but not a constant or a unit struct in the user's scope.
 pub(super) fn shadowable(names: &[Ident]) -> TokenStream {

@@ -29,9 +29,11 @@ mod remote;
 mod replicated;
 mod seal;
 mod simulated;
+mod supervision;
 mod supervisor;
 mod tables;
 mod thread_local;
+mod variant_table;
 mod vouch;
 mod watches;
 mod worker;
@@ -47,12 +49,11 @@ use crate::model::actor::Actor;
 
 /// Returns the enum and all items that are generated from it.
 pub(crate) fn actor(actor: &Actor) -> TokenStream {
-    let (item, allow_empty) = (&actor.item, locals::allow_empty(actor));
-    // A supervisor without messages needs no handlers.
-    let handled = actor.supervisor.is_none() || !actor.variants.is_empty();
-    let interface = handled.then(|| interface::interface(actor));
+    let item = &actor.item;
+    let allow_empty = locals::allow_empty(actor);
+    let interface = actor.has_handlers().then(|| interface::interface(actor));
     let supervisor = actor.supervisor.as_ref();
-    let children = supervisor.map(|supervisor| supervisor::probes(actor, supervisor));
+    let children = supervisor.map(|supervisor| supervision::probes(actor, supervisor));
     let probes = probes::probes(actor, children);
     let made = supervisor.map(|supervisor| supervisor::public_items(actor, supervisor));
     let supervises = supervisor.map(|supervisor| supervisor::private_items(actor, supervisor));
@@ -69,6 +70,9 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
         batches::methods(actor).unwrap_or_default(),
         kind::implementation(actor),
         vouching.sound(),
+        protocol::room(actor).unwrap_or_default(),
+        flow::constants(actor),
+        variant_table::table(actor),
         protocol::protocol(actor, vouching),
         dispatch::handled_by(actor, vouching),
         thread_local::items(actor, vouching).unwrap_or_default(),
@@ -76,9 +80,11 @@ pub(crate) fn actor(actor: &Actor) -> TokenStream {
         keyed::keyed(actor, vouching).unwrap_or_default(),
         remote::remote(actor, vouching).unwrap_or_default(),
     ];
-    let (cfg, zp) = (&actor.cfg, &actor.names.private);
+    let cfg = &actor.cfg;
+    let zp = &actor.names.private;
     let documented = rustdoc::is_expanding().then(|| quote!(#[#zp::documented]));
-    let (allow, library) = (&actor.allows, locals::library());
+    let allow = &actor.allows;
+    let library = locals::library();
     quote! {
         #allow_empty
         #item

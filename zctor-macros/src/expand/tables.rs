@@ -6,7 +6,6 @@ use syn::Type;
 
 use super::locals::local;
 use crate::model::actor::{Actor, Table, View};
-use crate::model::names::with_span;
 use crate::tokens;
 
 /// Returns the method of `DurableActor`.
@@ -21,7 +20,7 @@ pub(super) fn list(actor: &Actor, key: &Type) -> Option<TokenStream> {
         else {
             return Some(quote!(#tables.appends::<#row>();));
         };
-        let variant = with_span(variant.as_ref()?, Span::call_site());
+        let variant = tokens::name_with_span(variant.as_ref()?, Span::call_site());
         Some(quote!(#cfg #tables.view::<#reply>(Self::#variant {}, #version);))
     });
     (!calls.is_empty()).then(|| {

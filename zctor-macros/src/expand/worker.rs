@@ -15,7 +15,7 @@ use crate::model::names::unraw;
 use crate::tokens;
 
 /// True if the program may have workers. Otherwise no trait has the hidden method.
-pub(crate) const HAS_WORKERS: bool = cfg!(any(test, feature = "durable"));
+pub(crate) const HAS_WORKERS: bool = crate::features::DURABLE.is_built;
 
 /// Returns the hidden method. Its `body` has the names `__zctor_method`, `__zctor_arguments` and
 /// `__zctor_ctx`. With the unused lifetime, a state that is not `Sync` can implement the method too.

@@ -8,12 +8,11 @@
 use proc_macro2::TokenStream;
 use quote::quote_spanned;
 use syn::{
-    GenericArgument, GenericParam, Ident, PathArguments, Type, TypeParamBound, WherePredicate,
-    parse_quote,
+    GenericArgument, GenericParam, Ident, ItemImpl, PathArguments, Type, TypeParamBound,
+    WherePredicate, parse_quote,
 };
 
 use crate::model::names::call_site_at;
-use crate::syntax::ItemImpl;
 
 /// Adds `Send + 'static` to the parameters that are arguments of the actor's trait, as the enum
 /// requires it. Bounds that the user wrote are kept.
@@ -37,7 +36,8 @@ pub(super) fn add(head: &mut ItemImpl, private: &TokenStream) {
         let written = |is_so: fn(&TypeParamBound) -> bool| {
             own.bounds.iter().any(is_so) || in_clause.is_some_and(|all| all.iter().any(is_so))
         };
-        let (sends, lives) = (written(is_send), written(is_static));
+        let sends = written(is_send);
+        let lives = written(is_static);
         let at = call_site_at(name.span());
         let mut more: Vec<TypeParamBound> = Vec::new();
         if !sends {

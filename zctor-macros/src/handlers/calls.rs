@@ -5,14 +5,14 @@
 //! could get another meaning.
 
 use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
-use syn::Attribute;
+use syn::{Attribute, Pat};
 
-use super::check::conditions;
-use super::escaping_self::is_mark;
-use super::model::{Handler, Handlers, Item};
+use super::bodies::is_plain_macro;
+use super::model::{Handler, Handlers, Item, conditions};
 use crate::model::attributes::Attributes;
 use crate::model::names::unraw;
-use crate::syntax::Pat;
+use crate::syntax::bound_name;
+use crate::tokens::is_mark;
 use crate::wording::calls::Group;
 
 /// These all take `&mut self`. A method with `&self`, such as `now`, is not here, because a user's trait
@@ -44,24 +44,6 @@ const METHODS: &[(&str, Group)] = &[
     ("set_arena_limit", Group::Arena),
 ];
 
-/// Macros that bind no names, and after which the code continues.
-const PLAIN_MACROS: &[&str] = &[
-    "assert",
-    "assert_eq",
-    "assert_ne",
-    "dbg",
-    "debug",
-    "eprintln",
-    "error",
-    "format",
-    "info",
-    "matches",
-    "println",
-    "trace",
-    "vec",
-    "warn",
-];
-
 /// Attributes that do not change a body.
 const PLAIN_ATTRIBUTES: &[&str] = &["allow", "cfg", "doc", "expect", "inline"];
 
@@ -81,11 +63,6 @@ pub(super) fn calls(handlers: &Handlers) -> Vec<Call> {
         let Some(context) = context(handler) else {
             continue;
         };
-        // This runs for each handler, and a search in the text is much faster than one in the tokens.
-        let text = handler.function.body.to_string();
-        if !METHODS.iter().any(|(method, _)| text.contains(method)) {
-            continue;
-        }
         let mut found = Vec::new();
         search(handler.function.body.stream(), &context, false, &mut found);
         all.extend(found.into_iter().map(|(method, group)| {
@@ -106,17 +83,12 @@ fn context(handler: &Handler) -> Option<String> {
     if !handler.takes_context || !handler.function.attrs.iter().all(is_plain) {
         return None;
     }
-    let parameters = handler.function.sig.typed();
+    let parameters = handler.function.typed();
     let (last, others) = parameters.split_last()?;
-    let Pat::Ident(pattern) = &last.pat else {
-        return None;
-    };
-    let name = unraw(&pattern.ident);
+    let name = unraw(bound_name(last)?);
     // In the output of `macro_rules!`, two parameters can have the same name.
-    let is_unique = others.iter().all(|other| match &other.pat {
-        Pat::Ident(other) => other.subpat.is_empty() && unraw(&other.ident) != name,
-        Pat::Wild(_) => true,
-        Pat::Other(_) => false,
+    let is_unique = others.iter().all(|other| {
+        matches!(*other.pat, Pat::Wild(_)) || bound_name(other).is_some_and(|it| unraw(it) != name)
     });
     (is_unique && last.attrs.is_empty()).then_some(name)
 }
@@ -153,7 +125,7 @@ fn search(
                     _ if matches!(&*word, "return" | "break" | "continue") => return Some(()),
                     _ if word == "macro_rules" => return None,
                     [bang, TokenTree::Group(_), ..] if is_mark(bang, '!') && !is_keyword(&word) => {
-                        PLAIN_MACROS.contains(&&*word).then_some(())?;
+                        is_plain_macro(&word).then_some(())?;
                         at += 2;
                     }
                     _ if word != context || is_member(at) || is_in_path(at) => {}
@@ -238,7 +210,8 @@ mod tests {
     fn runtime_refuses_the_same_methods() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let folders = vec![root.join("zctor-runtime/src/actor"), root.join("src/arena")];
-        let (mut paths, mut source) = (folders, String::new());
+        let mut paths = folders;
+        let mut source = String::new();
         while let Some(path) = paths.pop() {
             match fs::read_dir(&path) {
                 Ok(entries) => paths.extend(entries.map(|entry| entry.unwrap().path())),

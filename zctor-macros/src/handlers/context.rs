@@ -1,26 +1,25 @@
 //! The context parameter of a handler.
 
 use proc_macro2::{Ident, TokenStream};
-use quote::{ToTokens, quote};
-use syn::{PathArguments, Type, parse_quote};
+use quote::quote;
+use syn::{FnArg, PatType, PathArguments, Type, parse_quote};
 
 use crate::diag::Report;
 use crate::editor::rust_analyzer;
 use crate::model::names::{call_site_at, unraw};
-use crate::parse::value::compact;
-use crate::syntax::{FnArg, ImplItemFn, Pat, PatType};
-use crate::tokens;
+use crate::syntax::{Function, bound_name, is_same};
+use crate::tokens::{self, compact};
 use crate::wording::handlers as say;
 
 /// Returns true if the last parameter is the context. Reports and corrects a context in another
 /// position or with another type.
 pub(super) fn context(
-    function: &mut ImplItemFn,
+    function: &mut Function,
     protocol: &Type,
     state: &Type,
     report: &mut Report,
 ) -> bool {
-    let expected = compact(&protocol.to_token_stream());
+    let expected = compact(&protocol);
     let inputs = &mut function.sig.inputs;
     let last = inputs.len().saturating_sub(1);
     let mut moved: Option<FnArg> = None;
@@ -32,7 +31,7 @@ pub(super) fn context(
             if at != last {
                 report.on(&*typed, say::context_not_last());
             } else {
-                let written = compact(&typed.ty.to_token_stream());
+                let written = compact(&typed.ty);
                 match form {
                     Form::Mutable => {}
                     Form::Mistaken => {
@@ -47,7 +46,7 @@ pub(super) fn context(
                 Form::Mutable => {}
                 Form::Mistaken => {
                     let inner = bare(&typed.ty).clone();
-                    typed.ty = parse_quote!(&mut #inner);
+                    *typed.ty = parse_quote!(&mut #inner);
                 }
                 Form::OfTheState => set_actor(&mut typed.ty, protocol),
             }
@@ -65,7 +64,7 @@ pub(super) fn context(
 /// `anyhow::Context` hides the prelude's type. Returns an item that uses the name instead, so that the compiler
 /// does not report the user's import as unused.
 pub(super) fn qualify(
-    function: &mut ImplItemFn,
+    function: &mut Function,
     zp: &TokenStream,
     protocol: &Type,
 ) -> Option<TokenStream> {
@@ -100,20 +99,19 @@ enum Form {
 /// Returns true if the parameter is a context under an alias or an unknown name: a `&mut` reference
 /// with a usual name or type. No field of a message is a `&mut` reference.
 pub(super) fn looks_like_context(typed: &PatType) -> bool {
-    let Type::Reference(reference) = ungrouped(&typed.ty) else {
+    let Type::Reference(reference) = without_parentheses(&typed.ty) else {
         return false;
     };
     let borrowed = match &reference.lifetime {
         Some(lifetime) => lifetime.ident != "static",
         None => true,
     };
-    let named = match &typed.pat {
-        Pat::Ident(name) => {
-            let name = unraw(&name.ident);
-            matches!(name.trim_start_matches('_'), "ctx" | "cx" | "context")
-        }
-        _ => false,
-    };
+    let named = bound_name(typed).is_some_and(|name| {
+        matches!(
+            unraw(name).trim_start_matches('_'),
+            "ctx" | "cx" | "context"
+        )
+    });
     let ty = last_name(&reference.elem);
     let called = ["Context", "Ctx", "Cx"].iter().any(|end| ty.ends_with(end));
     reference.mutability.is_some() && borrowed && (named || called)
@@ -143,14 +141,12 @@ pub(super) fn is_context(input: &FnArg) -> bool {
 
 /// Returns the form of a context, or `None` for another type.
 fn context_form(ty: &Type, protocol: &Type, state: &Type) -> Option<Form> {
-    match ungrouped(ty) {
+    match without_parentheses(ty) {
         Type::Reference(reference) => {
             let of = names_context(&reference.elem)?;
             // Compares whole paths, as another type may have the same last name.
-            let written = |ty: &Type| ungrouped(ty).to_token_stream().to_string();
-            let whole = argument(&reference.elem).map(written);
-            let of_the_state =
-                whole.is_some_and(|of| of == written(state)) && of != last_name(protocol);
+            let of_the_state = argument(&reference.elem).is_some_and(|of| is_same(of, state))
+                && of != last_name(protocol);
             match (&reference.mutability, &reference.lifetime) {
                 (Some(_), _) if of_the_state => Some(Form::OfTheState),
                 (Some(_), _) => Some(Form::Mutable),
@@ -165,7 +161,7 @@ fn context_form(ty: &Type, protocol: &Type, state: &Type) -> Option<Form> {
 
 /// Returns the name of `P` in `Context<P>`, and an empty one for `Context` alone.
 fn names_context(ty: &Type) -> Option<String> {
-    let Type::Path(path) = ungrouped(ty) else {
+    let Type::Path(path) = without_parentheses(ty) else {
         return None;
     };
     let is_context = path.path.segments.last()?.ident == "Context";
@@ -174,7 +170,7 @@ fn names_context(ty: &Type) -> Option<String> {
 
 /// Returns `P` in `Context<P>`.
 fn argument(ty: &Type) -> Option<&Type> {
-    let Type::Path(path) = ungrouped(ty) else {
+    let Type::Path(path) = without_parentheses(ty) else {
         return None;
     };
     let PathArguments::AngleBracketed(arguments) = &path.path.segments.last()?.arguments else {
@@ -187,7 +183,7 @@ fn argument(ty: &Type) -> Option<&Type> {
 }
 
 pub(super) fn last_name(ty: &Type) -> String {
-    match ungrouped(ty) {
+    match without_parentheses(ty) {
         Type::Path(path) => path
             .path
             .segments
@@ -199,7 +195,7 @@ pub(super) fn last_name(ty: &Type) -> String {
 }
 
 fn bare(ty: &Type) -> &Type {
-    match ungrouped(ty) {
+    match without_parentheses(ty) {
         Type::Reference(reference) => &reference.elem,
         other => other,
     }
@@ -207,17 +203,15 @@ fn bare(ty: &Type) -> &Type {
 
 fn bare_mut(ty: &mut Type) -> &mut Type {
     match ty {
-        Type::Group(group) => bare_mut(&mut group.elem),
         Type::Paren(paren) => bare_mut(&mut paren.elem),
         Type::Reference(reference) => bare_mut(&mut reference.elem),
         other => other,
     }
 }
 
-fn ungrouped(ty: &Type) -> &Type {
+fn without_parentheses(ty: &Type) -> &Type {
     match ty {
-        Type::Group(group) => ungrouped(&group.elem),
-        Type::Paren(paren) => ungrouped(&paren.elem),
+        Type::Paren(paren) => without_parentheses(&paren.elem),
         other => other,
     }
 }

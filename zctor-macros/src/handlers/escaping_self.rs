@@ -2,16 +2,18 @@
 //! `spawn` or `spawn_blocking`. The compiler would only report that borrowed data escapes, without
 //! a way out.
 //!
-//! The search reports only code that cannot compile, and skips bodies that contain a `cfg`.
+//! The search reports only code that cannot compile, so it skips a body of which the compiler may
+//! skip a part.
 
-use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Span, TokenStream, TokenTree};
 use quote::quote;
 
-use crate::diag::Report;
+use super::bodies::{is_plain_macro, may_have_dead_code};
+use crate::diag::{Message, Report};
 use crate::editor::rust_analyzer;
 use crate::model::names::unraw;
-use crate::syntax::{FnArg, ImplItemFn, Pat};
-use crate::tokens::{self, replace_contents};
+use crate::syntax::{Function, bound_name};
+use crate::tokens::{self, is_mark, with_contents};
 use crate::wording::handlers as say;
 
 /// Functions whose argument outlives the handler, each with the modules in whose path it stands.
@@ -23,36 +25,33 @@ const CALLS: &[(&str, &[&str])] = &[
 ];
 
 /// Reports each use, and replaces the argument by one without further errors.
-pub(super) fn check(function: &mut ImplItemFn, takes_context: bool, report: &mut Report) {
-    // Few bodies contain any of these names. Search for them in the text first, as this runs for
-    // each handler.
-    let text = function.body.to_string();
-    let calls = CALLS.iter().any(|(name, _)| text.contains(name));
-    let judged = ["cfg", "todo", "unimplemented"];
-    if !calls || rust_analyzer::is_expanding() || judged.iter().any(|word| text.contains(word)) {
+pub(super) fn check(function: &mut Function, takes_context: bool, report: &mut Report) {
+    if rust_analyzer::is_expanding() {
         return;
     }
-    let context = match function.sig.inputs.last() {
-        Some(FnArg::Typed(typed)) if takes_context => match &typed.pat {
-            Pat::Ident(name) => Some(unraw(&name.ident)),
-            _ => None,
-        },
-        _ => None,
+    let context = function.typed().pop().filter(|_| takes_context);
+    let mut search = Search {
+        context: context.and_then(bound_name).map(unraw),
+        found: Vec::new(),
     };
-    let mut search = Search { context, report };
-    if let Some(body) = search.within(function.body.stream()) {
-        function.body = group(&function.body, body);
+    if let Some(body) = search.within(function.body.stream())
+        && !may_have_dead_code(function.body.stream())
+    {
+        function.body = with_contents(&function.body, body);
+        for (at, message) in search.found {
+            report.at(at, message);
+        }
     }
 }
 
-struct Search<'a> {
+struct Search {
     /// The name of the context parameter.
     context: Option<String>,
-    report: &'a mut Report,
+    found: Vec<(Span, Message)>,
 }
 
-impl Search<'_> {
-    /// Returns the changed tokens, if a use was reported.
+impl Search {
+    /// Returns the changed tokens, if a use was found.
     fn within(&mut self, tokens: TokenStream) -> Option<TokenStream> {
         let mut changed = false;
         let mut all: Vec<TokenTree> = Vec::new();
@@ -70,7 +69,7 @@ impl Search<'_> {
             match found.or_else(|| self.within(inner.stream())) {
                 Some(stream) => {
                     changed = true;
-                    all.push(TokenTree::Group(group(inner, stream)));
+                    all.push(with_contents(inner, stream).into());
                 }
                 None => all.push(tree),
             }
@@ -98,7 +97,8 @@ impl Search<'_> {
     /// Returns the changed arguments, if the first one is a block or a closure that uses the state.
     fn argument(&mut self, tokens: TokenStream, callee: &str) -> Option<TokenStream> {
         let mut trees = tokens.into_iter();
-        let (mut first, mut rest) = (Vec::new(), TokenStream::new());
+        let mut first = Vec::new();
+        let mut rest = TokenStream::new();
         for tree in trees.by_ref() {
             if is_mark(&tree, ',') {
                 rest.extend([tree]);
@@ -120,8 +120,8 @@ impl Search<'_> {
             _ => return None,
         };
         let (at, field) = state_in(first)?;
-        self.report
-            .at(at, say::escaping_self(callee, field.as_deref()));
+        let message = say::escaping_self(callee, field.as_deref());
+        self.found.push((at, message));
         Some(quote!(#instead #rest))
     }
 }
@@ -149,7 +149,8 @@ fn state_in(trees: Vec<TokenTree>) -> Option<(Span, Option<String>)> {
             }
             // In an unknown macro, `self` may have another meaning.
             TokenTree::Ident(name)
-                if next.is_some_and(|next| is_mark(next, '!')) && !prints(&name.to_string()) =>
+                if next.is_some_and(|next| is_mark(next, '!'))
+                    && !is_plain_macro(&name.to_string()) =>
             {
                 at += 2;
             }
@@ -166,29 +167,10 @@ fn state_in(trees: Vec<TokenTree>) -> Option<(Span, Option<String>)> {
     None
 }
 
-fn prints(name: &str) -> bool {
-    [
-        "print", "format", "write", "info", "debug", "warn", "error", "trace",
-    ]
-    .iter()
-    .any(|one| name.contains(one))
-}
-
 /// Returns the last identifier, and the tokens before it.
 fn word(trees: &[TokenTree]) -> Option<(String, &[TokenTree])> {
     match trees.split_last()? {
         (TokenTree::Ident(word), before) => Some((unraw(word), before)),
         _ => None,
-    }
-}
-
-pub(super) fn is_mark(tree: &TokenTree, mark: char) -> bool {
-    matches!(tree, TokenTree::Punct(one) if one.as_char() == mark)
-}
-
-fn group(of: &Group, stream: TokenStream) -> Group {
-    match replace_contents(of, stream) {
-        TokenTree::Group(group) => group,
-        _ => of.clone(),
     }
 }

@@ -1,18 +1,20 @@
 //! The hooks `on_start`, `on_restart` and `on_stop`. They are called like handlers, and have the
 //! same parameters in every actor.
 
-use quote::ToTokens;
-use syn::{GenericArgument, PathArguments, ReturnType, Type};
+use proc_macro2::Ident;
+use syn::{FnArg, GenericArgument, PathArguments, ReturnType, Type};
 
 use super::context::{is_context, looks_like_context};
 use crate::diag::Report;
 use crate::model::names::unraw;
-use crate::parse::value::compact;
-use crate::syntax::{FnArg, ImplItemFn};
+use crate::syntax::{Function, is_same};
+use crate::tokens::compact;
 use crate::wording::handlers as say;
 
-/// The hooks that are called like handlers, and may be async in every actor.
-pub(super) const HOOKS: &[&str] = &["on_start", "on_restart", "on_stop"];
+/// Returns true for the hooks that are called like handlers, and may be async in every actor.
+pub(super) fn is_hook(name: &Ident) -> bool {
+    matches!(&*unraw(name), "on_start" | "on_restart" | "on_stop")
+}
 
 /// Returns the number of parameters besides the state and the context.
 pub(super) fn parameters(name: &str) -> usize {
@@ -21,13 +23,13 @@ pub(super) fn parameters(name: &str) -> usize {
 
 /// Returns true if the signature does not fit the hook, and reports it.
 pub(super) fn is_broken(
-    function: &ImplItemFn,
+    function: &Function,
     protocol: &Type,
     state: &Type,
     report: &mut Report,
 ) -> bool {
     let name = unraw(&function.sig.ident);
-    let actor = compact(&protocol.to_token_stream());
+    let actor = compact(&protocol);
     let sig = &function.sig;
     let output = match &sig.output {
         ReturnType::Type(_, ty) => Some(&**ty),
@@ -36,9 +38,9 @@ pub(super) fn is_broken(
     if let Some(ty) = output.filter(|ty| is_state(ty, state)) {
         report.on(ty, say::hook_with_a_state(&name, &actor));
     } else if let Some(ty) = output.filter(|ty| is_a_value(ty)) {
-        let written = compact(&ty.to_token_stream());
+        let written = compact(&ty);
         report.on(ty, say::hook_with_an_answer(&name, &written));
-    } else if !matches!(sig.inputs.first(), Some(FnArg::Receiver(_))) {
+    } else if sig.receiver().is_none() {
         report.at(sig.ident.span(), say::hook_without_the_state(&name, &actor));
     } else {
         let mut others = Vec::new();
@@ -67,7 +69,6 @@ pub(super) fn is_broken(
 
 /// Returns true if the type is the state, or a `Result` of it.
 fn is_state(ty: &Type, state: &Type) -> bool {
-    let written = |ty: &Type| ty.to_token_stream().to_string();
     if matches!(state, Type::Tuple(_)) {
         return false;
     }
@@ -80,7 +81,7 @@ fn is_state(ty: &Type, state: &Type) -> bool {
         _ => None,
     };
     path.path.is_ident("Self")
-        || written(ty) == written(state)
+        || is_same(ty, state)
         || matches!(of, Some(GenericArgument::Type(inner)) if is_state(inner, state))
 }
 

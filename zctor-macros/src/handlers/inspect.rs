@@ -6,8 +6,8 @@ use syn::{ExprPath, LitStr};
 
 use crate::diag::Report;
 use crate::model::names::call_site_at;
-use crate::parse::list::{Entry, Form};
-use crate::parse::value::compact;
+use crate::parse::list::{Form, Named};
+use crate::tokens::compact;
 use crate::wording::handlers as say;
 
 /// The function that writes the state.
@@ -18,28 +18,17 @@ pub(super) enum Inspect {
     With(ExprPath),
 }
 
-/// Returns true for the argument, and false for the path of an enum in a module `inspect`.
-pub(super) fn is_argument(entry: &Entry) -> bool {
-    entry.key.as_ref().is_some_and(|key| key == "inspect") && !matches!(entry.form, Form::Other)
-}
-
-pub(super) fn has_closure(entry: &Entry) -> bool {
-    is_argument(entry)
-        && matches!(&entry.form, Form::Value(value) if compact(value).starts_with('|'))
-}
-
-/// Reads the argument, whose name is `at`.
-pub(super) fn parse(entry: &Entry, at: Span, report: &mut Report) -> Option<Inspect> {
-    let (Form::Value(value) | Form::List(value)) = &entry.form else {
+pub(super) fn parse(entry: Named<'_>, report: &mut Report) -> Option<Inspect> {
+    let (Form::Value(value) | Form::List(value)) = entry.form else {
         if matches!(entry.form, Form::Word) {
-            return Some(Inspect::Debug(at));
+            return Some(Inspect::Debug(entry.key.span()));
         }
-        report.on(&entry.tokens, say::inspect_without_function(None));
+        report.on(entry.tokens, say::inspect_without_function(None));
         return None;
     };
     let quoted = syn::parse2::<LitStr>(value.clone()).ok();
     let text = quoted.map_or_else(|| compact(value), |text| text.value());
-    let message = match (text.as_str(), &entry.form, syn::parse2(value.clone())) {
+    let message = match (text.as_str(), entry.form, syn::parse2(value.clone())) {
         ("Debug" | "true" | "", ..) => say::inspect_by_debug(),
         ("Serialize" | "serde::Serialize" | "serde", ..) => say::inspect_by_serde(),
         (_, Form::Value(_), Ok(path)) => return Some(Inspect::With(path)),
@@ -48,7 +37,7 @@ pub(super) fn parse(entry: &Entry, at: Span, report: &mut Report) -> Option<Insp
             say::inspect_without_function(is_path.then_some(text))
         }
     };
-    report.on(&entry.tokens, message);
+    report.on(entry.tokens, message);
     None
 }
 

@@ -1,23 +1,22 @@
 //! Reports lifetimes in the trait and in the state. An actor's trait has none, as messages own
 //! their data, and so does the state.
 
-use proc_macro2::{Ident, TokenStream, TokenTree};
-use quote::ToTokens;
+use proc_macro2::{Ident, Span, TokenStream, TokenTree};
+use quote::{ToTokens, quote};
 use syn::visit_mut::{self, VisitMut};
 use syn::{
-    GenericArgument, GenericParam, Lifetime, ParenthesizedGenericArguments, PathArguments,
-    TraitBound, TypeFnPtr, TypeReference,
+    Expr, GenericArgument, GenericParam, ItemImpl, Lifetime, ParenthesizedGenericArguments,
+    PathArguments, TraitBound, TypeFnPtr, TypeReference,
 };
 
 use crate::diag::Report;
-use crate::parse::value::compact;
-use crate::syntax::{ImplItem, ItemImpl, retain};
-use crate::tokens::replace_contents;
+use crate::syntax::{Impl, Member, retain};
+use crate::tokens::{compact, contain_any, is_mark, with_contents};
 use crate::wording::checks::lifetime as say;
 use crate::wording::handlers::{state_by_reference, state_that_borrows};
 
 /// Reports the lifetimes, and replaces them by `'static`, as the enum and its trait do.
-pub(super) fn remove(head: &mut ItemImpl, report: &mut Report) {
+pub(super) fn remove(Impl { head, members }: &mut Impl, report: &mut Report) {
     let mut taken: Vec<Lifetime> = Vec::new();
     of_the_trait(head, &mut taken, report);
     of_the_state(head, &mut taken, report);
@@ -28,14 +27,11 @@ pub(super) fn remove(head: &mut ItemImpl, report: &mut Report) {
         GenericParam::Lifetime(parameter) => !taken.contains(&parameter.lifetime),
         _ => true,
     });
-    let items = std::mem::take(&mut head.items);
-    let unread = std::mem::take(&mut head.unread);
     if let Ok(read) = syn::parse2(as_static(head.to_token_stream(), &taken)) {
         *head = read;
     }
-    (head.items, head.unread) = (items, unread);
-    for item in &mut head.items {
-        if let ImplItem::Fn(function) = item
+    for member in members {
+        if let Member::Function(function) = member
             && let Ok(read) = syn::parse2(as_static(function.sig.to_token_stream(), &taken))
         {
             function.sig = read;
@@ -74,10 +70,13 @@ fn of_the_trait(head: &mut ItemImpl, taken: &mut Vec<Lifetime>, report: &mut Rep
 
 /// Reports the lifetimes for which the state borrows.
 fn of_the_state(head: &mut ItemImpl, taken: &mut Vec<Lifetime>, report: &mut Report) {
-    let generics = head.generics.to_token_stream().to_string();
-    let clause = head.generics.where_clause.to_token_stream().to_string();
+    let generics = &head.generics;
+    let clause = &generics.where_clause;
     // With a bound `'static`, the state is valid.
-    if generics.contains("'static") || clause.contains("'static") {
+    if contain_any(
+        quote!(#generics #clause),
+        &[Ident::new("static", Span::call_site())],
+    ) {
         return;
     }
     Borrows { taken, report }.visit_type_mut(&mut head.self_ty);
@@ -95,16 +94,17 @@ impl VisitMut for Borrows<'_> {
         }
         let message = state_that_borrows(&lifetime.to_string());
         self.report.at(lifetime.span(), message);
-        match lifetime.ident == "_" {
-            true => *lifetime = Lifetime::new("'static", lifetime.span()),
-            false => self.taken.push(lifetime.clone()),
+        if lifetime.ident == "_" {
+            *lifetime = Lifetime::new("'static", lifetime.span());
+        } else {
+            self.taken.push(lifetime.clone());
         }
     }
 
     fn visit_type_reference_mut(&mut self, reference: &mut TypeReference) {
         if reference.lifetime.is_none() {
-            let written = compact(&reference.to_token_stream());
-            let owned = compact(&reference.elem.to_token_stream());
+            let written = compact(&reference);
+            let owned = compact(&reference.elem);
             self.report
                 .on(&*reference, state_by_reference(&written, &owned));
             let forever = Lifetime::new("'static", reference.and_token.span);
@@ -114,6 +114,7 @@ impl VisitMut for Borrows<'_> {
     }
 
     // These have lifetimes of their own.
+    fn visit_expr_mut(&mut self, _: &mut Expr) {}
     fn visit_type_fn_ptr_mut(&mut self, _: &mut TypeFnPtr) {}
     fn visit_parenthesized_generic_arguments_mut(&mut self, _: &mut ParenthesizedGenericArguments) {
     }
@@ -128,9 +129,11 @@ fn as_static(tokens: TokenStream, taken: &[Lifetime]) -> TokenStream {
     let mut all = TokenStream::new();
     let mut behind_apostrophe = false;
     for tree in tokens {
-        let apostrophe = matches!(&tree, TokenTree::Punct(mark) if mark.as_char() == '\'');
+        let apostrophe = is_mark(&tree, '\'');
         let tree = match tree {
-            TokenTree::Group(group) => replace_contents(&group, as_static(group.stream(), taken)),
+            TokenTree::Group(group) => {
+                with_contents(&group, as_static(group.stream(), taken)).into()
+            }
             TokenTree::Ident(name)
                 if behind_apostrophe && taken.iter().any(|lifetime| lifetime.ident == name) =>
             {

@@ -9,6 +9,7 @@
 //! - For the same reason, a `Reply` parameter without `deferred` is reported by the macro and by
 //!   the compiler, and missing generic arguments are reported for the trait and for the enum.
 
+mod bodies;
 mod bounds;
 mod calls;
 mod check;
@@ -18,16 +19,20 @@ mod expand;
 mod hooks;
 mod inspect;
 mod lifetimes;
+mod method;
 mod model;
 mod names;
 mod panics;
 mod parse;
+mod protocol;
 mod reading;
 mod ready;
 mod refusals;
 mod sharing;
+mod signature;
 mod unread;
 
-pub(crate) use check::{check, makes_children};
+pub(crate) use check::check;
 pub(crate) use expand::expand;
 pub(crate) use parse::{arguments, item};
+pub(crate) use protocol::makes_children;

@@ -6,15 +6,14 @@
 
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
-use syn::Type;
 use syn::spanned::Spanned;
+use syn::{FnArg, Type};
 
 use super::model::{Handler, Handlers, Parameters};
 use super::panics::call;
 use crate::editor::{rust_analyzer, rustdoc};
 use crate::model::fingerprint::fingerprint;
 use crate::model::names::{call_site_at, unraw};
-use crate::syntax::FnArg;
 use crate::tokens;
 
 /// Returns true if the check is a part of the context's type.
@@ -24,7 +23,7 @@ use crate::tokens;
 /// and rustdoc would show the check.
 pub(super) fn is_in_signature(handlers: &Handlers, handler: &Handler) -> bool {
     let names = handler.parameters.as_ref().map(|all| all.names.len());
-    handlers.concrete
+    handlers.is_concrete()
         && names.is_some_and(|names| names > 1)
         && !rust_analyzer::is_expanding()
         && !rustdoc::is_expanding()
@@ -41,17 +40,21 @@ pub(super) fn checked_context(
         .parameters
         .as_ref()
         .filter(|_| is_in_signature(handlers, handler))?;
-    let (zp, check) = (&handlers.private, check(handlers, handler, parameters));
+    let zp = &handlers.private;
+    let check = check(handlers, handler, parameters);
     let checked = match last {
         Some(FnArg::Typed(typed)) => {
-            let (attrs, pat, mut ty) = (tokens::concat(&typed.attrs), &typed.pat, typed.ty.clone());
+            let attrs = tokens::concat(&typed.attrs);
+            let pat = &typed.pat;
+            let mut ty = typed.ty.clone();
             let inner = referent(&mut ty);
             let at = call_site_at(inner.span());
             *inner = Type::Verbatim(quote_spanned!(at=> #zp::Checked<#inner, { #check }>));
             quote!(#attrs #pat: #ty)
         }
         _ => {
-            let (at, protocol) = (Span::call_site(), &handlers.protocol);
+            let at = Span::call_site();
+            let protocol = &handlers.protocol;
             quote_spanned!(at=> _: &mut #zp::Checked<#zp::Context<#protocol>, { #check }>)
         }
     };
@@ -60,7 +63,6 @@ pub(super) fn checked_context(
 
 fn referent(ty: &mut Type) -> &mut Type {
     match ty {
-        Type::Group(group) => referent(&mut group.elem),
         Type::Paren(paren) => referent(&mut paren.elem),
         Type::Reference(reference) => &mut reference.elem,
         other => other,
@@ -73,18 +75,18 @@ pub(super) fn check(
     handler: &Handler,
     parameters: &Parameters,
 ) -> TokenStream {
-    let (protocol, names) = (&handlers.protocol, &parameters.names);
-    let (place, method) = (handler.place, unraw(&handler.function.sig.ident));
-    let context = match handler.takes_context {
-        true => context_name(handler),
-        false => String::new(),
-    };
+    let protocol = &handlers.protocol;
+    let names = &parameters.names;
+    let place = handler.place;
+    let method = unraw(&handler.function.sig.ident);
+    let context = context_name(handler);
     let has_fingerprint = names.len() <= MOST_NAMES
         && names
             .iter()
             .all(|(cfg, name)| cfg.is_empty() && name != "_");
     let (function, arguments) = if has_fingerprint {
-        let (mut words, mut plain) = (format!("{method}\0{context}\0"), Vec::new());
+        let mut words = format!("{method}\0{context}\0");
+        let mut plain = Vec::new();
         for (_, name) in names {
             words.push_str(name);
             words.push('\0');
@@ -102,20 +104,20 @@ pub(super) fn check(
             quote!(#place, #method, #context, &[#names]),
         )
     };
-    let (first, last) = (
-        call_site_at(parameters.first),
-        call_site_at(parameters.last),
-    );
+    let first = call_site_at(parameters.first);
+    let last = call_site_at(parameters.last);
     call(handlers, first, &function, arguments, last)
 }
 
 /// The most parameters that `check_names` of the runtime takes.
 const MOST_NAMES: usize = 16;
 
-/// Returns the name of the context parameter.
+/// Returns the name of the context parameter, or an empty string without one.
 fn context_name(handler: &Handler) -> String {
-    match handler.function.sig.inputs.last() {
-        Some(FnArg::Typed(typed)) => typed.pat.to_token_stream().to_string(),
-        _ => "ctx".to_owned(),
-    }
+    let last = handler
+        .function
+        .typed()
+        .pop()
+        .filter(|_| handler.takes_context);
+    last.map(|it| &it.pat).to_token_stream().to_string()
 }

@@ -1,132 +1,118 @@
 //! Parsers for the arguments of `#[handlers]`, and for the impl.
 
 use proc_macro2::TokenStream;
-use quote::ToTokens;
-use syn::Type;
-use syn::spanned::Spanned;
+use syn::visit_mut::VisitMut;
+use syn::{Item, ItemImpl, Type};
 
 use super::inspect;
 use super::model::Arguments;
 use crate::diag::Report;
-use crate::parse::list::{Entry, Form, entries, report_duplicate};
-use crate::parse::value::{self, compact};
-use crate::syntax::{self, ItemImpl, Kind};
+use crate::parse::list::{Entry, Form, Named, entries};
+use crate::parse::value;
+use crate::syntax::{Impl, Member, Ungroup, outline};
+use crate::tokens::compact;
 use crate::wording::handlers as say;
 
 /// Reads the actor's enum, `inspect` and `crate = path`.
 pub(crate) fn arguments(tokens: TokenStream, report: &mut Report) -> Arguments {
     let mut arguments = Arguments::default();
-    for entry in entries(tokens) {
-        argument(&entry, &mut arguments, report);
-        if inspect::has_closure(&entry) {
-            // It is reported, and the comma between its parameters begins no argument.
-            break;
+    for entry in entries(tokens, report) {
+        // With another form, either word begins the path of the enum.
+        match entry.named().filter(|it| !matches!(it.form, Form::Other)) {
+            Some(it) if it.key == "crate" => it.set(&mut arguments.root, report, root),
+            Some(it) if it.key == "inspect" => {
+                it.set(&mut arguments.inspect, report, inspect::parse)
+            }
+            _ => protocol(&entry, &mut arguments.protocol, report),
         }
     }
     arguments
 }
 
-fn argument(entry: &Entry, arguments: &mut Arguments, report: &mut Report) {
-    let at = entry
-        .key
-        .as_ref()
-        .map_or_else(|| entry.tokens.span(), |key| key.span());
+fn root(option: Named<'_>, report: &mut Report) -> Option<syn::Path> {
+    let Form::Value(path) = option.form else {
+        report.at(option.key.span(), say::root_without_path());
+        return None;
+    };
+    value::path(path, report)
+}
+
+fn protocol(entry: &Entry, protocol: &mut Option<Type>, report: &mut Report) {
     let name = entry
         .key
         .as_ref()
-        .map(|key| key.to_string())
+        .map(ToString::to_string)
         .unwrap_or_default();
-    if name == "crate" && matches!(entry.form, Form::Value(_) | Form::Missing | Form::Word) {
-        if arguments.root.is_some() {
-            return report_duplicate(at, "crate", report);
-        }
-        let path = match &entry.form {
-            Form::Value(tokens) => value::path(tokens, report),
-            _ => {
-                report.at(at, say::root_without_path());
-                None
-            }
-        };
-        arguments.root = Some((at, path));
-        return;
-    }
-    if inspect::is_argument(entry) {
-        if arguments.inspect.is_some() {
-            return report_duplicate(at, "inspect", report);
-        }
-        arguments.inspect = Some((at, inspect::parse(entry, at, report)));
-        return;
-    }
-    let protocol = match entry.form {
+    let written = match &entry.form {
         Form::Word if say::means_inspect(&name) => None,
-        Form::Word | Form::Other => match syn::parse2::<Type>(entry.tokens.clone()) {
-            Ok(ty @ Type::Path(_)) => Some(ty),
-            _ => None,
-        },
+        Form::Word | Form::Other => path_type(&entry.tokens),
         _ => None,
     };
-    match (protocol, &arguments.protocol) {
-        (Some(_), Some(_)) => report.on(&entry.tokens, say::protocol_twice()),
-        (Some(protocol), None) => arguments.protocol = Some((at, Some(protocol))),
-        (None, given) => {
-            let value = match &entry.form {
-                Form::Value(tokens) | Form::List(tokens) => Some(compact(tokens)),
-                _ => None,
-            };
-            let text = if name.is_empty() {
-                compact(&entry.tokens)
-            } else {
-                name.clone()
-            };
-            match &entry.key {
-                Some(key) => report.at(
-                    key.span(),
-                    say::unknown_argument(&text, &name, value.as_deref()),
-                ),
-                None => report.on(&entry.tokens, say::unknown_argument(&text, &name, None)),
-            }
-            if given.is_none() && say::names_the_protocol(&name) {
-                arguments.protocol = value
-                    .and_then(|text| syn::parse_str(&text).ok())
-                    .map(|ty| (at, Some(ty)));
-            }
-        }
+    if written.is_some() && protocol.is_some() {
+        return report.on(&entry.tokens, say::protocol_twice());
     }
+    if written.is_some() {
+        *protocol = written;
+        return;
+    }
+    let value = match &entry.form {
+        Form::Value(tokens) | Form::List(tokens) => Some(tokens),
+        _ => None,
+    };
+    let text = value.map(|value| compact(value));
+    match &entry.key {
+        Some(key) => report.at(
+            key.span(),
+            say::unknown_argument(&name, &name, text.as_deref()),
+        ),
+        None => report.on(
+            &entry.tokens,
+            say::unknown_argument(&compact(&entry.tokens), "", None),
+        ),
+    }
+    if protocol.is_none() && say::names_the_protocol(&name) {
+        *protocol = value.and_then(path_type);
+    }
+}
+
+fn path_type(tokens: &TokenStream) -> Option<Type> {
+    let mut ty = syn::parse2(tokens.clone()).ok()?;
+    Ungroup.visit_type_mut(&mut ty);
+    matches!(ty, Type::Path(_)).then_some(ty)
 }
 
 /// Parses the impl of a trait. Reports any other item, and returns `None`.
-pub(crate) fn item(tokens: TokenStream, report: &mut Report) -> Option<ItemImpl> {
-    let (at, what) = match syntax::kind(&tokens) {
-        Kind::Impl(_) => return read(tokens, report),
-        Kind::Trait(at) => (at, "the trait itself"),
-        Kind::Enum(at) => (at, "an enum"),
-        Kind::Struct(at, _) => (at, "a struct"),
-        Kind::Fn(at) => (at, "a function"),
-        Kind::Mod(_) | Kind::Union(..) | Kind::Other => {
-            report.on(tokens, say::not_an_impl("this item"));
-            return None;
-        }
-    };
-    report.at(at, say::not_an_impl(what));
+pub(crate) fn item(tokens: TokenStream, report: &mut Report) -> Option<Impl> {
+    let (item, body) = outline(tokens.clone())
+        .map_err(|error| report.syntax(error))
+        .ok()?;
+    match item {
+        Item::Impl(head) => return read(head, body, report),
+        Item::Trait(it) => report.at(it.trait_token.span, say::not_an_impl("the trait itself")),
+        Item::Enum(it) => report.at(it.enum_token.span, say::not_an_impl("an enum")),
+        Item::Struct(it) => report.at(it.struct_token.span, say::not_an_impl("a struct")),
+        Item::Fn(it) => report.at(it.sig.fn_token.span, say::not_an_impl("a function")),
+        _ => report.on(tokens, say::not_an_impl("this item")),
+    }
     None
 }
 
-fn read(tokens: TokenStream, report: &mut Report) -> Option<ItemImpl> {
-    let item: ItemImpl = match syn::parse2(tokens) {
-        Ok(item) => item,
-        Err(error) => {
-            report.syntax(error);
-            return None;
-        }
-    };
-    if item.trait_.is_none() {
-        let state = compact(&item.self_ty.to_token_stream());
-        report.at(item.impl_token.span, say::inherent_impl(&state));
+fn read(head: ItemImpl, body: TokenStream, report: &mut Report) -> Option<Impl> {
+    if head.trait_.is_none() {
+        let state = compact(&head.self_ty);
+        report.at(head.impl_token.span, say::inherent_impl(&state));
         return None;
     }
-    let mut unread = item.unread.iter();
-    if let Some(one) = unread.find(|one| !super::unread::is_a_handler(&one.tokens)) {
-        report.syntax(one.why.clone());
+    let item = Impl::read(head, body)
+        .map_err(|error| report.syntax(error))
+        .ok()?;
+    for member in &item.members {
+        if let Member::Unread(tokens, why) = member
+            && !super::unread::is_a_handler(tokens)
+        {
+            report.syntax(why.clone());
+            break;
+        }
     }
     Some(item)
 }

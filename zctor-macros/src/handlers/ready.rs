@@ -1,24 +1,23 @@
 //! The hook `ready`: not async, and with another signature than handlers.
 
 use proc_macro2::{Delimiter, Group, TokenStream};
-use quote::{ToTokens, quote};
-use syn::{ReturnType, Type, parse_quote};
+use quote::quote;
+use syn::{FnArg, ReceiverKind, ReturnType, Type, parse_quote};
 
-use super::context::is_context;
+use super::context::{is_context, last_name};
 use crate::diag::Report;
-use crate::parse::value::compact;
-use crate::syntax::{FnArg, ImplItemFn, ReceiverKind};
+use crate::syntax::Function;
 use crate::wording::handlers as say;
 
 /// Reports errors in the signature, and corrects it.
 pub(super) fn ready(
-    mut function: ImplItemFn,
+    mut function: Function,
     generic: Option<TokenStream>,
     private: &TokenStream,
     protocol: &Type,
     report: &mut Report,
-) -> ImplItemFn {
-    let kind = format!("{}Kind", compact(&last_name(protocol)));
+) -> Function {
+    let kind = format!("{}Kind", last_name(protocol));
     let mut sound = true;
     if let Some(at) = generic {
         report.on(at, say::ready_generic(&kind));
@@ -76,16 +75,4 @@ pub(super) fn ready(
         function.body = Group::new(Delimiter::Brace, quote!(loop {}));
     }
     function
-}
-
-fn last_name(protocol: &Type) -> TokenStream {
-    match protocol {
-        Type::Path(path) => path
-            .path
-            .segments
-            .last()
-            .map(|last| last.ident.to_token_stream())
-            .unwrap_or_default(),
-        _ => TokenStream::new(),
-    }
 }

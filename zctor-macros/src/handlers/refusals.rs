@@ -6,22 +6,19 @@
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::quote;
-use syn::Type;
 use syn::spanned::Spanned;
 
-use super::calls::{Call, calls};
-use super::check::conditions;
-use super::hooks::HOOKS;
-use super::model::{Handler, Handlers, Item};
+use super::calls::Call;
+use super::hooks::is_hook;
+use super::model::{Handler, Handlers, Item, conditions};
 use super::panics::call;
 use crate::diag::Message;
 use crate::editor::rust_analyzer;
 use crate::expand::HAS_WORKERS;
 use crate::model::names::{call_site_at, unraw};
-use crate::syntax::ImplItem;
-use crate::tokens;
 use crate::wording::calls::{self as say, Group};
 use crate::wording::{durable, handling, replicated, tables, worker};
+use crate::{features, tokens};
 
 /// The handlers that one kind of actor refuses, with their messages.
 struct Rules {
@@ -41,7 +38,7 @@ type Refusal = fn(&str, Group) -> Option<Message>;
 
 const RULES: [Rules; 2] = [
     Rules {
-        needed: cfg!(any(test, feature = "replicated")),
+        needed: features::RAFT.is_built,
         constant: "REPLICATED",
         hook: replicated::hook,
         async_handler: Some(replicated::async_handler),
@@ -50,7 +47,7 @@ const RULES: [Rules; 2] = [
         call: say::replicated,
     },
     Rules {
-        needed: cfg!(any(test, feature = "durable")),
+        needed: features::DURABLE.is_built,
         constant: "DURABLE",
         hook: durable::hook,
         async_handler: None,
@@ -63,17 +60,18 @@ const RULES: [Rules; 2] = [
 /// Returns an expression that panics for a hook, an async handler, a query with `&mut self`, a view that
 /// is no plain `fn(&self)`, or a refused method of the context.
 pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
-    let (zp, protocol) = (&handlers.private, &handlers.protocol);
-    if matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
+    let zp = &handlers.private;
+    let protocol = &handlers.protocol;
+    if !handlers.has_protocol() || rust_analyzer::is_expanding() {
         return None;
     }
     let mut all = Vec::from_iter(check_inspect(handlers));
     // The constant of a generic impl is evaluated as late as the runtime's own refusal, which would
     // give two errors.
-    let calls = match handlers.concrete && RULES.iter().any(|rules| rules.needed) {
-        true => calls(handlers),
-        false => Vec::new(),
-    };
+    let mut calls = Vec::new();
+    if handlers.is_concrete() && RULES.iter().any(|rules| rules.needed) {
+        calls = super::calls::calls(handlers);
+    }
     if HAS_WORKERS {
         let mut checks = check_worker(handlers);
         checks.extend(check_calls(handlers, &calls, say::worker));
@@ -96,43 +94,56 @@ pub(super) fn check(handlers: &Handlers) -> Option<TokenStream> {
 fn check_inspect(handlers: &Handlers) -> Option<TokenStream> {
     handlers.inspect.as_ref()?;
     let name = &handlers.head.trait_.as_ref()?.0.segments.last()?.ident;
-    let (zp, protocol, part) = (&handlers.private, &handlers.protocol, unraw(name));
-    let (message, at) = (
-        handling::inspect_in_part(&part).to_string(),
-        call_site_at(name.span()),
-    );
-    let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
-    Some(quote!(if #zp::is_part::<#protocol>(#part) { #call; }))
+    let part = unraw(name);
+    let call = refuse(handlers, &handling::inspect_in_part(&part), name.span());
+    let Handlers {
+        private, protocol, ..
+    } = handlers;
+    Some(quote!(if #private::is_part::<#protocol>(#part) { #call; }))
+}
+
+/// Returns a call that the compiler reports as `message`.
+fn refuse(handlers: &Handlers, message: &Message, at: Span) -> TokenStream {
+    refuse_by(handlers, &quote!(refuse), &TokenStream::new(), message, at)
+}
+
+/// Like [`refuse`], by a `function` of the library that decides by its `arguments`.
+fn refuse_by(
+    handlers: &Handlers,
+    function: &TokenStream,
+    arguments: &TokenStream,
+    message: &Message,
+    at: Span,
+) -> TokenStream {
+    let message = message.to_string();
+    let at = call_site_at(at);
+    call(handlers, at, function, quote!(#arguments #message), at)
 }
 
 /// Returns the panics for hooks and for handlers with `&mut self`, up to the first without a `#[cfg]`.
 fn check_worker(handlers: &Handlers) -> TokenStream {
     let mut checks = TokenStream::new();
     for item in &handlers.items {
+        if let Some(opaque) = item.opaque() {
+            let call = refuse(handlers, &worker::macro_call(), opaque.span());
+            checks.extend(quote!(#call;));
+            break;
+        }
         let (function, reads) = match item {
             Item::Handler(handler) => (&handler.function, handler.reads.is_some()),
             Item::Ready(function) => (&**function, true),
-            Item::Other(ImplItem::Verbatim(tokens)) => {
-                let (message, at) = (
-                    worker::macro_call().to_string(),
-                    call_site_at(tokens.span()),
-                );
-                let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
-                checks.extend(quote!(#call;));
-                break;
-            }
             Item::Broken(_) | Item::Other(_) => continue,
         };
-        let (name, at) = (unraw(&function.sig.ident), function.sig.ident.span());
-        let message = if name == "ready" || HOOKS.contains(&name.as_str()) {
-            worker::hook(&name).to_string()
+        let name = unraw(&function.sig.ident);
+        let message = if name == "ready" || is_hook(&function.sig.ident) {
+            worker::hook(&name)
         } else if reads {
             continue;
         } else {
-            worker::mutable(&name).to_string()
+            worker::mutable(&name)
         };
-        let (cfg, at) = (conditions(&function.attrs), call_site_at(at));
-        let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
+        let cfg = conditions(&function.attrs);
+        let call = refuse(handlers, &message, function.sig.ident.span());
         checks.extend(quote!(#cfg #call;));
         if cfg.is_empty() {
             break;
@@ -148,8 +159,7 @@ fn check_calls(handlers: &Handlers, calls: &[Call], refusal: Refusal) -> TokenSt
         let Some(message) = refusal(&unraw(method), *group) else {
             continue;
         };
-        let (message, at) = (message.to_string(), call_site_at(method.span()));
-        let call = call(handlers, at, &quote!(refuse), quote!(#message), at);
+        let call = refuse(handlers, &message, method.span());
         checks.extend(quote!(#cfg #call;));
         if cfg.is_empty() {
             break;
@@ -164,35 +174,41 @@ fn check_item(handlers: &Handlers, item: &Item, rules: &Rules) -> Option<TokenSt
         Item::Ready(function) => (&**function, None),
         Item::Broken(_) | Item::Other(_) => return None,
     };
-    let (name, at) = (unraw(&function.sig.ident), function.sig.ident.span());
-    let handler = handler.filter(|_| !HOOKS.contains(&name.as_str()));
-    let (check, arguments, message, at) = match (
-        handler,
-        function.sig.asyncness.as_ref().zip(rules.async_handler),
-    ) {
-        (None, _) => (quote!(refuse), None, (rules.hook)(&name), at),
-        (Some(_), Some((word, say))) => (quote!(refuse), None, say(), word.span),
-        (Some(handler), None) if rules.has_views && !can_be_view(handler) => {
-            let (zp, place, protocol) = (&handlers.private, handler.place, &handlers.protocol);
-            let mutable = (rules.mutable_query)(&name).to_string();
-            let arguments = match handler.reads {
-                Some(_) => quote!(#place, #name, #zp::None,),
-                None => quote!(#place, #name, #zp::Some(#mutable),),
-            };
-            let check = quote!(refuse_view::<#protocol>);
-            (check, Some(arguments), tables::view_handler(&name), at)
-        }
-        (Some(handler), None) if handler.reads.is_none() => {
-            let (place, protocol) = (handler.place, &handlers.protocol);
-            let (check, arguments) = (quote!(refuse_query::<#protocol>), quote!(#place, #name,));
-            (check, Some(arguments), (rules.mutable_query)(&name), at)
-        }
-        (Some(_), None) => return None,
+    let name = unraw(&function.sig.ident);
+    let call = match handler.filter(|_| !is_hook(&function.sig.ident)) {
+        Some(handler) => check_handler(handlers, handler, rules)?,
+        None => refuse(handlers, &(rules.hook)(&name), function.sig.ident.span()),
     };
-    let (message, at) = (message.to_string(), call_site_at(at));
-    let call = call(handlers, at, &check, quote!(#arguments #message), at);
     let cfg = conditions(&function.attrs);
     Some(quote!(#cfg #call;))
+}
+
+fn check_handler(handlers: &Handlers, handler: &Handler, rules: &Rules) -> Option<TokenStream> {
+    let sig = &handler.function.sig;
+    if let Some((word, say)) = sig.asyncness.zip(rules.async_handler) {
+        return Some(refuse(handlers, &say(), word.span));
+    }
+    let zp = &handlers.private;
+    let protocol = &handlers.protocol;
+    let place = handler.place;
+    let name = unraw(&sig.ident);
+    let at = sig.ident.span();
+    let as_query = handler
+        .reads
+        .is_none()
+        .then(|| (rules.mutable_query)(&name));
+    if rules.has_views && !can_be_view(handler) {
+        let arguments = match as_query.map(|message| message.to_string()) {
+            Some(message) => quote!(#place, #name, #zp::Some(#message),),
+            None => quote!(#place, #name, #zp::None,),
+        };
+        let check = quote!(refuse_view::<#protocol>);
+        let message = tables::view_handler(&name);
+        return Some(refuse_by(handlers, &check, &arguments, &message, at));
+    }
+    let check = quote!(refuse_query::<#protocol>);
+    let arguments = quote!(#place, #name,);
+    Some(refuse_by(handlers, &check, &arguments, &as_query?, at))
 }
 
 fn can_be_view(handler: &Handler) -> bool {

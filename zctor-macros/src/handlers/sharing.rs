@@ -5,12 +5,10 @@
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote};
-use syn::Type;
 
-use super::check::conditions;
-use super::hooks::HOOKS;
-use super::model::{Handler, Handlers, Item};
-use super::reading::{Role, is_inert, separate};
+use super::hooks::is_hook;
+use super::model::{Handler, Handlers, Item, conditions};
+use super::reading::{Role, can_be_separate, separate};
 use crate::editor::rust_analyzer;
 use crate::expand::{HAS_WORKERS, shared_method};
 use crate::model::names::unraw;
@@ -18,8 +16,8 @@ use crate::tokens;
 
 /// Returns the method if the impl could be a worker's.
 pub(super) fn shared(handlers: &Handlers) -> Option<TokenStream> {
-    let (zp, protocol) = (&handlers.private, &handlers.protocol);
-    if !HAS_WORKERS || matches!(protocol, Type::Verbatim(_)) || rust_analyzer::is_expanding() {
+    let zp = &handlers.private;
+    if !HAS_WORKERS || !handlers.has_protocol() || rust_analyzer::is_expanding() {
         return None;
     }
     let mut arms = TokenStream::new();
@@ -36,30 +34,33 @@ pub(super) fn shared(handlers: &Handlers) -> Option<TokenStream> {
         use #zp::{ReturnedFuture as _, ReturnedLocalFuture as _, ReturnedResult as _, ReturnedValue as _};
         match __zctor_method { #arms _ => #zp::None }
     };
-    let method = shared_method(zp, &protocol.to_token_stream(), &body);
+    let method = shared_method(zp, &handlers.protocol.to_token_stream(), &body);
     // Clippy checks each handler in its ordinary method. In this copy it would report a future that need not be `Send`.
     Some(quote!(#[cfg(not(clippy))] #method))
 }
 
 fn arm(handlers: &Handlers, handler: &Handler) -> Option<TokenStream> {
-    let (zp, function) = (&handlers.private, &handler.function);
-    let (sig, name) = (&function.sig, unraw(&function.sig.ident));
-    if HOOKS.contains(&name.as_str()) || handler.reply.is_some() || handler.reads.is_none() {
+    let zp = &handlers.private;
+    let function = &handler.function;
+    let sig = &function.sig;
+    let may_be_job = handler.reads.is_some() && handler.reply.is_none() && !is_hook(&sig.ident);
+    if !may_be_job || !can_be_separate(function) {
         return None;
     }
-    let attrs = tokens::concat(&function.attrs);
-    // An attribute such as `instrument` shows the name. Without one, the name would only hide methods of
-    // other traits from the body.
-    let of = match function.attrs.iter().all(is_inert) {
-        true => format_ident!("__zctor_read"),
-        false => sig.ident.clone(),
-    };
-    let (items, path) = separate(handlers, handler, &of, &attrs, Role::Called)?;
-    let mut fields = sig.typed();
+    let name = unraw(&sig.ident);
+    let (items, path) = separate(
+        handlers,
+        handler,
+        &tokens::concat(&function.attrs),
+        Role::Called,
+    );
+    let mut fields = function.typed();
     fields.truncate(fields.len() - usize::from(handler.takes_context));
-    let (mut takes, mut values) = (TokenStream::new(), TokenStream::new());
+    let mut takes = TokenStream::new();
+    let mut values = TokenStream::new();
     for (at, field) in fields.iter().enumerate() {
-        let (cfg, value) = (conditions(&field.attrs), format_ident!("__zctor_{at}"));
+        let cfg = conditions(&field.attrs);
+        let value = format_ident!("__zctor_{at}");
         takes.extend(quote!(#cfg let #value = __zctor_arguments.take();));
         values.extend(quote!(#cfg #value,));
     }

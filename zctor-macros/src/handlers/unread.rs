@@ -1,18 +1,16 @@
 //! Recovery from syntax errors in handlers, such as those of a function that is being typed.
 
 use proc_macro2::{Group, Ident, TokenStream, TokenTree};
-use quote::{ToTokens, quote};
-use syn::Type;
+use quote::quote;
+use syn::{ImplItem, Type};
 
-use super::hooks;
-use super::hooks::HOOKS;
+use super::hooks::{self, is_hook};
 use super::model::{Broken, Item};
 use crate::diag::Report;
 use crate::editor::rust_analyzer;
 use crate::model::names::unraw;
-use crate::parse::list::{Entry, entries};
-use crate::parse::value::compact;
-use crate::syntax::ImplItem;
+use crate::parse::list::{Entry, pieces};
+use crate::tokens::compact;
 use crate::wording::handlers as say;
 
 /// Returns a stub for the handler, so that the compiler does not report it as missing. In
@@ -20,14 +18,14 @@ use crate::wording::handlers as say;
 pub(super) fn item(tokens: TokenStream, protocol: &Type, report: &mut Report) -> Option<Item> {
     let known = head(&tokens);
     if let Some((name, _)) = &known {
-        let actor = compact(&protocol.to_token_stream());
+        let actor = compact(&protocol);
         report.at(name.span(), say::unread(&unraw(name), &actor));
     }
     if rust_analyzer::is_expanding() {
-        return Some(Item::Other(ImplItem::Verbatim(tokens)));
+        return Some(Item::Other(Box::new(ImplItem::Verbatim(tokens))));
     }
     let (name, inputs) = known?;
-    let inputs = entries(inputs.stream());
+    let inputs = pieces(inputs.stream());
     let has = |entry: Option<&Entry>, word: &str| {
         let trees = entry.map(|entry| entry.tokens.clone()).unwrap_or_default();
         let mut trees = trees.into_iter();
@@ -38,17 +36,13 @@ pub(super) fn item(tokens: TokenStream, protocol: &Type, report: &mut Report) ->
     let context = context.iter().any(|word| has(inputs.last(), word));
     let others =
         usize::from(has(inputs.first(), "self")) + usize::from(inputs.len() > 1 && context);
-    let text = unraw(&name);
-    let fields = match HOOKS.contains(&text.as_str()) {
-        true => hooks::parameters(&text),
-        false => inputs.len().saturating_sub(others),
+    let fields = if is_hook(&name) {
+        hooks::parameters(&unraw(&name))
+    } else {
+        inputs.len().saturating_sub(others)
     };
-    Some(Item::Broken(Box::new(Broken {
-        // Fails if the name is a keyword.
-        function: syn::parse2(quote!(fn #name(&mut self) {})).ok()?,
-        says: report.latest_error_type(),
-        fields,
-    })))
+    let function = syn::parse2(quote!(fn #name(&mut self) {})).ok()?;
+    Some(Broken::item(function, fields, report))
 }
 
 /// Returns true if the name of the handler can be read.

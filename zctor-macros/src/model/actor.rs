@@ -1,15 +1,13 @@
 //! The validated model of an actor. Validation computes it once; expansion only reads it.
 
 use proc_macro2::{Ident, Span, TokenStream};
-use syn::{Path, Type, Visibility};
+use syn::{ItemEnum, Path, Type, Visibility};
 
 use super::attributes::Attributes;
 use super::declared::{Mailbox, Overflow, Query, Thread, Value};
 use super::generics::Generics;
 use super::supervisor::Supervisor;
 use crate::model::time::Time;
-
-use crate::syntax::ItemEnum;
 
 pub(crate) struct Actor {
     /// The enum as it is emitted.
@@ -62,6 +60,15 @@ impl Actor {
     /// Returns the name of the trait that has the handler of a variant.
     pub(crate) fn trait_of<'a>(&'a self, variant: &'a Variant) -> &'a Ident {
         variant.part.as_ref().unwrap_or(&self.names.interface)
+    }
+
+    /// Returns false for a supervisor without messages, which has no trait for handlers and no hooks.
+    pub(crate) fn has_handlers(&self) -> bool {
+        self.supervisor.is_none() || !self.variants.is_empty()
+    }
+
+    pub(crate) fn is_replicated(&self) -> bool {
+        self.remote.as_ref().is_some_and(|it| it.raft.is_some())
     }
 
     pub(crate) fn is_durable(&self) -> bool {

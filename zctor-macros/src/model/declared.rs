@@ -1,10 +1,9 @@
 //! The declaration as the user wrote it, with the span of each value.
 
 use proc_macro2::{Ident, Span, TokenStream};
-use syn::{LitStr, Path, Type};
+use syn::{ItemEnum, LitStr, Path, Type};
 
 use crate::model::time::Time;
-use crate::syntax::ItemEnum;
 
 /// An option or attribute that the user wrote. The value is `None` if it was invalid.
 #[derive(Debug)]

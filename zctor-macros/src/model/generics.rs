@@ -3,9 +3,9 @@
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote};
 use syn::visit_mut::{self, VisitMut};
-use syn::{GenericParam, Ident, Lifetime, Type, WherePredicate, parse_quote};
+use syn::{Expr, GenericParam, Ident, ItemEnum, Lifetime, Type, WherePredicate, parse_quote};
 
-use crate::syntax::{ItemEnum, retain};
+use crate::syntax::retain;
 
 /// The type and const parameters with their bounds. Lifetimes are reported elsewhere, and replaced
 /// by `'static`.
@@ -116,6 +116,11 @@ impl Generics {
     /// `<K, N>`
     pub(crate) fn arguments(&self) -> TokenStream {
         angles(&self.names)
+    }
+
+    /// Returns the parameters, the arguments and the clause, for `impl<…> Type<…> where …`.
+    pub(crate) fn split(&self) -> (TokenStream, TokenStream, TokenStream) {
+        (self.parameters(), self.arguments(), self.clause())
     }
 
     /// `where K: Eq,`
@@ -233,6 +238,9 @@ impl VisitMut for ReplaceSelf<'_> {
             *lifetime = Lifetime::new("'static", lifetime.apostrophe);
         }
     }
+
+    // A constant is passed on as it is.
+    fn visit_expr_mut(&mut self, _: &mut Expr) {}
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use proc_macro2::{Ident, Span};
 
 use crate::editor::rust_analyzer;
+use crate::tokens::name_with_span;
 
 /// Converts a name from camel case to snake case: `HTTPGet` is `http_get`, `GetV2` is `get_v2`.
 pub(crate) fn snake_case(name: &str) -> String {
@@ -35,19 +36,8 @@ pub(crate) fn identifier(name: &str, span: Span) -> Option<Ident> {
     if matches!(name, "self" | "Self" | "super" | "crate" | "_" | "") {
         return None;
     }
-    // `gen` is a keyword of edition 2024 only, so the parser may accept it.
-    if name != "gen" && syn::parse_str::<Ident>(name).is_ok() {
-        return Some(Ident::new(name, span));
-    }
-    let raw: Ident = syn::parse_str(&format!("r#{name}")).ok()?;
-    Some(with_span(&raw, span))
-}
-
-/// Returns the name with another span.
-pub(crate) fn with_span(name: &Ident, span: Span) -> Ident {
-    let mut name = name.clone();
-    name.set_span(span);
-    name
+    let name = syn::parse_str(name).or_else(|_| syn::parse_str(&format!("r#{name}")));
+    Some(name_with_span(&name.ok()?, span))
 }
 
 /// Returns the name as a string, without `r#`.

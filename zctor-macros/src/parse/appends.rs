@@ -1,30 +1,26 @@
 //! The option `appends(…)`.
 
-use proc_macro2::TokenStream;
 use syn::Type;
 
-use super::list::{Form, entries, ungrouped};
+use super::list::{Form, Named, entries};
 use super::value;
 use crate::diag::Report;
 use crate::wording::tables as say;
 
-pub(super) fn appends(form: Form, whole: &TokenStream, report: &mut Report) -> Option<Vec<Type>> {
-    let list = match form {
-        Form::List(list) if !list.is_empty() => list,
+pub(super) fn appends(option: Named<'_>, report: &mut Report) -> Option<Vec<Type>> {
+    let list = match option.form {
+        Form::List(list) if !list.is_empty() => list.clone(),
         other => {
-            report.on(whole, say::malformed_appends());
+            report.on(option.tokens, say::malformed_appends());
             // `appends = Step` declares the table, so that its uses cause no further errors.
             let Form::Value(row) = other else { return None };
-            return syn::parse2(row).ok().map(|row| vec![Type::Path(row)]);
+            return Some(vec![Type::Path(syn::parse2(row.clone()).ok()?)]);
         }
     };
+    let paste = |row: &str| format!("appends({row})");
     let mut rows = Vec::new();
-    for entry in entries(list) {
-        rows.extend(value::ty(
-            &ungrouped(entry.tokens),
-            &|row| format!("appends({row})"),
-            report,
-        ));
+    for entry in entries(list, report) {
+        rows.extend(value::ty(&entry.tokens, &paste, report));
     }
     Some(rows)
 }

@@ -6,8 +6,8 @@ use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
 use super::list::ungrouped;
-use super::value::compact;
 use crate::diag::Report;
+use crate::tokens::compact;
 use crate::wording::marks as say;
 
 /// Returns the tokens in the parentheses of an attribute that takes one value. `paste` is an
@@ -23,7 +23,7 @@ pub(super) fn argument(attr: &Attribute, paste: &str, report: &mut Report) -> Op
         Meta::NameValue(pair) => {
             report.on(
                 &pair.value,
-                say::argument_with_equals(&name, &compact(&pair.value.to_token_stream())),
+                say::argument_with_equals(&name, &compact(&pair.value)),
             );
             None
         }

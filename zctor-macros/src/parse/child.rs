@@ -3,12 +3,12 @@
 use proc_macro2::{Ident, TokenStream};
 use syn::{Attribute, Lit, Meta};
 
-use super::assignment::set;
-use super::list::{Entry, Form, entries, report_duplicate};
-use super::supervisor::{assigned_value, number, word};
-use super::value::{self, compact};
+use super::list::{Form, Named, entries};
+use super::supervisor::{number, word};
+use super::value;
 use crate::diag::{Message, Report};
-use crate::model::declared::{ChildMark, Given, Patience, Restart};
+use crate::model::declared::{ChildMark, Patience, Restart};
+use crate::tokens::compact;
 use crate::wording::supervisor as say;
 
 /// Reads `#[child(…)]`. Invalid options are reported and left out, so that the variant is a child
@@ -18,8 +18,12 @@ pub(super) fn child(attr: &Attribute, report: &mut Report) -> Option<ChildMark> 
     match &attr.meta {
         Meta::Path(_) => {}
         Meta::List(list) => {
-            for entry in entries(list.tokens.clone()) {
-                option(entry, &mut mark, report);
+            for entry in entries(list.tokens.clone(), report) {
+                let whole = &entry.tokens;
+                match entry.named() {
+                    Some(it) => option(it, &mut mark, report),
+                    None => report.on(whole, say::not_a_child_option(&compact(whole))),
+                }
             }
         }
         Meta::NameValue(pair) => report.on(&pair.value, say::child_with_equals()),
@@ -27,57 +31,33 @@ pub(super) fn child(attr: &Attribute, report: &mut Report) -> Option<ChildMark> 
     Some(mark)
 }
 
-fn option(entry: Entry, mark: &mut ChildMark, report: &mut Report) {
-    let Some(key) = entry.key else {
-        report.on(
-            &entry.tokens,
-            say::not_a_child_option(&compact(&entry.tokens)),
-        );
-        return;
-    };
-    let name = key.to_string();
-    match name.as_str() {
-        "significant" => flag(&mut mark.significant, &key, &entry.form, report),
-        "dynamic" => flag(&mut mark.dynamic, &key, &entry.form, report),
-        "retry_start" => flag(&mut mark.retry_start, &key, &entry.form, report),
-        "restart" | "shutdown" | "count" | "mailbox" => {
-            let tokens = assigned_value(&key, &entry.form, &entry.tokens, report);
-            match name.as_str() {
-                "restart" => set(&mut mark.restart, &key, tokens, report, restart),
-                "shutdown" => set(&mut mark.shutdown, &key, tokens, report, shutdown),
-                "count" => set(&mut mark.count, &key, tokens, report, count),
-                _ => set(&mut mark.mailbox, &key, tokens, report, mailbox),
-            }
-        }
-        _ => report.at(key.span(), say::unknown_child_option(&name)),
+fn option(it: Named<'_>, mark: &mut ChildMark, report: &mut Report) {
+    match it.key.to_string().as_str() {
+        "significant" => it.set(&mut mark.significant, report, flag),
+        "dynamic" => it.set(&mut mark.dynamic, report, flag),
+        "retry_start" => it.set(&mut mark.retry_start, report, flag),
+        "restart" => it.assign(&mut mark.restart, report, restart),
+        "shutdown" => it.assign(&mut mark.shutdown, report, shutdown),
+        "count" => it.assign(&mut mark.count, report, count),
+        "mailbox" => it.assign(&mut mark.mailbox, report, mailbox),
+        name => report.at(it.key.span(), say::unknown_child_option(name)),
     }
 }
 
-fn flag(place: &mut Option<Given<()>>, key: &Ident, form: &Form, report: &mut Report) {
-    if place.is_some() {
-        return report_duplicate(key.span(), &key.to_string(), report);
-    }
+fn flag(Named { key, form, .. }: Named<'_>, report: &mut Report) -> Option<()> {
     if !matches!(form, Form::Word) {
         report.at(key.span(), say::flag_with_value(&key.to_string()));
     }
-    *place = Some(Given {
-        at: key.span(),
-        value: Some(()),
-    });
+    Some(())
 }
 
 fn restart(tokens: &TokenStream, report: &mut Report) -> Option<Restart> {
-    Some(
-        match word(tokens, "restart", say::RESTARTS, report)?.as_str() {
-            "permanent" => Restart::Permanent,
-            "transient" => Restart::Transient,
-            "temporary" => Restart::Temporary,
-            other => {
-                report.on(tokens, say::unknown_restart(other));
-                return None;
-            }
-        },
-    )
+    let words = [
+        ("permanent", Restart::Permanent),
+        ("transient", Restart::Transient),
+        ("temporary", Restart::Temporary),
+    ];
+    word(tokens, "restart", &words, say::unknown_restart, report)
 }
 
 /// Reads a duration, `brutal`, or `infinity`.

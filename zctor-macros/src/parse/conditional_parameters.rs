@@ -5,9 +5,7 @@
 
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::{Attribute, GenericParam, Meta};
-
-use crate::syntax::ItemEnum;
+use syn::{Attribute, GenericParam, ItemEnum, Meta};
 
 /// Returns both forms of the enum, each under `attribute`, for its first parameter with a condition.
 pub(crate) fn both_forms(

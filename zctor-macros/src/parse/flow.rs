@@ -1,16 +1,16 @@
 //! The attributes that control when and how often a message is delivered: `#[breaker]`, `#[limit]`,
 //! `#[batch]`, `#[latest]` and `#[every]`.
 
-use proc_macro2::TokenStream;
 use syn::{Attribute, Meta};
 
 use super::argument::argument;
-use super::list::{Form, entries};
-use super::settings::{Key, Mark, Wants, number, read, settings, split_missing_commas};
-use super::value::{self, DurationErrors, compact};
+use super::list::{Entry, Form, entries};
+use super::settings::{Key, Mark, Wants, number, settings};
+use super::value::{self, DurationErrors};
 use crate::diag::Report;
 use crate::model::declared::{LatestMark, LimitMark, Settings, Value};
 use crate::model::time::Time;
+use crate::tokens::compact;
 use crate::wording::{flow as say, values};
 
 const ANY: u64 = u32::MAX as u64;
@@ -181,11 +181,11 @@ pub(super) fn every(attr: &Attribute, report: &mut Report) -> Option<Time> {
     value::read_duration(&tokens, &period, &paste, report)
 }
 
-/// Returns the tokens in the parentheses of an attribute that may have none.
-fn inside(attr: &Attribute, name: &str, report: &mut Report) -> Option<TokenStream> {
+/// Returns the options of an attribute that may have none.
+fn inside(attr: &Attribute, name: &str, report: &mut Report) -> Option<Vec<Entry>> {
     match &attr.meta {
-        Meta::Path(_) => Some(TokenStream::new()),
-        Meta::List(list) => Some(list.tokens.clone()),
+        Meta::Path(_) => Some(Vec::new()),
+        Meta::List(list) => Some(entries(list.tokens.clone(), report)),
         Meta::NameValue(pair) => {
             report.on(&pair.value, say::options_with_equals(name));
             None
@@ -194,16 +194,13 @@ fn inside(attr: &Attribute, name: &str, report: &mut Report) -> Option<TokenStre
 }
 
 pub(super) fn breaker(attr: &Attribute, report: &mut Report) -> Option<Settings> {
-    Some(settings(
-        &BREAKER,
-        inside(attr, BREAKER.name, report)?,
-        report,
-    ))
+    let all = inside(attr, BREAKER.name, report)?;
+    Some(settings(&BREAKER, all, report))
 }
 
 pub(super) fn batch(attr: &Attribute, report: &mut Report) -> Option<Settings> {
-    let tokens = inside(attr, BATCH.name, report)?;
-    Some(settings(&BATCH, tokens, report))
+    let all = inside(attr, BATCH.name, report)?;
+    Some(settings(&BATCH, all, report))
 }
 
 const LATEST: Mark = Mark {
@@ -216,8 +213,7 @@ const LATEST: Mark = Mark {
 };
 
 pub(super) fn latest(attr: &Attribute, report: &mut Report) -> Option<LatestMark> {
-    let tokens = inside(attr, LATEST.name, report)?;
-    let all = entries(tokens);
+    let all = inside(attr, LATEST.name, report)?;
     if let [only] = all.as_slice()
         && let Form::Word = only.form
         && only.key.as_ref().is_some_and(|key| key != "by")
@@ -225,7 +221,7 @@ pub(super) fn latest(attr: &Attribute, report: &mut Report) -> Option<LatestMark
         report.on(&only.tokens, say::field_alone(&compact(&only.tokens)));
         return None;
     }
-    let mut settings = read(&LATEST, all, report);
+    let mut settings = settings(&LATEST, all, report);
     if settings.uncertain {
         return None;
     }
@@ -238,28 +234,18 @@ pub(super) fn latest(attr: &Attribute, report: &mut Report) -> Option<LatestMark
 
 /// Reads `#[limit(100, per = "1s")]`: a number, then options.
 pub(super) fn limit(attr: &Attribute, report: &mut Report) -> Option<LimitMark> {
-    let tokens = match &attr.meta {
-        Meta::NameValue(pair) => {
-            report.on(
-                &pair.value,
-                say::limit_with_equals(&compact(&quote::ToTokens::to_token_stream(&pair.value))),
-            );
-            return None;
-        }
-        _ => argument(attr, "#[limit(100, per = \"1s\")]", report)?,
-    };
-    let mut all = split_missing_commas(entries(tokens), report);
-    let first = all
-        .first()
-        .filter(|first| !matches!(first.form, Form::Value(_) | Form::Missing));
-    let Some(first) = first else {
-        if let Some(first) = all.first() {
-            report.on(&first.tokens, say::limit_without_number());
-        }
+    if let Meta::NameValue(pair) = &attr.meta {
+        report.on(&pair.value, say::limit_with_equals(&compact(&pair.value)));
         return None;
-    };
+    }
+    let tokens = argument(attr, "#[limit(100, per = \"1s\")]", report)?;
+    let mut all = entries(tokens, report).into_iter();
+    let first = all.next()?;
+    if first.is_assignment() {
+        report.on(&first.tokens, say::limit_without_number());
+        return None;
+    }
     let count = number(&COUNT, ANY, &first.tokens, report);
-    all.remove(0);
-    let settings = read(&LIMIT, all, report);
+    let settings = settings(&LIMIT, all.collect(), report);
     Some(LimitMark { count, settings })
 }

@@ -5,10 +5,11 @@ use syn::Attribute;
 
 use super::argument::argument;
 use super::marks::set;
-use super::value::{self, compact};
+use super::value;
 use super::view::may_have_helpers;
 use crate::diag::Report;
 use crate::model::declared::{Marks, OnError};
+use crate::tokens::compact;
 use crate::wording::handling as say;
 
 /// Reads both attributes of a variant, and removes them. Beside another macro on the enum, an attribute stays unless it

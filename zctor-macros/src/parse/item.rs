@@ -1,58 +1,56 @@
 //! The item under `#[actor]` or `#[supervisor]`, which must be an enum.
 
 use proc_macro2::TokenStream;
-use quote::ToTokens;
+use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
-use syn::{Attribute, Meta, Token, punctuated::Punctuated};
+use syn::visit_mut::VisitMut;
+use syn::{Attribute, Item, ItemEnum, Meta, Token};
 
 use super::marks::{self, marks};
 use super::unfinished;
-use super::value::compact;
 use crate::diag::Report;
 use crate::model::declared::{Declaration, Options};
-use crate::syntax::{self, ItemEnum, Kind};
+use crate::syntax::{Ungroup, outline};
+use crate::tokens::compact;
 use crate::wording::{item as say, marks as words, shared};
 
 /// Parses the enum. Reports any other item, and returns `None`.
 ///
 /// `attribute` is the name of the macro: `actor` or `supervisor`.
 pub(crate) fn item(attribute: &str, tokens: TokenStream, report: &mut Report) -> Option<ItemEnum> {
-    let (at, what, name) = match syntax::kind(&tokens) {
-        Kind::Enum(_) => return read(tokens, report),
-        Kind::Impl(at) => {
-            report.at(at, say::actor_on_impl(attribute));
-            return None;
-        }
-        Kind::Struct(at, name) => (at, "a struct", name),
-        Kind::Union(at, name) => (at, "a union", name),
-        Kind::Fn(at) => (at, "a function", None),
-        Kind::Trait(at) => (at, "a trait", None),
-        Kind::Mod(at) => (at, "a module", None),
-        Kind::Other => {
-            report.on(tokens, say::not_an_enum(attribute, "this item", None));
-            return None;
-        }
+    let mut item = match syn::parse2(tokens.clone()) {
+        Ok(item) => item,
+        Err(error) => recovered(attribute, tokens, error, report)?,
     };
-    report.at(at, say::not_an_enum(attribute, what, name.as_ref()));
-    None
+    Ungroup.visit_item_enum_mut(&mut item);
+    Some(item)
 }
 
-/// Parses the enum, as far as it can be read.
-fn read(tokens: TokenStream, report: &mut Report) -> Option<ItemEnum> {
-    let error = match syn::parse2(tokens.clone()) {
-        Ok(item) => return Some(item),
-        Err(error) => error,
-    };
-    let read = unfinished::of_enum(&tokens);
-    // The compiler has reported missing commas. If nothing else is wrong, no error is needed here.
-    if read.as_ref().is_none_or(|read| !read.whole) {
-        report.syntax(error);
+/// Reports an item that is no valid enum, and returns as much of an enum as can be read.
+fn recovered(
+    attribute: &str,
+    tokens: TokenStream,
+    error: syn::Error,
+    report: &mut Report,
+) -> Option<ItemEnum> {
+    let (item, body) = outline(tokens.clone())
+        .map_err(|error| report.syntax(error))
+        .ok()?;
+    let is_no_enum = |what, name| say::not_an_enum(attribute, what, name);
+    match &item {
+        Item::Enum(head) => return Some(unfinished::of_enum(head.clone(), body, error, report)),
+        Item::Impl(it) => report.at(it.impl_token.span, say::actor_on_impl(attribute)),
+        Item::Struct(it) => report.at(
+            it.struct_token.span,
+            is_no_enum("a struct", Some(&it.ident)),
+        ),
+        Item::Union(it) => report.at(it.union_token.span, is_no_enum("a union", Some(&it.ident))),
+        Item::Fn(it) => report.at(it.sig.fn_token.span, is_no_enum("a function", None)),
+        Item::Trait(it) => report.at(it.trait_token.span, is_no_enum("a trait", None)),
+        Item::Mod(it) => report.at(it.mod_token.span, is_no_enum("a module", None)),
+        _ => report.on(tokens, is_no_enum("this item", None)),
     }
-    let read = read?;
-    for mistake in read.mistakes {
-        report.syntax(mistake);
-    }
-    Some(read.item)
+    None
 }
 
 /// Returns true if `#[supervisor]` stands below `#[actor]`, and reports it. The supervisor's macro
@@ -158,7 +156,7 @@ fn misplaced_on_enum(attr: &Attribute, attribute: &str, report: &mut Report) -> 
         let value = match &attr.meta {
             Meta::Path(_) => "…".to_owned(),
             Meta::List(list) => compact(&list.tokens),
-            Meta::NameValue(pair) => compact(&pair.value.to_token_stream()),
+            Meta::NameValue(pair) => compact(&pair.value),
         };
         report.at(attr.path().span(), say::option_as_attribute(&name, &value));
         return true;

@@ -1,28 +1,20 @@
 //! The options of keyed actors: `key`, `idle` and `max_active`.
 
-use proc_macro2::{Ident, TokenStream};
-use quote::ToTokens;
+use proc_macro2::TokenStream;
 use syn::{Lit, Type};
 
-use super::assignment::{assigned, set};
-use super::list::Form;
-use super::value::{self, DurationErrors, compact};
+use super::list::Named;
+use super::value::{self, DurationErrors};
 use crate::diag::{Message, Report};
 use crate::model::declared::Keying;
 use crate::model::time::Time;
+use crate::tokens::compact;
 use crate::wording::{keyed as say, values};
 
-pub(super) fn option(
-    name: &Ident,
-    form: Form,
-    whole: TokenStream,
-    options: &mut Keying,
-    report: &mut Report,
-) {
-    let tokens = assigned(name, form, whole, report);
-    match name.to_string().as_str() {
+pub(super) fn option(it: Named<'_>, options: &mut Keying, report: &mut Report) {
+    match it.key.to_string().as_str() {
         "key" => {
-            set(&mut options.key, name, tokens, report, key);
+            it.assign(&mut options.key, report, key);
             // The enum stays keyed, so that its uses cause no further errors.
             if let Some(given) = &mut options.key {
                 given
@@ -30,8 +22,8 @@ pub(super) fn option(
                     .get_or_insert_with(|| report.latest_error_type());
             }
         }
-        "idle" => set(&mut options.idle, name, tokens, report, idle),
-        _ => set(&mut options.max_active, name, tokens, report, max_active),
+        "idle" => it.assign(&mut options.idle, report, idle),
+        _ => it.assign(&mut options.max_active, report, max_active),
     }
 }
 
@@ -52,13 +44,12 @@ fn invalid_part(ty: &Type) -> Option<(&Type, Message)> {
     let borrowed = |target: &Type| {
         let owned = match target {
             Type::Path(path) if path.path.is_ident("str") => "String".to_owned(),
-            Type::Slice(slice) => format!("Vec<{}>", text(&slice.elem)),
-            other => text(other),
+            Type::Slice(slice) => format!("Vec<{}>", compact(&slice.elem)),
+            other => compact(other),
         };
-        Some((ty, say::borrowed_key(&text(ty), &owned)))
+        Some((ty, say::borrowed_key(&compact(ty), &owned)))
     };
     match ty {
-        Type::Group(group) => invalid_part(&group.elem),
         Type::Paren(paren) => invalid_part(&paren.elem),
         Type::Array(array) => invalid_part(&array.elem),
         Type::Tuple(tuple) => tuple.elems.iter().find_map(invalid_part),
@@ -76,10 +67,6 @@ fn invalid_part(ty: &Type) -> Option<(&Type, Message)> {
     }
 }
 
-fn text(ty: &Type) -> String {
-    compact(&ty.to_token_stream())
-}
-
 fn idle(tokens: &TokenStream, report: &mut Report) -> Option<Time> {
     let errors = DurationErrors {
         usual: "2m",
@@ -90,7 +77,7 @@ fn idle(tokens: &TokenStream, report: &mut Report) -> Option<Time> {
     value::read_duration(tokens, &errors, &paste, report)
 }
 
-/// Reads a positive number. Anything but a literal is left to the compiler.
+/// Reads a positive number. Any other expression is left to the compiler.
 fn max_active(tokens: &TokenStream, report: &mut Report) -> Option<TokenStream> {
     let message = match syn::parse2::<Lit>(tokens.clone()) {
         Ok(Lit::Int(number)) if matches!(number.suffix(), "" | "usize") => {
@@ -101,7 +88,10 @@ fn max_active(tokens: &TokenStream, report: &mut Report) -> Option<TokenStream> 
             }
         }
         Ok(_) => say::not_a_max_active(&compact(tokens)),
-        Err(_) => return Some(tokens.clone()),
+        Err(_) => match value::expression(tokens) {
+            Some(expression) => return Some(quote::quote!(#expression)),
+            None => say::not_a_max_active(&compact(tokens)),
+        },
     };
     report.on(tokens, message);
     None

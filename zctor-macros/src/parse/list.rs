@@ -1,11 +1,16 @@
 //! Lists of options, separated by commas. An invalid option does not affect the others.
 
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream, TokenTree};
+use syn::ext::IdentExt;
+use syn::parse::{Parse, ParseStream, Parser};
+use syn::{BinOp, Expr, Token, Type};
 
 use crate::diag::Report;
 use crate::editor::rust_analyzer;
-use crate::tokens;
-use crate::wording::shared;
+use crate::model::declared::Given;
+use crate::syntax::attempt;
+use crate::tokens::{self, compact, is_mark};
+use crate::wording::{options as say, shared};
 
 /// Reports an option that is given twice, at its second place.
 pub(crate) fn report_duplicate(again: Span, name: &str, report: &mut Report) {
@@ -35,89 +40,171 @@ pub(crate) enum Form {
     Other,
 }
 
-/// Splits a list at its commas, except for those between `<` and `>`.
-pub(crate) fn entries(tokens: TokenStream) -> Vec<Entry> {
-    let mut entries = Vec::new();
-    let mut current: Vec<TokenTree> = Vec::new();
-    let mut depth = 0usize;
-    let mut before = ' ';
-    for token in tokens {
-        let mark = match &token {
-            TokenTree::Punct(punct) => punct.as_char(),
-            _ => ' ',
+/// An option that begins with a name.
+#[derive(Clone, Copy)]
+pub(crate) struct Named<'a> {
+    pub(crate) tokens: &'a TokenStream,
+    pub(crate) key: &'a Ident,
+    pub(crate) form: &'a Form,
+}
+
+impl Entry {
+    fn new(trees: Vec<TokenTree>) -> Option<Entry> {
+        let tokens = ungrouped(tokens::concat(trees));
+        let trees = Vec::from_iter(tokens.clone());
+        let (first, rest) = trees.split_first()?;
+        let key = match first {
+            TokenTree::Ident(key) => Some(key.clone()),
+            _ => None,
         };
-        // In an expression, `<` is an operator, as in `1 << 20`, unless it begins a path or follows `::`.
-        let in_expression = depth == 0
-            && matches!(current.first(), Some(TokenTree::Ident(name)) if name == "max_active");
-        match mark {
-            '<' if in_expression && !matches!(before, ':' | '=') => {}
-            '<' => depth += 1,
-            '>' if before != '-' && before != '=' => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        before = mark;
-        if mark == ',' && depth == 0 {
-            entries.extend(entry(std::mem::take(&mut current)));
-        } else {
-            current.push(token);
-        }
+        let form = match rest {
+            _ if key.is_none() => Form::Other,
+            [] => Form::Word,
+            [equals] if is_mark(equals, '=') => Form::Missing,
+            [equals, value @ ..] if is_mark(equals, '=') => {
+                Form::Value(ungrouped(tokens::concat(value)))
+            }
+            [TokenTree::Group(list)] if list.delimiter() == Delimiter::Parenthesis => {
+                Form::List(list.stream())
+            }
+            _ => Form::Other,
+        };
+        Some(Entry { tokens, key, form })
     }
-    entries.extend(entry(current));
-    entries
-}
 
-/// Splits an entry where a comma is missing: `a = 1 b = 2`. Returns the first option and the rest.
-pub(crate) fn split_missing_comma(whole: Entry) -> (Entry, Option<Entry>) {
-    let all: Vec<TokenTree> = whole.tokens.clone().into_iter().collect();
-    let next = all.windows(3).position(|three| {
-        matches!(
-            three,
-            [TokenTree::Ident(_) | TokenTree::Literal(_) | TokenTree::Group(_), TokenTree::Ident(_), TokenTree::Punct(equals)]
-                if equals.as_char() == '='
-        )
-    });
-    let Some(next) = next else {
-        return (whole, None);
-    };
-    let (first, rest) = all.split_at(next + 1);
-    match (entry(first.to_vec()), entry(rest.to_vec())) {
-        (Some(first), rest) => (first, rest),
-        (None, _) => (whole, None),
+    pub(crate) fn named(&self) -> Option<Named<'_>> {
+        let Entry { tokens, key, form } = self;
+        key.as_ref().map(|key| Named { tokens, key, form })
+    }
+
+    /// Returns true for `key =`, with or without a value.
+    pub(crate) fn is_assignment(&self) -> bool {
+        matches!(self.form, Form::Value(_) | Form::Missing)
+    }
+
+    /// Returns the value if this is `name = value`.
+    pub(crate) fn value_of(&self, name: &str) -> Option<&TokenStream> {
+        match (&self.key, &self.form) {
+            (Some(key), Form::Value(value)) if key == name => Some(value),
+            _ => None,
+        }
     }
 }
 
-fn entry(tokens: Vec<TokenTree>) -> Option<Entry> {
-    let all = tokens::concat(&tokens);
-    let mut rest = tokens.into_iter();
-    let (key, form) = match rest.next()? {
-        TokenTree::Ident(key) => {
-            let form = match rest.next() {
-                None => Form::Word,
-                Some(TokenTree::Punct(punct)) if punct.as_char() == '=' => {
-                    let value = tokens::concat(rest);
-                    if value.is_empty() {
-                        Form::Missing
-                    } else {
-                        Form::Value(ungrouped(value))
-                    }
-                }
-                Some(TokenTree::Group(group)) if group.delimiter() == Delimiter::Parenthesis => {
-                    match rest.next() {
-                        None => Form::List(group.stream()),
-                        Some(_) => Form::Other,
-                    }
-                }
-                Some(_) => Form::Other,
-            };
-            (Some(key), form)
+impl<'a> Named<'a> {
+    /// Reads the option into its place. Reports an option that is given twice.
+    pub(crate) fn set<T>(
+        self,
+        place: &mut Option<Given<T>>,
+        report: &mut Report,
+        read: impl FnOnce(Self, &mut Report) -> Option<T>,
+    ) {
+        let at = self.key.span();
+        if place.is_some() {
+            return report_duplicate(at, &self.key.to_string(), report);
         }
-        _ => (None, Form::Other),
+        let value = read(self, report);
+        *place = Some(Given { at, value });
+    }
+
+    /// Like [`set`](Self::set), for an option of the form `key = value`.
+    pub(crate) fn assign<T>(
+        self,
+        place: &mut Option<Given<T>>,
+        report: &mut Report,
+        read: impl FnOnce(&TokenStream, &mut Report) -> Option<T>,
+    ) {
+        self.set(place, report, |it, report| read(it.value(report)?, report));
+    }
+
+    /// Returns the tokens after the `=`. Reports any other form.
+    pub(crate) fn value(self, report: &mut Report) -> Option<&'a TokenStream> {
+        let name = self.key.to_string();
+        match self.form {
+            Form::Value(tokens) => return Some(tokens),
+            Form::Word | Form::Missing => report.at(self.key.span(), say::missing_value(&name)),
+            Form::List(inner) => {
+                report.on(self.tokens, say::in_parentheses(&name, &compact(inner)))
+            }
+            Form::Other => {
+                let value = tokens::concat(self.tokens.clone().into_iter().skip(1));
+                report.at(
+                    self.key.span(),
+                    say::missing_equals(&name, &compact(&value)),
+                );
+            }
+        }
+        None
+    }
+}
+
+/// Splits a list of our options, and reports the commas that are missing.
+pub(crate) fn entries(list: TokenStream, report: &mut Report) -> Vec<Entry> {
+    let read = |input: ParseStream<'_>| {
+        let mut all = Vec::new();
+        while !input.is_empty() {
+            let ahead = input.fork();
+            skip_entry(&ahead)?;
+            let mut trees = Vec::new();
+            while input.cursor() < ahead.cursor() {
+                trees.push(input.parse()?);
+            }
+            if input.parse::<Option<Token![,]>>()?.is_none()
+                && let Ok(next) = input.fork().call(Ident::parse_any)
+            {
+                let before = compact(&tokens::concat(&trees));
+                report.at(
+                    next.span(),
+                    shared::missing_comma(&before, &next.to_string()),
+                );
+            }
+            all.extend(Entry::new(trees));
+        }
+        Ok(all)
     };
-    Some(Entry {
-        tokens: all,
-        key,
-        form,
-    })
+    read.parse2(list).unwrap_or_default()
+}
+
+/// Splits a list whose mistakes the compiler or another parser reports.
+pub(crate) fn pieces(list: TokenStream) -> Vec<Entry> {
+    entries(list, &mut Report::discarded())
+}
+
+/// Skips one option. A value is a type or an expression, whose grammar tells which commas belong to it.
+fn skip_entry(input: ParseStream<'_>) -> syn::Result<()> {
+    if begins_assignment(input) {
+        input.call(Ident::parse_any)?;
+        input.parse::<Token![=]>()?;
+    }
+    // No option takes a comparison, and `Map<K, V` is more likely an unfinished type.
+    let is_value = |it: &Expr| !matches!(it, Expr::Binary(it) if matches!(it.op, BinOp::Lt(_)));
+    if skip_whole::<Type>(input, |_| true) || skip_whole(input, is_value) {
+        return Ok(());
+    }
+    let mut depth = 0_usize;
+    while !input.is_empty() && (depth > 0 || !input.peek(Token![,])) {
+        if input.parse::<Option<Token![->]>>()?.is_none() {
+            let tree = input.parse()?;
+            depth += usize::from(is_mark(&tree, '<'));
+            depth = depth.saturating_sub(usize::from(is_mark(&tree, '>')));
+        }
+    }
+    Ok(())
+}
+
+/// Skips a `T` if it `fits`, and if the option ends after it.
+fn skip_whole<T: Parse>(input: ParseStream<'_>, fits: fn(&T) -> bool) -> bool {
+    let whole = |input: ParseStream<'_>| {
+        let ends = fits(&input.parse()?)
+            && (input.is_empty() || input.peek(Token![,]) || begins_assignment(input));
+        ends.then_some(())
+            .ok_or_else(|| input.error("expected `,`"))
+    };
+    attempt(input, whole).is_ok()
+}
+
+fn begins_assignment(input: ParseStream<'_>) -> bool {
+    input.peek(Ident::peek_any) && input.peek2(Token![=]) && !input.peek2(Token![==])
 }
 
 /// Removes the group around the value of a metavariable. It is invisible for the compiler, and has
@@ -158,7 +245,7 @@ mod tests {
     use quote::quote;
 
     fn texts(tokens: TokenStream) -> Vec<String> {
-        entries(tokens)
+        pieces(tokens)
             .iter()
             .map(|entry| entry.tokens.to_string())
             .collect()
@@ -174,14 +261,30 @@ mod tests {
     }
 
     #[test]
-    fn shift_in_an_expression_opens_no_generics() {
-        assert_eq!(texts(quote!(max_active = 1 << 20, a)).len(), 2);
-        assert_eq!(texts(quote!(max_active = most::<A, B>() << 1, a)).len(), 2);
+    fn commas_of_expressions_do_not_split() {
+        assert_eq!(
+            texts(quote!(mailbox = 1 << 6, a)),
+            ["mailbox = 1 << 6", "a"]
+        );
+        assert_eq!(texts(quote!(N << 1, per = "1s")).len(), 2);
+        assert_eq!(texts(quote!(most = most::<A, B>() << 1, a)).len(), 2);
+        assert_eq!(texts(quote!(inspect = |a, b| c, d)).len(), 2);
+    }
+
+    #[test]
+    fn unfinished_type_is_one_entry() {
+        assert_eq!(texts(quote!(error = Map < K, V)).len(), 1);
+        assert_eq!(texts(quote!(a: Map<fn() -> K, V>, b)).len(), 2);
+    }
+
+    #[test]
+    fn missing_comma_splits() {
+        assert_eq!(texts(quote!(a = B<C> d = 1 e = "f")).len(), 3);
     }
 
     #[test]
     fn entries_get_their_forms() {
-        let forms: Vec<&str> = entries(quote!(a, b =, c = 1, d(2), e::f, 5))
+        let forms: Vec<&str> = pieces(quote!(a, b =, c = 1, d(2), e::f, 5))
             .iter()
             .map(|entry| match entry.form {
                 Form::Word => "word",

@@ -1,6 +1,5 @@
 //! Our attributes of variants, called marks: `#[reply(…)]`, `#[timeout(…)]` and others.
 
-use proc_macro2::{Span, TokenStream};
 use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
@@ -8,10 +7,12 @@ use syn::{Attribute, Meta};
 use super::argument::argument;
 use super::child;
 use super::flow;
-use super::list::{Entry, Form, entries, report_duplicate, ungrouped};
-use super::value::{self, compact};
-use crate::diag::Report;
+use super::list::{Entry, Form, entries, report_duplicate};
+use super::value;
+use crate::diag::{Message, Report};
+use crate::features;
 use crate::model::declared::{Given, Marks, Reply};
+use crate::tokens::compact;
 use crate::wording::{durable, marks as say};
 
 /// Reads the marks among the attributes of a variant, and removes them.
@@ -42,12 +43,23 @@ fn mark(attr: &Attribute, marks: &mut Marks, report: &mut Report) -> bool {
         return false;
     };
     let name = name.to_string();
-    match name.as_str() {
-        "breaker" | "limit" | "idempotent" if !crate::features::HAS_FLOW_CONTROL => {
-            report.at(
-                attr.path().span(),
-                crate::features::needs_feature(&name, "flow-control"),
-            );
+    if read_as(&name, attr, marks, report) {
+        return true;
+    }
+    let Some((message, meant)) = say::misnamed(&name) else {
+        return false;
+    };
+    report.at(attr.path().span(), message);
+    guess(attr, meant, marks, report);
+    true
+}
+
+/// Reads the attribute as the mark `name`. Returns false if there is no such mark.
+fn read_as(name: &str, attr: &Attribute, marks: &mut Marks, report: &mut Report) -> bool {
+    match name {
+        "breaker" | "limit" | "idempotent" if !features::HAS_FLOW_CONTROL => {
+            let message = features::needs_feature(name, "flow-control");
+            report.at(attr.path().span(), message);
         }
         "reply" => set(&mut marks.reply, attr, report, reply),
         "timeout" => set(&mut marks.timeout, attr, report, |attr, report| {
@@ -58,8 +70,18 @@ fn mark(attr: &Attribute, marks: &mut Marks, report: &mut Report) -> bool {
             let paste = |value: &str| format!("#[method({value})]");
             value::name(&argument(attr, &paste("name"), report)?, &paste, report)
         }),
-        "internal" => set(&mut marks.internal, attr, report, internal),
-        "idempotent" => set(&mut marks.idempotent, attr, report, idempotent),
+        "internal" => set(
+            &mut marks.internal,
+            attr,
+            report,
+            flag(say::internal_with_argument),
+        ),
+        "idempotent" => set(
+            &mut marks.idempotent,
+            attr,
+            report,
+            flag(say::idempotent_with_argument),
+        ),
         "child" => set(&mut marks.child, attr, report, child::child),
         "priority" => set(&mut marks.priority, attr, report, priority),
         "every" => set(&mut marks.every, attr, report, flow::every),
@@ -67,13 +89,7 @@ fn mark(attr: &Attribute, marks: &mut Marks, report: &mut Report) -> bool {
         "limit" => set(&mut marks.limit, attr, report, flow::limit),
         "batch" => set(&mut marks.batch, attr, report, flow::batch),
         "latest" => set(&mut marks.latest, attr, report, flow::latest),
-        _ => match say::misnamed(&name) {
-            Some((message, meant)) => {
-                report.at(attr.path().span(), message);
-                guess(attr, meant, &mut *marks, report);
-            }
-            None => return false,
-        },
+        _ => return false,
     }
     true
 }
@@ -82,60 +98,14 @@ fn mark(attr: &Attribute, marks: &mut Marks, report: &mut Report) -> bool {
 /// reports. This avoids errors elsewhere that only follow from the unknown name.
 pub(super) fn guess(attr: &Attribute, meant: Option<&str>, marks: &mut Marks, report: &Report) {
     marks.uncertain = true;
-    let mut discarded = Report::discarded();
-    let at = attr.path().span();
+    let discarded = &mut Report::discarded();
     match meant {
-        Some("reply") if marks.reply.is_none() => {
-            let value = valid_reply(attr, &mut discarded).unwrap_or_else(|| error_reply(report));
-            let value = Some(value);
-            marks.reply = Some(Given { at, value });
-        }
-        Some("method") if marks.method.is_none() => {
-            let value = argument(attr, "", &mut discarded)
-                .and_then(|name| value::name(&name, &str::to_owned, &mut discarded));
-            marks.method = Some(Given { at, value });
-        }
-        Some("child") if marks.child.is_none() => {
-            let value = child::child(attr, &mut discarded);
-            marks.child = Some(Given { at, value });
-        }
-        Some("internal") if marks.internal.is_none() => {
-            marks.internal = Some(Given {
-                at,
-                value: Some(()),
-            });
-        }
-        Some("breaker") if marks.breaker.is_none() => {
-            let value = flow::breaker(attr, &mut discarded);
-            marks.breaker = Some(Given { at, value });
-        }
-        Some("limit") if marks.limit.is_none() => {
-            let value = flow::limit(attr, &mut discarded);
-            marks.limit = Some(Given { at, value });
-        }
-        Some("batch") if marks.batch.is_none() => {
-            let value = flow::batch(attr, &mut discarded);
-            marks.batch = Some(Given { at, value });
-        }
-        Some("latest") if marks.latest.is_none() => {
-            let value = flow::latest(attr, &mut discarded);
-            marks.latest = Some(Given { at, value });
-        }
-        Some("idempotent") if marks.idempotent.is_none() => {
-            let value = Some(());
-            marks.idempotent = Some(Given { at, value });
-        }
-        Some("every") if marks.every.is_none() => {
-            let value = flow::every(attr, &mut discarded);
-            marks.every = Some(Given { at, value });
-        }
-        Some("priority") if marks.priority.is_none() => {
-            marks.priority = Some(Given {
-                at,
-                value: Some(true),
-            });
-        }
-        _ => {}
+        Some("reply") => set(&mut marks.reply, attr, discarded, |attr, discarded| {
+            Some(valid_reply(attr, discarded).unwrap_or_else(|| error_reply(report)))
+        }),
+        // Nothing else depends on a timeout, and it could be reported as useless.
+        Some("timeout") | None => {}
+        Some(meant) => _ = read_as(meant, attr, marks, discarded),
     }
 }
 
@@ -156,38 +126,29 @@ pub(super) fn set<T>(
     });
 }
 
-fn internal(attr: &Attribute, report: &mut Report) -> Option<()> {
-    match &attr.meta {
-        Meta::Path(_) => {}
-        Meta::List(list) => report.on(&list.tokens, say::internal_with_argument()),
-        Meta::NameValue(pair) => report.on(&pair.value, say::internal_with_argument()),
+/// Returns the reader of a mark without arguments.
+fn flag(with_argument: fn() -> Message) -> impl Fn(&Attribute, &mut Report) -> Option<()> {
+    move |attr, report| {
+        match &attr.meta {
+            Meta::Path(_) => {}
+            Meta::List(list) => report.on(&list.tokens, with_argument()),
+            Meta::NameValue(pair) => report.on(&pair.value, with_argument()),
+        }
+        Some(())
     }
-    Some(())
-}
-
-fn idempotent(attr: &Attribute, report: &mut Report) -> Option<()> {
-    match &attr.meta {
-        Meta::Path(_) => {}
-        Meta::List(list) => report.on(&list.tokens, say::idempotent_with_argument()),
-        Meta::NameValue(pair) => report.on(&pair.value, say::idempotent_with_argument()),
-    }
-    Some(())
 }
 
 /// Returns true for the high priority, also if the value is invalid but not clearly a lower
 /// priority.
 fn priority(attr: &Attribute, report: &mut Report) -> Option<bool> {
-    let tokens = match &attr.meta {
-        Meta::NameValue(pair) => {
-            report.on(&pair.value, say::priority_with_equals());
-            return Some(true);
-        }
-        _ => match argument(attr, "#[priority(high)]", report) {
-            Some(tokens) => tokens,
-            None => return Some(true),
-        },
-    };
-    value::priority(&tokens, report)
+    if let Meta::NameValue(pair) = &attr.meta {
+        report.on(&pair.value, say::priority_with_equals());
+        return Some(true);
+    }
+    match argument(attr, "#[priority(high)]", report) {
+        Some(tokens) => value::priority(&tokens, report),
+        None => Some(true),
+    }
 }
 
 /// Reads `#[reply(…)]`. If it is invalid, the type of the reply is one that reports the error.
@@ -212,7 +173,7 @@ fn valid_reply(attr: &Attribute, report: &mut Report) -> Option<Reply> {
         Meta::NameValue(pair) => {
             report.on(
                 &pair.value,
-                say::argument_with_equals("reply", &compact(&pair.value.to_token_stream())),
+                say::argument_with_equals("reply", &compact(&pair.value)),
             );
             return None;
         }
@@ -221,97 +182,59 @@ fn valid_reply(attr: &Attribute, report: &mut Report) -> Option<Reply> {
             return None;
         }
     };
-    let mut given = entries(tokens).into_iter();
+    let mut given = entries(tokens, report).into_iter();
     let first = given.next()?;
-    if matches!(first.form, Form::Value(_) | Form::Missing) {
-        report.on(
-            &first.tokens,
-            say::reply_begins_with_option(&compact(&first.tokens)),
-        );
+    let written = compact(&first.tokens);
+    if first.is_assignment() {
+        report.on(&first.tokens, say::reply_begins_with_option(&written));
         return None;
     }
-    let answer = value::ty(
-        &ungrouped(first.tokens.clone()),
-        &|ty| format!("#[reply({ty})]"),
-        report,
-    );
-    let mut error: Option<(Span, Option<syn::Type>)> = None;
-    let mut deferred: Option<Span> = None;
-    let mut sound = true;
+    let mut answer = value::ty(&first.tokens, &|ty| format!("#[reply({ty})]"), report);
+    let mut error = None;
+    let mut deferred = None;
     for entry in given {
-        match (
-            reply_option(&entry, &first.tokens, report),
-            &error,
-            deferred,
-        ) {
-            (None, ..) => sound = false,
-            (Some(ReplyOption::Error(at, _)), Some(_), _) => {
-                report_duplicate(at, "error", report);
+        match entry.named() {
+            Some(it) if entry.value_of("error").is_some() => {
+                it.assign(&mut error, report, |ty, report| {
+                    value::ty(ty, &|ty| format!("error = {ty}"), report)
+                })
             }
-            (Some(ReplyOption::Error(at, tokens)), None, _) => {
-                let ty = value::ty(&tokens, &|ty| format!("error = {ty}"), report);
-                error = Some((at, ty));
+            Some(it) if it.key == "deferred" && matches!(it.form, Form::Word) => {
+                it.set(&mut deferred, report, |_, _| Some(()));
             }
-            (Some(ReplyOption::Deferred(at)), _, Some(_)) => {
-                report_duplicate(at, "deferred", report);
+            _ => {
+                refuse_reply_option(&entry, &written, report);
+                answer = None;
             }
-            (Some(ReplyOption::Deferred(at)), _, None) => deferred = Some(at),
         }
     }
-    let deferred = deferred.is_some();
-    let error = match error {
-        Some((_, None)) => return None,
-        Some((_, Some(ty))) => Some(ty),
-        None => None,
-    };
-    if sound {
-        answer.map(|answer| Reply {
-            answer,
-            error,
-            deferred,
-        })
-    } else {
-        None
-    }
+    Some(Reply {
+        answer: answer?,
+        error: match error {
+            Some(given) => Some(given.value?),
+            None => None,
+        },
+        deferred: deferred.is_some(),
+    })
 }
 
-/// An option after the type of a reply, with its span.
-enum ReplyOption {
-    /// `error = E`, with the tokens of the type.
-    Error(Span, TokenStream),
-    Deferred(Span),
-}
-
-fn reply_option(entry: &Entry, answer: &TokenStream, report: &mut Report) -> Option<ReplyOption> {
-    let answer = compact(answer);
-    let text = compact(&entry.tokens);
-    let Some(key) = &entry.key else {
-        report.on(&entry.tokens, say::second_reply_type(&answer, &text));
-        return None;
-    };
-    let name = key.to_string();
-    match &entry.form {
-        Form::Value(tokens) if name == "error" => {
-            return Some(ReplyOption::Error(key.span(), tokens.clone()));
-        }
-        Form::Word if name == "deferred" => return Some(ReplyOption::Deferred(key.span())),
+fn refuse_reply_option(entry: &Entry, answer: &str, report: &mut Report) {
+    let Entry { tokens, key, form } = entry;
+    let name = key.as_ref().map(ToString::to_string).unwrap_or_default();
+    match form {
         Form::Value(_) | Form::List(_) | Form::Missing if name == "deferred" => {
-            report.on(&entry.tokens, say::deferred_with_value(&answer));
+            report.on(tokens, say::deferred_with_value(answer));
         }
         Form::Word | Form::Missing if name == "error" => {
-            report.at(key.span(), say::error_without_type(&answer));
+            report.on(key, say::error_without_type(answer));
         }
         Form::List(inner) if name == "error" => {
-            report.on(
-                &entry.tokens,
-                say::error_in_parentheses(&answer, &compact(inner)),
-            );
+            report.on(tokens, say::error_in_parentheses(answer, &compact(inner)));
         }
-        Form::Value(_) | Form::Missing => report.at(key.span(), say::unknown_reply_option(&name)),
+        Form::Value(_) | Form::Missing => report.on(key, say::unknown_reply_option(&name)),
         Form::Word if say::meant_option(&name) == Some("deferred") => {
-            report.at(key.span(), say::unknown_reply_option(&name));
+            report.on(key, say::unknown_reply_option(&name));
         }
-        _ => report.on(&entry.tokens, say::second_reply_type(&answer, &text)),
+        _ => report.on(tokens, say::second_reply_type(answer, &compact(tokens))),
     }
-    None
 }

@@ -6,7 +6,6 @@
 
 mod appends;
 mod argument;
-pub(crate) mod assignment;
 mod child;
 mod conditional_parameters;
 mod duration;

@@ -6,13 +6,12 @@
 use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
 use syn::spanned::Spanned;
-use syn::{Attribute, LitStr, Meta};
+use syn::{Attribute, ItemEnum, LitStr, Meta};
 
 use super::argument::argument;
 use super::marks;
 use crate::diag::Report;
 use crate::model::declared::{FieldMarks, Given, Marks, Options};
-use crate::syntax::ItemEnum;
 use crate::tokens;
 use crate::wording::remote as say;
 

@@ -3,11 +3,12 @@
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use syn::{Lit, Path};
 
-use super::list::{Entry, Form, entries, report_duplicate, single, split_missing_comma, ungrouped};
-use super::value::{self, DurationErrors, compact};
+use super::list::{Entry, Form, report_duplicate, single};
+use super::value::{self, DurationErrors};
 use crate::diag::{Message, Report};
 use crate::model::declared::{Setting, Settings, Value};
 use crate::model::time::Time;
+use crate::tokens::compact;
 use crate::wording::{flow as say, values};
 
 /// An attribute and its options.
@@ -39,30 +40,7 @@ pub(super) enum Wants {
 }
 
 /// Reads all options, each at most once. Invalid ones are reported, and have no value.
-pub(super) fn settings(mark: &Mark, tokens: TokenStream, report: &mut Report) -> Settings {
-    let all = split_missing_commas(entries(tokens), report);
-    read(mark, all, report)
-}
-
-/// Splits entries where a comma is missing, and reports it.
-pub(super) fn split_missing_commas(entries: Vec<Entry>, report: &mut Report) -> Vec<Entry> {
-    let mut all = Vec::new();
-    for entry in entries {
-        let (first, mut rest) = split_missing_comma(entry);
-        all.push(first);
-        while let Some(entry) = rest {
-            let (next, behind) = split_missing_comma(entry);
-            if let Some(key) = &next.key {
-                report.at(key.span(), say::missing_comma(&key.to_string()));
-            }
-            all.push(next);
-            rest = behind;
-        }
-    }
-    all
-}
-
-pub(super) fn read(mark: &Mark, entries: Vec<Entry>, report: &mut Report) -> Settings {
+pub(super) fn settings(mark: &Mark, entries: Vec<Entry>, report: &mut Report) -> Settings {
     let mut settings = Settings::default();
     for entry in entries {
         let Some(name) = &entry.key else {
@@ -100,11 +78,7 @@ pub(super) fn read(mark: &Mark, entries: Vec<Entry>, report: &mut Report) -> Set
 }
 
 fn names(mark: &Mark) -> Vec<&'static str> {
-    let mut names = Vec::new();
-    for key in mark.keys {
-        names.push(key.name);
-    }
-    names
+    mark.keys.iter().map(|key| key.name).collect()
 }
 
 fn foreign(mark: &Mark, word: &str) -> Option<&'static str> {
@@ -128,15 +102,14 @@ fn value_tokens(
         _ if matches!(key.wants, Wants::Nothing) => {
             report.on(&entry.tokens, say::needless_value(key.name))
         }
-        Form::Value(tokens) => return Some(ungrouped(tokens.clone())),
-        Form::Word | Form::Missing => {
+        Form::Value(tokens) => return Some(tokens.clone()),
+        Form::Word | Form::Missing | Form::Other => {
             report.at(name.span(), say::missing_value(key.name, key.example))
         }
         Form::List(inner) => report.on(
             &entry.tokens,
             say::value_in_parentheses(key.name, &compact(inner)),
         ),
-        Form::Other => report.at(name.span(), say::missing_value(key.name, key.example)),
     }
     None
 }
@@ -161,14 +134,13 @@ fn read_value(key: &Key, tokens: &TokenStream, report: &mut Report) -> Option<Va
     }
 }
 
-/// Reads a positive number, or the path of a constant.
+/// Reads a positive number, or a constant.
 pub(super) fn number(
     key: &Key,
     most: u64,
     tokens: &TokenStream,
     report: &mut Report,
 ) -> Option<TokenStream> {
-    let wrong = |text: &str| say::not_a_number(key.name, text, key.example);
     let message = match syn::parse2::<Lit>(tokens.clone()) {
         Ok(Lit::Int(number)) if !number.suffix().is_empty() => {
             say::number_with_suffix(key.name, number.base10_digits(), number.suffix())
@@ -182,11 +154,8 @@ pub(super) fn number(
         Ok(Lit::Str(text)) if text.value().parse::<u64>().is_ok() => {
             say::quoted_number(key.name, &text.value())
         }
-        Ok(_) => wrong(&compact(tokens)),
-        Err(_) => match syn::parse2::<Path>(tokens.clone()) {
-            Ok(path) if value::is_constant(&path) => return Some(tokens.clone()),
-            _ => wrong(&compact(tokens)),
-        },
+        Err(_) if let Some(constant) = value::constant(tokens) => return Some(constant),
+        _ => say::not_a_number(key.name, &compact(tokens), key.example),
     };
     report.on(tokens, message);
     None

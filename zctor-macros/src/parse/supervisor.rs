@@ -1,154 +1,85 @@
 //! The options of `#[supervisor(…)]`: those of `#[actor(…)]`, and some more.
 
 use proc_macro2::{Ident, TokenStream};
-use quote::ToTokens;
-use syn::{Lit, Path};
+use syn::Lit;
 
-use super::assignment::{after_key, set};
-use super::list::{Entry, Form, entries, report_duplicate};
+use super::list::{Form, Named, entries};
 use super::options::{each_option, shared_option};
-use super::value::{self, compact};
-use crate::diag::Report;
+use super::value;
+use crate::diag::{Message, Report};
 use crate::model::declared::{AutoShutdown, Backoff, Given, MaxRestarts, Options, Strategy};
 use crate::model::time::Time;
-use crate::wording::{options as shared, supervisor as say};
+use crate::tokens::compact;
+use crate::wording::{durable, keyed, options as shared, remote, replicated, supervisor as say};
 
 /// Reads all options. Invalid ones are reported, and have no value.
 pub(crate) fn options(tokens: TokenStream, report: &mut Report) -> Options {
-    let mut options = Options::default();
-    each_option(tokens, report, |entry, report| {
-        option(entry, &mut options, report);
-    });
-    options
+    each_option(tokens, say::not_an_option, option, report)
 }
 
-fn option(entry: Entry, options: &mut Options, report: &mut Report) {
-    let Some(key) = entry.key else {
-        options.uncertain = true;
-        report.on(entry.tokens, say::not_an_option());
-        return;
-    };
-    let name = key.to_string();
-    if name == "double" {
-        report.at(key.span(), say::double());
-        return;
-    }
-    if name == "replicated" {
-        report.at(key.span(), crate::wording::replicated::supervisor());
-        return;
-    }
-    if crate::wording::durable::OPTIONS.contains(&name.as_str()) {
-        report.at(key.span(), crate::wording::durable::supervisor());
-        return;
-    }
-    if name == "remote" {
-        report.at(key.span(), crate::wording::remote::supervisor());
-        return;
-    }
-    if crate::wording::keyed::OPTIONS.contains(&name.as_str()) {
-        report.at(key.span(), crate::wording::keyed::supervisor(&name));
-        return;
-    }
-    if shared::OPTIONS.contains(&name.as_str()) {
-        shared_option(key, entry.form, entry.tokens, options, report);
-        return;
-    }
-    if !say::OPTIONS.contains(&name.as_str()) {
-        options.uncertain = true;
-        report.at(key.span(), say::unknown(&name));
-        return;
-    }
+fn option(it: Named<'_>, options: &mut Options, report: &mut Report) {
     let own = &mut options.supervising;
-    if name == "backoff" {
-        if own.backoff.is_some() {
-            return report_duplicate(key.span(), "backoff", report);
+    let at = it.key.span();
+    match it.key.to_string().as_str() {
+        "strategy" => it.assign(&mut own.strategy, report, strategy),
+        "max_restarts" => it.assign(&mut own.max_restarts, report, max_restarts),
+        "within" => it.set(&mut own.within, report, positive_duration),
+        "auto_shutdown" => it.assign(&mut own.auto_shutdown, report, auto_shutdown),
+        "backoff" => it.set(&mut own.backoff, report, backoff),
+        "double" => report.at(at, say::double()),
+        "replicated" => report.at(at, replicated::supervisor()),
+        "remote" => report.at(at, remote::supervisor()),
+        name if durable::OPTIONS.contains(&name) => report.at(at, durable::supervisor()),
+        name if keyed::OPTIONS.contains(&name) => report.at(at, keyed::supervisor(name)),
+        name if shared::OPTIONS.contains(&name) => shared_option(it, options, report),
+        name => {
+            options.uncertain = true;
+            report.at(at, say::unknown(name));
         }
-        let value = backoff(&entry.form, &entry.tokens, report);
-        let at = key.span();
-        own.backoff = Some(Given { at, value });
-        return;
-    }
-    let Some(tokens) = assigned_value(&key, &entry.form, &entry.tokens, report) else {
-        options.uncertain = true;
-        return;
-    };
-    let tokens = Some(tokens);
-    match name.as_str() {
-        "strategy" => set(&mut own.strategy, &key, tokens, report, strategy),
-        "max_restarts" => set(&mut own.max_restarts, &key, tokens, report, max_restarts),
-        "within" => set(&mut own.within, &key, tokens, report, |tokens, report| {
-            positive_duration(tokens, "within", report)
-        }),
-        _ => set(&mut own.auto_shutdown, &key, tokens, report, auto_shutdown),
     }
 }
 
-/// Returns the tokens after the `=`.
-pub(super) fn assigned_value(
-    key: &Ident,
-    form: &Form,
-    whole: &TokenStream,
-    report: &mut Report,
-) -> Option<TokenStream> {
-    let name = key.to_string();
-    match form {
-        Form::Value(tokens) => return Some(tokens.clone()),
-        Form::Word | Form::Missing => report.at(key.span(), say::missing_value(&name)),
-        Form::List(inner) => report.on(whole, shared::in_parentheses(&name, &compact(inner))),
-        Form::Other => {
-            let value = after_key(whole.clone());
-            report.at(key.span(), shared::missing_equals(&name, &compact(&value)));
-        }
-    }
-    None
-}
-
-/// Returns the value if it is a single word. Reports any other value, also a word in quotes.
-pub(super) fn word(
+/// Reads one of the `words`, and returns what it stands for.
+pub(super) fn word<T: Copy>(
     tokens: &TokenStream,
     option: &str,
-    words: &[&str],
+    words: &[(&str, T)],
+    unknown: fn(&str) -> Message,
     report: &mut Report,
-) -> Option<String> {
-    if let Ok(word) = syn::parse2::<Ident>(tokens.clone()) {
-        return Some(word.to_string());
+) -> Option<T> {
+    let find = |word: &str| words.iter().find(|(name, _)| *name == word);
+    let text = compact(tokens);
+    if let Some((_, value)) = find(&text) {
+        return Some(*value);
     }
-    let message = match syn::parse2::<Lit>(tokens.clone()) {
-        Ok(Lit::Str(text)) if words.contains(&text.value().as_str()) => {
+    let message = match syn::parse2(tokens.clone()) {
+        Ok(Lit::Str(text)) if find(&text.value()).is_some() => {
             say::quoted_word(option, &text.value())
         }
-        _ => say::not_a_word(option, &compact(tokens), words),
+        _ if syn::parse2::<Ident>(tokens.clone()).is_ok() => unknown(&text),
+        _ => say::not_a_word(option, &text, &Vec::from_iter(words.iter().map(|it| it.0))),
     };
     report.on(tokens, message);
     None
 }
 
 fn strategy(tokens: &TokenStream, report: &mut Report) -> Option<Strategy> {
-    Some(
-        match word(tokens, "strategy", say::STRATEGIES, report)?.as_str() {
-            "one_for_one" => Strategy::OneForOne,
-            "one_for_all" => Strategy::OneForAll,
-            "rest_for_one" => Strategy::RestForOne,
-            other => {
-                report.on(tokens, say::unknown_strategy(other));
-                return None;
-            }
-        },
-    )
+    let words = [
+        ("one_for_one", Strategy::OneForOne),
+        ("one_for_all", Strategy::OneForAll),
+        ("rest_for_one", Strategy::RestForOne),
+    ];
+    word(tokens, "strategy", &words, say::unknown_strategy, report)
 }
 
 fn auto_shutdown(tokens: &TokenStream, report: &mut Report) -> Option<AutoShutdown> {
-    Some(
-        match word(tokens, "auto_shutdown", say::AUTO_SHUTDOWNS, report)?.as_str() {
-            "never" => AutoShutdown::Never,
-            "any_significant" => AutoShutdown::AnySignificant,
-            "all_significant" => AutoShutdown::AllSignificant,
-            other => {
-                report.on(tokens, say::unknown_auto_shutdown(other));
-                return None;
-            }
-        },
-    )
+    let words = [
+        ("never", AutoShutdown::Never),
+        ("any_significant", AutoShutdown::AnySignificant),
+        ("all_significant", AutoShutdown::AllSignificant),
+    ];
+    let unknown = say::unknown_auto_shutdown;
+    word(tokens, "auto_shutdown", &words, unknown, report)
 }
 
 fn max_restarts(tokens: &TokenStream, report: &mut Report) -> Option<MaxRestarts> {
@@ -158,34 +89,29 @@ fn max_restarts(tokens: &TokenStream, report: &mut Report) -> Option<MaxRestarts
     }
 }
 
-/// Reads a number, or the path of a constant.
+/// Reads a number, or a constant.
 pub(super) fn number(
     tokens: &TokenStream,
     option: &str,
     report: &mut Report,
 ) -> Option<TokenStream> {
-    let sound = match syn::parse2::<Lit>(tokens.clone()) {
-        Ok(Lit::Int(number)) => number.suffix().is_empty() && number.base10_parse::<u32>().is_ok(),
-        Ok(_) => false,
-        Err(_) => syn::parse2::<Path>(tokens.clone()).is_ok_and(|path| {
-            let lower = |name: &Ident| !name.to_string().contains(char::is_uppercase);
-            !path.get_ident().is_some_and(lower)
-        }),
-    };
-    if sound {
-        return Some(tokens.clone());
-    }
     let text = compact(tokens);
-    let message = match text.trim_start_matches('-').parse::<u128>() {
-        Ok(_) => say::out_of_range(option, &text, u32::MAX),
-        Err(_) => say::not_a_number(option, &text),
-    };
-    report.on(tokens, message);
-    None
+    let is_too_large = matches!(syn::parse2(tokens.clone()), Ok(Lit::Int(it)) if it.base10_parse::<u32>().is_err());
+    let number = value::constant(tokens).filter(|_| !is_too_large);
+    if number.is_none() {
+        let message = match text.trim_start_matches('-').parse::<u128>() {
+            Ok(_) => say::out_of_range(option, &text, u32::MAX),
+            Err(_) => say::not_a_number(option, &text),
+        };
+        report.on(tokens, message);
+    }
+    number
 }
 
 /// Reads a duration that is not zero.
-fn positive_duration(tokens: &TokenStream, option: &str, report: &mut Report) -> Option<Time> {
+fn positive_duration(option: Named<'_>, report: &mut Report) -> Option<Time> {
+    let tokens = option.value(report)?;
+    let option = &option.key.to_string();
     if let Some(constant) = value::duration_constant(tokens, &|| say::zero(option)) {
         return Some(constant);
     }
@@ -207,58 +133,32 @@ fn positive_duration(tokens: &TokenStream, option: &str, report: &mut Report) ->
 }
 
 /// Reads `backoff`, `backoff(min = "200ms", max = "10s")`, or one of the two options.
-fn backoff(form: &Form, whole: &TokenStream, report: &mut Report) -> Option<Backoff> {
-    let inner = match form {
+fn backoff(option: Named<'_>, report: &mut Report) -> Option<Backoff> {
+    let inner = match option.form {
         Form::Word => TokenStream::new(),
         Form::List(inner) => inner.clone(),
         Form::Value(tokens) => {
-            report.on(whole, say::backoff_with_equals(&compact(tokens)));
+            report.on(option.tokens, say::backoff_with_equals(&compact(tokens)));
             return None;
         }
         Form::Missing | Form::Other => {
-            report.on(whole, say::backoff_with_equals(""));
+            report.on(option.tokens, say::backoff_with_equals(""));
             return None;
         }
     };
-    let (mut min, mut max): (Option<Given<Time>>, Option<Given<Time>>) = (None, None);
-    let mut sound = true;
-    for entry in entries(inner) {
-        let (Some(key), Form::Value(tokens)) = (&entry.key, &entry.form) else {
-            report.on(&entry.tokens, say::backoff_option(&compact(&entry.tokens)));
-            sound = false;
-            continue;
-        };
-        let name = key.to_string();
-        let place = match name.as_str() {
-            "min" => &mut min,
-            "max" => &mut max,
-            _ => {
-                report.at(key.span(), say::backoff_option(&name));
-                sound = false;
-                continue;
-            }
-        };
-        set(
-            place,
-            key,
-            Some(tokens.clone()),
-            report,
-            |tokens, report| positive_duration(tokens, &name, report),
-        );
+    let mut min = None;
+    let mut max = None;
+    for entry in entries(inner, report) {
+        match entry.named().filter(|it| matches!(it.form, Form::Value(_))) {
+            Some(it) if it.key == "min" => it.set(&mut min, report, positive_duration),
+            Some(it) if it.key == "max" => it.set(&mut max, report, positive_duration),
+            Some(it) => report.at(it.key.span(), say::backoff_option(&it.key.to_string())),
+            None => report.on(&entry.tokens, say::backoff_option(&compact(&entry.tokens))),
+        }
     }
-    let value = |given: &Option<Given<Time>>| match given {
-        Some(given) => given.value.clone(),
-        None => None,
-    };
-    sound &= [&min, &max]
-        .iter()
-        .all(|given| given.is_none() == value(given).is_none());
-    if !sound {
-        return None;
-    }
-    let (min, max) = (value(&min), value(&max));
+    let [min, max] = [min, max].map(|given: Option<Given<Time>>| given?.value);
     if matches!((&min, &max), (Some(Time::Known(min)), Some(Time::Known(max))) if min > max) {
-        report.on(whole.to_token_stream(), say::backoff_upside_down());
+        report.on(option.tokens, say::backoff_upside_down());
         return None;
     }
     Some(Backoff { min, max })

@@ -1,15 +1,18 @@
 //! The values of options: capacities, policies, durations, names.
 
 use proc_macro2::{Delimiter, Group, Ident, TokenStream, TokenTree};
+use quote::ToTokens;
 use syn::parse::Parser;
-use syn::{Lit, Path, Type};
+use syn::visit_mut::VisitMut;
+use syn::{Expr, Lit, Path, Type};
 
 use super::duration;
 use super::list::{single, ungrouped};
 use crate::diag::{Message, Report};
 use crate::model::declared::{Mailbox, Overflow, Thread};
 use crate::model::time::Time;
-use crate::syntax::constants::unmarked;
+use crate::syntax::Ungroup;
+use crate::tokens::compact;
 use crate::wording::{marks, options as say, values};
 
 /// The overflow policies by name.
@@ -95,7 +98,7 @@ fn mailbox_with_room(word: &Ident, room: &Group, report: &mut Report) -> Option<
     None
 }
 
-/// Reads a number, or the path of a constant. `lock_free` tells if it stands inside of
+/// Reads a number, or a [`constant`]. `lock_free` tells if it stands inside of
 /// `lock_free(…)`, for the error.
 fn capacity(value: &TokenStream, lock_free: bool, report: &mut Report) -> Option<TokenStream> {
     if begins_with_minus(value) {
@@ -118,12 +121,12 @@ fn capacity(value: &TokenStream, lock_free: bool, report: &mut Report) -> Option
         }
         Some(Lit::Str(text)) if lock_free => say::quoted_capacity(&text.value()),
         Some(Lit::Str(text)) => say::quoted_mailbox(&text.value()),
-        Some(other) => say::not_a_capacity(&text(&other), lock_free),
+        Some(other) => say::not_a_capacity(&compact(&other), lock_free),
         None => match syn::parse2::<Path>(value.clone()) {
-            Ok(path) if is_constant(&path) && (lock_free || !is_a_type_of_mailbox(&path)) => {
-                return Some(value.clone());
+            Ok(path) if !lock_free && (!is_constant(&path) || is_a_type_of_mailbox(&path)) => {
+                say::unknown_mailbox(&value.to_string())
             }
-            Ok(_) if !lock_free => say::unknown_mailbox(&value.to_string()),
+            _ if let Some(constant) = constant(value) => return Some(constant),
             // `lock-free` is three tokens.
             Err(_) if !lock_free && say::mailbox_meant(&value.to_string()).is_some() => {
                 say::unknown_mailbox(&value.to_string().replace(" ", ""))
@@ -135,9 +138,31 @@ fn capacity(value: &TokenStream, lock_free: bool, report: &mut Report) -> Option
     None
 }
 
+pub(super) fn expression(value: &TokenStream) -> Option<Expr> {
+    let mut expression = syn::parse2(value.clone()).ok()?;
+    Ungroup.visit_expr_mut(&mut expression);
+    Some(expression)
+}
+
+/// Returns a number that only the compiler can check: a constant, or arithmetic such as `4 * SHARDS`.
+pub(super) fn constant(value: &TokenStream) -> Option<TokenStream> {
+    let expression = expression(value).filter(is_arithmetic)?;
+    Some(expression.into_token_stream())
+}
+
+fn is_arithmetic(expression: &Expr) -> bool {
+    match expression {
+        Expr::Binary(it) => is_arithmetic(&it.left) && is_arithmetic(&it.right),
+        Expr::Paren(it) => is_arithmetic(&it.expr),
+        Expr::Lit(it) => matches!(&it.lit, Lit::Int(number) if number.suffix().is_empty()),
+        Expr::Path(it) => is_constant(&it.path),
+        _ => false,
+    }
+}
+
 /// Returns true for paths that may lead to a constant: those with several segments, and single
 /// names that are not in lower case.
-pub(super) fn is_constant(path: &Path) -> bool {
+fn is_constant(path: &Path) -> bool {
     path.segments.len() > 1
         || path
             .get_ident()
@@ -362,34 +387,13 @@ pub(crate) fn ty(
             report.on(value, values::unnamed_type(&compact(value), &paste("T")));
             None
         }
-        Ok(ty) => Some(ty),
+        Ok(mut ty) => {
+            Ungroup.visit_type_mut(&mut ty);
+            Some(ty)
+        }
         Err(_) => {
             report.on(value, values::not_a_type(&compact(value), &paste("T")));
             None
         }
     }
-}
-
-fn text(literal: &Lit) -> String {
-    compact(&quote::quote!(#literal))
-}
-
-/// Formats tokens for a message, approximately as a user would write them.
-pub(crate) fn compact(tokens: &TokenStream) -> String {
-    let mut text = match unmarked(tokens) {
-        Some(tokens) => tokens.to_string(),
-        None => tokens.to_string(),
-    };
-    for (loose, tight) in [
-        (" :: ", "::"),
-        (" < ", "<"),
-        (" >", ">"),
-        (" ,", ","),
-        ("& ", "&"),
-        (" (", "("),
-        ("- ", "-"),
-    ] {
-        text = text.replace(loose, tight);
-    }
-    text
 }

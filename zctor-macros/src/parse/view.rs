@@ -4,11 +4,11 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::{Attribute, LitInt, Meta, Path, parse_quote};
 
-use super::list::{Entry, Form, entries};
+use super::list::{Entry, pieces};
 use super::remote::take;
-use super::value::compact;
 use crate::diag::Report;
 use crate::model::declared::{Given, Options};
+use crate::tokens::compact;
 use crate::wording::tables as say;
 
 /// Reads the version of a view, and removes the attribute. In an actor that is not durable, it stays if it
@@ -62,7 +62,7 @@ pub(super) fn may_have_helpers(attr: &Attribute) -> bool {
     };
     match &attr.meta {
         Meta::List(list) if list.path.is_ident("derive") => {
-            !entries(list.tokens.clone()).iter().all(is_standard)
+            !pieces(list.tokens.clone()).iter().all(is_standard)
         }
         other => !["allow", "doc", "non_exhaustive", "tag"]
             .iter()
@@ -74,20 +74,10 @@ fn version(meta: &Meta) -> Option<u32> {
     if let Meta::Path(_) = meta {
         return Some(1);
     }
-    let options = entries(meta.require_list().ok()?.tokens.clone());
-    let [
-        Entry {
-            key: Some(key),
-            form: Form::Value(number),
-            ..
-        },
-    ] = options.as_slice()
-    else {
+    let options = pieces(meta.require_list().ok()?.tokens.clone());
+    let [only] = options.as_slice() else {
         return None;
     };
-    let number = syn::parse2::<LitInt>(number.clone())
-        .ok()?
-        .base10_parse()
-        .ok()?;
-    (key == "version" && number > 0).then_some(number)
+    let number: LitInt = syn::parse2(only.value_of("version")?.clone()).ok()?;
+    number.base10_parse().ok().filter(|number| *number > 0)
 }

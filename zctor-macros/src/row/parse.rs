@@ -7,7 +7,6 @@ use syn::{Data, DataStruct, DeriveInput, Fields, LitStr, Type};
 use super::model::{Field, Index, Row};
 use super::options::options;
 use crate::diag::Report;
-use crate::manifest;
 use crate::model::names::{snake_case, unraw};
 use crate::parse::list::report_duplicate;
 use crate::validate::references;
@@ -36,7 +35,6 @@ pub(super) fn row(item: &DeriveInput, report: &mut Report) -> Row {
         .root
         .and_then(|given| given.value)
         .map(ToTokens::into_token_stream);
-    let root = root.or_else(|| manifest::dependency("zctor-durable"));
     let name = options.table.and_then(|given| given.value);
     let mut row = Row {
         root: root.unwrap_or_else(|| quote!(::zctor_durable)),

@@ -6,10 +6,10 @@ use std::str::FromStr;
 use std::time::{Duration, Instant};
 
 use proc_macro2::{Delimiter, Group, Ident, Literal, Punct, Spacing, Span, TokenStream, TokenTree};
-use quote::ToTokens;
 
 use crate::editor::rust_analyzer::tests::in_an_editor;
 use crate::pipeline;
+use crate::syntax::{Impl, Member, outline};
 
 /// A macro as a function.
 type Macro = fn(TokenStream, TokenStream) -> TokenStream;
@@ -93,15 +93,13 @@ fn tokens(text: &str) -> TokenStream {
     TokenStream::from_str(text).unwrap_or_default()
 }
 
-/// Returns true if the impl can be read, except for missing commas, colons and semicolons, which
-/// the parser inserts.
+/// Returns true if the impl can be read, except for missing commas and colons, which the parser inserts.
 fn is_whole_but_for_marks(item: &TokenStream) -> bool {
-    let marks = [',', ':', ';', ' '];
-    let rest = |tokens: &TokenStream| tokens.to_string().replace(marks, "");
-    match syn::parse2::<crate::syntax::ItemImpl>(item.clone()) {
-        Ok(read) => rest(&read.to_token_stream()) == rest(item),
-        Err(_) => false,
-    }
+    let Ok((syn::Item::Impl(head), body)) = outline(item.clone()) else {
+        return false;
+    };
+    let is_read = |member: &Member| !matches!(member, Member::Unread(..));
+    Impl::read(head, body).is_ok_and(|read| read.members.iter().all(is_read))
 }
 
 /// Runs one of the macros twice, and once more as rust-analyzer does.

@@ -2,12 +2,11 @@
 
 use proc_macro2::{Literal, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
-use syn::{Attribute, Expr, Lit, Meta, Visibility, parse_quote};
+use syn::{Attribute, Expr, ItemEnum, Lit, Meta, Visibility, parse_quote};
 
 use crate::model::attributes::Attributes;
 use crate::model::names::call_site_at;
-use crate::parse::list::{Form, entries};
-use crate::syntax::ItemEnum;
+use crate::parse::list::{Form, pieces};
 use crate::tokens;
 
 /// Returns the conditions of an item as `#[cfg]` attributes.
@@ -26,7 +25,7 @@ pub(super) fn cfg(attrs: &[Attribute]) -> Attributes {
 
 /// Returns the condition that `cfg_attr(a, cfg(b))` amounts to: `any(not(a), b)`.
 fn implied(tokens: TokenStream) -> Option<TokenStream> {
-    let mut entries = entries(tokens).into_iter();
+    let mut entries = pieces(tokens).into_iter();
     let when = entries.next()?.tokens;
     let mut then = Vec::new();
     for entry in entries {
@@ -60,7 +59,7 @@ pub(super) fn named(attrs: &[Attribute], name: &str) -> Attributes {
 /// Reduces the contents of a `cfg_attr` to the attributes of that name. Returns `None` if there are
 /// none.
 fn only(tokens: TokenStream, name: &str) -> Option<TokenStream> {
-    let mut entries = entries(tokens).into_iter();
+    let mut entries = pieces(tokens).into_iter();
     let when = entries.next()?.tokens;
     let mut of_that_name = Vec::new();
     for entry in entries {
@@ -119,7 +118,8 @@ pub(super) fn documentation(attrs: &[Attribute], actor: &TokenStream) -> Documen
             Meta::NameValue(pair) => pair,
             // `doc(hidden)` and the like have no text.
             Meta::List(list) if list.path.is_ident("cfg_attr") => {
-                says_something |= list.tokens.to_string().contains('=');
+                says_something |=
+                    (list.tokens.clone().into_iter()).any(|it| tokens::is_mark(&it, '='));
                 list.tokens = texts_elsewhere(std::mem::take(&mut list.tokens), actor);
                 continue;
             }
@@ -210,7 +210,7 @@ fn texts_elsewhere(tokens: TokenStream, actor: &TokenStream) -> TokenStream {
             _ => TokenTree::Literal(literal),
         },
         TokenTree::Group(group) => {
-            tokens::replace_contents(&group, texts_elsewhere(group.stream(), actor))
+            tokens::with_contents(&group, texts_elsewhere(group.stream(), actor)).into()
         }
         other => other,
     })

@@ -3,7 +3,7 @@
 use proc_macro2::Ident;
 use quote::{ToTokens, format_ident, quote};
 use syn::spanned::Spanned;
-use syn::{Fields, GenericArgument, PathArguments, Type};
+use syn::{Fields, GenericArgument, ItemEnum, PathArguments, Type};
 
 use super::attributes;
 use crate::diag::Report;
@@ -11,11 +11,10 @@ use crate::model::declared::{
     AutoShutdown, ChildMark, Given, Marks, MaxRestarts, Options, Restart, Strategy, Supervising,
 };
 use crate::model::generics::Generics;
-use crate::model::names::{definition_span, identifier, snake_case, unraw, with_span};
+use crate::model::names::{definition_span, identifier, snake_case, unraw};
 use crate::model::supervisor::{Child, Supervisor};
 use crate::model::time::Time;
-use crate::parse::value::compact;
-use crate::syntax::ItemEnum;
+use crate::tokens::{self, compact};
 use crate::wording::checks::Owner;
 use crate::wording::{checks, supervisor as say};
 
@@ -188,11 +187,11 @@ fn child(
     let made = |text: String| format_ident!("{}", text, span = definition_span(method_at));
     Some(Child {
         at,
-        ident: with_span(&variant.ident, definition_span(at)),
+        ident: tokens::name_with_span(&variant.ident, definition_span(at)),
         variant: name,
         plural: identifier(&plural(&text), definition_span(method_at)),
         start: made(format!("start_{text}")),
-        method: with_span(&method, definition_span(method_at)),
+        method: tokens::name_with_span(&method, definition_span(method_at)),
         text,
         cfg: attributes::cfg(&variant.attrs),
         documented: documentation.says_something,
@@ -225,7 +224,7 @@ fn without_option<'a>(name: &str, ty: &'a Type, report: &mut Report) -> &'a Type
         && let PathArguments::AngleBracketed(arguments) = &first.arguments
         && let Some(GenericArgument::Type(actor)) = arguments.args.first()
     {
-        let written = compact(&actor.to_token_stream());
+        let written = compact(&actor);
         report.on(ty, say::optional_child(name, &written));
         return actor;
     }

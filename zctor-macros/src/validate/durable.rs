@@ -2,13 +2,12 @@
 
 use proc_macro2::Span;
 use quote::quote;
-use syn::parse_quote;
+use syn::{ItemEnum, parse_quote};
 
 use crate::diag::Report;
 use crate::model::declared::{Given, Mailbox, Marks, Options, Overflow, Query, Reply};
 use crate::model::names::unraw;
 use crate::model::time::Time;
-use crate::syntax::ItemEnum;
 use crate::wording::{durable as say, replicated};
 
 /// Reports and removes what has no meaning in a durable actor, and adds what `durable` implies. The

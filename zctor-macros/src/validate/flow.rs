@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use proc_macro2::{Ident, TokenStream};
-use syn::Lit;
+use syn::{ItemEnum, Lit};
 
 use super::attributes;
 use crate::diag::Report;
@@ -12,7 +12,6 @@ use crate::model::declared::{LatestMark, LimitMark, Marks, Settings, Value};
 use crate::model::generics::Generics;
 use crate::model::names::unraw;
 use crate::model::time::Time;
-use crate::syntax::ItemEnum;
 use crate::wording::flow as say;
 
 pub(super) fn check(item: &ItemEnum, marks: &[Marks], report: &mut Report) {

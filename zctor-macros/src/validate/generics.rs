@@ -1,16 +1,14 @@
 //! Reports lifetimes and references: messages and replies own their data.
 
-use quote::ToTokens;
 use syn::visit_mut::{self, VisitMut};
 use syn::{
-    GenericArgument, Generics, Ident, Lifetime, ParenthesizedGenericArguments, PathArguments, Type,
-    TypeFnPtr, TypeParamBound, TypeReference,
+    Expr, GenericArgument, Generics, Ident, ItemEnum, Lifetime, ParenthesizedGenericArguments,
+    PathArguments, Type, TypeFnPtr, TypeParamBound, TypeReference,
 };
 
 use crate::diag::Report;
 use crate::model::declared::Marks;
-use crate::parse::value::compact;
-use crate::syntax::ItemEnum;
+use crate::tokens::compact;
 use crate::wording::checks as say;
 
 pub(super) fn check(generics: &Generics, report: &mut Report) {
@@ -74,7 +72,7 @@ struct Borrows<'a> {
 impl VisitMut for Borrows<'_> {
     fn visit_type_reference_mut(&mut self, reference: &mut TypeReference) {
         if reference.lifetime.is_none() {
-            let written = compact(&reference.to_token_stream());
+            let written = compact(&reference);
             let owned = owned(&reference.elem);
             let message = match self.of {
                 Of::Field => say::borrowed(&written, Some(&owned)),
@@ -95,7 +93,7 @@ impl VisitMut for Borrows<'_> {
             _ => false,
         };
         if open {
-            let written = compact(&ty.to_token_stream());
+            let written = compact(&ty);
             let message = match self.of {
                 Of::Field => say::unnamed_field(&written),
                 Of::Reply | Of::Handler => say::unnamed_answer(&written),
@@ -122,7 +120,8 @@ impl VisitMut for Borrows<'_> {
         }
     }
 
-    // Lifetimes in the signature of a function type are its own.
+    // Lifetimes in a constant, and in the signature of a function type, are their own.
+    fn visit_expr_mut(&mut self, _: &mut Expr) {}
     fn visit_type_fn_ptr_mut(&mut self, _: &mut TypeFnPtr) {}
     fn visit_parenthesized_generic_arguments_mut(&mut self, _: &mut ParenthesizedGenericArguments) {
     }
@@ -157,12 +156,12 @@ fn owned(ty: &Type) -> String {
                     last.ident = Ident::new(owned, last.ident.span());
                 }
             }
-            compact(&path.to_token_stream())
+            compact(&path)
         }
-        Type::Slice(slice) => format!("Vec<{}>", compact(&slice.elem.to_token_stream())),
+        Type::Slice(slice) => format!("Vec<{}>", compact(&slice.elem)),
         Type::Paren(inner) => owned(&inner.elem),
         Type::TraitObject(object) => {
-            let written = compact(&object.to_token_stream());
+            let written = compact(&object);
             let sends = object.bounds.iter().any(|bound| {
                 let last = match bound {
                     TypeParamBound::Trait(bound) => bound.path.segments.last(),
@@ -173,7 +172,7 @@ fn owned(ty: &Type) -> String {
             let send = if sends { "" } else { " + Send" };
             format!("Box<{written}{send}>")
         }
-        other => compact(&other.to_token_stream()),
+        other => compact(&other),
     }
 }
 

@@ -2,11 +2,11 @@
 
 use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
+use syn::ItemEnum;
 
 use crate::diag::Report;
 use crate::model::declared::{Given, Options};
 use crate::model::names::unraw;
-use crate::syntax::ItemEnum;
 use crate::tokens::contain_any;
 use crate::wording::checks as say;
 

@@ -34,7 +34,7 @@ pub(super) fn keyed(
         let durable = &remote?.codec;
         quote!(#durable::__private::keyed)
     } else {
-        super::remote::path_to("zctor-keyed", None, key.at, say::no_dependency, report)?
+        crate::features::KEYED.path(None, key.at, report)?
     };
     Some(Keyed {
         path,

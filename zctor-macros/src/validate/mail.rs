@@ -1,9 +1,10 @@
 //! Validation of the mailbox, its overflow policy, and the time limits of asks.
 
+use syn::ItemEnum;
+
 use crate::diag::Report;
 use crate::model::declared::{Mailbox, Marks, Options, Overflow};
 use crate::model::names::unraw;
-use crate::syntax::ItemEnum;
 use crate::wording::checks as say;
 
 /// Returns the mailbox, its policy, and whether tells wait for room.

@@ -1,12 +1,13 @@
 //! The method names of variants, and their conflicts.
 
 use proc_macro2::Ident;
+use syn::ItemEnum;
 
 use super::attributes;
 use crate::diag::Report;
 use crate::model::declared::Marks;
-use crate::model::names::{definition_span, identifier, snake_case, unraw, with_span};
-use crate::syntax::ItemEnum;
+use crate::model::names::{definition_span, identifier, snake_case, unraw};
+use crate::tokens;
 use crate::wording::checks::{self as say, Owner};
 
 const HANDLE: &[&str] = &["tell", "stop", "kill", "actor", "clone"];
@@ -68,7 +69,7 @@ pub(super) fn methods(
         }
         let left_out = double || matches!(owner, Some(Owner::Hook));
         methods.push((!left_out).then(|| Method {
-            ident: with_span(&ident, definition_span(at)),
+            ident: tokens::name_with_span(&ident, definition_span(at)),
             on_handle: !internal && owner.is_none(),
         }));
         taken.push(Taken {

@@ -26,16 +26,16 @@ pub(crate) use remote::references;
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote};
-use syn::parse_quote;
+use syn::{ItemEnum, Path, parse_quote};
 
 use crate::diag::Report;
 use crate::model::actor::{Actor, Names};
 use crate::model::attributes::Attributes;
-use crate::model::declared::{Declaration, Options, Thread};
+use crate::model::declared::{Declaration, Given, Options, Thread};
 use crate::model::generics::Generics;
-use crate::model::names::{definition_span, snake_case, unraw, with_span};
+use crate::model::names::{definition_span, snake_case, unraw};
 use crate::model::supervisor::Supervisor;
-use crate::syntax::ItemEnum;
+use crate::tokens;
 use crate::wording::{checks as say, supervisor as supervising};
 
 /// Validates an actor. Invalid parts are reported and left out.
@@ -209,15 +209,15 @@ fn double(options: &Options) -> Option<Option<Ident>> {
 }
 
 /// Returns the path to zctor.
-pub(crate) fn root(options: &Options) -> TokenStream {
-    match options.root.as_ref().and_then(|given| given.value.as_ref()) {
+pub(crate) fn root(given: Option<&Given<Path>>) -> TokenStream {
+    match given.and_then(|given| given.value.as_ref()) {
         Some(path) => quote!(#path),
-        None => crate::manifest::root(),
+        None => quote!(::zctor),
     }
 }
 
 fn names(item: &ItemEnum, options: &Options) -> Names {
-    let root = root(options);
+    let root = root(options.root.as_ref());
     let text = unraw(&item.ident);
     let made = |suffix: &str| {
         format_ident!(
@@ -227,13 +227,11 @@ fn names(item: &ItemEnum, options: &Options) -> Names {
             span = definition_span(item.ident.span())
         )
     };
-    let given = |name: &Option<crate::model::declared::Given<Ident>>| {
-        name.as_ref().and_then(|given| given.value.clone())
-    };
+    let given = |name: &Option<Given<Ident>>| name.as_ref().and_then(|given| given.value.clone());
     Names {
-        private: crate::tokens::shared(quote!(#root::__private)),
+        private: tokens::shared(quote!(#root::__private)),
         root,
-        actor: with_span(&item.ident, item.ident.span()),
+        actor: tokens::name_with_span(&item.ident, item.ident.span()),
         interface: given(&options.interface).unwrap_or_else(|| made("Actor")),
         handle: given(&options.handle).unwrap_or_else(|| made("Handle")),
         kind: made("Kind"),

@@ -3,17 +3,16 @@
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote};
 use syn::visit_mut::{self, VisitMut};
-use syn::{LitStr, Path, Type};
+use syn::{Expr, ItemEnum, LitStr, Type};
 
 use super::{attributes, skipped_fields};
-use crate::diag::{Message, Report};
+use crate::diag::Report;
+use crate::features;
 use crate::model::actor::{Names, Remote, Variant};
 use crate::model::attributes::Attributes;
 use crate::model::declared::{Given, Marks, Options};
-use crate::model::names::{diagnostic_span, unraw};
-use crate::syntax::ItemEnum;
-use crate::wording::{durable, remote as say, replicated};
-use crate::{manifest, tokens};
+use crate::model::names::unraw;
+use crate::wording::{durable, remote as say};
 
 /// Returns the tag of an enum, a variant or a field: the given one, or else its name.
 pub(super) fn tag(given: Option<&Given<LitStr>>, name: &str) -> String {
@@ -30,11 +29,10 @@ pub(super) fn remote(
     names: &Names,
     report: &mut Report,
 ) -> Option<Remote> {
-    let given = options.replicated.as_ref().or(options.remote.as_ref());
-    let (given, durable) = (
-        options.durable.as_ref().or(given),
-        options.durable.is_some(),
-    );
+    let durable = options.durable.is_some();
+    let given = (options.durable.as_ref())
+        .or(options.replicated.as_ref())
+        .or(options.remote.as_ref());
     let at = match (given, &options.evolvable) {
         (Some(remote), _) => remote.at,
         (None, Some(evolvable)) if !options.uncertain => {
@@ -54,39 +52,28 @@ pub(super) fn remote(
     };
     let mut has_references = false;
     for variant in variants.iter().filter(|variant| variant.tag.is_some()) {
-        for ty in variant
-            .fields
-            .iter()
-            .map(|field| &field.ty)
-            .chain(variant.answers())
-        {
+        let fields = variant.fields.iter().map(|field| &field.ty);
+        for ty in fields.chain(variant.answers()) {
             parameters.visit_type_mut(&mut ty.clone());
             for reference in references(ty) {
                 has_references = true;
-                report.on(
-                    reference,
-                    if durable {
-                        durable::reference()
-                    } else {
-                        say::reference()
-                    },
-                );
+                let message = if durable {
+                    durable::reference
+                } else {
+                    say::reference
+                };
+                report.on(reference, message());
             }
         }
     }
-    let (codec, raft) = if durable {
-        (
-            path_to("zctor-durable", given, at, durable::no_dependency, report)?,
-            None,
-        )
+    let mut raft = None;
+    let codec = if durable {
+        features::DURABLE.path(given, at, report)?
     } else if options.replicated.is_some() {
-        let raft = path_to("zctor-raft", given, at, replicated::no_dependency, report)?;
-        (quote!(#raft::__cluster), Some(raft))
+        let raft = raft.insert(features::RAFT.path(given, at, report)?);
+        quote!(#raft::__cluster)
     } else {
-        (
-            path_to("zctor-cluster", given, at, say::no_dependency, report)?,
-            None,
-        )
+        features::CLUSTER.path(given, at, report)?
     };
     Some(Remote {
         codec,
@@ -107,24 +94,6 @@ pub(crate) fn references(ty: &Type) -> Vec<TokenStream> {
     let mut references = References(Vec::new());
     references.visit_type_mut(&mut ty.clone());
     references.0
-}
-
-/// Returns the path to a package. It has the span of the option, for a dependency that is off.
-pub(super) fn path_to(
-    package: &str,
-    given: Option<&Given<Path>>,
-    at: Span,
-    missing: fn() -> Message,
-    report: &mut Report,
-) -> Option<TokenStream> {
-    if let Some(path) = given.and_then(|given| given.value.as_ref()) {
-        return Some(path.to_token_stream());
-    }
-    let path = manifest::dependency(package);
-    if path.is_none() {
-        report.at(at, missing());
-    }
-    Some(tokens::located_at(path?, diagnostic_span(at)))
 }
 
 fn useless_marks(item: &ItemEnum, options: &Options, marks: &[Marks], report: &mut Report) {
@@ -241,7 +210,6 @@ struct Parameters<'a> {
 impl Parameters<'_> {
     fn begins_with_one(&self, ty: &Type) -> bool {
         match ty {
-            Type::Group(group) => self.begins_with_one(&group.elem),
             Type::Path(syn::TypePath {
                 qself: Some(qself), ..
             }) => self.begins_with_one(&qself.ty),
@@ -271,6 +239,9 @@ impl VisitMut for Parameters<'_> {
             visit_mut::visit_type_mut(self, ty);
         }
     }
+
+    // The types in a constant are not sent.
+    fn visit_expr_mut(&mut self, _: &mut Expr) {}
 }
 
 /// Finds references. The compiler would say that `Deserialize` is "not general enough".
@@ -284,4 +255,7 @@ impl VisitMut for References {
             visit_mut::visit_type_mut(self, ty);
         }
     }
+
+    // The types in a constant are not sent.
+    fn visit_expr_mut(&mut self, _: &mut Expr) {}
 }

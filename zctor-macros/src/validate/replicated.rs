@@ -1,9 +1,10 @@
 //! Validation of a replicated actor: options and attributes that a state machine cannot have.
 
+use syn::ItemEnum;
+
 use crate::diag::Report;
 use crate::model::declared::{Marks, Options, Overflow, Thread};
 use crate::model::names::unraw;
-use crate::syntax::ItemEnum;
 use crate::wording::replicated as say;
 
 pub(super) fn check(item: &ItemEnum, options: &Options, marks: &[Marks], report: &mut Report) {

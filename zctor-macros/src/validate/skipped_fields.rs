@@ -7,7 +7,7 @@ use syn::{Attribute, Variant};
 use super::attributes;
 use crate::diag::Report;
 use crate::model::declared::Options;
-use crate::parse::list::{Entry, Form, entries};
+use crate::parse::list::{Entry, Form, pieces};
 use crate::wording::remote as say;
 
 /// Checks the fields of a variant that is sent or stored. An attribute of the variant would skip them all.
@@ -30,7 +30,7 @@ pub(super) fn check(variant: &Variant, options: &Options, report: &mut Report) {
 pub(crate) fn skips(attrs: &[Attribute]) -> impl Iterator<Item = (Ident, TokenStream)> {
     let item_cfg = attributes::cfg(attrs);
     let metas = attrs.iter().map(|attr| attr.meta.to_token_stream());
-    let found = metas.flat_map(entries).filter_map(skip_in);
+    let found = metas.flat_map(pieces).filter_map(skip_in);
     found.map(move |(skip, conditions)| (skip, quote!(#item_cfg #conditions)))
 }
 
@@ -39,7 +39,7 @@ fn skip_in(attribute: Entry) -> Option<(Ident, TokenStream)> {
     let Form::List(arguments) = attribute.form else {
         return None;
     };
-    let mut arguments = entries(arguments).into_iter();
+    let mut arguments = pieces(arguments).into_iter();
     match attribute.key?.to_string().as_str() {
         "serde" => {
             let mut words = arguments.filter_map(|option| option.key);

@@ -2,7 +2,7 @@
 
 use proc_macro2::Span;
 use quote::ToTokens;
-use syn::{GenericArgument, PathArguments, Type, Variant};
+use syn::{GenericArgument, ItemEnum, PathArguments, Type, Variant};
 
 use super::attributes;
 use crate::diag::Report;
@@ -10,8 +10,7 @@ use crate::model::actor::{Table, View};
 use crate::model::attributes::Attributes;
 use crate::model::declared::{Given, Marks, Options, Query, Reply};
 use crate::model::names::unraw;
-use crate::parse::value::compact;
-use crate::syntax::ItemEnum;
+use crate::tokens::compact;
 use crate::wording::tables as say;
 
 /// Returns the tables, and makes each view a query.
@@ -51,7 +50,7 @@ fn is_allowed(what: &str, at: Span, options: &Options, report: &mut Report) -> b
 }
 
 fn add(tables: &mut Vec<Table>, table: Table, report: &mut Report) {
-    let text = |tokens: &dyn ToTokens| compact(&tokens.to_token_stream());
+    let text = |tokens: &dyn ToTokens| compact(&tokens);
     // Two different conditions may exclude each other.
     let coexists = |other: &Table| {
         other.cfg.is_empty() || table.cfg.is_empty() || text(&other.cfg) == text(&table.cfg)
@@ -119,7 +118,6 @@ fn view(variant: &Variant, marks: &mut Marks, report: &mut Report) -> Option<Tab
 /// Returns the `R` of `Option<R>` or `Vec<R>`.
 fn row_of(reply: &Type) -> Option<&Type> {
     let last = match reply {
-        Type::Group(group) => return row_of(&group.elem),
         Type::Paren(paren) => return row_of(&paren.elem),
         Type::Path(path) => path.path.segments.last()?,
         _ => return None,

@@ -12,7 +12,8 @@ use crate::diag::Report;
 use crate::model::actor::{Ask, Field, Style, Variant};
 use crate::model::declared::{Marks, Options};
 use crate::model::generics::Generics;
-use crate::model::names::{call_site_at, definition_span, unraw, with_span};
+use crate::model::names::{call_site_at, definition_span, unraw};
+use crate::tokens;
 use crate::wording::checks as say;
 
 pub(super) fn variant(
@@ -37,7 +38,7 @@ pub(super) fn variant(
     let batch = free_name(["batch", "items", "__zctor_batch"], &fields);
     let documentation = attributes::documentation(&variant.attrs, &generics.actor);
     Variant {
-        ident: with_span(&variant.ident, definition_span(variant.ident.span())),
+        ident: tokens::name_with_span(&variant.ident, definition_span(variant.ident.span())),
         tag: (marks.internal.is_none() || options.durable.is_some())
             .then(|| tag(marks.tag.as_ref(), &text)),
         text,
@@ -121,7 +122,7 @@ fn fields(fields: &Fields, marks: &Marks, generics: &Generics) -> Vec<Field> {
             text,
             slot: format_ident!("__zctor_f{}", at, span = Span::mixed_site()),
             parameter: match &field.ident {
-                Some(ident) => with_span(ident, call_site_at(ident.span())),
+                Some(ident) => tokens::name_with_span(ident, call_site_at(ident.span())),
                 None if single => format_ident!("value"),
                 None => format_ident!("arg{}", at),
             },

@@ -11,12 +11,6 @@ pub(crate) fn with_value() -> Message {
         .help("where zctor-durable is re-exported, write `durable(crate = path)`")
 }
 
-pub(crate) fn no_dependency() -> Message {
-    Message::new("`durable` needs the crate `zctor-durable`")
-        .help("run `cargo add zctor-durable`")
-        .help("where it is re-exported, write `durable(crate = path)`")
-}
-
 pub(crate) fn without_key() -> Message {
     Message::new("`durable` needs the type of a key")
         .help("write `durable, key = String`, or `durable, key = ()` for a single actor")

@@ -5,10 +5,6 @@ use crate::diag::Message;
 /// The options of `#[actor]` for keyed actors.
 pub(crate) const OPTIONS: &[&str] = &["key", "idle", "max_active"];
 
-pub(crate) fn no_dependency() -> Message {
-    Message::new("`key` needs the crate `zctor-keyed`").help("run `cargo add zctor-keyed`")
-}
-
 pub(crate) fn without_key(option: &str) -> Message {
     Message::new(format!("`{option}` has no effect without `key`")).help(format!(
         "add the type of the key, as in `key = String`, or remove `{option}`"

@@ -212,6 +212,13 @@ fn example(name: &str) -> &'static str {
         "key" => "key = String",
         "idle" => "idle = \"2m\"",
         "max_active" => "max_active = 10_000",
+        "strategy" => "strategy = one_for_one",
+        "max_restarts" => "max_restarts = 3",
+        "within" => "within = \"60s\"",
+        "auto_shutdown" => "auto_shutdown = any_significant",
+        "restart" => "restart = transient",
+        "shutdown" => "shutdown = \"5s\"",
+        "count" => "count = 4",
         _ => "crate = path::to::zctor",
     }
 }
@@ -237,11 +244,6 @@ pub(crate) fn missing_value(name: &str) -> Message {
 pub(crate) fn missing_equals(name: &str, value: &str) -> Message {
     let value = value.trim_start_matches([':', '=']).trim_start();
     Message::new(format!("expected `=` behind `{name}`")).help(format!("write `{name} = {value}`"))
-}
-
-pub(crate) fn missing_comma(next: &str) -> Message {
-    Message::new(format!("expected `,` before `{next}`"))
-        .help("options are separated by commas, as in `mailbox = 1024, overflow = reject`")
 }
 
 pub(crate) fn in_parentheses(name: &str, value: &str) -> Message {

@@ -26,12 +26,6 @@ pub(crate) fn supervisor() -> Message {
         .help("write `#[actor(remote)]` on the children that other nodes use")
 }
 
-pub(crate) fn no_dependency() -> Message {
-    Message::new("`remote` needs the crate `zctor-cluster`")
-        .help("run `cargo add zctor-cluster`")
-        .help("where it is re-exported, write `remote(crate = path)`")
-}
-
 pub(crate) fn tag_is_no_string(paste: &str) -> Message {
     Message::new("a tag is a string").help(format!("write `#[tag(\"{paste}\")]`"))
 }

@@ -8,12 +8,6 @@ pub(crate) fn with_value() -> Message {
         .help("where zctor-raft is re-exported, write `replicated(crate = path)`")
 }
 
-pub(crate) fn no_dependency() -> Message {
-    Message::new("`replicated` needs the crate `zctor-raft`")
-        .help("run `cargo add zctor-raft`")
-        .help("where it is re-exported, write `replicated(crate = path)`")
-}
-
 pub(crate) fn supervisor() -> Message {
     Message::new("a supervisor cannot be replicated")
         .help("keep the state that must survive in an `#[actor(replicated)]`")

@@ -110,20 +110,6 @@ pub(crate) fn not_an_option() -> Message {
     Message::new("expected an option of the form `name = value`").help(all())
 }
 
-pub(crate) fn missing_value(name: &str) -> Message {
-    let paste = match name {
-        "strategy" => "strategy = one_for_one",
-        "max_restarts" => "max_restarts = 3",
-        "within" => "within = \"60s\"",
-        "auto_shutdown" => "auto_shutdown = any_significant",
-        "restart" => "restart = transient",
-        "shutdown" => "shutdown = \"5s\"",
-        "mailbox" => "mailbox = 64",
-        _ => "count = 4",
-    };
-    Message::new(format!("`{name}` needs a value")).help(format!("write `{paste}`"))
-}
-
 pub(crate) fn quoted_word(option: &str, word: &str) -> Message {
     Message::new(format!("the value of `{option}` is written without quotes"))
         .help(format!("write `{option} = {word}`"))
