@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [api, releases, packages, benches, long, postgres-18, compilers, dependencies, browser, otp, differences, partitions, slow-faults, bugs]
+        group: [api, releases, packages, benches, long, postgres-18, compilers, dependencies, browser, editor, otp, differences, partitions, slow-faults, bugs]
     uses: ./.github/workflows/group.yml
     with:
       group: ${{ matrix.group }}
