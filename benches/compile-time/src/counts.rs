@@ -7,7 +7,7 @@ use std::path::{self, Path};
 use std::process::Command;
 
 use crate::package;
-use crate::programs::{DURABLE, PLAIN, Program, Types};
+use crate::programs::{DURABLE, PLAIN, Program, Shape, Types};
 
 /// The most lines for each further actor: about 3 % above the count with Rust 1.95 on x86-64 Linux.
 const LIMITS: [(&str, Program, i64); 2] = [("plain", PLAIN, 18_700), ("durable", DURABLE, 52_000)];
@@ -78,7 +78,7 @@ fn compile(
 ) -> Result<String, String> {
     package::write(
         &folder.join("src/main.rs"),
-        &(program.source)(actors, MESSAGES, Types::Standard),
+        &(program.source)(Shape::plain(actors, MESSAGES, Types::Standard)),
     )?;
     let file = format!("actors-{actors}.ll");
     let mut cargo = Command::new("cargo");

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::package;
-use crate::programs::{DURABLE, Types};
+use crate::programs::{DURABLE, Shape, Types};
 
 const ACTORS: usize = 2;
 const MESSAGES: usize = 10;
@@ -50,7 +50,7 @@ fn build(checkout: &Path, folder: &Path) -> Result<Times, String> {
     package::lock_versions(folder)?;
     package::write(
         &folder.join("src/main.rs"),
-        &(DURABLE.source)(ACTORS, MESSAGES, Types::Standard),
+        &(DURABLE.source)(Shape::plain(ACTORS, MESSAGES, Types::Standard)),
     )?;
     package::write(&wrapper, WRAPPER)?;
     package::write(&log, "")?;

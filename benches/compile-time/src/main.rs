@@ -33,25 +33,26 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use measure::{Cost, Unit, Work};
-use programs::{PROGRAMS, Types};
+use programs::{Handlers, PROGRAMS, Shape, Types};
 
 const USAGE: &str = "\
-usage: compile-time [--actors n] [--messages n] [--types kind] [--unit unit] [--rounds n]
-                    [--only rows] [--folder path]
+usage: compile-time [--actors n] [--messages n] [--types kind] [--handlers kind]
+                    [--unit unit] [--rounds n] [--only rows] [--folder path]
        compile-time small [--folder path]
        compile-time counts [--folder path]
        compile-time crates checkout [--rounds n] [--folder path]
 
-  small          measures the release build and the size of a counter, and each further actor
-  counts         checks the lines of LLVM IR for each further actor; uses CARGO_TARGET_DIR
-  crates         times zctor's crates in a release build, here and in another checkout
-  --actors n     actors of a program (50)
-  --messages n   messages of an actor, half of them asks (10)
-  --types kind   the fields of messages: own for structs, or standard for u64 and String (own)
-  --unit unit    seconds, or instructions, which needs valgrind and has no row library (seconds)
-  --rounds n     rounds of builds, of which the least counts (3)
-  --only rows    some of library, check, save, dev and release, with commas (all)
-  --folder path  where the programs are made and built (in the folder for temporary files)";
+  small            measures the release build and the size of a counter, and each further actor
+  counts           checks the lines of LLVM IR for each further actor; uses CARGO_TARGET_DIR
+  crates           times zctor's crates in a release build, here and in another checkout
+  --actors n       actors of a program (50)
+  --messages n     messages of an actor, half of them asks (10)
+  --types kind     the fields of messages: own for structs, or standard for u64 and String (own)
+  --handlers kind  plain for fn(&mut self), or async for async fn(&self) (plain)
+  --unit unit      seconds, or instructions, which needs valgrind and has no row library (seconds)
+  --rounds n       rounds of builds, of which the least counts (3)
+  --only rows      some of library, check, save, dev and release, with commas (all)
+  --folder path    where the programs are made and built (in the folder for temporary files)";
 
 /// A row of the table: its word for `--only`, its title, and the build of the program, if any.
 type Row = (&'static str, &'static str, Option<Work>);
@@ -74,9 +75,7 @@ enum Mode {
 struct Options {
     mode: Mode,
     rows: Vec<Row>,
-    actors: usize,
-    messages: usize,
-    types: Types,
+    shape: Shape,
     unit: Unit,
     rounds: usize,
     folder: PathBuf,
@@ -97,9 +96,7 @@ fn options() -> Result<Options, String> {
     let mut options = Options {
         mode,
         rows: ROWS.to_vec(),
-        actors: 50,
-        messages: 10,
-        types: Types::Own,
+        shape: Shape::plain(50, 10, Types::Own),
         unit: Unit::Seconds,
         rounds: 3,
         folder: std::env::temp_dir().join("zctor-compile-time"),
@@ -112,19 +109,26 @@ fn options() -> Result<Options, String> {
             Ok(number) => Ok(number),
         };
         match argument.as_str() {
-            "--actors" | "--messages" | "--types" | "--unit" | "--only"
+            "--actors" | "--messages" | "--types" | "--handlers" | "--unit" | "--only"
                 if !matches!(options.mode, Mode::Rivals) =>
             {
                 return Err(format!("`{argument}` does not apply to this mode\n{USAGE}"));
             }
-            "--actors" => options.actors = number()?,
-            "--messages" => options.messages = number()?,
+            "--actors" => options.shape.actors = number()?,
+            "--messages" => options.shape.messages = number()?,
             "--rounds" => options.rounds = number()?,
             "--types" => {
-                options.types = match value.as_str() {
+                options.shape.types = match value.as_str() {
                     "own" => Types::Own,
                     "standard" => Types::Standard,
                     _ => return Err(format!("`{value}` is no kind of types\n{USAGE}")),
+                }
+            }
+            "--handlers" => {
+                options.shape.handlers = match value.as_str() {
+                    "plain" => Handlers::Plain,
+                    "async" => Handlers::Async,
+                    _ => return Err(format!("`{value}` is no kind of handlers\n{USAGE}")),
                 }
             }
             "--unit" => {
@@ -177,13 +181,7 @@ fn beside_rivals(options: &Options) -> Result<(), String> {
     let mut costs: Vec<Vec<Cost>> = Vec::new();
     for program in PROGRAMS {
         let folder = options.folder.join(program.name);
-        measure::write(
-            program,
-            &folder,
-            options.actors,
-            options.messages,
-            options.types,
-        )?;
+        measure::write(program, &folder, options.shape)?;
         eprintln!("{}: the library and what it needs", program.name);
         let mut column = vec![Cost::MOST; options.rows.len()];
         for (cost, (.., work)) in column.iter_mut().zip(&options.rows) {
@@ -205,17 +203,21 @@ fn beside_rivals(options: &Options) -> Result<(), String> {
             }
         }
     }
-    let types = match options.types {
+    let types = match options.shape.types {
         Types::Standard => "standard",
         Types::Own => "own",
+    };
+    let handlers = match options.shape.handlers {
+        Handlers::Plain => "fn(&mut self)",
+        Handlers::Async => "async fn(&self)",
     };
     let unit = match options.unit {
         Unit::Seconds => "seconds of the processor (on the clock)",
         Unit::Instructions => "billions of instructions of rustc",
     };
     println!(
-        "{} actors of {} messages with {types} types; {unit}\n",
-        options.actors, options.messages
+        "{} actors of {} messages with {types} types and `{handlers}`; {unit}\n",
+        options.shape.actors, options.shape.messages
     );
     let head: String = PROGRAMS
         .iter()

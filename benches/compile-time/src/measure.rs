@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::package;
-use crate::programs::{self, Program, Types};
+use crate::programs::{self, Program, Shape};
 
 /// Runs the compiler of the program, under cachegrind if `COUNTS` names a folder for the results.
 const WRAPPER: &str = r#"#!/usr/bin/env bash
@@ -73,20 +73,11 @@ impl Work {
 }
 
 /// Writes a package that contains the program.
-pub fn write(
-    program: &Program,
-    folder: &Path,
-    actors: usize,
-    messages: usize,
-    types: Types,
-) -> Result<(), String> {
+pub fn write(program: &Program, folder: &Path, shape: Shape) -> Result<(), String> {
     package::write_manifest(program.dependencies, folder, &package::this_checkout()?)?;
     // The library is built first, with an empty program.
     package::write(&folder.join("src/lib.rs"), "")?;
-    package::write(
-        &folder.join("kept/program.rs"),
-        &(program.source)(actors, messages, types),
-    )
+    package::write(&folder.join("kept/program.rs"), &(program.source)(shape))
 }
 
 /// Measures a clean build of the library, with the profile `dev`.

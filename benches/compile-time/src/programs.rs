@@ -37,14 +37,70 @@ impl Types {
             Types::Own => ["Amount(1)", "Text(String::new())"],
         }
     }
+}
 
-    /// Returns the statements of a handler, which change `state`.
+/// How the handlers are written.
+#[derive(Clone, Copy)]
+pub enum Handlers {
+    /// `fn(&mut self)`.
+    Plain,
+    /// `async fn(&self)`, whose body zctor has the compiler check twice.
+    Async,
+}
+
+#[derive(Clone, Copy)]
+pub struct Shape {
+    pub actors: usize,
+    /// The messages of each actor.
+    pub messages: usize,
+    pub types: Types,
+    pub handlers: Handlers,
+}
+
+impl Shape {
+    pub fn plain(actors: usize, messages: usize, types: Types) -> Shape {
+        Shape {
+            actors,
+            messages,
+            types,
+            handlers: Handlers::Plain,
+        }
+    }
+
+    /// Returns the statements of a handler, which use `state`.
     fn statements(self, state: &str, message: usize) -> String {
-        let inner = match self {
+        let inner = match self.types {
             Types::Standard => "",
             Types::Own => ".0",
         };
-        format!("{state}.sum += amount{inner} + {message}; {state}.last = text{inner};")
+        match self.handlers {
+            Handlers::Plain => {
+                format!("{state}.sum += amount{inner} + {message}; {state}.last = text{inner};")
+            }
+            Handlers::Async => format!(
+                "let sum = {state}.sum + amount{inner} + {message}; std::future::ready(()).await; \
+                 std::hint::black_box((sum, &{state}.last, text{inner}));"
+            ),
+        }
+    }
+
+    /// Returns a handler as a method of the state, as zctor and kameo have it.
+    fn method(self, message: usize) -> String {
+        let [amount, text] = self.types.names();
+        let (keywords, receiver) = match self.handlers {
+            Handlers::Plain => ("fn", "&mut self"),
+            Handlers::Async => ("async fn", "&self"),
+        };
+        let (reply, value) = if is_ask(message) {
+            (" -> u64", "self.sum")
+        } else {
+            ("", "")
+        };
+        let statements = self.statements("self", message);
+        format!(
+            "{keywords} message{message}({receiver}, amount: {amount}, text: {text}){reply} \
+             {{ {statements} {value} }}"
+        )
     }
 }
 
@@ -56,7 +112,7 @@ pub fn edited(source: &str) -> String {
 pub struct Program {
     pub name: &'static str,
     pub dependencies: &'static str,
-    pub source: fn(actors: usize, messages: usize, types: Types) -> String,
+    pub source: fn(Shape) -> String,
 }
 
 pub const PLAIN: Program = Program {
@@ -106,14 +162,10 @@ const ZCTOR_MAIN: &str = "pub fn main() -> zctor::Result<()> { let system = zcto
                           zctor::wait(drive(&system))??; system.shutdown().wait() }";
 
 /// Appends an enum, its state and its handlers.
-fn zctor_actor(
-    text: &mut String,
-    attribute: &str,
-    name: &str,
-    derives: &str,
-    messages: usize,
-    types: Types,
-) {
+fn zctor_actor(text: &mut String, attribute: &str, name: &str, derives: &str, shape: Shape) {
+    let Shape {
+        messages, types, ..
+    } = shape;
     let [amount_type, text_type] = types.names();
     put!(text, "{}", types.declarations());
     put!(text, "{attribute}\npub enum {name} {{");
@@ -133,28 +185,24 @@ fn zctor_actor(
     );
     put!(text, "#[handlers]\nimpl {name}Actor for Book {{");
     for message in 0..messages {
-        let (reply, value) = if is_ask(message) {
-            (" -> u64", "self.sum")
-        } else {
-            ("", "")
-        };
-        let statements = types.statements("self", message);
-        put!(
-            text,
-            "fn message{message}(&mut self, amount: {amount_type}, text: {text_type}){reply} \
-             {{ {statements} {value} }}"
-        );
+        put!(text, "{}", shape.method(message));
     }
     put!(text, "}}");
 }
 
-fn zctor(actors: usize, messages: usize, types: Types) -> String {
+fn zctor(shape: Shape) -> String {
+    let Shape {
+        actors,
+        messages,
+        types,
+        ..
+    } = shape;
     let values = types.values().join(", ");
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     for actor in 0..actors {
         put!(text, "pub mod actor{actor} {{");
         put!(text, "use zctor::prelude::*;");
-        zctor_actor(&mut text, "#[actor]", "Account", "Default", messages, types);
+        zctor_actor(&mut text, "#[actor]", "Account", "Default", shape);
         put!(
             text,
             "pub async fn drive(system: &System) -> zctor::Result<u64> {{"
@@ -184,7 +232,13 @@ fn zctor(actors: usize, messages: usize, types: Types) -> String {
     text
 }
 
-fn durable(actors: usize, messages: usize, types: Types) -> String {
+fn durable(shape: Shape) -> String {
+    let Shape {
+        actors,
+        messages,
+        types,
+        ..
+    } = shape;
     let values = types.values().join(", ");
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     let attribute = "#[actor(durable, key = String)]";
@@ -197,7 +251,7 @@ fn durable(actors: usize, messages: usize, types: Types) -> String {
             text,
             "use zctor::prelude::*;\nuse zctor_durable::prelude::*;"
         );
-        zctor_actor(&mut text, attribute, &name, derives, messages, types);
+        zctor_actor(&mut text, attribute, &name, derives, shape);
         put!(
             text,
             "pub async fn drive(store: &Store) -> zctor::Result<u64> {{"
@@ -232,9 +286,14 @@ fn durable(actors: usize, messages: usize, types: Types) -> String {
     text
 }
 
-fn kameo(actors: usize, messages: usize, types: Types) -> String {
+fn kameo(shape: Shape) -> String {
+    let Shape {
+        actors,
+        messages,
+        types,
+        ..
+    } = shape;
     let [amount, words] = types.values();
-    let [amount_type, text_type] = types.names();
     let mut text = "#![allow(missing_docs)]\n".to_owned();
     for actor in 0..actors {
         put!(text, "pub mod actor{actor} {{");
@@ -246,17 +305,7 @@ fn kameo(actors: usize, messages: usize, types: Types) -> String {
         );
         put!(text, "#[messages]\nimpl Book {{");
         for message in 0..messages {
-            let (reply, value) = if is_ask(message) {
-                (" -> u64", "self.sum")
-            } else {
-                ("", "")
-            };
-            let statements = types.statements("self", message);
-            put!(
-                text,
-                "#[message]\npub fn message{message}(&mut self, amount: {amount_type}, text: \
-                 {text_type}){reply} {{ {statements} {value} }}"
-            );
+            put!(text, "#[message]\npub {}", shape.method(message));
         }
         put!(text, "}}");
         put!(
@@ -287,7 +336,13 @@ fn kameo(actors: usize, messages: usize, types: Types) -> String {
     text
 }
 
-fn ractor(actors: usize, messages: usize, types: Types) -> String {
+fn ractor(shape: Shape) -> String {
+    let Shape {
+        actors,
+        messages,
+        types,
+        ..
+    } = shape;
     let values = types.values().join(", ");
     let [amount_type, text_type] = types.names();
     let mut text = "#![allow(missing_docs)]\n".to_owned();
@@ -331,7 +386,7 @@ fn ractor(actors: usize, messages: usize, types: Types) -> String {
             } else {
                 ("", "")
             };
-            let statements = types.statements("book", message);
+            let statements = shape.statements("book", message);
             put!(
                 text,
                 "Account::Message{message}(amount, text{port}) => {{ {statements} {send} }}"
@@ -389,8 +444,17 @@ mod tests {
     #[test]
     fn edit_changes_one_line_of_each_program() {
         for program in PROGRAMS {
-            for types in [Types::Standard, Types::Own] {
-                let before = (program.source)(2, 2, types);
+            let plain = Shape::plain(2, 2, Types::Standard);
+            let own = Shape {
+                types: Types::Own,
+                ..plain
+            };
+            let awaiting = Shape {
+                handlers: Handlers::Async,
+                ..own
+            };
+            for shape in [plain, own, awaiting] {
+                let before = (program.source)(shape);
                 let after = edited(&before);
                 let lines = before.lines().zip(after.lines());
                 assert_eq!(lines.filter(|(old, new)| old != new).count(), 1);

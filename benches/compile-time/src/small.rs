@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::programs::{PROGRAMS, Program, Types};
+use crate::programs::{PROGRAMS, Program, Shape, Types};
 use crate::{measure, package};
 
 /// Two numbers of actors. The difference of their builds leaves out the code that all actors share.
@@ -137,7 +137,12 @@ fn write_package(folder: &Path, library: &str) -> Result<(), String> {
 
 /// Returns the processor time that one more actor adds to a build.
 fn further_actor(program: &Program, folder: &Path) -> Result<f64, String> {
-    let time = |actors| build(folder, &(program.source)(actors, MESSAGES, Types::Own));
+    let time = |actors| {
+        build(
+            folder,
+            &(program.source)(Shape::plain(actors, MESSAGES, Types::Own)),
+        )
+    };
     let [few, many] = ACTORS;
     Ok((time(many)? - time(few)?) / (many - few) as f64)
 }
