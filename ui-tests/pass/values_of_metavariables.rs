@@ -198,6 +198,17 @@ macro_rules! generic {
     };
 }
 
+macro_rules! braced {
+    ($block:block) => {
+        #[actor]
+        enum Braced {
+            Alone([u8; $block], Held<$block>),
+        }
+    };
+}
+
+braced!({ 4 });
+
 generic!({ 2 * 2 }, Debug, 1 + 2, self::ROOM, self::RATE);
 
 fn main() -> zctor::Result<()> {

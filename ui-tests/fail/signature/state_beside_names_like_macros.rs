@@ -15,8 +15,9 @@ struct ListState {
 #[handlers]
 impl ListActor for ListState {
     fn save(&mut self, ctx: &mut Context<List>) {
-        self.todo = self.cfg.len();
-        ctx.spawn(async { drop(self.todos.pop()) });
+        if self.todo != self.cfg.len() {
+            ctx.spawn(async { debug_assert!(self.todos.is_empty()) });
+        }
     }
 }
 

@@ -2,13 +2,13 @@
 //! `spawn` or `spawn_blocking`. The compiler would only report that borrowed data escapes, without
 //! a way out.
 //!
-//! The search reports only code that cannot compile, so it skips a body of which the compiler may
-//! skip a part.
+//! The search reports only code that cannot compile, so it skips unknown macros, and a body of which
+//! the compiler may skip a part.
 
 use proc_macro2::{Delimiter, Span, TokenStream, TokenTree};
 use quote::quote;
 
-use super::bodies::{is_plain_macro, may_have_dead_code};
+use super::bodies::{called_macro, compiles_arguments, may_have_dead_code};
 use crate::diag::{Message, Report};
 use crate::editor::rust_analyzer;
 use crate::model::names::unraw;
@@ -56,9 +56,16 @@ impl Search {
         let mut changed = false;
         let mut all: Vec<TokenTree> = Vec::new();
         for tree in tokens {
-            let TokenTree::Group(inner) = &tree else {
-                all.push(tree);
-                continue;
+            let inner = match &tree {
+                TokenTree::Group(inner)
+                    if called_macro(&all).is_none_or(|it| compiles_arguments(&it)) =>
+                {
+                    inner
+                }
+                _ => {
+                    all.push(tree);
+                    continue;
+                }
             };
             let found = match inner.delimiter() {
                 Delimiter::Parenthesis => self
@@ -150,7 +157,7 @@ fn state_in(trees: Vec<TokenTree>) -> Option<(Span, Option<String>)> {
             // In an unknown macro, `self` may have another meaning.
             TokenTree::Ident(name)
                 if next.is_some_and(|next| is_mark(next, '!'))
-                    && !is_plain_macro(&name.to_string()) =>
+                    && !compiles_arguments(&name.to_string()) =>
             {
                 at += 2;
             }

@@ -8,7 +8,7 @@ use syn::{BinOp, Expr, Token, Type};
 use crate::diag::Report;
 use crate::editor::rust_analyzer;
 use crate::model::declared::Given;
-use crate::syntax::attempt;
+use crate::syntax::{attempt, take_up_to};
 use crate::tokens::{self, compact, is_mark};
 use crate::wording::{options as say, shared};
 
@@ -145,10 +145,7 @@ pub(crate) fn entries(list: TokenStream, report: &mut Report) -> Vec<Entry> {
         while !input.is_empty() {
             let ahead = input.fork();
             skip_entry(&ahead)?;
-            let mut trees = Vec::new();
-            while input.cursor() < ahead.cursor() {
-                trees.push(input.parse()?);
-            }
+            let trees = take_up_to(input, &ahead)?;
             if input.parse::<Option<Token![,]>>()?.is_none()
                 && let Ok(next) = input.fork().call(Ident::parse_any)
             {
@@ -187,6 +184,9 @@ fn skip_entry(input: ParseStream<'_>) -> syn::Result<()> {
             let tree = input.parse()?;
             depth += usize::from(is_mark(&tree, '<'));
             depth = depth.saturating_sub(usize::from(is_mark(&tree, '>')));
+            if depth == 0 && !matches!(tree, TokenTree::Punct(_)) && begins_assignment(input) {
+                break;
+            }
         }
     }
     Ok(())
@@ -280,6 +280,10 @@ mod tests {
     #[test]
     fn missing_comma_splits() {
         assert_eq!(texts(quote!(a = B<C> d = 1 e = "f")).len(), 3);
+        assert_eq!(
+            texts(quote!(a 1 b = 5 s c = 2)),
+            ["a 1", "b = 5 s", "c = 2"]
+        );
     }
 
     #[test]

@@ -96,8 +96,8 @@ pub(super) fn number(
     report: &mut Report,
 ) -> Option<TokenStream> {
     let text = compact(tokens);
-    let is_too_large = matches!(syn::parse2(tokens.clone()), Ok(Lit::Int(it)) if it.base10_parse::<u32>().is_err());
-    let number = value::constant(tokens).filter(|_| !is_too_large);
+    let is_invalid = matches!(syn::parse2(tokens.clone()), Ok(Lit::Int(it)) if !it.suffix().is_empty() || it.base10_parse::<u32>().is_err());
+    let number = value::constant(tokens).filter(|_| !is_invalid);
     if number.is_none() {
         let message = match text.trim_start_matches('-').parse::<u128>() {
             Ok(_) => say::out_of_range(option, &text, u32::MAX),

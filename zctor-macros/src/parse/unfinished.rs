@@ -13,7 +13,7 @@ use syn::{
 };
 
 use crate::diag::{Report, error_type};
-use crate::syntax::attempt;
+use crate::syntax::{attempt, attempt_alone};
 use crate::wording::item as say;
 
 /// Adds the readable variants of `body` to an enum for which `syn` has returned `error`.
@@ -48,7 +48,7 @@ impl Reading {
     fn variants(&mut self, input: ParseStream<'_>) -> syn::Result<Punctuated<Variant, Token![,]>> {
         let mut variants = Punctuated::new();
         while !input.is_empty() {
-            let variant = attempt(input, Variant::parse)
+            let variant = attempt_alone(input, Variant::parse)
                 .or_else(|_| attempt(input, |input| self.variant(input)));
             // If a comma is missing, the next variant is recognized by its `#` or its capital
             // letter.
@@ -126,11 +126,12 @@ impl Reading {
 }
 
 fn whole_field(input: ParseStream<'_>, named: bool) -> syn::Result<Field> {
-    let field = if named {
-        Field::parse_named(input)?
+    let read = if named {
+        Field::parse_named
     } else {
-        Field::parse_unnamed(input)?
+        Field::parse_unnamed
     };
+    let field = attempt_alone(input, read)?;
     if skip_to_comma(input)? {
         return Err(input.error("expected `,`"));
     }

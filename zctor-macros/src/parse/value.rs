@@ -126,11 +126,11 @@ fn capacity(value: &TokenStream, lock_free: bool, report: &mut Report) -> Option
             Ok(path) if !lock_free && (!is_constant(&path) || is_a_type_of_mailbox(&path)) => {
                 say::unknown_mailbox(&value.to_string())
             }
-            _ if let Some(constant) = constant(value) => return Some(constant),
             // `lock-free` is three tokens.
             Err(_) if !lock_free && say::mailbox_meant(&value.to_string()).is_some() => {
                 say::unknown_mailbox(&value.to_string().replace(" ", ""))
             }
+            _ if let Some(constant) = constant(value) => return Some(constant),
             _ => say::not_a_capacity(&compact(value), lock_free),
         },
     };
@@ -152,9 +152,17 @@ pub(super) fn constant(value: &TokenStream) -> Option<TokenStream> {
 
 fn is_arithmetic(expression: &Expr) -> bool {
     match expression {
-        Expr::Binary(it) => is_arithmetic(&it.left) && is_arithmetic(&it.right),
+        Expr::Binary(it) => {
+            matches!(
+                &*compact(&it.op),
+                "+" | "-" | "*" | "/" | "%" | "<<" | ">>" | "|" | "&" | "^"
+            ) && is_arithmetic(&it.left)
+                && is_arithmetic(&it.right)
+        }
         Expr::Paren(it) => is_arithmetic(&it.expr),
-        Expr::Lit(it) => matches!(&it.lit, Lit::Int(number) if number.suffix().is_empty()),
+        Expr::Lit(it) => {
+            matches!(&it.lit, Lit::Int(number) if matches!(number.suffix(), "" | "u32" | "usize"))
+        }
         Expr::Path(it) => is_constant(&it.path),
         _ => false,
     }

@@ -4,9 +4,9 @@ use proc_macro2::{Delimiter, Group, Ident, TokenStream, TokenTree};
 use quote::{ToTokens, TokenStreamExt, quote};
 use syn::parse::{Parse, ParseStream, Parser};
 use syn::visit_mut::VisitMut;
-use syn::{AttrStyle, Attribute, Block, FnArg, Pat, PatType, Signature, Token, Type, Visibility};
+use syn::{AttrStyle, Attribute, FnArg, Pat, PatType, Signature, Token, Type, Visibility};
 
-use super::invisible::Ungroup;
+use super::invisible::{Ungroup, with_visible_operands};
 use super::reading::attempt;
 use crate::tokens;
 
@@ -34,22 +34,15 @@ impl Function {
 
     /// Makes the inner attributes of the body outer ones, because statements may be put before them.
     fn lift_attributes(&mut self) {
-        let read = |input: ParseStream<'_>| {
-            let attrs = input.call(Attribute::parse_inner)?;
-            if attrs.is_empty() {
-                return Err(input.error("nothing to lift"));
-            }
-            Ok((attrs, input.call(Block::parse_within)?))
-        };
+        let read =
+            |input: ParseStream<'_>| Ok((input.call(Attribute::parse_inner)?, input.parse()?));
         let first = self.body.stream().into_iter().next();
         if first.is_some_and(|first| tokens::is_mark(&first, '#'))
-            && let Ok((attrs, mut statements)) = read.parse2(self.body.stream())
+            && let Ok((attrs, rest)) = read.parse2(self.body.stream())
+            && !attrs.is_empty()
         {
             self.attrs.extend(attrs.into_iter().map(as_outer));
-            for statement in &mut statements {
-                Ungroup.visit_stmt_mut(statement);
-            }
-            self.body = tokens::with_contents(&self.body, tokens::concat(statements));
+            self.body = tokens::with_contents(&self.body, with_visible_operands(rest));
         }
     }
 }

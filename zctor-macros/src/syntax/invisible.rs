@@ -4,9 +4,13 @@
 //! tokens that were parsed and printed it is ignored: with `1 + 2` for `$n`, `2 * $n` would be
 //! `2 * 1 + 2`. The body of a function is passed on as a whole, which keeps its invisible groups.
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
 use syn::visit_mut::{self, VisitMut};
-use syn::{Expr, Type, parse_quote};
+use syn::{
+    Block, Expr, Lit, ParenthesizedGenericArguments, ReturnType, Stmt, Type, parse_quote, token,
+};
+
+use crate::tokens;
 
 /// Removes the invisible groups. `syn` then prints the parentheses that an expression needs.
 pub(crate) struct Ungroup;
@@ -17,6 +21,16 @@ impl VisitMut for Ungroup {
         if let Expr::Group(group) = expr {
             *expr = std::mem::replace(&mut group.expr, Expr::PLACEHOLDER);
         }
+    }
+
+    // Lints skip the braces of a `$length:block` only inside of its group, or with the macro's span. That span has the
+    // macro's edition, which means nothing to a block without statements.
+    fn visit_block_mut(&mut self, block: &mut Block) {
+        if let [Stmt::Expr(_, None)] = block.stmts.as_slice() {
+            let at = Span::call_site().located_at(block.brace_token.span.join());
+            block.brace_token = token::Brace(at);
+        }
+        visit_mut::visit_block_mut(self, block);
     }
 
     fn visit_type_mut(&mut self, ty: &mut Type) {
@@ -31,6 +45,46 @@ impl VisitMut for Ungroup {
             *ty = std::mem::replace(&mut group.elem, Type::Verbatim(TokenStream::new()));
         }
     }
+
+    // In `dyn Fn() -> &dyn A + Send`, the bound would join the result.
+    fn visit_parenthesized_generic_arguments_mut(
+        &mut self,
+        it: &mut ParenthesizedGenericArguments,
+    ) {
+        if let ReturnType::Type(_, result) = &mut it.output
+            && matches!(&**result, Type::Group(group) if !matches!(*group.elem, Type::Path(_)))
+        {
+            **result = parse_quote!((#result));
+        }
+        visit_mut::visit_parenthesized_generic_arguments_mut(self, it);
+    }
+}
+
+/// Puts parentheses around the invisible groups that hold an operator, for a body whose first tokens were removed.
+/// The groups inside of other groups are unchanged, and need none.
+pub(super) fn with_visible_operands(statements: TokenStream) -> TokenStream {
+    tokens::map_trees(statements, &mut |tree| match tree {
+        TokenTree::Group(group)
+            if group.delimiter() == Delimiter::None && has_operator(group.stream()) =>
+        {
+            Group::new(Delimiter::Parenthesis, group.stream()).into()
+        }
+        other => other,
+    })
+}
+
+fn has_operator(fragment: TokenStream) -> bool {
+    // A negative number may be a const argument, which cannot have parentheses.
+    syn::parse2::<Lit>(fragment.clone()).is_err()
+        && matches!(
+            syn::parse2(fragment),
+            Ok(Expr::Binary(_)
+                | Expr::Cast(_)
+                | Expr::Closure(_)
+                | Expr::Range(_)
+                | Expr::Reference(_)
+                | Expr::Unary(_))
+        )
 }
 
 fn referent(ty: &mut Type) -> Option<&mut Type> {
@@ -52,7 +106,6 @@ fn has_several_bounds(ty: &Type) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use proc_macro2::{Delimiter, Group};
     use quote::{ToTokens, quote};
 
     use super::*;
@@ -97,6 +150,11 @@ mod tests {
         let object = &group(quote!(dyn Debug + Send));
         check(quote!(Box<#object>), quote!(Box<dyn Debug + Send>));
         check(quote!(&'a #object), quote!(&'a (dyn Debug + Send)));
+        let result = &group(quote!(&'static dyn Debug));
+        check(
+            quote!(dyn Fn() -> #result + Send),
+            quote!(dyn Fn() -> (&'static dyn Debug) + Send),
+        );
         check(quote!(*const #object), quote!(*const (dyn Debug + Send)));
     }
 }

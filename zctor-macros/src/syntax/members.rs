@@ -7,7 +7,7 @@ use syn::{Attribute, ImplItem, ItemImpl, Token, token};
 
 use super::function::{Function, as_outer};
 use super::invisible::Ungroup;
-use super::reading::attempt;
+use super::reading::{attempt, attempt_alone};
 use crate::tokens::is_mark;
 
 pub(crate) struct Impl {
@@ -26,24 +26,33 @@ pub(crate) enum Member {
 
 impl Impl {
     pub(crate) fn read(mut head: ItemImpl, body: TokenStream) -> syn::Result<Impl> {
-        let read = |input: ParseStream<'_>| {
-            let inner = input.call(Attribute::parse_inner)?;
-            head.attrs.extend(inner.into_iter().map(as_outer));
-            let mut members = Vec::new();
-            while !input.is_empty() {
-                members.push(member(input)?);
+        let read = |function: fn(ParseStream<'_>) -> syn::Result<Function>| {
+            move |input: ParseStream<'_>| {
+                let inner = input.call(Attribute::parse_inner)?;
+                let mut members = Vec::new();
+                while !input.is_empty() {
+                    members.push(member(input, function)?);
+                }
+                Ok((inner, members))
             }
-            Ok(Impl { head, members })
         };
-        read.parse2(body)
+        // Only an impl with a mistake is worth the slower parser.
+        let (inner, members) = read(|input| attempt(input, Function::parse))
+            .parse2(body.clone())
+            .or_else(|_| read(|input| attempt_alone(input, Function::parse)).parse2(body))?;
+        head.attrs.extend(inner.into_iter().map(as_outer));
+        Ok(Impl { head, members })
     }
 }
 
-fn member(input: ParseStream<'_>) -> syn::Result<Member> {
-    if let Ok(function) = attempt(input, Function::parse) {
+fn member(
+    input: ParseStream<'_>,
+    function: fn(ParseStream<'_>) -> syn::Result<Function>,
+) -> syn::Result<Member> {
+    if let Ok(function) = function(input) {
         return Ok(Member::Function(Box::new(function)));
     }
-    match attempt(input, ImplItem::parse) {
+    match attempt_alone(input, ImplItem::parse) {
         Ok(mut item) => {
             Ungroup.visit_impl_item_mut(&mut item);
             Ok(Member::Other(Box::new(item)))
@@ -120,6 +129,7 @@ mod tests {
         for unread in [
             quote!(fn f(&mut self, by) {}),
             quote!(fn f(&mut self, : i64) {}),
+            quote!(fn f(&mut self, by: [u8, 4]) {}),
             quote!(call!()),
             quote!(const A: u8 = 1),
         ] {

@@ -19,4 +19,4 @@ mod reading;
 pub(crate) use function::{Function, bound_name};
 pub(crate) use invisible::Ungroup;
 pub(crate) use members::{Impl, Member};
-pub(crate) use reading::{attempt, is_same, outline, retain};
+pub(crate) use reading::{attempt, attempt_alone, is_same, outline, retain, take_up_to};

@@ -2,8 +2,8 @@
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 use quote::ToTokens;
-use syn::parse::ParseStream;
 use syn::parse::discouraged::Speculative;
+use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
 use syn::visit_mut::VisitMut;
 use syn::{Item, Token, Type};
@@ -45,6 +45,31 @@ pub(crate) fn attempt<T>(
     let parsed = read(&ahead)?;
     input.advance_to(&ahead);
     Ok(parsed)
+}
+
+/// Like [`attempt`], but also fails for tokens that are left over in a group, as in `[u8, 4]`. `syn` reports
+/// those only at the end of the whole input, so this parses twice.
+pub(crate) fn attempt_alone<T>(
+    input: ParseStream<'_>,
+    read: fn(ParseStream<'_>) -> syn::Result<T>,
+) -> syn::Result<T> {
+    attempt(input, |input| {
+        let ahead = input.fork();
+        read(&ahead)?;
+        read.parse2(tokens::concat(take_up_to(input, &ahead)?))
+    })
+}
+
+/// Takes the tokens that `ahead`, a fork of `input`, has passed.
+pub(crate) fn take_up_to(
+    input: ParseStream<'_>,
+    ahead: ParseStream<'_>,
+) -> syn::Result<Vec<TokenTree>> {
+    let mut trees = Vec::new();
+    while input.cursor() < ahead.cursor() {
+        trees.push(input.parse()?);
+    }
+    Ok(trees)
 }
 
 /// Removes the elements that `keep` rejects, and puts new commas between the rest.
