@@ -173,6 +173,31 @@ fn drop_of_the_runtime_does_not_wait_for_a_handler_that_awaits_its_timer() {
 }
 
 #[test]
+fn handler_that_awaits_a_timer_of_the_dropped_runtime_crashes_and_the_shutdown_names_each_loss() {
+    on_each_runtime(|runtime| {
+        let builder = System::builder().on_tokio().quiet();
+        let builder = builder.grace(Duration::from_millis(5));
+        let system = runtime.block_on(async { builder.shutdown_limit(10 * HANG).build() });
+        let system = system.unwrap();
+        let clerk = clerk(&system);
+        let (asleep, is_asleep) = tokio::sync::oneshot::channel();
+        let nap = clerk.doze(asleep).send();
+        runtime.block_on(is_asleep).unwrap();
+        (0..3).for_each(|_| clerk.add().unwrap());
+        drop(runtime);
+        assert!(matches!(nap.wait(), Err(AskError::Crashed { .. })));
+        let error = system.shutdown().wait().unwrap_err().to_string();
+        for part in [
+            "its tokio runtime was dropped",
+            "actor Clerk#1 has crashed in the handler of `Doze`",
+            "has dropped the message `Add` (and 2 like it)",
+        ] {
+            assert!(error.contains(part), "{error}");
+        }
+    });
+}
+
+#[test]
 fn each_accepted_message_is_handled_while_the_runtime_is_dropped_under_load() {
     within(120, || {
         for _ in 0..rounds(200) {

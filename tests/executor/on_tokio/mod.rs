@@ -27,6 +27,9 @@ enum Clerk {
     /// Sleeps by tokio's clock.
     #[reply(())]
     Nap(Duration),
+    /// Signals that it has a timer of tokio, and awaits that timer.
+    #[reply(())]
+    Doze(tokio::sync::oneshot::Sender<()>),
     #[reply(())]
     Hang,
     #[reply(())]
@@ -55,6 +58,11 @@ impl ClerkActor for ClerkState {
     }
     async fn nap(&mut self, value: Duration) {
         tokio::time::sleep(value).await;
+    }
+    async fn doze(&mut self, asleep: tokio::sync::oneshot::Sender<()>) {
+        let sleep = tokio::time::sleep(Duration::from_hours(24));
+        asleep.send(()).unwrap();
+        sleep.await;
     }
     async fn hang(&mut self) {
         std::future::pending().await
