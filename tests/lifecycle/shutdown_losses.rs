@@ -60,9 +60,43 @@ fn many_equal_crashes_do_not_hide_another() {
         let script = script.stopping(|| step(async { Err("no route".into()) }));
         (0..20).for_each(|_| _ = scene.stage(script.clone()));
         let error = scene.failed_shutdown().await;
-        assert_says(&error, "no route (and 19 like it)");
+        assert_eq!(error.to_string().matches("no route").count(), 3, "{error}");
+        assert_says(&error, "; other losses: 17");
         assert_says(&error, &format!("actor {} has crashed", store.label()));
         assert_eq!(error.source().unwrap().to_string(), "no route");
+    });
+}
+
+#[test]
+fn refusals_are_counted_together_only_for_the_same_sender_and_receiver() {
+    simulate(async |scene| {
+        let stores = ["first", "second"].map(|it| scene.store(scene.script(it)));
+        let stages = ["one", "other"].map(|it| scene.stage(scene.script(it)));
+        for store in &stores {
+            store.stop();
+            store.stopped().await;
+        }
+        for stage in &stages {
+            stage.run(scene.work(MS, "row")).unwrap();
+        }
+        let refusals = [(0, 0, 4), (0, 1, 3), (1, 1, 2)];
+        for (stage, store, count) in refusals {
+            for _ in 0..count {
+                let store = stores[store].clone();
+                let flush = step(async move { Ok(store.note("row".to_owned())?) });
+                stages[stage].run(flush).unwrap();
+            }
+        }
+        let error = scene.failed_shutdown().await.to_string();
+        for (stage, store, count) in refusals {
+            let parts = [
+                format!("actor {} was refused", stages[stage].label()),
+                stores[store].label().to_string(),
+                format!("(and {} like it)", count - 1),
+            ];
+            let is_named = |loss: &str| parts.iter().all(|it| loss.contains(it));
+            assert!(error.split("; ").any(is_named), "no {parts:?} in: {error}");
+        }
     });
 }
 

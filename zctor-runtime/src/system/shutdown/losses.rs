@@ -8,7 +8,9 @@ use crate::util::catch_panic;
 use crate::util::sort::sort_by_rank;
 
 /// The number of different losses that an error names.
-const NAMED: usize = 5;
+const NAMED: usize = 12;
+/// The number of those that may be of one kind, so that many keys do not hide another cause.
+const NAMED_OF_A_KIND: usize = 3;
 
 #[derive(Debug, Clone)]
 pub(crate) enum Loss {
@@ -31,14 +33,21 @@ pub(crate) enum Loss {
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Losses {
-    /// The first ones, each with the number of times that it has happened.
-    named: Vec<(Loss, usize)>,
+    named: Vec<Named>,
     others: usize,
 }
 
+/// One of the first losses. A later one is added to its count only if the same text is true of it.
+#[derive(Debug, Clone)]
+struct Named {
+    loss: Loss,
+    text: String,
+    count: usize,
+}
+
 impl Loss {
-    /// Returns true if both are the same loss in actors of one enum, so that many keys do not hide another cause.
-    fn is_like(&self, other: &Loss) -> bool {
+    /// Returns true if both have happened at the same place in actors of one enum.
+    fn is_of_same_kind(&self, other: &Loss) -> bool {
         match (self, other) {
             (Loss::Crashed(one), Loss::Crashed(other))
             | (Loss::Refused(one), Loss::Refused(other)) => {
@@ -56,11 +65,14 @@ impl Loss {
 }
 
 impl Losses {
-    pub(super) fn add(&mut self, loss: &Loss, count: usize) {
-        if let Some((_, before)) = self.named.iter_mut().find(|(it, _)| it.is_like(loss)) {
-            *before += count;
-        } else if self.named.len() < NAMED {
-            self.named.push((loss.clone(), count));
+    pub(super) fn add(&mut self, loss: &Loss, text: String, count: usize) {
+        let of_its_kind = self.named.iter().filter(|it| it.loss.is_of_same_kind(loss));
+        let has_room = self.named.len() < NAMED && of_its_kind.count() < NAMED_OF_A_KIND;
+        if let Some(same) = self.named.iter_mut().find(|it| it.text == text) {
+            same.count += count;
+        } else if has_room {
+            let loss = loss.clone();
+            self.named.push(Named { loss, text, count });
         } else {
             self.others += count;
         }
@@ -72,7 +84,7 @@ impl Losses {
 
     /// Returns the first crash or refusal.
     pub(super) fn cause(&self) -> Option<&Crash> {
-        self.named.iter().find_map(|(loss, _)| match loss {
+        self.named.iter().find_map(|it| match &it.loss {
             Loss::Crashed(crash) | Loss::Refused(crash) => Some(crash),
             _ => None,
         })
@@ -103,11 +115,11 @@ impl fmt::Display for Losses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A crash is noted after the messages that it drops, and is their cause.
         let mut named = Vec::from_iter(&self.named);
-        sort_by_rank(&mut named, |(loss, _)| {
-            (!matches!(loss, Loss::Crashed(_))).into()
+        sort_by_rank(&mut named, |it| {
+            (!matches!(it.loss, Loss::Crashed(_))).into()
         });
-        for (loss, count) in named {
-            write!(f, "; {loss}")?;
+        for Named { text, count, .. } in named {
+            write!(f, "; {text}")?;
             if *count > 1 {
                 write!(f, " (and {} like it)", count - 1)?;
             }

@@ -108,11 +108,12 @@ impl ShutdownState {
     /// Makes the shutdown fail, if it has begun.
     pub(crate) fn note_loss(&self, count: usize, loss: impl FnOnce() -> Loss) {
         if count > 0 && self.begun.get().is_some_and(|it| it.counts_losses) {
-            // It has values of the user's, so it is made and dropped without the lock.
+            // It has values of the user's, so it is made, displayed and dropped without the lock.
             let loss = loss();
+            let text = loss.to_string();
             let mut outcome = lock(&self.outcome);
             if outcome.result.is_none() {
-                outcome.losses.add(&loss, count);
+                outcome.losses.add(&loss, text, count);
             }
         }
     }
