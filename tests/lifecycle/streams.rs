@@ -317,6 +317,55 @@ fn stream_that_is_always_ready_delays_a_shutdown_only_by_the_wait_for_quiet_and_
     });
 }
 
+#[test]
+fn tick_waits_for_at_most_two_items_that_were_read_ahead() {
+    simulate(async |scene| {
+        let stage = scene.stage(consumer(&scene, &Queue::default(), 30 * MS, false));
+        let tick = act(|ctx| _ = ctx.send_every(100 * MS, || note("tick")));
+        scene.system.sleep(MS).await;
+        stage.act(tick).unwrap();
+        scene.system.sleep(2 * SECOND).await;
+        let ticks = scene.times("tick");
+        assert!(ticks.len() >= 19, "{ticks:?}");
+        for (number, time) in (1..).zip(ticks) {
+            // The first handler has delayed the start of the timer.
+            assert!(time <= (30 + number * 100 + 2 * 30) * MS, "{time:?}");
+        }
+    });
+}
+
+#[test]
+fn timers_that_outrun_their_handlers_starve_no_stream() {
+    simulate(async |scene| {
+        let stage = scene.stage(consumer(&scene, &Queue::default(), 10 * MS, false));
+        for _ in 0..3 {
+            let scene = scene.clone();
+            let tick = move || Stage::Run(scene.work(10 * MS, "tick"));
+            stage.act(act(|ctx| _ = ctx.send_every(MS, tick))).unwrap();
+        }
+        scene.system.sleep(SECOND).await;
+        let counts = ["item", "tick"].map(|it| scene.count(it));
+        assert!(counts.iter().all(|it| *it >= 45), "{counts:?}");
+    });
+}
+
+#[test]
+fn timer_does_not_overtake_the_earlier_output_of_a_future() {
+    simulate(async |scene| {
+        let stage = scene.stage(consumer(&scene, &Queue::default(), 30 * MS, false));
+        let request = act(|ctx| {
+            ctx.pipe(ctx.system().sleep(MS), |()| note("answer"));
+            ctx.send_after(2 * MS, note("timeout"));
+        });
+        scene.system.sleep(MS).await;
+        stage.act(request).unwrap();
+        scene.system.sleep(SECOND).await;
+        let mut lines = scene.lines();
+        lines.retain(|it| it != "item");
+        assert_eq!(lines, ["answer", "timeout"]);
+    });
+}
+
 /// Returns the calls of `ready` for each line of a hub that writes 8 lines at a time.
 async fn calls_for_a_line(scene: &Scene, streams: usize, stops: bool) -> usize {
     const LINES: usize = 1_600;

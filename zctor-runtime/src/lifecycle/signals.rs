@@ -47,6 +47,12 @@ pub enum Signal {
     LinkEnded(Exit),
 }
 
+impl Signal {
+    pub(crate) fn is_item(&self) -> bool {
+        matches!(self, Signal::StreamItem(..))
+    }
+}
+
 /// The queue of signals that the actor has not taken yet.
 ///
 /// It is open while an incarnation runs that uses signals. A closed queue refuses them, so no

@@ -221,7 +221,8 @@ impl<P: Protocol> Context<P> {
     }
 
     /// Polls `stream` in the background. `each` converts every item into a message to this actor,
-    /// and the messages are handled in order.
+    /// and the messages are handled in order. A timer that fires takes turns with the pending items, instead of waiting
+    /// for all of them.
     ///
     /// An item with `#[latest]` replaces the pending item of this stream that has its key. Up to 1,024 of them can
     /// be pending, and the stream pauses if it has yielded that many in a row without waiting.

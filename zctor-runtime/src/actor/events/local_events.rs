@@ -390,6 +390,8 @@ impl<P: Protocol> LocalEvents<P> {
                 Signal::ActorEnded(..) | Signal::LinkEnded(..) => {
                     self.notices.push_back((after(), signal));
                 }
+                // In a loop with `select!`, items would still be unread, and would delay no timer.
+                Signal::TimerFired(_) => self.signals.push_ahead(signal, Signal::is_item),
                 _ => self.signals.push(signal),
             }
         }

@@ -35,6 +35,13 @@ impl<L: Copy + PartialEq, T> SignalQueue<L, T> {
         self.fresh.push_back(signal);
     }
 
+    /// Adds a signal before the last ones that it `overtakes`. One of those stays ahead of it, so they are not starved.
+    pub(super) fn push_ahead(&mut self, signal: T, overtakes: fn(&T) -> bool) {
+        let last_ones = self.fresh.iter().rev().take_while(|it| overtakes(it));
+        let position = self.fresh.len() - last_ones.count().saturating_sub(1);
+        self.fresh.insert(position, signal);
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.fresh.is_empty() && self.lanes.is_empty()
     }
