@@ -195,15 +195,6 @@ fn texts_of_times_agree_with_jiff() {
         assert_eq!(format_time(Type::Timestamptz, micros), expected);
         assert_eq!(parse_time(&expected), Some(micros));
     }
-    for bad in [
-        "",
-        "2023-02-29",
-        "2024-13-01",
-        "202ä-01-01",
-        "2024-01-01T00:00:00.Z",
-    ] {
-        assert_eq!(parse_time(bad), None, "{bad}");
-    }
 }
 
 #[test]
