@@ -4,11 +4,12 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::time::Duration;
 
-/// The delays, in nanoseconds.
-const MIN: u64 = 10_000_000;
-const MAX: u64 = 2_000_000_000;
+const DELAYS: zctor::Backoff = zctor::Backoff {
+    min: Duration::from_millis(10),
+    max: Duration::from_secs(2),
+};
 
-/// A crash counts toward the next delay for this long.
+/// A crash counts toward the next delay for so many nanoseconds.
 const MEMORY: u64 = 10_000_000_000;
 
 /// The crashes of one key with no handled message between them. Only the key's task writes it.
@@ -32,10 +33,8 @@ impl Backoff {
         }
         let before = self.crashes.load(Relaxed);
         self.crashes.store(before.saturating_add(1), Relaxed);
-        // Up to half is left out, so that keys that fail together do not start together.
-        let whole = MAX.min(MIN << before.min(16));
-        self.until
-            .store(now + whole - random % (whole / 2), Relaxed);
+        let delay = DELAYS.delay(before, random);
+        self.until.store(now + delay.as_nanos() as u64, Relaxed);
     }
 
     /// Returns how much longer the last crash counts toward the next delay.

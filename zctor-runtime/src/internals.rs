@@ -35,7 +35,6 @@ pub use crate::cell::route::{EntryValues, Role};
 pub use crate::cell::supervised::family::{Children, Parent};
 pub use crate::cell::{Cell, Core};
 pub use crate::children::arguments::Arguments;
-pub use crate::children::backoff::delay;
 pub use crate::children::factory::{
     AnyChild, ChildSettings, Factories, RestartType, State, States, Supervises,
 };

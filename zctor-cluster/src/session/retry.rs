@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use zctor::Backoff;
+
 use super::end::End;
 use super::limits::Timing;
 
@@ -31,8 +33,13 @@ impl Retry {
         longest: Duration,
         random: &mut fastrand::Rng,
     ) {
-        self.backoff = FIRST_BACKOFF.max(self.backoff * 2).min(longest);
-        self.due = now + self.backoff * random.u32(50..=100) / 100;
+        // It doubles the last backoff, and counts no attempts, because `longest` changes between them.
+        let from_last = Backoff {
+            min: self.backoff.max(FIRST_BACKOFF / 2),
+            max: longest,
+        };
+        self.backoff = from_last.doubled(1);
+        self.due = now + from_last.delay(1, random.u64(..));
     }
 
     /// Records the result of an attempt: its failure, if any.

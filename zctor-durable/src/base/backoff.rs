@@ -10,35 +10,32 @@ const MIN_JITTERED: Duration = Duration::from_secs(5);
 
 /// A pause that doubles with each failure in a row, from `min` up to `max`.
 #[derive(Clone, Copy)]
-pub(crate) struct Backoff {
-    min: Duration,
-    max: Duration,
-}
+pub(crate) struct Backoff(zctor::Backoff);
 
 impl Backoff {
     pub(crate) const fn new(min: Duration, max: Duration) -> Backoff {
-        Backoff { min, max }
+        Backoff(zctor::Backoff { min, max })
     }
 
     /// Returns the pause that follows the pause `last`, or the first pause.
     pub(crate) fn after(self, last: Option<Duration>) -> Duration {
-        last.map_or(self.min, |last| self.max.min(2 * last))
+        last.map_or(self.0.min, |last| Backoff::new(last, self.0.max).nth(1))
     }
 
     /// Returns the pause that follows so many earlier pauses.
     pub(crate) fn nth(self, earlier: u32) -> Duration {
-        let factor = 2u32.saturating_pow(earlier);
-        self.min.saturating_mul(factor).min(self.max)
+        self.0.doubled(earlier)
     }
 
     /// Like [`nth`](Backoff::nth), with jitter, so that things that have failed together come back apart.
-    /// Each pause takes back the shift of the one before, so the shifts do not add up.
+    /// Each pause takes back the shift of the one before, so the shifts do not add up. A supervisor's jitter would
+    /// shorten the documented time that all attempts take.
     pub(crate) fn jittered(self, earlier: u32, seed: u64) -> Duration {
         let last = earlier
             .checked_sub(1)
             .map_or(0.0, |last| self.shift(last, seed));
         let seconds = self.nth(earlier).as_secs_f64() + self.shift(earlier, seed) - last;
-        Duration::from_secs_f64(seconds).min(self.max)
+        Duration::from_secs_f64(seconds).min(self.0.max)
     }
 
     /// Returns the seconds by which the end of a pause moves: up to a quarter of the pause, either way.

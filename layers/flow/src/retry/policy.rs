@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use zctor_runtime::Backoff;
-use zctor_runtime::internals::delay;
 
 /// A retry policy for [`IdempotentAsk::retry`](crate::IdempotentAsk::retry): the number of retries, and
 /// the delays before them.
@@ -80,7 +79,7 @@ impl Retry {
             return None;
         }
         let (min, max) = (self.min.min(self.max), self.max);
-        let wait = delay(Backoff { min, max }, failed.saturating_sub(1), random);
+        let wait = Backoff { min, max }.delay(failed.saturating_sub(1), random);
         let wait = not_before.map_or(wait, |time| time.max(wait));
         match self.left(passed) {
             Some(left) if wait >= left => None,

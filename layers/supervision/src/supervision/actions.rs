@@ -11,7 +11,7 @@ use zctor_executor::timer_queue::TimerId;
 use zctor_executor::util::catch_panic;
 use zctor_runtime::internals::{
     AnyActor, Cause, ChildSettings, Core, Factories, LoopEnd, NextChild, NotRegistered, POOL_SIZES,
-    State, StopChildren, delay, made, task, tracker,
+    State, StopChildren, made, task, tracker,
 };
 use zctor_runtime::{ActorLabel, ChildName, Crash, EventKinds, ExitReason, Failure, Place};
 
@@ -240,7 +240,7 @@ impl Engine {
             return;
         };
         let executor = &self.table.system.executor;
-        let delay = delay(backoff, attempt, executor.random());
+        let delay = backoff.delay(attempt, executor.random());
         // A time that the clock cannot represent never comes.
         if let Some(at) = executor.now().checked_add(delay) {
             let number = token;

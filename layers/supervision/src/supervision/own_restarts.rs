@@ -19,7 +19,7 @@ use zctor_executor::util::lock::lock;
 use zctor_runtime::internals::{
     ABANDONED, AnyActor, AnyChild, Cause, Core, FAILED, FAILED_EARLY, FINAL, Fate, HURRIED, KILLED,
     KILLED_BELOW, LIMIT, LoopEnd, MessageLoop, PAUSED, Parent, RestartType, Restarter, SHUTDOWN,
-    SUSPENDED, Scope, delay, made,
+    SUSPENDED, Scope, made,
 };
 use zctor_runtime::{
     ActorLabel, Backoff, ChildName, Crash, EventKind, EventKinds, Exit, ExitKind, ExitReason,
@@ -176,7 +176,7 @@ impl OwnRestarts {
         };
         state.next = match (verdict, self.backoff) {
             (Verdict::Retry(attempt), Some(backoff)) => {
-                let delay = delay(backoff, attempt, executor.random());
+                let delay = backoff.delay(attempt, executor.random());
                 Next::Wait(Deadline::after(executor, delay))
             }
             (Verdict::Start | Verdict::Retry(_), _) => Next::Yield,
