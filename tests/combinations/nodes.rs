@@ -74,7 +74,7 @@ struct Hosts {
     incidents: Arc<()>,
 }
 
-async fn join(sim: &SimSystem, name: &str) -> Cluster {
+pub async fn join(sim: &SimSystem, name: &str) -> Cluster {
     let node = sim.node(name);
     let config = Config::new(name, Simulated::new(&node)).seeds([HOME, name]);
     let joined = Cluster::join(&node.system(), config.leave_at_shutdown()).await;

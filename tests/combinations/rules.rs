@@ -24,6 +24,7 @@ mod commands;
 mod counts;
 mod coverage;
 mod ends;
+mod forwards;
 mod gateway;
 mod guards;
 mod harmless;
