@@ -155,6 +155,8 @@ pub struct ChainLink {
 #[derive(Deserialize)]
 pub struct Failing {
     pub failures: Option<Failures>,
+    #[serde(default)]
+    pub errors: u64,
     pub failure_rate: Option<f64>,
     pub failure_share: Option<f64>,
 }

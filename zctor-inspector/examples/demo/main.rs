@@ -22,6 +22,7 @@ const COMMANDS: &str = "commands:
   jam             a packer panics
   visitor NAME    starts an actor with this name
   faint NAME      that actor panics
+  greet NAME      asks that actor ten times a second from now on, with a short timeout
   crowd COUNT     starts many actors
   cart KEY        puts an item into the cart with this key
   carts COUNT     does that for many customers
@@ -50,6 +51,9 @@ struct Options {
 #[actor]
 enum Visitor {
     Faint,
+    #[reply(())]
+    #[timeout("500ms")]
+    Greet,
 }
 
 #[derive(Debug)]
@@ -60,6 +64,8 @@ impl VisitorActor for Guest {
     fn faint(&mut self) {
         panic!("{} has fainted", self.0);
     }
+
+    fn greet(&mut self) {}
 }
 
 #[actor(key = String, idle = "10m")]
@@ -132,14 +138,16 @@ fn run(
             .name(name)
             .spawn(system)
     };
+    let find = |name: &str| {
+        let found = system.whereis::<Visitor>(name);
+        found.ok_or_else(|| Failure::msg("no visitor has this name"))
+    };
     match line.split_once(' ').unwrap_or((line, "")) {
         ("stall", seconds) => market.bank().stall(Duration::from_secs(seconds.parse()?))?,
         ("jam", _) => market.warehouse().packer(1).jam().try_now()?,
         ("visitor", name) => visitors.push(visitor(name.to_owned())?),
-        ("faint", name) => system
-            .whereis::<Visitor>(name)
-            .ok_or_else(|| Failure::msg("no visitor has this name"))?
-            .faint()?,
+        ("faint", name) => find(name)?.faint()?,
+        ("greet", name) => drop(system.spawn(greet(system.unowned(), find(name)?))),
         ("crowd", count) => {
             for _ in 0..count.parse::<u32>()? {
                 visitors.push(visitor(format!("visitor-{}", visitors.len() + 1))?);
@@ -154,6 +162,14 @@ fn run(
         _ => eprintln!("{COMMANDS}"),
     }
     Ok(())
+}
+
+async fn greet(system: System, visitor: VisitorHandle) {
+    while visitor.is_alive() {
+        let visitor = visitor.clone();
+        system.spawn(async move { _ = visitor.greet().await });
+        system.sleep(Duration::from_millis(100)).await;
+    }
 }
 
 /// Sends about a hundred orders a second, in waves, until the shutdown or the exit of the gate.

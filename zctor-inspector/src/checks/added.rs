@@ -27,6 +27,10 @@ pub(super) fn findings(facts: &Facts<'_>) -> impl Iterator<Item = Finding> {
             plural,
             ties: Ties {
                 explains: problem.protocols.clone(),
+                concerns: match problem.protocols[..] {
+                    [only] => Some(only),
+                    _ => None,
+                },
                 explains_unreachable: problem.explains_unreachable,
                 ..Ties::default()
             },

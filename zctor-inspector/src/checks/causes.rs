@@ -76,7 +76,13 @@ fn distance(cause: &Candidate, symptom: &Candidate, comes_first: bool) -> Option
     }
     // A warning about one connection must not hide that most requests of its kind fail.
     let is_crashing = matches!(cause.key.check, Check::Restarts | Check::Crashes);
+    let is_stall = matches!(
+        cause.key.check,
+        Check::Blocked | Check::FullMailbox | Check::OldMail
+    );
+    let is_receiver = ties.receiver.is_some_and(|id| cause.blamed.contains(&id));
     let is_enough = cause.problem.severity >= symptom.problem.severity
+        || (is_stall && is_receiver && ties.is_timeout)
         || (cause.ties.is_overloaded && (ties.is_timeout || ties.is_unreachable))
         || (is_crashing && (ties.is_crash || check == Check::Breaker));
     // Stalls and restarts are about certain actors, and another actor of the kind is no cause.

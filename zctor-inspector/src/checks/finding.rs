@@ -56,6 +56,10 @@ pub(super) struct Ties {
     pub(super) is_crash: bool,
     /// True if the finding is about timeouts, or about a breaker that they have opened.
     pub(super) is_timeout: bool,
+    /// The actor to which one of the failed requests was sent.
+    pub(super) receiver: Option<u64>,
+    /// The kind to which a problem leads if its key has none.
+    pub(super) concerns: Option<&'static str>,
     /// True if the finding is about an actor that works, but gets more asks than it can answer.
     pub(super) is_overloaded: bool,
     /// True if the finding is about actors that crash before their first message.

@@ -135,17 +135,17 @@ fn memory(facts: &Facts<'_>, before: &Memory) -> Option<(Finding, Rise)> {
         detail = format!("{detail}, and reaches its limit in {}", span(left));
         left
     });
-    let suspect = suspect(facts);
+    // The evidence for the suspect fades as the growth goes on.
+    let suspect = reported.map_or_else(|| suspect(facts), |old| old.ties.concerns);
     if let (None, Some(busiest)) = (suspect, busiest(facts, rise)) {
         detail = format!("{detail}; {busiest} handles the most messages");
     }
-    let text = match (reported, suspect) {
-        // The evidence for the suspect fades as the growth goes on.
-        (Some(old), _) => old.problem.text.clone(),
-        (None, Some(kind)) => format!("memory grows without bound while {kind} handles messages"),
-        (None, None) => "memory grows without bound".to_owned(),
+    let text = match suspect {
+        Some(kind) => format!("memory grows without bound while {kind} handles messages"),
+        None => "memory grows without bound".to_owned(),
     };
-    let finding = warning(facts, key, rise, text, detail);
+    let mut finding = warning(facts, key, rise, text, detail);
+    finding.ties.concerns = suspect;
     Some((
         finding.critical_if(left.is_some_and(|left| left < SOON)),
         rise,

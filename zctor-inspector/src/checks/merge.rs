@@ -7,7 +7,7 @@ use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key, Ties};
 use super::restarts;
 use super::waits::{self, Waits};
-use crate::model::actor::{ActorRef, find};
+use crate::model::actor::{ActorRef, State, find};
 use crate::model::health::{Check, Problem, Severity};
 use crate::model::text::grouped;
 
@@ -102,7 +102,10 @@ fn candidate(facts: &Facts<'_>, waits: &Waits, mut equal: Vec<Finding>) -> Candi
                 && count == 1
                 && first.key.check != Check::Circle
             {
-                first.text = format!("{} holds up {names}", who.name);
+                let is_paused =
+                    find(facts.actors, who.id).is_some_and(|row| row.state == State::Paused);
+                let paused = if is_paused { " is paused, and" } else { "" };
+                first.text = format!("{}{paused} holds up {names}", who.name);
             }
             let kind = first
                 .key

@@ -75,6 +75,7 @@ pub(crate) fn run(facts: &Facts<'_>, memory: &mut Memory) -> Verdict {
     let (mut problems, mut troubles) = (Vec::new(), Vec::new());
     for mut candidate in candidates {
         let problem = &mut candidate.problem;
+        problem.protocol = problem.protocol.or(candidate.ties.concerns);
         mark(&mut checks, problem.check, problem.severity);
         troubles.extend(candidate.blamed.iter().map(|id| (*id, Trouble::Cause)));
         troubles.extend(candidate.affected.iter().map(|id| (*id, Trouble::Hurt)));

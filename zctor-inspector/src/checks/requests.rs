@@ -65,12 +65,17 @@ fn failed(
         text = format!("{text}: {}", first_line(error));
     }
     let detail = describe(share, protocol, message, verb);
+    let receiver = who.map(|who| who.id);
+    let exit = facts.kinds.get(protocol).and_then(|kind| kind.last_exit);
+    let exit = exit.filter(|(id, _)| Some(*id) == receiver && facts.live(protocol) == 0);
     let finding = Finding {
         who: who
             .filter(|_| depends_on.is_empty() && facts.live(protocol) <= 1)
             .cloned(),
         last_failure: Some(share.last()),
+        event: exit.map(|(_, event)| event),
         ties: Ties {
+            receiver,
             depends_on,
             is_unreachable: kind == FailureKind::Unreachable,
             is_timeout: is_slow,

@@ -5,7 +5,7 @@ use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key};
 use crate::model::actor::{Actor, ActorRef, State, find};
 use crate::model::health::Check;
-use crate::model::incident::{DeadTree, Incident, Mishap};
+use crate::model::incident::{Crashed, DeadTree, Incident, Mishap};
 use crate::model::limits::{CRITICAL_SHARE, REPEATED};
 use crate::model::text::{counted, quoted, span};
 use crate::model::track::RECENT;
@@ -147,15 +147,17 @@ pub(super) fn incident(facts: &Facts<'_>, incident: &Incident) -> Option<Finding
     };
     let key = Key::new(check, incident.protocol, predicate);
     let mut finding = Finding::new(key, since, text, incident.detail.clone());
-    finding.who = Some(incident.who.clone());
     if incident.recent.total() > 1 {
         let times = counted(incident.recent.total(), "time");
         finding.detail = format!("{times} within a minute; for example: {}", finding.detail);
     }
-    finding.hurts = Hurts::Known(incident.others.clone());
-    finding.event = incident.event;
+    let crashed = incident.crashed.as_ref();
+    // A child that could not start may never have existed.
+    let cause = crashed.filter(|_| incident.mishap != Mishap::NotStarted);
+    blame_crash(&mut finding, &incident.who, &incident.others, cause);
+    finding.event = finding.event.or(incident.event);
     if check == Check::Restarts {
-        finding.ties.explains = incident.crashed.into_iter().collect();
+        finding.ties.explains = crashed.iter().map(|it| it.protocol).collect();
         finding.ties.explains.push(incident.protocol);
     }
     // One connection's supervisor among thousands, or one deadlock, is not an outage.
@@ -169,6 +171,20 @@ pub(super) fn incident(facts: &Facts<'_>, incident: &Incident) -> Option<Finding
     Some(finding.critical_if(is_only_one || (lately >= REPEATED && share >= CRITICAL_SHARE)))
 }
 
+/// Makes the crashed actor the cause, if there is one. Its supervisor is then only hurt.
+fn blame_crash(
+    finding: &mut Finding,
+    supervisor: &ActorRef,
+    others: &[ActorRef],
+    crashed: Option<&Crashed>,
+) {
+    let who = crashed.map_or(supervisor, |crashed| &crashed.who);
+    let all = std::iter::once(supervisor).chain(others);
+    finding.hurts = Hurts::Known(all.filter(|it| it.id != who.id).cloned().collect());
+    finding.who = Some(who.clone());
+    finding.event = crashed.and_then(|crashed| crashed.event);
+}
+
 /// Reports a root supervisor that has failed, until the program starts it again.
 pub(super) fn dead_tree(facts: &Facts<'_>, tree: &DeadTree) -> Finding {
     let predicate = if tree.gave_up {
@@ -179,7 +195,7 @@ pub(super) fn dead_tree(facts: &Facts<'_>, tree: &DeadTree) -> Finding {
     let verb = if tree.is_panic { "panicked" } else { "failed" };
     let (name, cause) = (&tree.who.name, quoted(&tree.cause));
     let text = match &tree.crashed {
-        Some((who, _)) if who.id != tree.who.id => {
+        Some(Crashed { who, .. }) if who.id != tree.who.id => {
             format!("{} {verb} with {cause}, so {name} {predicate}", who.name)
         }
         _ => format!("after {cause}, {name} {predicate}"),
@@ -192,7 +208,7 @@ pub(super) fn dead_tree(facts: &Facts<'_>, tree: &DeadTree) -> Finding {
     let detail = format!("the whole tree has stopped and no supervisor restarts it{effect}");
     let key = Key::new(Check::Restarts, tree.protocol, GAVE_UP);
     let mut finding = Finding::new(key, tree.at, text, detail).critical_if(!tree.is_optional);
-    finding.who = Some(tree.who.clone());
+    blame_crash(&mut finding, &tree.who, &[], tree.crashed.as_ref());
     finding.plural = Some(format!("{} trees have failed permanently", tree.protocol));
 
     // The kinds of the tree, without those that also live elsewhere.
@@ -207,7 +223,7 @@ pub(super) fn dead_tree(facts: &Facts<'_>, tree: &DeadTree) -> Finding {
         next += 1;
     }
     kinds.retain(|protocol| facts.live(protocol) == 0);
-    kinds.extend(tree.crashed.iter().map(|(_, protocol)| protocol));
+    kinds.extend(tree.crashed.iter().map(|crashed| crashed.protocol));
     finding.ties.explains = kinds;
     finding
 }

@@ -1,5 +1,7 @@
 //! The checks for work that does not continue.
 
+use zctor::observe::FailureKind;
+
 use super::dependencies::awaited_by;
 use super::facts::Facts;
 use super::finding::{Finding, Hurts, Key};
@@ -10,6 +12,7 @@ use crate::model::text::{counted, span};
 
 pub(super) const BEHIND: [&str; 2] = ["is behind with its mail", "are behind with their mail"];
 pub(super) const FULL: [&str; 2] = ["has a full mailbox", "have full mailboxes"];
+const PAUSED: [&str; 2] = ["is paused", "are paused"];
 /// The router of a durable store repeats a refused call. So many attempts take about 3 s.
 const ATTEMPTS: u64 = 10;
 
@@ -120,7 +123,9 @@ pub(super) fn unanswered(facts: &Facts<'_>, waits: &Waits, index: usize) -> Opti
 /// Finds mail that waits for long. `overload.rs` judges a mailbox with a capacity that moves.
 pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option<Finding> {
     let actor = &facts.actors[index];
-    let stalled = facts.mail_stands_still(actor);
+    // Its callers would report it sooner than its mail does, but as a kind that is too slow.
+    let is_missed = actor.state == State::Paused && callers_leave(facts, actor);
+    let stalled = is_missed || facts.mail_stands_still(actor);
     if actor.in_mailbox() == 0 || (actor.capacity.is_some() && !stalled) {
         return None;
     }
@@ -128,7 +133,7 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
     if let Some(mail_since) = actor.track.mail_since {
         since = since.min(mail_since.max(actor.track.progress_at));
     }
-    if !facts.is_long_ago(since) {
+    if !is_missed && !facts.is_long_ago(since) {
         return None;
     }
     let predicate = if stalled {
@@ -150,6 +155,22 @@ pub(super) fn old_mail(facts: &Facts<'_>, waits: &Waits, index: usize) -> Option
         predicate,
         detail,
     )
+}
+
+/// Returns true if many requests of a variant time out or are cancelled, the last of them at this actor.
+fn callers_leave(facts: &Facts<'_>, actor: &Actor) -> bool {
+    let kind = facts.kinds.get(actor.protocol);
+    let mut variants = kind.iter().flat_map(|kind| kind.requests.values());
+    variants.any(|requests| {
+        let is_here = |kind| {
+            requests
+                .quote(Some(kind))
+                .1
+                .is_some_and(|who| who.id == actor.id)
+        };
+        (requests.failures.high_since.is_some() && is_here(FailureKind::TimedOut))
+            || (requests.cancellations.high_since.is_some() && is_here(FailureKind::Cancelled))
+    })
 }
 
 /// Finds messages that wait for long outside the mailbox. One sender that waits for its permit is a rate limit at
@@ -246,14 +267,15 @@ pub(super) fn blame(
     }
     let state = match actor.state {
         State::Starting => Some("starting"),
-        State::Paused => Some("paused"),
         State::Restarting => Some("restarting"),
         State::Stopping => Some("stopping"),
-        State::Running | State::Ended => None,
+        State::Running | State::Paused | State::Ended => None,
     };
     if let Some(state) = state {
         detail = format!("{} is {state}; {detail}", actor.name);
     }
+    let is_paused = actor.state == State::Paused;
+    let predicates = if is_paused { PAUSED } else { predicates };
     let mut finding = Finding::about(actor, check, since, predicates, detail);
     finding.hurts = Hurts::Waiters(cause);
     finding.ties.is_overloaded = check != Check::Blocked
@@ -267,7 +289,7 @@ pub(super) fn blame(
             .awaits
             .extend(actor.waits_for.iter().map(|wait| wait.protocol));
     }
-    if check != Check::Blocked {
+    if check != Check::Blocked && !is_paused {
         // A mailbox that moves and one that stands still are the same problem at different times.
         finding.key.topic.clear();
     }

@@ -49,10 +49,7 @@ fn news(server: &Server, since: u64) -> [Bytes; 3] {
         oldest: history.since(0).next().map_or(n, |moment| moment.point.n),
         ended: server.ended.get(),
         points: history.since(since).map(|moment| &moment.point).collect(),
-        events: history
-            .since(since)
-            .flat_map(|moment| &moment.events)
-            .collect(),
+        events: history.events().filter(|it| it.frame > since).collect(),
     });
     head.extend(br#","frame":"#);
     [

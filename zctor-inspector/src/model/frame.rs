@@ -79,6 +79,8 @@ pub(crate) struct Totals {
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct Failed {
     pub(crate) failures: Option<Failures>,
+    /// The answers since the start that were the handler's declared error.
+    pub(crate) errors: u64,
     pub(crate) failure_rate: Option<f64>,
     pub(crate) failure_share: Option<f64>,
     pub(crate) skipped: u64,

@@ -20,6 +20,13 @@ pub(crate) struct Health {
     pub(crate) problems: Vec<Problem>,
 }
 
+impl Health {
+    /// Returns true if a problem leads to the event with this number.
+    pub(crate) fn cites(&self, event: u64) -> bool {
+        self.problems.iter().any(|it| it.event == Some(event))
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Status {

@@ -15,6 +15,15 @@ pub(crate) enum Mishap {
     OutOfRestarts,
 }
 
+/// The actor whose crash has caused a mishap, or the failure of a tree.
+#[derive(Debug)]
+pub(crate) struct Crashed {
+    pub(crate) who: ActorRef,
+    pub(crate) protocol: &'static str,
+    /// The number of the crash's event.
+    pub(crate) event: Option<u64>,
+}
+
 /// The recent mishaps of one sort in one kind of actor.
 #[derive(Debug)]
 pub(crate) struct Incident {
@@ -23,8 +32,8 @@ pub(crate) struct Incident {
     pub(crate) recent: Recurrence,
     /// A clause such as `packer panicked with "out of tape"`. It is empty if nothing crashed.
     pub(crate) cause: Quote,
-    /// The kind of the actor in `cause`. It and the other fields describe one of the mishaps.
-    pub(crate) crashed: Option<&'static str>,
+    /// The actor in `cause`. It and the other fields describe one of the mishaps.
+    pub(crate) crashed: Option<Crashed>,
     pub(crate) who: ActorRef,
     pub(crate) others: Vec<ActorRef>,
     pub(crate) detail: String,
@@ -56,8 +65,7 @@ pub(crate) struct DeadTree {
     /// True if the program has declared that it can work without this tree.
     pub(crate) is_optional: bool,
     pub(crate) gave_up: bool,
-    /// The name and the kind of the actor whose crash began it.
-    pub(crate) crashed: Option<(ActorRef, &'static str)>,
+    pub(crate) crashed: Option<Crashed>,
     pub(crate) is_panic: bool,
     pub(crate) cause: String,
 }

@@ -33,6 +33,8 @@ pub(crate) struct Kind {
     pub(crate) requests: BTreeMap<&'static str, Requests>,
     pub(crate) losses: Share,
     pub(crate) crashes: Crashes,
+    /// The id of the actor in its last event of an exit, and the number of that event.
+    pub(crate) last_exit: Option<(u64, u64)>,
     /// The actors that are in a handler, and those among them that wait for each other kind. Both
     /// fade like `exits`.
     pub(crate) busy: f64,

@@ -28,15 +28,7 @@ impl RequestCounts {
         report: &Report,
     ) -> RequestCounts {
         let messages = std::slice::from_ref(message);
-        RequestCounts {
-            // Each replica counts the errors of its whole group, but handles none of its messages.
-            errors: if message.handled > 0 {
-                message.errors
-            } else {
-                0
-            },
-            ..RequestCounts::new(protocol, messages, message.failures, report)
-        }
+        RequestCounts::new(protocol, messages, message.failures, report)
     }
 
     pub(super) fn of_protocol(protocol: &ProtocolMetrics, report: &Report) -> RequestCounts {
@@ -86,7 +78,8 @@ impl RequestCounts {
             answers,
             failures,
             after_exit,
-            errors: 0,
+            // Each replica counts the errors of its whole group, but handles none of its messages.
+            errors: sum(|it| if it.handled > 0 { it.errors } else { 0 }),
             skipped: sum(|it| it.skipped),
         }
     }

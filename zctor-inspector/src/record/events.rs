@@ -15,6 +15,7 @@ use super::unknown_keys::UnknownKeys;
 use crate::model::actor::{Actor, position};
 use crate::model::encode::seconds;
 use crate::model::event::{Event, Kind, Level};
+use crate::model::health::Health;
 use crate::model::incident::{Incident, Mishap};
 use crate::model::kind::Kinds;
 use crate::model::text::{TEXT_BYTES, bounded, counted};
@@ -82,6 +83,20 @@ impl EventReader {
         } else {
             self.missed += 1;
         }
+    }
+
+    /// Returns true if the backtrace of event `n` is kept.
+    pub(super) fn has_backtrace(&self, n: u64) -> bool {
+        self.panics.binary_search_by_key(&n, |(n, _)| *n).is_ok()
+    }
+
+    /// Keeps the last panics, and the ones that `health` cites.
+    pub(super) fn drop_old_panics(&mut self, health: &Health) {
+        let mut later = self.panics.len();
+        self.panics.retain(|(n, _)| {
+            later -= 1;
+            later < BACKTRACES || health.cites(*n)
+        });
     }
 
     /// Returns the events of a frame, and the number of crashes.
@@ -168,23 +183,22 @@ impl EventReader {
             frame: tick.n,
             ..draft.event
         };
-        if let Some(panic) = draft.panic {
-            if self.panics.len() == BACKTRACES {
-                self.panics.pop_front();
-            }
-            self.panics.push_back((event.n, panic));
-        }
+        self.panics.extend(draft.panic.map(|it| (event.n, it)));
         let Some(who) = &event.actor else {
             return event;
         };
         // Not every panic has a backtrace: an earlier one with it tells more.
         let remember = |crash: &mut Option<u64>| {
-            if event.has_backtrace || !self.panics.iter().any(|(n, _)| Some(*n) == *crash) {
+            if event.has_backtrace || !crash.is_some_and(|n| self.has_backtrace(n)) {
                 *crash = Some(event.n);
             }
         };
-        if let (Kind::Crashed, Some(index)) = (event.kind, position(actors, who.id)) {
-            remember(&mut actors[index].track.crash);
+        if let Some(actor) = position(actors, who.id).map(|index| &mut actors[index]) {
+            match (event.kind, kinds.get_mut(actor.protocol)) {
+                (Kind::Crashed, _) => remember(&mut actor.track.crash),
+                (Kind::Exited, Some(kind)) => kind.last_exit = Some((actor.id, event.n)),
+                _ => {}
+            }
         }
         if let Some(kind) = draft
             .example_of
@@ -194,7 +208,8 @@ impl EventReader {
             remember(&mut example.event);
         }
         if let Some(occurrence) = draft.incident {
-            incidents::add(&mut self.incidents, occurrence, actors, event.n, tick);
+            let incidents = &mut self.incidents;
+            incidents::add(incidents, occurrence, actors, kinds, event.n, tick);
         }
         event
     }

@@ -280,6 +280,7 @@ fn failed_requests(now: RequestCounts, earlier: RequestCounts, window: f64) -> F
     let failed = new.failures.total();
     Failed {
         failures: Some(now.failures),
+        errors: now.errors,
         failure_rate: Some(rate(failed, window)),
         failure_share: Some(rounded(
             failed as f64 / new.requests().max(failed).max(1) as f64,

@@ -8,6 +8,7 @@ use hyper::body::Bytes;
 use super::lists::top;
 use crate::model::event::Event;
 use crate::model::frame::{FRAMES, Point};
+use crate::model::health::Health;
 
 /// The events that a frame keeps when there are too many in all.
 const EVENT_SHARE: usize = 10;
@@ -20,21 +21,29 @@ pub(crate) struct Moment {
 }
 
 #[derive(Default)]
-pub(crate) struct History(VecDeque<Moment>);
+pub(crate) struct History {
+    moments: VecDeque<Moment>,
+    /// The events whose frames have left the ring, but which a problem still cites. Oldest first.
+    evidence: Vec<Event>,
+}
 
 impl History {
-    pub(super) fn push(&mut self, moment: Moment) {
-        if self.0.len() == FRAMES {
-            self.0.pop_front();
+    /// Adds a moment, and drops the oldest one except for the events that `health` cites.
+    pub(super) fn push(&mut self, moment: Moment, health: &Health) {
+        if self.moments.len() == FRAMES
+            && let Some(oldest) = self.moments.pop_front()
+        {
+            self.evidence.extend(oldest.events);
         }
-        self.0.push_back(moment);
+        self.evidence.retain(|event| health.cites(event.n));
+        self.moments.push_back(moment);
         // A storm of events thins out its own frames, and leaves the time before it.
-        let mut total: usize = self.0.iter().map(|moment| moment.events.len()).sum();
-        for Moment { events, .. } in &mut self.0 {
+        let mut total: usize = self.moments.iter().map(|moment| moment.events.len()).sum();
+        for Moment { events, .. } in &mut self.moments {
             if total > FRAMES * EVENT_SHARE && events.len() > EVENT_SHARE {
                 total -= events.len() - EVENT_SHARE;
                 *events = top(take(events), EVENT_SHARE, |event| {
-                    (event.level, event.has_backtrace)
+                    (health.cites(event.n), event.level, event.has_backtrace)
                 });
                 events.sort_by_key(|event| event.n);
                 events.shrink_to_fit();
@@ -44,20 +53,22 @@ impl History {
 
     /// Returns the moments after frame `n`, oldest first.
     pub(crate) fn since(&self, n: u64) -> impl DoubleEndedIterator<Item = &Moment> {
-        self.0
-            .range(self.0.partition_point(|moment| moment.point.n <= n)..)
+        let first = self.moments.partition_point(|moment| moment.point.n <= n);
+        self.moments.range(first..)
     }
 
-    pub(crate) fn events(&self) -> impl DoubleEndedIterator<Item = &Event> {
-        self.0.iter().flat_map(|moment| &moment.events)
+    /// Returns all events, oldest first.
+    pub(crate) fn events(&self) -> impl Iterator<Item = &Event> {
+        let in_ring = self.moments.iter().flat_map(|moment| &moment.events);
+        self.evidence.iter().chain(in_ring)
     }
 
-    /// Clears `has_backtrace` of the events before number `n`.
-    pub(super) fn forget_backtraces_before(&mut self, n: u64) {
-        let events = self.0.iter_mut().flat_map(|moment| &mut moment.events);
-        events
-            .take_while(|event| event.n < n)
-            .for_each(|event| event.has_backtrace = false);
+    /// Clears `has_backtrace` of the events whose backtrace is no longer kept.
+    pub(super) fn forget_backtraces(&mut self, is_kept: impl Fn(u64) -> bool) {
+        let in_ring = self.moments.iter_mut().flat_map(|it| &mut it.events);
+        for event in self.evidence.iter_mut().chain(in_ring) {
+            event.has_backtrace = event.has_backtrace && is_kept(event.n);
+        }
     }
 }
 
@@ -81,14 +92,15 @@ mod tests {
                 n: n * 100 + index,
                 ..Event::new(0.0, kind(index), None, String::new())
             };
-            history.push(Moment {
+            let moment = Moment {
                 point: Point {
                     n,
                     ..Point::default()
                 },
                 frame: Bytes::new(),
                 events: (0..100).map(event).collect(),
-            });
+            };
+            history.push(moment, &Health::default());
         }
         assert!(history.since(0).map(|moment| moment.point.n).eq(101..=400));
         assert_eq!(history.events().count(), 3000);

@@ -1,14 +1,16 @@
 //! Notes the events that the checks need, because they leave no trace in a snapshot.
 
 use zctor::observe::FailedRoot;
+use zctor::spawning::ActorLabel;
 use zctor::stopping::{Place, ShutdownReason};
 use zctor::{EventKind, ExitReason};
 
 use super::actors::{Tick, reference};
-use crate::model::actor::{Actor, ActorRef};
+use crate::model::actor::{Actor, ActorRef, State, find};
 use crate::model::encode::seconds;
-use crate::model::incident::{DeadTree, Incident, Mishap};
-use crate::model::kind::{Crash, Kinds};
+use crate::model::event::{Event, Kind, Level};
+use crate::model::incident::{Crashed, DeadTree, Incident, Mishap};
+use crate::model::kind::{self, Crash, Kinds};
 use crate::model::recurrence::Offered;
 use crate::model::text::{QUOTE_BYTES, TEXT_BYTES, bounded, quoted};
 use crate::settings::Declarations;
@@ -22,8 +24,8 @@ pub(super) struct Occurrence {
     protocol: &'static str,
     who: ActorRef,
     others: Vec<ActorRef>,
-    /// The kind of the actor that crashed, and a clause such as `packer panicked with “…”`.
-    cause: Option<(&'static str, String)>,
+    /// The actor that crashed, and a clause such as `packer panicked with “…”`.
+    cause: Option<(ActorLabel, String)>,
     detail: String,
 }
 
@@ -84,7 +86,7 @@ fn last_exit(reason: &ExitReason) -> Option<&ExitReason> {
     }
 }
 
-fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, String)> {
+fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(ActorLabel, String)> {
     let ExitReason::Crashed(crash) = reason else {
         return None;
     };
@@ -95,7 +97,19 @@ fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(&'static str, 
         "failed"
     };
     let clause = format!("{} {verb} with {}", who.name, quoted(&cause(crash)));
-    Some((crash.actor().protocol(), clause))
+    Some((crash.actor().clone(), clause))
+}
+
+/// Looks up the last crash of an actor. One that lived only between two frames has no row, so a
+/// crash of its kind stands for it.
+fn crashed(actors: &[Actor], kinds: &Kinds, label: &ActorLabel) -> Crashed {
+    let own = find(actors, label.id().get()).and_then(|row| row.track.crash);
+    let of_kind = || kinds.get(label.protocol())?.crashes.example.as_ref()?.event;
+    Crashed {
+        who: reference(actors, label),
+        protocol: label.protocol(),
+        event: own.or_else(of_kind),
+    }
 }
 
 /// Returns the error's message, followed by its root cause unless the message quotes that. Both come from a user's
@@ -127,6 +141,7 @@ pub(super) fn add(
     incidents: &mut Vec<Incident>,
     new: Occurrence,
     actors: &[Actor],
+    kinds: &Kinds,
     event: u64,
     tick: Tick,
 ) {
@@ -137,15 +152,15 @@ pub(super) fn add(
         None => Incident::new(new.mishap, new.protocol, new.who.clone()),
     };
     incident.recent.note(tick.clock, 1);
-    let (crashed, clause) = new.cause.unzip();
+    let (label, clause) = new.cause.unzip();
     if incident
         .cause
         .offer(tick.clock, &clause.unwrap_or_default())
         == Offered::Quoted
     {
         (incident.who, incident.others) = (new.who, new.others);
-        (incident.crashed, incident.detail) = (crashed, new.detail);
-        incident.event = Some(event);
+        incident.crashed = label.map(|label| crashed(actors, kinds, &label));
+        (incident.detail, incident.event) = (new.detail, Some(event));
         if new.mishap == Mishap::GaveUp {
             let children = actors
                 .iter()
@@ -198,6 +213,7 @@ pub(super) fn update_dead_trees(
     trees: &mut Vec<DeadTree>,
     roots: &[FailedRoot],
     actors: &[Actor],
+    kinds: &Kinds,
     declared: &Declarations,
 ) {
     trees.retain(|tree| {
@@ -210,17 +226,44 @@ pub(super) fn update_dead_trees(
             .iter()
             .all(|tree| tree.who.id != root.label.id().get())
         {
-            let crashed = root.crashed.as_ref();
+            let label = root.crashed.as_ref();
             trees.push(DeadTree {
                 who: reference(actors, &root.label),
                 protocol: root.label.protocol(),
                 at: seconds(root.at),
                 is_optional: declared.optional_roots.contains(root.label.protocol()),
                 gave_up: root.gave_up,
-                crashed: crashed.map(|label| (reference(actors, label), label.protocol())),
+                crashed: label.map(|label| crashed(actors, kinds, label)),
                 is_panic: root.is_panic,
                 cause: bounded(&root.cause, QUOTE_BYTES),
             });
         }
     }
+}
+
+/// Returns an event for each child of a running supervisor that has just stopped as the last of its
+/// kind. Other ordinary stops are not recorded, but this one explains why requests are refused.
+pub(super) fn stopped_children(
+    actors: &[Actor],
+    kinds: &Kinds,
+    tick: Tick,
+) -> impl Iterator<Item = Event> {
+    let stopped = actors.iter().filter(move |actor| {
+        let is_last = |kind: &kind::Kind| kind.actors.latest() == 0;
+        // The snapshot is older than the events, so the event of a kill may be a frame ahead.
+        let has_event = |at| tick.now - at <= tick.step * 2.5;
+        actor.track.seen_in + 1 == tick.n
+            && actor.child_name.is_some()
+            && !actor.track.exited_at.is_some_and(has_event)
+            && kinds.get(actor.protocol).is_some_and(is_last)
+            && (actor.parent.and_then(|id| find(actors, id)))
+                .is_some_and(|parent| parent.state == State::Running)
+    });
+    stopped.map(move |actor| {
+        let text = "stopped, and its supervisor has not restarted it".to_owned();
+        Event {
+            level: Level::Info,
+            ..Event::new(tick.now, Kind::Exited, Some(actor.reference()), text)
+        }
+    })
 }

@@ -193,8 +193,10 @@ impl KindReader {
                         let errors = message.requests.error_rate;
                         message.requests.include_errors(errors);
                         protocol.requests.include_errors(errors);
-                        frame.totals.requests.include_errors(errors);
-                        point.failures += (errors * tick.step).ceil() as u64;
+                        if !frame.internal_protocols.contains(&protocol.name) {
+                            frame.totals.requests.include_errors(errors);
+                            point.failures += (errors * tick.step).ceil() as u64;
+                        }
                     }
                 }
             }

@@ -160,8 +160,16 @@ impl Recorder {
             tick,
         );
         self.kinds.read_crashes(tick);
-        let (roots, declared) = (&snapshot.failed_roots, &settings.declared);
-        incidents::update_dead_trees(&mut self.dead_trees, roots, &self.actors, declared);
+        incidents::update_dead_trees(
+            &mut self.dead_trees,
+            &snapshot.failed_roots,
+            &self.actors,
+            &self.kinds.kinds,
+            &settings.declared,
+        );
+        for event in incidents::stopped_children(&self.actors, &self.kinds.kinds, tick) {
+            self.events.add(event);
+        }
         let process = usage.map(|usage| self.usage.read(usage, tick.now));
 
         let facts = Facts {
@@ -222,14 +230,15 @@ impl Recorder {
             OnceCell::new()
         };
         self.frame = frame;
-        self.history.push(Moment {
+        let moment = Moment {
             point,
             frame: kept,
             events,
-        });
-        if let Some((oldest, _)) = self.events.panics.front() {
-            self.history.forget_backtraces_before(*oldest);
-        }
+        };
+        self.history.push(moment, &self.frame.health);
+        self.events.drop_old_panics(&self.frame.health);
+        self.history
+            .forget_backtraces(|n| self.events.has_backtrace(n));
     }
 
     fn tick(&mut self, now: f64, settings: &Settings) -> Tick {

@@ -10,6 +10,7 @@ mod trouble;
 use std::panic::catch_unwind;
 use std::sync::atomic::Ordering::Relaxed;
 
+use zctor::observe::Observe;
 use zctor::sim::Sim;
 use zctor::{Spawn, Supervisor};
 
@@ -17,7 +18,9 @@ use self::shop::{Conn, ConnKind, Db, DbKind, POLL, Shop, State};
 use self::trouble::{TROUBLES, Trouble};
 use super::Recorder;
 use super::process::Usage;
-use crate::model::health::{Health, Severity};
+use crate::model::event::{Event, Kind};
+use crate::model::frame::FRAMES;
+use crate::model::health::{Health, Problem, Severity};
 use crate::settings::Settings;
 use crate::{Builder, Inspector};
 
@@ -175,6 +178,113 @@ fn each_trouble_is_named_by_its_cause_until_it_ends() {
     // Each case runs even if an earlier one fails, because a change of a rule affects several.
     let failed = cases.filter(|&(trouble, seed)| catch_unwind(|| plant(trouble, seed)).is_err());
     assert_eq!(failed.collect::<Vec<_>>(), []);
+}
+
+impl Watched {
+    /// Runs the shop with a trouble, and returns the first problem after so many seconds.
+    fn problem_after(&mut self, trouble: Trouble, seconds: u32) -> Problem {
+        self.assert_well(20, "before");
+        self.state.switch.set(Some(trouble));
+        (1..seconds).for_each(|_| _ = self.next());
+        self.next().problems[0].clone()
+    }
+
+    fn event(&self, n: Option<u64>) -> Option<&Event> {
+        self.recorder.history.events().find(|it| Some(it.n) == n)
+    }
+}
+
+#[test]
+fn dead_tree_leads_to_its_crash_for_as_long_as_it_stands() {
+    let mut shop = Watched::start(0);
+    shop.problem_after(Trouble::DeadTree, 10);
+    // The tree stays dead, and later panics push its frame and its backtrace out.
+    shop.state.switch.set(Some(Trouble::Panics));
+    (0..100).for_each(|_| _ = shop.next());
+    shop.state.switch.set(Some(Trouble::DeadTree));
+    (100..FRAMES).for_each(|_| _ = shop.next());
+    let problem = shop.next().problems[0].clone();
+    assert_eq!(&*problem.who.unwrap().name, "cache");
+    assert!(problem.hurts[0].name.starts_with("Shop"));
+    let crash = shop.event(problem.event).unwrap();
+    assert!(crash.text.contains("the cache is corrupt") && crash.kind == Kind::Crashed);
+    assert!(shop.recorder.history.since(0).next().unwrap().point.n > crash.frame);
+    assert!(crash.has_backtrace);
+    assert_eq!(shop.recorder.panics().count(), 64 + 1);
+
+    shop.state.switch.set(None);
+    assert!((0..30).any(|_| shop.next().problems.is_empty()));
+    assert_eq!(shop.event(problem.event), None);
+}
+
+#[test]
+fn refusals_lead_to_the_stop_of_their_actor() {
+    let mut shop = Watched::start(0);
+    let problem = shop.problem_after(Trouble::Refusals, 30);
+    let stop = shop.event(problem.event).unwrap();
+    assert_eq!(stop.actor, problem.who);
+    assert_eq!(
+        stop.text,
+        "stopped, and its supervisor has not restarted it"
+    );
+    let events = shop.recorder.history.events();
+    assert_eq!(events.filter(|it| it.text == stop.text).count(), 1);
+}
+
+#[test]
+fn memory_leak_leads_to_the_kind_that_it_names() {
+    let problem = Watched::start(0).problem_after(Trouble::MemoryLeak, 120);
+    assert_eq!(problem.protocol, Some("Uploads"), "{problem:?}");
+}
+
+#[test]
+fn declared_errors_are_the_same_number_at_each_level() {
+    let mut shop = Watched::start(0);
+    shop.problem_after(Trouble::Errors, 20);
+    let frame = &shop.recorder.frame;
+    let db = frame.protocols.iter().find(|it| it.name == "Db").unwrap();
+    let query = db.messages.iter().find(|it| it.name == "Query").unwrap();
+    let row = shop.recorder.actors.iter().find(|it| it.protocol == "Db");
+    let counts = [&frame.totals.requests, &db.requests, &query.requests].map(|it| it.errors);
+    assert!(query.failed > 20);
+    assert_eq!(
+        (counts, row.unwrap().failed),
+        ([query.failed; 3], query.failed)
+    );
+}
+
+#[test]
+fn paused_or_stuck_actor_among_many_is_the_one_problem_of_its_callers() {
+    for is_paused in [true, false] {
+        let mut shop = Watched::idle(0);
+        let system = shop.sim.system().unowned();
+        let spawn = |_| Db::spawn(&system, shop.state.clone());
+        let all: Vec<_> = (0..1000).map(spawn).collect();
+        shop.assert_well(2, "before");
+        let (predicate, from) = if is_paused {
+            system.pause_actor(all[7].id());
+            ("is paused", 0)
+        } else {
+            shop.state.switch.set(Some(Trouble::Hang));
+            // A handler is stuck only after 5 s.
+            ("is stuck in a handler", 5)
+        };
+        for second in 0..40 {
+            for db in std::iter::repeat_n(all[7].clone(), 5) {
+                system.spawn(async move { _ = db.query().await });
+            }
+            match &shop.next().problems[..] {
+                [] => assert!(second < 5),
+                _ if second < from => {}
+                [only] if only.text.ends_with(predicate) => {
+                    assert_eq!(only.who.as_ref().unwrap().id, all[7].id().get());
+                    assert_eq!(only.severity, Severity::Critical);
+                    assert!(only.detail.contains("time out"), "{}", only.detail);
+                }
+                other => panic!("second {second}: {other:#?}"),
+            }
+        }
+    }
 }
 
 #[test]

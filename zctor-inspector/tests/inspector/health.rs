@@ -157,7 +157,11 @@ fn paused_consumer_holds_up_its_producer() {
     client.frame(is_full);
 
     client.system.pause_actor(consumer.id());
-    let problem = problem(&client, "full_mailbox", "consumer holds up producer");
+    let problem = problem(
+        &client,
+        "full_mailbox",
+        "consumer is paused, and holds up producer",
+    );
     assert_eq!(problem["chain"][0]["waits"], "capacity");
     consumer.kill();
 }
@@ -169,12 +173,12 @@ fn mail_of_a_paused_actor_gets_old() {
     client.system.pause_actor(stock.id());
     client.frame(|frame| frame["actors"][0]["state"] == "paused");
     stock.note(String::new()).unwrap();
-    let problem = problem(&client, "old_mail", "stock does not take its mail");
+    let problem = problem(&client, "old_mail", "stock is paused");
     assert!(
         problem["detail"]
             .as_str()
             .unwrap()
-            .starts_with("stock is paused; 1 message waits")
+            .starts_with("1 message waits")
     );
 }
 

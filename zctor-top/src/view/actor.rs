@@ -1,7 +1,7 @@
 //! One actor: its figures, state, last messages and events.
 
-use super::events;
 use super::sheet::{PLAIN, Sheet, WARNING, WRONG};
+use super::{events, failures};
 use crate::api::{Actor, ActorDetail, Frame};
 use crate::state::{Link, State};
 use crate::text::{count, rate, time};
@@ -52,9 +52,13 @@ fn figures(sheet: &mut Sheet, frame: &Frame, actor: &Actor) {
     let [handled, failed, lost, returned] =
         [actor.handled, actor.failed, actor.lost, actor.returned].map(count);
     sheet.text(&format!(
-        "messages   {}/s, {handled} handled, {failed} failed, {lost} lost, {returned} returned",
+        "messages   {}/s, {handled} handled, {failed} errors, {lost} lost, {returned} returned",
         rate(actor.rate)
     ));
+    let kind = frame.protocols.iter().find(|it| it.name == actor.protocol);
+    if let Some(counts) = kind.and_then(|kind| failures::kinds(&kind.failing, 0)) {
+        sheet.text(&format!("requests   to all of {} {counts}", actor.protocol));
+    }
     let capacity = actor
         .capacity
         .map(|capacity| format!(" of {}", count(capacity)))

@@ -21,6 +21,7 @@ pub fn kinds(failing: &Failing, skipped: u64) -> Option<String> {
         (failures.refused, "refused"),
         (failures.crashed, "crashed"),
         (failures.unreachable, "unreachable"),
+        (failing.errors, "answered with an error"),
     ];
     kinds.sort_by_key(|(number, _)| Reverse(*number));
     let parts: Vec<String> = kinds

@@ -49,7 +49,7 @@ pub fn lists(sheet: &mut Sheet, state: &State, frame: &Frame, entries: usize) {
         });
     }
 
-    sheet.heading(sheet.columns("Most failures", &["failed", "restarts"]));
+    sheet.heading(sheet.columns("Most errors", &["errors", "restarts"]));
     for entry in lists.failures.iter().take(entries) {
         let link = Some(Link::Actor(entry.actor.id));
         sheet.entry(

@@ -25,7 +25,7 @@ fn healthy_system_shows_first_line_figures_and_tree() {
     top.size.0 = 160;
     assert_has(
         &top.screen(),
-        &["Most mail", "Slowest", "Most failures", "no events"],
+        &["Most mail", "Slowest", "Most errors", "no events"],
     );
     top.keys("q");
     assert!(top.app.has_quit());
@@ -80,7 +80,7 @@ fn crash_is_listed_and_opens_with_backtrace() {
     let mut top = program.top();
     program.shop.bank().crash("out of coins".into()).unwrap();
     top.keys("2");
-    top.wait_for("Most failures failed restarts\nbank 1 1");
+    top.wait_for("Most errors errors restarts\nbank 1 1");
     top.keys("4/bank crashed\n");
     top.wait_for("out of coins");
     top.keys("\n");
