@@ -77,6 +77,12 @@ export function healthyNews() {
   };
 }
 
+/** @param {number} n @param {Partial<LogEvent>} [fields] @returns {LogEvent} a panic of the bank */
+export function crash(n, fields) {
+  const where = { frame: 26, at: 25, actor: ref(4, "bank"), location: null };
+  return { n, kind: "crashed", level: "error", text: `crash ${n}`, has_backtrace: true, ...where, ...fields };
+}
+
 /** Gives the news these problems, the worst first. */
 export function withProblems(live, ...problems) {
   const [{ severity, text }] = problems;

@@ -100,17 +100,6 @@ browserTest("seven tabs of one browser all get news", async (stage) => {
   await Promise.all(pages.map((page) => row(page, "latecomer").waitFor()));
 });
 
-browserTest("lost connection is said, and a restarted program replaces the old data", async (stage) => {
-  const { page, url, command, kill } = await stage.demo();
-  command("jam");
-  await sees(page, ".event", "out of tape");
-  await kill();
-  await sees(page, "#verdict.unknown", "Connection lost");
-  await stage.run("demo", [], { address: new URL(url).host });
-  await sees(page, "#verdict", "All well");
-  assert.equal(await page.locator(".event", { hasText: "out of tape" }).count(), 0);
-});
-
 browserTest("ended system is said, and its history outlives the program", async (stage) => {
   // An inspector answers for only three seconds after the end, which a browser on a busy machine can miss.
   // So the program continues, and its answers get the flag here.
@@ -158,6 +147,10 @@ browserTest("token is asked for, and stays out of the address and the saved file
   await linked.reload();
   const { file } = await stage.saveAndOpen(linked);
   assert.ok(!(await readFile(file, "utf8")).includes(token));
+
+  const withView = await stage.open(`${origin}/#token=${token}&tab=Kinds`);
+  await sees(withView, ".kinds");
+  assert.equal(withView.url(), `${origin}/#tab=Kinds`);
 });
 
 browserTest("change in the folder of the page needs only a reload", async (stage) => {

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { browserTest } from "./browser-test.js";
 import { healthyNews, openMock, problem, withProblems } from "./mock.js";
-import { click, press, row, sees, until } from "./support.js";
+import { address, click, press, row, sees, until } from "./support.js";
 
 /** @import { Locator, Page } from "playwright-core" */
 
@@ -202,6 +202,7 @@ browserTest("key without data, controls or database says what is missing", async
   await page.route(/api\/store/, (route) => route.fulfill({ status: 503, json: { text: "the database is away" } }));
   await click(page, "Refresh");
   await sees(page, "[role=alert]", "the database is away");
+  await sees(page, "#lookup", /Owned by shop-b · Read at.*Hidden/s);
 });
 
 browserTest("markup, controls and huge strings of a key stay text", async (stage) => {
@@ -227,4 +228,23 @@ browserTest("key in the detail of a problem links to its view", async (stage) =>
   await page.getByRole("link", { name: "Event" }).click();
   await sees(page, "#lookup h2", 'Event["a b"]');
   assert.deepEqual(await page.locator("#problems a").allInnerTexts(), ["Order[7]", 'Event["a b"]']);
+});
+
+browserTest("problem of a store leads to its failed work, and the address follows the tabs", async (stage) => {
+  const answers = shop();
+  const found = ["store_dead_letters", "store_writes"].map((check) => problem({ check, text: check }));
+  withProblems(answers.live, ...found);
+  const page = await openMock(stage, answers, { path: "/#tab=Tree" });
+  await row(page, "bank").waitFor();
+  await click(page, "Service");
+  await sees(page, ".parts", "Database");
+  await address(page, /^$/);
+  await click(page, "Failed work");
+  await sees(page, "#lookup", "200 dead letters");
+  await page.getByRole("tab", { name: "Kinds" }).click();
+  await address(page, /^#tab=Kinds$/);
+  await page.goBack();
+  await sees(page, "#lookup", "200 dead letters");
+  await page.goBack();
+  await sees(page, ".parts", "Database");
 });

@@ -10,12 +10,14 @@ import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { chromium } from "playwright-core";
+import { chromium, firefox } from "playwright-core";
 
 /** The limit of each wait, which only a failing test reaches. */
 const PATIENCE_MS = Number(process.env.ZCTOR_PATIENCE_MS ?? 90_000);
 
 export function launch() {
+  // This channel drives an ordinary Firefox, through WebDriver BiDi.
+  if (process.env.FIREFOX) return firefox.launch({ channel: "moz-firefox", executablePath: process.env.FIREFOX });
   const names = ["chromium", "chromium-browser", "google-chrome"];
   const onPath = process.env.PATH.split(delimiter).flatMap((folder) => names.map((name) => join(folder, name)));
   const executablePath = process.env.CHROMIUM ?? onPath.find(existsSync);
@@ -56,6 +58,14 @@ export async function press(page, ...keys) {
   for (const key of keys) await page.keyboard.press(key);
 }
 
+/** Waits until the fragment of the address matches, and returns the address. */
+export async function address(page, pattern) {
+  let url;
+  const matches = async () => pattern.test((url = new URL(await page.evaluate(() => location.href))).hash);
+  await until(matches).catch(() => assert.match(url.hash, pattern));
+  return url.href;
+}
+
 /** Returns the number of the frame on the page. */
 export async function frameNumber(page) {
   return Number(await page.locator("#strip").getAttribute("aria-valuenow"));
@@ -93,8 +103,8 @@ export class Stage {
   }
 
   /** Runs the example with a switch for each trouble. `lines` collects its output, which lists them. */
-  troubles() {
-    return this.#start("troubles", ["127.0.0.1:0"], "stdout");
+  troubles(address = "127.0.0.1:0") {
+    return this.#start("troubles", [address], "stdout");
   }
 
   /** Starts an example, and waits for the address of its inspector on the stream `output`. */
@@ -115,7 +125,8 @@ export class Stage {
       });
       exited.then(() => reject(new Error(`${example} has ended: ${lines.at(-1)}`)), reject);
     });
-    return { url, kill, lines, command: (line) => child.stdin.write(`${line}\n`) };
+    const signal = (name) => child.kill(name);
+    return { url, kill, signal, lines, command: (line) => child.stdin.write(`${line}\n`) };
   }
 
   /** Runs the demo with short intervals, and opens its page. */

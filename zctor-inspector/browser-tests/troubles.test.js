@@ -92,7 +92,7 @@ browserTest("failed requests, growth and memory are shown, also on a phone with 
   await click(page.locator("dialog"), "Bank.Pay");
   await sees(page, ".messages .note", `Failed: 1,200 refused, 3 timed out; 2 skippedLast error: ${error}`);
   await fits(page);
-  await press(page, "Escape", "6");
+  await press(page, "6");
   await sees(page, ".kinds tbody:first-of-type:has(.badge.wrong)", /^Bank.*25 %.*Pay fails/);
   await sees(page, ".kinds tbody", "Customer5,000 +1,2007 −3");
   await fits(page);

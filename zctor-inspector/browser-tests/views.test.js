@@ -17,7 +17,7 @@ browserTest("shop under chaos shows its tree, its crashes and the three lists", 
       .waitFor();
   }
   await sees(page, ".of-restarts", /^[1-9]/);
-  await sees(page, "[aria-label='Most failures'] .entry", /[1-9]\d* restart/);
+  await sees(page, "[aria-label='Most errors and restarts'] .entry", /[1-9]\d* restart/);
   await sees(page, "[aria-label=Slowest] .entry", /\w+\.\w+.*[mµ ]s$/);
   await sees(page, "[aria-label=Slowest]", "sampled");
   await sees(page, "[aria-label='Most mail']");
@@ -143,7 +143,7 @@ browserTest("tree of 10,000 actors has elements only for the rows in view", asyn
   await sees(page, "#actor pre", '"visitor-777"');
 });
 
-browserTest("phone shows each view within its width, in both themes", async (stage) => {
+browserTest("phone shows each view within its width, in both themes, and remembers the chosen one", async (stage) => {
   const context = { viewport: { width: 400, height: 800 }, hasTouch: true, colorScheme: "dark" };
   const { page, command } = await stage.demo([], { context });
   const name = "long".repeat(25);
@@ -158,5 +158,8 @@ browserTest("phone shows each view within its width, in both themes", async (sta
   const red = () => page.evaluate(() => Number(getComputedStyle(document.body).backgroundColor.match(/\d+/)));
   assert.ok((await red()) < 50);
   await click(page, "Light or dark");
+  assert.ok((await red()) > 200);
+  await page.reload();
+  await sees(page, "#strip");
   assert.ok((await red()) > 200);
 });

@@ -2,6 +2,7 @@
 
 import { json, RequestError } from "./client.js";
 import { byId } from "./dom.js";
+import { loadBacktraces } from "./evidence.js";
 import { saved } from "./saved.js";
 import { isLive, state, toast, update } from "./state.js";
 
@@ -11,30 +12,61 @@ let refreshingActor = false;
 let opener = null;
 
 /**
+ * Returns the changes that put an actor into the side panel, or close the panel.
+ * @param {Ref | null} actor
+ */
+export function withSelected(actor) {
+  if (!actor) return { selected: null, detail: null, actorState: null };
+  const { id, name } = actor;
+  const fresh = id === state.selected?.id ? {} : { detail: saved?.actors[id] ?? null, actorState: null };
+  return { selected: { id, name }, cursor: id, ...fresh };
+}
+
+/**
+ * Finds the name of an actor, which may have exited. An address has only the id, so that it cannot make a name up.
+ * @param {number} id
+ * @returns {Ref}
+ */
+export function actorNamed(id) {
+  const frame = state.frame ?? state.newest;
+  const inProblems = frame?.health.problems.flatMap(({ who, hurts }) => [who, ...hurts]) ?? [];
+  const known = [...(frame?.actors ?? []), ...inProblems, ...state.events.map((event) => event.actor)];
+  return known.find((actor) => actor?.id === id) ?? { id, name: `#${id}` };
+}
+
+/**
  * Shows an actor in the side panel.
  * @param {Ref} actor
  * @param {boolean} focus moves the focus there
  */
-export function select({ id, name }, focus = true) {
+export function select(actor, focus = true) {
   if (!byId("actor")?.contains(document.activeElement)) opener = document.activeElement;
-  const fresh = id === state.selected?.id ? {} : { detail: saved?.actors[id] ?? null, actorState: null };
-  update({ selected: { id, name }, cursor: id, dialog: null, ...fresh });
+  update({ ...withSelected(actor), dialog: null });
   if (focus) byId("actor")?.focus({ preventScroll: true });
   void refreshActor();
 }
 
 /**
- * Shows a tab.
+ * Shows a tab. A search belongs to the tab on which it began, because it would empty most others.
  * @param {string} tab
  * @param {string} query the search on it
  */
-export function openTab(tab, query = state.query) {
+export function showTab(tab, query = tab === state.tab ? state.query : "") {
   update({ tab, query, dialog: null });
+}
+
+/**
+ * Shows a tab, and moves the focus there.
+ * @param {string} tab
+ * @param {string} [query]
+ */
+export function openTab(tab, query) {
+  showTab(tab, query);
   byId("view")?.focus();
 }
 
 export function deselect() {
-  update({ selected: null, detail: null, actorState: null });
+  update(withSelected(null));
   const target = opener?.isConnected && opener !== document.body ? opener : byId("view");
   /** @type {HTMLElement | null} */ (target)?.focus({ preventScroll: true });
 }
@@ -43,7 +75,8 @@ export function deselect() {
 export async function refreshActor() {
   const id = state.selected?.id;
   if (id === undefined || refreshingActor || !isLive()) return;
-  const current = () => state.selected?.id === id;
+  const { instance } = state.info ?? {};
+  const current = () => state.selected?.id === id && state.info?.instance === instance;
   refreshingActor = true;
   try {
     /** @type {Detail} */
@@ -54,7 +87,9 @@ export async function refreshActor() {
     if (current()) update({ actorState });
   } catch (error) {
     const text = /** @type {Error} */ (error).message;
-    if (current()) update({ actorState: { status: "failed", text, cut: false } });
+    // A program that has gone leaves its last state on the page.
+    const isGone = error instanceof RequestError && [0, 410, 502, 503, 504].includes(error.status);
+    if (current() && !(isGone && state.actorState)) update({ actorState: { status: "failed", text, cut: false } });
   }
   refreshingActor = false;
   if (!current()) await refreshActor();
@@ -75,7 +110,7 @@ export async function follow(protocol, message) {
   try {
     /** @type {Follow} */
     const started = await json(`follows?${new URLSearchParams({ protocol, message })}`, "POST");
-    update({ follow: started, followKind: `${protocol}.${message}`, tab: "Follow", selected: null });
+    update({ follow: started, followKind: `${protocol}.${message}`, tab: "Follow", query: "", selected: null });
     byId("follow")?.focus();
   } catch (error) {
     toast(error);
@@ -97,15 +132,8 @@ export async function refreshFollow() {
   }
 }
 
-/**
- * Opens an event, and loads its backtrace.
- * @param {LogEvent} event
- */
-export async function showEvent(event) {
+/** @param {LogEvent} event */
+export function showEvent(event) {
   update({ dialog: { kind: "event", event } });
-  if (!event.has_backtrace || event.backtrace) return;
-  /** @type {LogEvent | null} */
-  const whole = saved ? null : await json(`events/${event.n}`).catch(() => null);
-  event.backtrace = whole?.backtrace ?? saved?.backtraces[event.n] ?? null;
-  update();
+  void loadBacktraces();
 }

@@ -5,6 +5,7 @@ import { control, deselect, follow } from "./actions.js";
 import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { eventLine, eventsUntil } from "./events.js";
+import { ERRORS_HELP, failureKinds } from "./failures.js";
 import { duration, number } from "./format.js";
 import { actorLink, iconButton, sampledTag, sentence, table } from "./parts.js";
 import { stateOf, troubleOf } from "./severity.js";
@@ -17,6 +18,10 @@ export function actorPanel({ id, name }, frame) {
   const events = eventsUntil(frame)
     .filter((event) => event.actor?.id === id)
     .slice(0, 20);
+  // The row of a running actor says what is wrong with it.
+  const causes = actor
+    ? []
+    : frame.health.problems.filter(({ who, hurts }) => [who, ...hurts].some((each) => each?.id === id));
   const absent =
     frame.left_out || frame.unlisted_keys
       ? "It does not run at this moment, or is left out of it."
@@ -27,7 +32,7 @@ export function actorPanel({ id, name }, frame) {
     h(
       "header",
       {},
-      h("h2", {}, name),
+      h("h2", {}, actor?.name ?? name),
       actor && h("span.tag.state", { class: troubleOf(actor, frame) ?? actor.state }, stateOf(actor)),
       iconButton("close", "Close", deselect),
       h(
@@ -38,8 +43,14 @@ export function actorPanel({ id, name }, frame) {
         actor?.dedicated && " · own thread",
       ),
     ),
+    causes.length > 0 &&
+      section(
+        "Problems",
+        null,
+        causes.map(({ text, detail }) => h("p", {}, h("strong", {}, sentence(text)), " ", sentence(detail))),
+      ),
     actor && h("section", { key: "facts" }, controls(actor), counts(actor), facts(actor, frame)),
-    actor && section("State", null, stateText()),
+    actor && section("State", !isLive() && state.moment === null && state.actorState && "as last read", stateText()),
     actor && state.detail && state.moment === null && detail(actor, state.detail),
     section("Events", null, events.length ? events.map(eventLine) : h("p.dim", {}, "No events.")),
   );
@@ -81,14 +92,16 @@ function counts({ mail, rate, handled, failed, lost, restarts }) {
     Mail: mail,
     "Msg/s": rate,
     Handled: handled,
-    Failed: failed,
+    Errors: failed,
     Lost: lost,
     Restarts: restarts,
   });
   return h(
     "dl.counts",
     {},
-    all.map(([label, value]) => h("div", {}, h("dt", {}, label), h("dd", {}, number(value ?? 0)))),
+    all.map(([label, value]) =>
+      h("div", { title: label === "Errors" && ERRORS_HELP }, h("dt", {}, label), h("dd", {}, number(value ?? 0))),
+    ),
   );
 }
 
@@ -113,6 +126,7 @@ function facts(actor, frame) {
       !!actor.oldest_mail && `, oldest mail ≥ ${duration(actor.oldest_mail)}`,
     ],
     Handling: !!actor.max && [`mean ${duration(actor.mean)}, max ${duration(actor.max)} `, sampledTag()],
+    "Failed requests": failedRequests(actor, frame),
     "Given back": !!actor.returned && number(actor.returned),
     "Restarts left": restarts_left === UNLIMITED ? "unlimited" : restarts_left !== undefined && number(restarts_left),
     "For children": budget && `${budget.left} of ${budget.max} restarts in ${duration(budget.within)} left`,
@@ -127,9 +141,21 @@ function facts(actor, frame) {
   );
 }
 
+/**
+ * Returns the failures that the callers of the actor's kind have seen. The runtime does not count them for each actor.
+ * @param {Actor} actor
+ * @param {Frame} frame
+ */
+function failedRequests(actor, frame) {
+  const kind = frame.protocols.find(({ name }) => name === actor.protocol);
+  const counts = kind && failureKinds(kind);
+  return counts && `${counts}${kind.spawned > 1 ? ` (all ${kind.name} actors together)` : ""}`;
+}
+
 function stateText() {
   const { actorState } = state;
-  if (!isLive()) return h("p.dim", {}, "States are not recorded: they are shown only live.");
+  if (state.moment !== null || (!isLive() && !actorState))
+    return h("p.dim", {}, "States are not recorded: they are shown only live.");
   if (!actorState) return h("p.dim", {}, "Asking…");
   if (actorState.status !== "shown")
     return h(

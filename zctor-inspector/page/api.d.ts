@@ -110,6 +110,7 @@ interface Problem {
 
 interface Failing {
   failures: Record<string, number> | null;
+  errors?: number;
   failure_rate: number | null;
   failure_share: number | null;
 }
@@ -278,9 +279,11 @@ interface Follow {
 interface Saved {
   live: Live;
   frames: Frame[];
-  backtraces: Record<string, string>;
+  backtraces: Record<string, string | null>;
   actors: Record<string, Detail>;
   follows: Follow[];
+  cluster?: Cluster | null;
+  view?: string;
 }
 
 type ListedStore = { store: number; kinds: string[] };

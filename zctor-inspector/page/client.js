@@ -34,17 +34,17 @@ export function useToken(given) {
 
 /** Takes the token out of the address, where screenshots and copied links would show it. */
 export function takeTokenFromAddress() {
-  const given = /^#token=(.+)/.exec(location.hash)?.[1];
+  const [, given, view] = /^#token=([^&]+)&?(.*)/.exec(location.hash) ?? [];
   useToken(given);
-  if (given) history.replaceState(null, "", location.pathname + location.search);
+  if (given) history.replaceState(null, "", location.pathname + location.search + (view && `#${view}`));
 }
 
 export function hasToken() {
   return token !== "";
 }
 
-/** @param {string} path below `api/` @param {string} method */
-export async function request(path, method = "GET") {
+/** @param {string} path below `api/` @param {string} method @param {AbortSignal} signal */
+export async function request(path, method = "GET", signal = AbortSignal.timeout(TIME_LIMIT_MS)) {
   if (/[^ -~]/.test(token)) throw new RequestError(401, "A token has only ASCII characters.");
   const url = new URL(`${location.protocol}//${location.host}${BASE}api/${path}`);
   if (OTHER_NODE && path !== "nodes") url.searchParams.set("node", OTHER_NODE);
@@ -52,7 +52,7 @@ export async function request(path, method = "GET") {
     method,
     cache: "no-store",
     headers: { "X-Zctor-Inspector": "1", ...(token && { Authorization: `Bearer ${token}` }) },
-    signal: AbortSignal.timeout(path === "save" ? 10 * TIME_LIMIT_MS : TIME_LIMIT_MS),
+    signal,
   }).catch(() => {
     throw new RequestError(0, "The inspector does not answer: the program has ended, or cannot be reached.");
   });

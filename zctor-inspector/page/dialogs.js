@@ -5,9 +5,9 @@
 /** @import { Question } from "./store.js" */
 import { control, select } from "./actions.js";
 import { byId, h, patch } from "./dom.js";
-import { FAILURE_KINDS, failingMessages } from "./failures.js";
+import { failingMessages, failureCounts } from "./failures.js";
 import { duration, number, percent } from "./format.js";
-import { travel } from "./history.js";
+import { isReachable, travel } from "./history.js";
 import { KEY_HELP } from "./keys.js";
 import { badge, iconButton, messageLink, meter, sampledTag, sentence, table } from "./parts.js";
 import { statusTone } from "./severity.js";
@@ -125,7 +125,7 @@ function failures(frame) {
       ? table([`In the last ${duration(frame.window)}`, "Share", "Failed/s"], now)
       : h("p", {}, `No request has failed in the last ${duration(frame.window)}.`),
     h("h3", {}, "Since the start"),
-    Object.entries(FAILURE_KINDS).map(([kind, [label, meaning]]) => line(label, meaning, counts[kind])),
+    failureCounts(frame.totals).map(({ label, meaning, count }) => line(label, meaning, count)),
     line(
       "skipped",
       "Of these requests, the ones whose handler never ran, usually because they had timed out.",
@@ -174,12 +174,14 @@ function stack(backtrace) {
 }
 
 /** @param {LogEvent} event */
-function eventBody({ actor, text, location, has_backtrace, backtrace, frame }) {
+function eventBody({ n, actor, text, location, has_backtrace, frame }) {
   function goThere() {
     close();
     travel(frame);
   }
-  const missing = backtrace === null ? "The backtrace is no longer kept." : "Loading the backtrace…";
+  const backtrace = state.backtraces.get(n);
+  const lacking = state.connection === "live" ? "Loading the backtrace…" : "This page has no copy of the backtrace.";
+  const missing = backtrace === null ? "The backtrace is no longer kept." : lacking;
   return [
     h("p", {}, sentence(text)),
     location && h("p.dim", {}, h("code", {}, location)),
@@ -187,7 +189,7 @@ function eventBody({ actor, text, location, has_backtrace, backtrace, frame }) {
     h(
       "div.tools",
       {},
-      frame >= state.points[0]?.n && h("button.button", { onclick: goThere }, "Go to this moment"),
+      isReachable(frame) && h("button.button", { onclick: goThere }, "Go to this moment"),
       actor && h("button.button", { onclick: () => select(actor) }, "Inspect the actor"),
     ),
   ];

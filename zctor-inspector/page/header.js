@@ -1,13 +1,14 @@
-// The first line, which says that all is well or what is wrong, and the notices below it.
+// The first line, which says that all is well or what is wrong.
 
 /** @import { Tone } from "./severity.js" */
 import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
-import { duration, number, plural } from "./format.js";
+import { duration, plural } from "./format.js";
 import { badge, icon, iconButton, sentence } from "./parts.js";
-import { save } from "./saved.js";
+import { save } from "./save.js";
 import { statusTone } from "./severity.js";
-import { clock, dateOf, isLive, state, update } from "./state.js";
+import { clock, isLive, state, update } from "./state.js";
+import { toggleTheme } from "./theme.js";
 
 /**
  * Returns the first line. It is never "well" for data that has gone stale.
@@ -17,13 +18,20 @@ export function verdict() {
   const { frame, connection, moment } = state;
   const unknown = (/** @type {string} */ text, more = "") => ({ status: /** @type {const} */ ("unknown"), text, more });
   if (connection === "token") return unknown("A token is needed");
+  if (state.missing) return unknown("This moment is not available");
   if (!frame) return unknown(connection === "lost" ? "No connection" : "Connecting…");
 
   const age = Math.round((Date.now() - state.arrived) / 1000);
-  const last = `last checked at ${clock(frame.at)}`;
-  if (moment === null && connection === "ended") return unknown("The system has ended", last);
-  if (moment === null && connection === "lost") return unknown("Connection lost", last);
-  if (isLive() && age > 4 + 2 * (state.info?.interval ?? 1)) return unknown(`No news for ${duration(age)}`, last);
+  /** @type {Partial<Record<typeof connection, string>>} */
+  const interruptions = {
+    connecting: "Connecting…",
+    silent: `No news for ${duration(age)}`,
+    lost: "Connection lost",
+    ended: "The system has ended",
+    replaced: "The program has started again",
+  };
+  const interruption = moment === null && interruptions[connection];
+  if (interruption) return unknown(interruption, `last checked at ${clock(frame.at)}`);
 
   const { text, checked, checks, problems, problem_count, starting } = frame.health;
   const status = statusTone(frame.health);
@@ -38,12 +46,6 @@ export function verdict() {
   const found = plural(problem_count, status === "warning" ? "warning" : "problem");
   const more = `${found} in ${plural(checked, "check")}${skipped}, ${when}`;
   return { status, text: problems[0]?.text ?? text, more };
-}
-
-export function toggleTheme() {
-  const { style } = document.documentElement;
-  const dark = style.colorScheme ? style.colorScheme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
-  style.colorScheme = dark ? "light" : "dark";
 }
 
 export function header() {
@@ -81,25 +83,4 @@ export function header() {
       h("button.button.square.wide-only", { "aria-label": "Keys", title: "Keys (?)", onclick: showKeys }, "?"),
     ),
   );
-}
-
-/**
- * Says why the page is not live, or not complete.
- * @param {Frame} frame
- */
-export function notices(frame) {
-  const { connection, info, newest } = state;
-  const readable = "The moments that this tab has seen can still be read and saved.";
-  const texts = [
-    connection === "lost" && `${state.failure} Trying again. ${readable}`,
-    connection === "ended" && `No more data will come. ${readable}`,
-    connection === "saved" &&
-      `A saved copy from ${dateOf((newest ?? frame).at).toLocaleString()}. The strip still moves through its history.`,
-    info?.metrics === "off" &&
-      "Metrics are off: messages are counted, but not timed. Switch them on with `System::builder().metrics(Metrics::Sampled)`.",
-    frame.left_out > 0 &&
-      `This moment keeps the ${plural(frame.actors.length, "actor")} that matter most; ${number(frame.left_out)} are left out.`,
-    frame.cut && "This moment was too large for the history: its quietest edges and messages are left out.",
-  ];
-  return texts.map((text) => text && h("p.notice", {}, sentence(text)));
 }

@@ -2,10 +2,10 @@
 
 import { deselect, openTab } from "./actions.js";
 import { byId, onKey } from "./dom.js";
-import { toggleTheme } from "./header.js";
 import { step, toggleFreeze, travel } from "./history.js";
-import { save } from "./saved.js";
+import { save } from "./save.js";
 import { SERVICE, state, tabNames, TABS, update } from "./state.js";
+import { toggleTheme } from "./theme.js";
 
 export const KEY_HELP = [
   ["/", "Search; Enter opens the first actor found"],

@@ -3,12 +3,12 @@
 /** @import { SheetColumn } from "./sheet.js" */
 import { openTab } from "./actions.js";
 import { h } from "./dom.js";
-import { failing, failureKinds } from "./failures.js";
+import { FAILING_COLUMN, failureKinds } from "./failures.js";
 import { duration, number, plural, signed } from "./format.js";
 import { empty, mark, sentence } from "./parts.js";
 import { matcher } from "./search.js";
 import { markTone } from "./severity.js";
-import { MOST_ROWS, rare, sheet } from "./sheet.js";
+import { figureColumn, MOST_ROWS, rare, sheet } from "./sheet.js";
 import { state } from "./state.js";
 
 /** @param {Frame} frame */
@@ -18,7 +18,7 @@ export function kinds(frame) {
   const found = frame.protocols
     .filter((kind) => matches(kind.name))
     .sort((a, b) => rank(b) - rank(a) || b.actors - a.actors || a.name.localeCompare(b.name));
-  const table = sheet(columns(frame), found, (kind) => note(kind, frame));
+  const table = sheet("Kinds", columns(frame), found, (kind) => note(kind, frame));
   return [
     h("div.view.kinds", { id: "view", tabindex: 0 }, found.length ? table : empty("No kind of actor matches")),
     h(
@@ -38,13 +38,13 @@ export function kinds(frame) {
 /** @param {Frame} frame @returns {(SheetColumn<Protocol> | false)[]} */
 function columns({ totals }) {
   return [
-    { head: "Kind", cell: name },
-    { head: "Actors", cell: (kind) => growing(kind.actors, kind.actor_growth) },
-    { head: "Mail", cell: (kind) => growing(kind.mail, kind.mail_growth) },
-    { head: "Msg/s", cell: (kind) => rare(kind.rate) },
-    !!totals.failures && { head: "Failing", help: "The share of the requests that fail now", cell: failing },
-    { head: "Spawned", help: "Since the start", minor: true, cell: (kind) => number(kind.spawned) },
-    { head: "Restarts", help: "Since the start", minor: true, cell: (kind) => rare(kind.restarts) },
+    { head: "Kind", cell: name, value: (kind) => kind.name },
+    { head: "Actors", cell: (kind) => growing(kind.actors, kind.actor_growth), value: (kind) => kind.actors },
+    { head: "Mail", cell: (kind) => growing(kind.mail, kind.mail_growth), value: (kind) => kind.mail },
+    figureColumn("Msg/s", (kind) => kind.rate, rare),
+    !!totals.failures && FAILING_COLUMN,
+    { ...figureColumn("Spawned", (kind) => kind.spawned, number), help: "Since the start", minor: true },
+    { ...figureColumn("Restarts", (kind) => kind.restarts, rare), help: "Since the start", minor: true },
   ];
 }
 

@@ -1,4 +1,4 @@
-// The lists (failing requests, most mail, slowest, most failures) and the last events.
+// The lists (failing requests, most mail, slowest, most errors) and the last events.
 
 /** @import { Content } from "./dom.js" */
 import { h } from "./dom.js";
@@ -33,7 +33,7 @@ export function lists(frame) {
     key: actor.id,
     name: actorLink(actor),
     value: failed + restarts,
-    text: [failed && `${number(failed)} failed`, restarts && plural(restarts, "restart")].filter(Boolean).join(", "),
+    text: [failed && plural(failed, "error"), restarts && plural(restarts, "restart")].filter(Boolean).join(", "),
   }));
   const requests = failingMessages(frame)
     .slice(0, 10)
@@ -58,7 +58,7 @@ export function lists(frame) {
       slowest,
       state.info?.metrics === "off" ? "Not measured: metrics are off." : "No message was timed.",
     ),
-    list("Most failures", "last minute", "crashes", failures, "None among the running actors."),
+    list("Most errors and restarts", "last minute", "crashes", failures, "None among the running actors."),
     [requests, mail, slowest, failures].some((entries) => entries.length > AT_FIRST) &&
       h(
         "button.more",

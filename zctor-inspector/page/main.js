@@ -4,23 +4,26 @@
 // to descriptions of elements (dom.js). src/page/join.rs says which forms of import and export a module may use.
 
 import { actorPanel } from "./actor.js";
+import { readAddress, syncAddress } from "./address.js";
 import { isolated } from "./bidi.js";
 import { hasToken, takeTokenFromAddress, useToken } from "./client.js";
 import { drawDialog } from "./dialogs.js";
 import { byId, h, patch } from "./dom.js";
 import { figures } from "./figures.js";
-import { header, notices, verdict } from "./header.js";
+import { header, verdict } from "./header.js";
+import { travel } from "./history.js";
 import { onPageKey } from "./keys.js";
 import { lists } from "./lists.js";
 import { nodes } from "./nodes.js";
+import { notices } from "./notices.js";
 import { empty } from "./parts.js";
-import { poll } from "./poll.js";
+import { noticeSilence, poll } from "./poll.js";
 import { problems } from "./problems.js";
 import { openSaved, saved } from "./saved.js";
-import { hasService, onUpdate, state } from "./state.js";
-import { openAddress } from "./store.js";
+import { clock, hasService, onUpdate, state } from "./state.js";
 import { strip } from "./strip.js";
 import { tabs } from "./tabs.js";
+import { restoreTheme } from "./theme.js";
 
 /** The icons of the browser's tab, which differ in shape as well as in colour. */
 const TAB_ICONS = {
@@ -41,12 +44,14 @@ function draw() {
   if (focused?.isConnected && focused !== document.activeElement) focused.focus({ preventScroll: true });
   drawDialog();
   drawBrowserTab();
+  syncAddress();
 }
 
 function drawPage() {
   patch(/** @type {HTMLElement} */ (byId("page")), [
     header(),
     nodes(),
+    state.connection === "token" && tokenForm(),
     body(),
     h("div.toast", { role: "status" }, state.toast),
   ]);
@@ -54,12 +59,17 @@ function drawPage() {
 
 function body() {
   const { frame, selected, connection } = state;
-  if (connection === "token") return tokenForm();
+  if (state.missing) return missingMoment();
   if (!frame) return connection === "lost" && empty(state.failure, "Trying again.");
   const side = selected ? actorPanel(selected, frame) : state.tab === "Tree" && lists(frame);
   const parts = [figures(frame), h("main", {}, tabs(frame), side)];
   // The tables of a service say more than the figures of its runtime.
   return [strip(frame), notices(frame), problems(frame), hasService() ? parts.reverse() : parts];
+}
+
+function missingMoment() {
+  const label = state.connection === "live" ? "Show the present" : "Show the last moment";
+  return empty(state.missing, "", h("button.button", { onclick: () => travel(null) }, label));
 }
 
 function tokenForm() {
@@ -85,7 +95,9 @@ function drawBrowserTab() {
   const shape = TAB_ICONS[document.hidden ? "unknown" : status];
   const image = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16">${shape}</svg>`;
   const href = `data:image/svg+xml,${encodeURIComponent(image)}`;
-  const line = `${status === "warning" ? "Warning: " : ""}${text.replaceAll("`", "")}`;
+  const { frame, moment, connection } = state;
+  const time = frame && (moment !== null || connection === "saved") ? `at ${clock(frame.at)} · ` : "";
+  const line = `${time}${status === "warning" ? "Warning: " : ""}${text.replaceAll("`", "")}`;
   // A title takes its direction from its first letter, unless that is isolated.
   const title = `${isolated(state.info?.system ?? "zctor")} · ${document.hidden ? "inspector" : isolated(line)}`;
   if (document.title !== title) document.title = title;
@@ -94,23 +106,31 @@ function drawBrowserTab() {
 
 async function connect() {
   takeTokenFromAddress();
+  noticeSilence();
   drawBrowserTab();
   await poll();
 }
 
+/** Keeps the age in the first line growing while no answer comes. */
+function showAge() {
+  if (document.hidden || Date.now() - state.arrived <= 1500) return;
+  noticeSilence();
+  draw();
+}
+
 async function start() {
+  restoreTheme();
   onUpdate(draw);
   addEventListener("keydown", onPageKey);
   addEventListener("resize", draw);
+  addEventListener("popstate", readAddress);
   draw();
   if (saved) {
     openSaved(saved);
   } else {
     addEventListener("hashchange", connect);
-    addEventListener("hashchange", openAddress);
     document.addEventListener("visibilitychange", connect);
-    // The age in the first line grows also while no answer comes.
-    setInterval(() => !document.hidden && Date.now() - state.arrived > 1500 && draw(), 1000);
+    setInterval(showAge, 1000);
     await connect();
   }
   byId("view")?.focus({ preventScroll: true });

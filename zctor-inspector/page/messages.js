@@ -1,14 +1,15 @@
 // The table of all kinds of messages, with counts, failures and times.
 
+/** @import { Content } from "./dom.js" */
 /** @import { SheetColumn } from "./sheet.js" */
 import { follow } from "./actions.js";
 import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
-import { failing, failureKinds, messageKinds } from "./failures.js";
+import { ERRORS_HELP, FAILING_COLUMN, failureKinds, messageKinds } from "./failures.js";
 import { duration, number, plural } from "./format.js";
 import { empty, sampledTag, sentence } from "./parts.js";
 import { matcher } from "./search.js";
-import { MOST_ROWS, rare, sheet } from "./sheet.js";
+import { figureColumn, MOST_ROWS, rare, sheet } from "./sheet.js";
 import { state } from "./state.js";
 
 /** @typedef {ReturnType<typeof messageKinds>[number]} MessageKind */
@@ -22,7 +23,11 @@ export function messages(frame) {
       ? empty("Not measured", "Figures for each kind of message need metrics.")
       : empty("No message matches");
   return [
-    h("div.view.messages", { id: "view", tabindex: 0 }, found.length ? sheet(columns(frame), found, note) : none),
+    h(
+      "div.view.messages",
+      { id: "view", tabindex: 0 },
+      found.length ? sheet("Messages", columns(frame), found, note) : none,
+    ),
     h(
       "footer",
       {},
@@ -37,29 +42,40 @@ function columns({ totals }) {
   const countsFailures = !!totals.failures;
   const canFollow = !!state.info?.tracing && !OTHER_NODE && state.connection === "live";
   return [
-    { head: "Message", cell: (each) => [h("span.dim", {}, `${each.protocol}.`), h("strong", {}, each.name)] },
-    { head: "Msg/s", cell: (each) => number(each.rate) },
-    countsFailures && { head: "Failing", help: "The share of the requests that fail now", cell: failing },
-    { head: "Handled", minor: true, cell: (each) => number(each.handled) },
-    {
-      head: "Errors",
-      help: "The handler returned an error, or crashed",
-      minor: true,
-      cell: (each) => rare(each.failed, "bad"),
-    },
-    countsFailures && {
-      head: "Skipped",
-      help: "Not handled, because the caller had gone",
-      minor: true,
-      cell: (each) => rare(each.skipped),
-    },
-    { head: "Dropped", minor: true, cell: (each) => rare(each.dropped) },
-    { head: "Mean", minor: true, cell: (each) => duration(each.handling?.mean) },
-    { head: "99 %", cell: (each) => duration(each.handling?.p99) },
-    { head: "Max", minor: true, cell: (each) => duration(each.handling?.max) },
-    { head: "In queue, 99 %", minor: true, cell: (each) => duration(each.waiting?.p99) },
+    { head: "Message", cell: name, value: (each) => each.kind },
+    figureColumn("Msg/s", (each) => each.rate, number),
+    countsFailures && FAILING_COLUMN,
+    minor("Handled", (each) => each.handled, number),
+    minor(
+      "Errors",
+      (each) => each.failed,
+      (count) => rare(count, "bad"),
+      ERRORS_HELP,
+    ),
+    countsFailures && minor("Skipped", (each) => each.skipped, rare, "Not handled, because the caller had gone"),
+    minor("Dropped", (each) => each.dropped, rare),
+    minor("Mean", (each) => each.handling?.mean, duration),
+    figureColumn("99 %", (each) => each.handling?.p99, duration),
+    minor("Max", (each) => each.handling?.max, duration),
+    minor("In queue, 99 %", (each) => each.waiting?.p99, duration),
     canFollow && { head: "", cell: followButton },
   ];
+}
+
+/**
+ * Returns a column that a phone leaves out.
+ * @param {string} head
+ * @param {(message: MessageKind) => number | undefined} value
+ * @param {(value: number | undefined) => Content} show
+ * @param {string} [help]
+ */
+function minor(head, value, show, help) {
+  return { ...figureColumn(head, value, show), help, minor: true };
+}
+
+/** @param {MessageKind} message */
+function name(message) {
+  return [h("span.dim", {}, `${message.protocol}.`), h("strong", {}, message.name)];
 }
 
 /** @param {MessageKind} message */

@@ -6,6 +6,7 @@ import { empty, mark, sentence } from "./parts.js";
 import { matcher } from "./search.js";
 import { markTone } from "./severity.js";
 import { MOST_ROWS, sheet } from "./sheet.js";
+import { cellValue } from "./sort.js";
 import { state } from "./state.js";
 
 /** @param {Frame} frame */
@@ -36,6 +37,7 @@ function panel({ title, columns, rows, left_out }) {
   if (state.query && found.length === 0) return null;
   const sheetColumns = columns.map((head, index) => ({
     head,
+    value: (/** @type {Panel["rows"][number]} */ { cells }) => cellValue(cells[index]),
     /** @param {Panel["rows"][number]} row */
     cell({ severity, cells }) {
       const text = h("span", {}, sentence(cells[index] ?? ""));
@@ -47,6 +49,6 @@ function panel({ title, columns, rows, left_out }) {
     "section",
     { key: title, "aria-label": title },
     h("h3", {}, title, missing > 0 && h("small", {}, `${number(missing)} more left out`)),
-    found.length ? h("div.scrolls", {}, sheet(sheetColumns, found)) : h("p.dim", {}, "Nothing to list."),
+    found.length ? h("div.scrolls", {}, sheet(title, sheetColumns, found)) : h("p.dim", {}, "Nothing to list."),
   );
 }

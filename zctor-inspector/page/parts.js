@@ -83,12 +83,13 @@ export function sampledTag(sampled = state.info?.metrics === "sampled") {
  * Explains why a view is empty.
  * @param {string} title
  * @param {string} [text]
+ * @param {Content} [action]
  */
-export function empty(title, text = "") {
-  return h("div.empty", {}, h("strong", {}, title), h("p", {}, sentence(text)));
+export function empty(title, text = "", action = null) {
+  return h("div.empty", {}, h("strong", {}, title), h("p", {}, sentence(text)), action);
 }
 
-/** @param {string[]} heads @param {Content[][]} rows */
+/** @param {Content[]} heads @param {Content[][]} rows */
 export function table(heads, rows) {
   const head = h(
     "tr",

@@ -1,13 +1,15 @@
 // The problems of a frame: the cause, the actors that it hurts, its beginning and its rule.
 
 import { openTab, select, showEvent } from "./actions.js";
+import { OTHER_NODE } from "./client.js";
 import { h } from "./dom.js";
 import { number } from "./format.js";
-import { travel } from "./history.js";
+import { isReachable, travel } from "./history.js";
+import { panelsTone } from "./panels.js";
 import { actorLink, mark, sentence } from "./parts.js";
 import { problemTone } from "./severity.js";
-import { clock, isLive, state, update } from "./state.js";
-import { acknowledgeLoss, mayAct } from "./store.js";
+import { clock, hasService, isLive, SERVICE, state, update } from "./state.js";
+import { acknowledgeLoss, goTo, mayAct } from "./store.js";
 import { withKeyLinks } from "./stored-text.js";
 
 const AT_FIRST = 2;
@@ -16,7 +18,8 @@ const AT_FIRST = 2;
 const ONE_LINE = 120;
 
 /** @param {Frame} frame */
-export function problems({ health }) {
+export function problems(frame) {
+  const { health } = frame;
   if (health.problems.length === 0) return null;
   const { allProblems } = state;
   const shown = allProblems ? health.problems : health.problems.slice(0, AT_FIRST);
@@ -24,19 +27,18 @@ export function problems({ health }) {
   return h(
     "section.problems.card",
     { id: "problems", class: problemTone(health), "aria-label": "Problems" },
-    shown.map(problem),
+    shown.map((each) => problem(each, frame)),
     health.problems.length > AT_FIRST &&
       h("button.more", { onclick: () => update({ allProblems: !allProblems }) }, label),
   );
 }
 
-/** @param {Problem} found */
-function problem(found) {
+/** @param {Problem} found @param {Frame} frame */
+function problem(found, frame) {
   const { who, since, protocol, count } = found;
   const tone = problemTone(found);
   const event = state.events.find((each) => each.n === found.event);
   const detail = sentence(found.detail).map((part) => (typeof part === "string" ? withKeyLinks(part) : part));
-  const toBeginning = () => travel(state.points.find((point) => point.at >= since)?.n ?? null);
   return h(
     "article.problem",
     { key: `${found.check} ${protocol} ${who?.id}`, class: tone },
@@ -56,7 +58,7 @@ function problem(found) {
         {},
         count > 1 && [h("span.tag.count", {}, `${number(count)} equal problems`), " "],
         "Since ",
-        h("button.link", { title: "Go to this moment", onclick: toBeginning }, clock(since)),
+        beginning(since),
         hurts(found),
         " · Rule: ",
         sentence(found.rule),
@@ -72,7 +74,7 @@ function problem(found) {
           { key: "event", onclick: () => showEvent(event) },
           event.has_backtrace ? "Backtrace" : "Event",
         ),
-      protocol && (!who || count > 1 || found.check === "failures") && tableButton(found.check, protocol),
+      (!who || count > 1 || found.check === "failures") && tableButton(found, frame),
       found.check === "store_history" &&
         isLive() &&
         mayAct() &&
@@ -83,14 +85,32 @@ function problem(found) {
 }
 
 /**
- * Leads from a problem about a kind of actor to the table with its figures.
- * @param {string} check
- * @param {string} protocol
+ * Shows the time at which a problem began, as a link if that moment is still there.
+ * @param {number} since
  */
-function tableButton(check, protocol) {
-  const [label, tab, query] =
-    check === "failures" ? ["Messages", "Messages", `${protocol}.`] : ["Actors by kind", "Kinds", protocol];
-  return h("button.button", { key: "table", onclick: () => openTab(tab, query) }, label);
+function beginning(since) {
+  const { points } = state;
+  const first = points.find((point) => point.at >= since);
+  const hasExpired = since < points[0]?.at && points[0].n > 1;
+  if (!first || hasExpired || !isReachable(first.n)) return clock(since);
+  return h("button.link", { title: "Go to this moment", onclick: () => travel(first.n) }, clock(since));
+}
+
+/**
+ * Leads from a problem that is not about one actor to the table with its figures.
+ * @param {Problem} found
+ * @param {Frame} frame
+ */
+function tableButton({ check, protocol }, frame) {
+  /** @param {string} label @param {() => unknown} onclick */
+  const button = (label, onclick) => h("button.button", { key: "table", onclick }, label);
+  const { stores } = state;
+  if (check === "store_dead_letters" && stores.length === 1 && !OTHER_NODE)
+    return button("Failed work", () => goTo({ store: stores[0].store }));
+  if (check.startsWith("store_") && hasService()) return button(SERVICE, () => openTab(SERVICE));
+  if (protocol && check === "failures") return button("Messages", () => openTab("Messages", `${protocol}.`));
+  if (protocol || check === "growth") return button("Actors by kind", () => openTab("Kinds", protocol ?? ""));
+  return panelsTone(frame) && button("Panels", () => openTab("Panels"));
 }
 
 /** @param {Problem} found */

@@ -6,6 +6,7 @@ import { number } from "./format.js";
 import { lookupView } from "./lookup.js";
 import { empty, mark, sentence } from "./parts.js";
 import { markTone } from "./severity.js";
+import { cellValue, sortButton, sorted } from "./sort.js";
 import { state, update } from "./state.js";
 import { fragmentOf, goTo } from "./store.js";
 
@@ -27,7 +28,8 @@ export function service(frame) {
 }
 
 function linkToOwnNode() {
-  const href = location.pathname + location.hash;
+  // The other fields of the address are about this node.
+  const href = location.pathname + (/^#(enum=|dead-letters)/.test(location.hash) ? location.hash : "");
   return h("p.bar", {}, h("a", { href }, "Look up keys and dead letters on the node that serves this page"));
 }
 
@@ -88,8 +90,8 @@ function table({ title, columns, rows, left_out, note }) {
   const aligns = columns.map((_, index) =>
     isWhole && index > 0 && rows.every(({ cells }) => FIGURE.test(cells[index] ?? "")) ? "amount" : "words",
   );
-  const heads = columns.map((head, index) => h("th", { class: aligns[index] }, head));
-  const lines = rows.map(({ severity, cells }) =>
+  const heads = columns.map((head, index) => h("th", { class: aligns[index] }, sortButton(title, head)));
+  const lines = sorted(title, columns, rows, ({ cells }, index) => cellValue(cells[index])).map(({ severity, cells }) =>
     h(
       "tr",
       { class: markTone(severity) },

@@ -3,8 +3,9 @@
 /** @import { Lookup, Question } from "./store.js" */
 
 /**
- * @typedef {"connecting" | "live" | "lost" | "ended" | "token" | "saved"} Connection
- * @typedef {"mail" | "rate" | "mean" | "max" | "restarts"} Column
+ * @typedef {"connecting" | "live" | "silent" | "lost" | "ended" | "replaced" | "token" | "saved"} Connection
+ *   "silent" is a program whose frames are overdue, and "replaced" a run after which the program has started again
+ * @typedef {ReturnType<typeof emptyRun>} Run
  * @typedef {{ kind: "checks" | "failures" | "keys" | "workers" } | { kind: "event", event: LogEvent }
  *   | { kind: "confirm", actor: Actor, control: Control } | { kind: "question", question: Question }} Dialog
  */
@@ -19,11 +20,19 @@ export function emptyRun() {
     info: /** @type {Info | null} */ (null),
     points: /** @type {Point[]} */ ([]),
     events: /** @type {LogEvent[]} */ ([]),
+    /** Backtraces by the number of their event. Null stands for one that the program no longer had. */
+    backtraces: /** @type {Map<number, string | null>} */ (new Map()),
+    /** Frames by number, in the order of their arrival. */
+    kept: /** @type {Map<number, Frame>} */ (new Map()),
     newest: /** @type {Frame | null} */ (null),
+    /** The arrival of the newest frame by the browser's clock, which may differ from the server's. */
+    arrived: 0,
     /** The frame on the page. */
     frame: /** @type {Frame | null} */ (null),
     /** The number of the chosen frame, or null to show each new one. */
     moment: /** @type {number | null} */ (null),
+    /** The reason why the moment that the address names cannot be shown. */
+    missing: "",
     /** The actor in the side panel. */
     selected: /** @type {Ref | null} */ (null),
     detail: /** @type {Detail | null} */ (null),
@@ -52,8 +61,8 @@ export const state = {
   connection: /** @type {Connection} */ ("connecting"),
   /** The reason for a lost connection. */
   failure: "",
-  /** The arrival of the newest frame by the browser's clock, which may differ from the server's. */
-  arrived: 0,
+  /** The run before the program's last start, or the present run while the page shows the one before. */
+  otherRun: /** @type {Run | null} */ (null),
   /** The name of the node on the page, and all nodes, in a cluster. */
   node: /** @type {string | null} */ (null),
   cluster: /** @type {Cluster | null} */ (null),
@@ -61,8 +70,10 @@ export const state = {
   keyForm: { store: 0, kind: "", key: "" },
   /** The tree includes zctor's own actors. */
   showsInternal: false,
+  /** The search on the open tab. */
   query: "",
-  sort: /** @type {Column | null} */ (null),
+  /** The sorted column of each table, by the table's name. */
+  sorts: /** @type {Map<string, string>} */ (new Map()),
   /** The point of the strip under the mouse. */
   hover: /** @type {Point | null} */ (null),
   allProblems: false,
@@ -73,7 +84,6 @@ export const state = {
 
 let draw = () => {};
 let toastTimer = 0;
-let wasServiceOffered = false;
 
 /** @param {() => void} listener */
 export function onUpdate(listener) {
@@ -105,13 +115,6 @@ export function tabNames() {
 
 export function hasService() {
   return state.stores.length > 0 || !!state.newest?.panels.some((panel) => panel.first_page);
-}
-
-/** Opens the tab of a service when it first appears, unless the user is looking at something else. */
-export function offerService() {
-  if (wasServiceOffered || !hasService()) return;
-  wasServiceOffered = true;
-  if (state.tab === TABS[0] && !state.query && !state.selected) update({ tab: SERVICE });
 }
 
 /** Returns true if the page shows the present of a running system. */

@@ -19,10 +19,9 @@ export function fragmentOf(place) {
   return `#${what}${state.stores.length > 1 ? `&store=${place.store}` : ""}`;
 }
 
-/** @returns {Place | null} */
-function placeInAddress() {
+/** @param {URLSearchParams} fields @returns {Place | null} */
+function placeIn(fields) {
   if (state.stores.length === 0 || OTHER_NODE) return null;
-  const fields = new URLSearchParams(location.hash.slice(1));
   const [kind, key] = [fields.get("enum"), fields.get("key")];
   // Another node may have opened its stores in another order, so the enum decides if it can.
   const having = state.stores.filter(({ kinds }) => kind && kinds.includes(kind));
@@ -31,18 +30,22 @@ function placeInAddress() {
   return fields.has("dead-letters") ? { store } : null;
 }
 
-/** Shows what the fragment names. */
-export function openAddress() {
-  const place = placeInAddress();
+/**
+ * Shows the key or the dead letters that an address names, unless they are on the page.
+ * @param {URLSearchParams} fields
+ */
+export function openPlace(fields) {
+  const place = placeIn(fields);
   if (!place) return update({ lookup: null });
+  if (state.lookup && fragmentOf(state.lookup.place) === fragmentOf(place)) return update({ tab: SERVICE });
   const form = "key" in place ? { kind: place.kind, key: place.key } : {};
-  update({ tab: SERVICE, dialog: null, lookup: null, keyForm: { ...state.keyForm, ...form, store: place.store } });
+  update({ tab: SERVICE, lookup: null, keyForm: { ...state.keyForm, ...form, store: place.store } });
   void load(place);
 }
 
 /** @param {Place} place */
 export function goTo(place) {
-  if (location.hash === fragmentOf(place)) void load(place);
+  if (state.lookup && fragmentOf(state.lookup.place) === fragmentOf(place) && state.tab === SERVICE) void load(place);
   else location.hash = fragmentOf(place);
 }
 
@@ -54,7 +57,8 @@ export async function load(place) {
   const query = new URLSearchParams({ ...place, store: String(place.store) });
   const result = await json(`store/${"key" in place ? "key" : "causes"}?${query}`).then(
     (/** @type {StoredKey | Causes} */ answer) => ({ answer, at: Date.now() }),
-    (/** @type {Error} */ error) => ({ answer: null, error: error.message }),
+    // The last answer stays, with its time, because the program or its database may be gone.
+    (/** @type {Error} */ error) => ({ error: error.message }),
   );
   if (state.lookup !== loading) return;
   update({ lookup: { ...loading, ...result, isLoading: false } });

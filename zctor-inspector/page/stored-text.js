@@ -3,7 +3,7 @@
 import { OTHER_NODE } from "./client.js";
 import { h, patch } from "./dom.js";
 import { bytes } from "./format.js";
-import { SERVICE, state, update } from "./state.js";
+import { state } from "./state.js";
 import { fragmentOf } from "./store.js";
 
 /** Longer JSON is shown on request, because a key may have 500 messages. */
@@ -43,8 +43,7 @@ export function withKeyLinks(text) {
     if (having.length !== 1) return part;
     const key = part.slice(kind.length + 1, -1).replaceAll('"', "");
     const place = { store: having[0].store, kind, key };
-    // The fragment may be the current one, while another tab is open.
-    return h("a.accent", { href: fragmentOf(place), onclick: () => update({ tab: SERVICE }) }, part);
+    return h("a.accent", { href: fragmentOf(place) }, part);
   });
 }
 

@@ -3,7 +3,7 @@
 import { chart, roundTop, series, topLine } from "./chart.js";
 import { h, onKey } from "./dom.js";
 import { clamp, number, plural } from "./format.js";
-import { step, toggleFreeze, travel } from "./history.js";
+import { isReachable, step, toggleFreeze, travel } from "./history.js";
 import { problemTone } from "./severity.js";
 import { clock, isLive, state, update } from "./state.js";
 
@@ -33,13 +33,18 @@ export function strip(frame) {
   if (!last) return null;
   const span = Math.max(LEAST_SPAN, last.at - points[0].at);
   const x = (/** @type {{ at: number }} */ { at }) => clamp(100 - ((last.at - at) / span) * 100, 0, 100);
+  const reachable = points.filter(({ n }) => isReachable(n));
 
   /** @param {PointerEvent} event */
   function point(event) {
+    if (!last) return;
     const track = /** @type {HTMLElement} */ (event.currentTarget);
     const box = track.getBoundingClientRect();
     const at = ((event.clientX - box.left) / box.width) * 100;
-    const nearest = points.reduce((best, each) => (Math.abs(x(each) - at) < Math.abs(x(best) - at) ? each : best));
+    const nearest = reachable.reduce(
+      (best, each) => (Math.abs(x(each) - at) < Math.abs(x(best) - at) ? each : best),
+      last,
+    );
     if (event.type === "pointerdown" && event.button === 0) track.setPointerCapture(event.pointerId);
     if (nearest !== hover) update({ hover: nearest });
     if (track.hasPointerCapture(event.pointerId)) travel(nearest === last ? null : nearest.n);
@@ -50,7 +55,7 @@ export function strip(frame) {
     role: "slider",
     tabindex: 0,
     "aria-label": "Moment",
-    "aria-valuemin": points[0].n,
+    "aria-valuemin": (reachable[0] ?? last).n,
     "aria-valuemax": last.n,
     "aria-valuenow": frame.n,
     "aria-valuetext": isLive() ? "now" : clock(frame.at),
@@ -58,16 +63,20 @@ export function strip(frame) {
     onpointermove: point,
     onpointerleave: () => update({ hover: null }),
   };
+  /** @param {(point: Point) => unknown} isCovered */
+  function boxes(isCovered) {
+    const all = points.map((each, index) => {
+      const from = x(points[index - 1] ?? each);
+      return isCovered(each) ? `M${from} 0H${x(each)}V100H${from}Z` : "";
+    });
+    return all.join("");
+  }
   /** @param {"warning" | "wrong"} tone */
   function bands(tone) {
-    const boxes = points.map((each, index) => {
-      const from = x(points[index - 1] ?? each);
-      return each.problems && problemTone(each) === tone ? `M${from} 0H${x(each)}V100H${from}Z` : "";
-    });
     // A warning is a low band, so that it differs from a critical problem in more than its colour.
     return h("path.bands", {
       class: tone,
-      d: boxes.join(""),
+      d: boxes((each) => each.problems && problemTone(each) === tone),
       transform: tone === "warning" && "matrix(1 0 0 .35 0 65)",
     });
   }
@@ -82,6 +91,8 @@ export function strip(frame) {
   const marks = points.map((each) => (each.crashes + each.restarts ? `M${x(each)} 22v.01` : ""));
   const events = state.events.filter(({ kind, text }) => kind === "reported" && TAKEOVER.test(text));
   const takeovers = points.filter(({ n }) => events.some((event) => event.frame === n));
+  const hasGaps = reachable.length < points.length;
+  const hint = hasGaps ? "this page lacks the pale moments" : "drag to go back in time";
   const chosen = points.find((each) => each.n === moment) ?? frame;
   return h(
     "section.strip.card",
@@ -97,6 +108,7 @@ export function strip(frame) {
         series(points, "mail", (each) => each.mail, x, topMail),
         failuresShow && series(points, "failures", (_, index) => failed[index], x, topRate),
         h("path.marks", { d: marks.join("") }),
+        hasGaps && h("path.lacking", { d: boxes(({ n }) => !isReachable(n)) }),
       ),
       h("span.tops", {}, h("span.rate", {}, `${number(topRate)}/s`), h("span.mail", {}, `${number(topMail)} mail`)),
       h(
@@ -112,7 +124,7 @@ export function strip(frame) {
       "div.axis",
       {},
       legend(hover, hover ? failed[points.indexOf(hover)] : 0, takeovers),
-      h("span.wide-only", {}, hover ? clock(hover.at) : "drag to go back in time"),
+      h("span.wide-only", {}, hover ? clock(hover.at) : hint),
     ),
     h("div.moment", {}, h("time", {}, clock(frame.at)), modeButton()),
   );

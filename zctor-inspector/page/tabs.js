@@ -1,5 +1,6 @@
 // The main card: its tabs, and the search that filters the open one.
 
+import { showTab } from "./actions.js";
 import { byId, h, onKey, valueOf } from "./dom.js";
 import { events } from "./events.js";
 import { followView } from "./follow.js";
@@ -21,7 +22,7 @@ export function tabs(frame) {
   const names = tabNames();
   /** @param {number} by */
   function move(by) {
-    update({ tab: names[(names.indexOf(state.tab) + by + names.length) % names.length] });
+    showTab(names[(names.indexOf(state.tab) + by + names.length) % names.length]);
     byId(`tab-${state.tab}`)?.focus();
   }
   const keys = { ArrowLeft: () => move(-1), ArrowRight: () => move(1) };
@@ -51,7 +52,7 @@ function tabButton(tab, frame) {
   const open = tab === state.tab;
   return h(
     "button.tab",
-    { id: `tab-${tab}`, role: "tab", "aria-selected": open, tabindex: open ? 0 : -1, onclick: () => update({ tab }) },
+    { id: `tab-${tab}`, role: "tab", "aria-selected": open, tabindex: open ? 0 : -1, onclick: () => showTab(tab) },
     tab,
     tab === "Panels" && mark(panelsTone(frame)),
   );

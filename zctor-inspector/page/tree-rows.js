@@ -1,8 +1,9 @@
 // Turns the actors of a frame into the rows of the tree. No recursion: a chain of children can be thousands deep.
 
-/** @import { Column } from "./state.js" */
 import { matcher, searchText } from "./search.js";
 import { isQuietInternal, troubleOf } from "./severity.js";
+
+/** @typedef {"mail" | "rate" | "mean" | "max" | "restarts"} Column */
 
 /**
  * @typedef {object} Row
@@ -23,7 +24,7 @@ const MANY_CHILDREN = 50;
 
 /**
  * @param {Frame} frame
- * @param {{ query: string, sort: Column | null, branches: Map<number, boolean>, showsInternal: boolean }} choices
+ * @param {{ query: string, sort?: Column, branches: Map<number, boolean>, showsInternal: boolean }} choices
  */
 export function treeRows(frame, { query, sort, branches, showsInternal }) {
   const roots = link(frame, query, showsInternal);

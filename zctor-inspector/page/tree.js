@@ -1,14 +1,14 @@
 // The supervision tree. Only the rows in view exist as elements.
 
 /** @import { Content, View } from "./dom.js" */
-/** @import { Row } from "./tree-rows.js" */
-/** @import { Column } from "./state.js" */
+/** @import { Column, Row } from "./tree-rows.js" */
 import { select } from "./actions.js";
 import { byId, h, onKey, patch } from "./dom.js";
 import { clamp, duration, number, plural } from "./format.js";
 import { isSearchingKeys } from "./key-search.js";
 import { empty, icon, mark, meter, sampledTag } from "./parts.js";
 import { isQuietInternal, stateOf } from "./severity.js";
+import { sortButton } from "./sort.js";
 import { state, update } from "./state.js";
 import { treeRows } from "./tree-rows.js";
 
@@ -30,9 +30,10 @@ let cache = { inputs: [], rows: [], topRate: 0 };
 
 /** Returns all rows. Scrolling does not compute them again. */
 function rows() {
-  const inputs = [state.frame, state.query, state.sort, state.branches, state.showsInternal];
+  const inputs = [state.frame, state.query, state.sorts, state.branches, state.showsInternal];
   if (inputs.some((input, index) => input !== cache.inputs[index])) {
-    const all = state.frame ? treeRows(state.frame, state) : [];
+    const [sort] = COLUMNS.find(([, label]) => label === state.sorts.get("Tree")) ?? [];
+    const all = state.frame ? treeRows(state.frame, { ...state, sort }) : [];
     cache = { inputs, rows: all, topRate: all.reduce((top, row) => Math.max(top, figure(row, "rate")), 0) };
   }
   return cache.rows;
@@ -77,7 +78,7 @@ export function tree(frame, drawn = new Map()) {
       "div.row.heads",
       {},
       h("span", {}, "Actor"),
-      COLUMNS.map(([column, label]) => head(column, label)),
+      COLUMNS.map(([column, label]) => sortButton("Tree", label, `button.cell.of-${column}`)),
     ),
     h("div.view.tree", props, h("div", { style }, [...lines.values()]), all.length === 0 && noRows(frame)),
     h(
@@ -119,18 +120,6 @@ function keysNote({ unlisted_keys }) {
   if (!query) return ` · ${plural(unlisted_keys, "key")} not listed: search for one`;
   if (keySearch?.query !== query.trim()) return isSearchingKeys() && " · searching the keys…";
   return keySearch.more > 0 && ` · ${plural(keySearch.more, "more key matches", "more keys match")}`;
-}
-
-/** @param {Column} column @param {string} label */
-function head(column, label) {
-  const sorted = state.sort === column;
-  const onclick = () => update({ sort: sorted ? null : column });
-  return h(
-    "button.cell",
-    { class: `of-${column}`, "aria-pressed": sorted, title: "Sort", onclick },
-    sorted && "↓ ",
-    label,
-  );
 }
 
 /** @param {Row} row @param {Frame} frame */

@@ -1,0 +1,199 @@
+// What the page keeps when the program dies, hangs or starts again, and where a problem leads.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { browserTest } from "./browser-test.js";
+import { crash, healthyNews, openMock, problem, ref, withProblems } from "./mock.js";
+import { address, click, frameNumber, press, row, sees, until } from "./support.js";
+
+/** @import { Page } from "playwright-core" */
+/** @import { Stage } from "./support.js" */
+
+const BACKTRACE = /shop(\.rs|::)/;
+
+/** @param {Page} page @param {string} name */
+const follow = (page, name) => page.getByRole("link", { name }).click();
+
+/** @param {Stage} stage @param {string} trouble */
+async function openTrouble(stage, trouble) {
+  const program = await stage.troubles();
+  const page = await stage.open(program.url);
+  await row(page, "cache").waitFor();
+  program.command(trouble);
+  return { ...program, page };
+}
+
+browserTest("crash of a killed program can be read and saved, even after the next start", async (stage) => {
+  const { page, url, kill } = await openTrouble(stage, "restarts");
+  // No click has asked for this backtrace.
+  const loaded = await page.waitForResponse(/api\/events\/\d+/);
+  await loaded.finished();
+  await page.waitForResponse(/api\/live/);
+  await kill();
+  await sees(page, "#verdict.unknown", "Connection lost");
+  await page.evaluate((n) => void (location.hash = `event=${n}`), loaded.url().split("/").at(-1));
+  await sees(page, "dialog pre", BACKTRACE);
+
+  await stage.troubles(new URL(url).host);
+  await sees(page, "#verdict.unknown", "The program has started again");
+  await sees(page, "dialog pre", BACKTRACE);
+  await press(page, "Escape");
+  await address(page, /^#tab=Tree&run=[\w-]+$/);
+  const { copy } = await stage.saveAndOpen(page);
+  await copy.evaluate((n) => void (location.hash = `event=${n}`), loaded.url().split("/").at(-1));
+  await sees(copy, "dialog pre", BACKTRACE);
+
+  await follow(page, "Show the new run");
+  await sees(page, "#verdict.well", "All well");
+  await press(page, "5");
+  assert.equal(await page.locator(".event", { hasText: "corrupt" }).count(), 0);
+  await follow(page, "Show the run before");
+  await sees(page, ".event", "corrupt");
+});
+
+browserTest("unwatched page follows each restart and keeps one run, and no confirmation outlives it", async (stage) => {
+  const answers = {};
+  /** @param {string} instance */
+  function start(instance) {
+    answers.live = withProblems(healthyNews(), problem({ text: `trouble ${instance}` }));
+    Object.assign(answers.live.info, { instance, controls: true });
+  }
+  start("1");
+  const page = await openMock(stage, answers);
+  for (const [before, next] of ["12", "23"]) {
+    await sees(page, "#verdict", `trouble ${before}`);
+    start(next);
+    await sees(page, "#runs", `run before: trouble ${before}`);
+  }
+  await click(page, "Discard it");
+  assert.equal(await page.locator("#runs").count(), 0);
+
+  await row(page, "bank").click();
+  await click(page, "Kill");
+  await sees(page, "dialog", "Kill bank?");
+  start("4");
+  await sees(page, "#verdict", "The program has started again");
+  await sees(page, "#actor h2", "bank");
+  assert.equal(await page.locator("dialog[open], .controls").count(), 0);
+});
+
+browserTest("state and frames stay when the program has gone, or wants another token", async (stage) => {
+  const detail = { watched_since: null };
+  const state = { status: "shown", text: "charged: 31", cut: false };
+  const page = await openMock(stage, { live: healthyNews(), "actors/4": detail, "actors/4/state": state });
+  await row(page, "bank").click();
+  await sees(page, "#actor pre", "charged: 31");
+  await page.route(/api/, (route) => route.abort());
+  await sees(page, "[aria-label=State]", /as last read.*charged: 31/);
+  await page.route(/api/, (route) => route.fulfill({ status: 401, json: { error: "token" } }));
+  await sees(page, "#token");
+  await sees(page, "#actor pre", "charged: 31");
+});
+
+browserTest("suspended program is not live, and Save and the strip use what the tab has", async (stage) => {
+  const { url, signal } = await stage.run("demo", ["--interval", "250"]);
+  await until(async () => (await (await fetch(new URL("api/live", url))).json()).n > 3);
+  const page = await stage.open(url);
+  await sees(page, ".mode.live");
+  signal("SIGSTOP");
+  // The request to save would time out only after the patience of this test.
+  const { copy } = await stage.saveAndOpen(page);
+  await row(copy, "bank").waitFor();
+  await sees(page, ".toast", "the moments that this tab has seen");
+  await sees(page, ".mode", "Last moment");
+  await sees(page, ".axis", "lacks the pale moments");
+  const first = Number(await page.locator("#strip").getAttribute("aria-valuemin"));
+  await page.locator("#strip").press("Home");
+  assert.ok(first > 3);
+  assert.equal(await frameNumber(page), first);
+  signal("SIGCONT");
+  await click(page, "Back to live");
+  await sees(page, ".mode.live");
+});
+
+browserTest("program is silent before its request has failed", async (stage) => {
+  const page = await openMock(stage, { live: healthyNews() });
+  await sees(page, ".mode.live");
+  await page.evaluate(() => void (window.fetch = () => new Promise(() => {})));
+  await page.clock.setFixedTime(Date.now() + 5000);
+  await sees(page, "#verdict.unknown", "No news for");
+  await sees(page, ".notice", "suspended");
+  await sees(page, ".mode", "Last moment");
+});
+
+browserTest("dead tree leads to the crashed child, its crash and its backtrace", async (stage) => {
+  const { page } = await openTrouble(stage, "dead-tree");
+  const card = page.locator(".problem", { hasText: "the whole tree has stopped" });
+  await click(card, "Inspect");
+  await sees(page, "#actor h2", "cache");
+  await sees(page, "#actor .event", "the cache is corrupt");
+  await click(card, "Backtrace");
+  await sees(page, "dialog pre", BACKTRACE);
+});
+
+browserTest("cited crash outlasts the limits of events and backtraces, and its frame is not offered", async (stage) => {
+  const live = withProblems(healthyNews(), problem({ who: ref(9, "cache"), text: "a dead tree", event: 1, since: 2 }));
+  live.oldest = 10;
+  live.events = Array.from({ length: 3100 }, (_, index) => crash(index + 1));
+  Object.assign(live.events[0], { frame: 3, actor: ref(9, "cache") });
+  const wholes = live.events.map((event) => [`events/${event.n}`, { ...event, backtrace: `0: shop::f${event.n}` }]);
+  const page = await openMock(stage, { live, ...Object.fromEntries(wholes) });
+  await click(page, "Inspect");
+  await sees(page, "#actor", /does not run.*a dead tree.*crash 1$/);
+  await click(page, "Backtrace");
+  await sees(page, "dialog pre", /shop::f1$/);
+  assert.equal(await page.locator("[title='Go to this moment'], dialog button:text('Go to')").count(), 0);
+  await press(page, "Escape");
+  await page.evaluate(() => void (location.hash = "event=3037"));
+  await sees(page, "dialog pre", "shop::f3037");
+  await page.evaluate(() => void (location.hash = "event=3036"));
+  await sees(page, "dialog pre", "shop::f3036");
+  await press(page, "Escape");
+  await page.waitForResponse(/api\/live/);
+  await page.waitForResponse(/api\/live/);
+
+  const { file } = await stage.saveAndOpen(page);
+  const saved = JSON.parse(/id="zctor-saved">(.*?)<\//.exec(await readFile(file, "utf8"))[1]);
+  assert.equal(saved.live.events.length, 3001);
+  assert.deepEqual(
+    Object.keys(saved.backtraces).filter((n) => n <= 3037),
+    ["1", "3037"],
+  );
+});
+
+browserTest("refusals lead to the actor that has stopped, and say so", async (stage) => {
+  const { page } = await openTrouble(stage, "refusals");
+  const card = page.locator(".problem", { hasText: "Cache refuses requests" });
+  await click(card, "Inspect");
+  await sees(page, "#actor", /cache.*stopped, and its supervisor has not restarted it/);
+  await click(card, "Event");
+  await sees(page, "dialog", "has not restarted it");
+});
+
+browserTest("paused actor among a thousand is the one problem of its callers", async (stage) => {
+  const { page, command } = await stage.demo();
+  command("crowd 1000");
+  command("greet visitor-7");
+  await row(page, "visitor-7").click();
+  await click(page, "Pause");
+  await click(page, "Close");
+  const card = page.locator(".problem", { hasText: /visitor-7 is paused.*time out/ });
+  await click(card, "Inspect");
+  await sees(page, "#actor .state", "paused");
+  assert.equal(await page.locator(".problem", { hasText: "Visitor is too slow" }).count(), 0);
+});
+
+browserTest("problem without an actor leads to its kind or its panel", async (stage) => {
+  const leak = problem({ check: "growth", protocol: "Bank", text: "memory grows while Bank handles messages" });
+  const live = withProblems(healthyNews(), leak, problem({ check: "certificates", text: "a certificate expires" }));
+  const rows = [{ severity: "warning", cells: ["b"] }];
+  live.frame.panels = [{ title: "Certificates", columns: ["Node"], rows, left_out: 0 }];
+  const page = await openMock(stage, { live });
+  await click(page, "Actors by kind");
+  await sees(page, "footer", "1 kind of actor");
+  await click(page, "Panels");
+  await sees(page, "[aria-label=Certificates] td", "b");
+  Object.assign(leak, { protocol: null, text: "memory grows without bound" });
+  await click(page.locator(".problem", { hasText: "without bound" }), "Actors by kind");
+  await sees(page, "footer", "2 kinds of actors");
+});
