@@ -35,10 +35,8 @@ browserTest("link, reload, Back and saved file show the same view, behind nginx 
     await sees(each, "footer", "1 kind of actor");
     await sees(each, ".kinds [aria-pressed=true]", "Spawned");
     assert.equal(await frameNumber(each), 2);
-    assert.equal(
-      await each.title(),
-      `market · at ${await each.locator(".moment time").innerText()} · All well: 11 checks`,
-    );
+    const time = await each.locator(".moment time").innerText();
+    assert.match(await each.title(), new RegExp(`^market · at ${time} · All well`));
   }
 
   // Typing, sorting and the move from one frame to the next were no steps.

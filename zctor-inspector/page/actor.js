@@ -47,7 +47,7 @@ export function actorPanel({ id, name }, frame) {
       section(
         "Problems",
         null,
-        causes.map(({ text, detail }) => h("p", {}, h("strong", {}, sentence(text)), " ", sentence(detail))),
+        causes.map(({ text }) => h("p", {}, sentence(text))),
       ),
     actor && h("section", { key: "facts" }, controls(actor), counts(actor), facts(actor, frame)),
     actor && section("State", !isLive() && state.moment === null && state.actorState && "as last read", stateText()),
