@@ -98,8 +98,7 @@ browserTest("suspended program is not live, and Save and the strip use what the 
   signal("SIGSTOP");
   // The request to save would time out only after the patience of this test.
   const { copy } = await stage.saveAndOpen(page);
-  await row(copy, "bank").waitFor();
-  await sees(page, ".toast", "the moments that this tab has seen");
+  await sees(copy, ".axis", "lacks the pale moments");
   await sees(page, ".mode", "Last moment");
   await sees(page, ".axis", "lacks the pale moments");
   const first = Number(await page.locator("#strip").getAttribute("aria-valuemin"));

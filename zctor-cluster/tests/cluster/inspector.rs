@@ -101,7 +101,7 @@ fn one_inspector_lists_all_nodes_and_reads_their_actors() {
 
     let lines = [
         "All well: 12 checks",
-        "bank does not take its mail",
+        "bank is paused",
         "it has no inspector: call `cluster.inspect` there",
     ];
     let nodes = listed(&page, "text", &lines);
