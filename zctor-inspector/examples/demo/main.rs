@@ -147,7 +147,7 @@ fn run(
         ("jam", _) => market.warehouse().packer(1).jam().try_now()?,
         ("visitor", name) => visitors.push(visitor(name.to_owned())?),
         ("faint", name) => find(name)?.faint()?,
-        ("greet", name) => drop(system.spawn(greet(system.unowned(), find(name)?))),
+        ("greet", name) => system.spawn(greet(system.unowned(), find(name)?)),
         ("crowd", count) => {
             for _ in 0..count.parse::<u32>()? {
                 visitors.push(visitor(format!("visitor-{}", visitors.len() + 1))?);

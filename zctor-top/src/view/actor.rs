@@ -57,7 +57,10 @@ fn figures(sheet: &mut Sheet, frame: &Frame, actor: &Actor) {
     ));
     let kind = frame.protocols.iter().find(|it| it.name == actor.protocol);
     if let Some(counts) = kind.and_then(|kind| failures::kinds(&kind.failing, 0)) {
-        sheet.text(&format!("requests   to all of {} {counts}", actor.protocol));
+        sheet.text(&format!(
+            "failures   of all {} actors {counts}",
+            actor.protocol
+        ));
     }
     let capacity = actor
         .capacity

@@ -176,6 +176,21 @@ fn failures_growth_memory_and_panels_are_shown_and_printed() {
 }
 
 #[test]
+fn actor_shows_the_failed_requests_of_its_kind_beside_its_own_errors() {
+    let failures =
+        json!({"timed_out": 30, "cancelled": 0, "refused": 0, "crashed": 0, "unreachable": 0});
+    let mut top = top_of(&[
+        (
+            "/frame/protocols/0",
+            json!({"failures": failures, "errors": 7}),
+        ),
+        ("/frame/actors/2", json!({"failed": 7})),
+    ]);
+    let counts = "30 timed out, 7 answered with an error";
+    assert_has(&top.keys("G\n"), &["7 errors", counts]);
+}
+
+#[test]
 fn stuck_actor_is_not_running_and_marks_folded_ancestor() {
     let mut top = top_of(&[("/frame/actors/2", json!({"stuck": true}))]);
     assert_has(&top.screen(), &["#3 stuck"]);
