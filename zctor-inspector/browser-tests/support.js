@@ -56,6 +56,14 @@ export async function press(page, ...keys) {
   for (const key of keys) await page.keyboard.press(key);
 }
 
+/** Waits until the fragment of the address matches, and returns the address. */
+export async function address(page, pattern) {
+  let url;
+  const matches = async () => pattern.test((url = new URL(await page.evaluate(() => location.href))).hash);
+  await until(matches).catch(() => assert.match(url.hash, pattern));
+  return url.href;
+}
+
 /** Returns the number of the frame on the page. */
 export async function frameNumber(page) {
   return Number(await page.locator("#strip").getAttribute("aria-valuenow"));
@@ -93,8 +101,8 @@ export class Stage {
   }
 
   /** Runs the example with a switch for each trouble. `lines` collects its output, which lists them. */
-  troubles() {
-    return this.#start("troubles", ["127.0.0.1:0"], "stdout");
+  troubles(address = "127.0.0.1:0") {
+    return this.#start("troubles", [address], "stdout");
   }
 
   /** Starts an example, and waits for the address of its inspector on the stream `output`. */
@@ -115,7 +123,8 @@ export class Stage {
       });
       exited.then(() => reject(new Error(`${example} has ended: ${lines.at(-1)}`)), reject);
     });
-    return { url, kill, lines, command: (line) => child.stdin.write(`${line}\n`) };
+    const signal = (name) => child.kill(name);
+    return { url, kill, signal, lines, command: (line) => child.stdin.write(`${line}\n`) };
   }
 
   /** Runs the demo with short intervals, and opens its page. */
