@@ -77,6 +77,8 @@ pub(crate) struct Crashes {
     pub(crate) cause: Quote,
     /// A crash with that cause.
     pub(crate) example: Option<Crash>,
+    /// The event of the last crash, whatever its cause, or of the same panic with a backtrace.
+    pub(crate) last: Option<u64>,
     /// The time since which no actor is left, because they crashed.
     pub(crate) wiped_out: Option<f64>,
 }

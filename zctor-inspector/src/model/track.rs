@@ -45,7 +45,7 @@ pub(crate) struct Track {
     pub(crate) hook: Option<(&'static str, f64)>,
     /// The last time that it ended for a reason of its own, not by its supervisor.
     pub(crate) exited_at: Option<f64>,
-    /// The number of the event of its last crash.
+    /// The number of the event of its last crash, or of the same panic with a backtrace.
     pub(crate) crash: Option<u64>,
     pub(crate) faults: RecentFaults,
 }

@@ -9,6 +9,7 @@ use zctor::stopping::Crash;
 use zctor::{EventKind, Events, ExitReason, System};
 
 use super::actors::{Tick, reference};
+use super::history::History;
 use super::incidents::{self, Occurrence};
 use super::lists::top;
 use super::unknown_keys::UnknownKeys;
@@ -42,8 +43,10 @@ pub(super) struct EventReader {
 struct Draft {
     event: Event,
     panic: Option<Crash>,
-    /// The protocol, if this is a crash like the one that is quoted for it.
-    example_of: Option<&'static str>,
+    /// The protocol, if this is a crash that is counted for it.
+    crash_of: Option<&'static str>,
+    /// True if the crash is like the one that is quoted for its protocol.
+    is_example: bool,
     incident: Option<Occurrence>,
 }
 
@@ -52,7 +55,8 @@ impl From<Event> for Draft {
         Draft {
             event,
             panic: None,
-            example_of: None,
+            crash_of: None,
+            is_example: false,
             incident: None,
         }
     }
@@ -90,12 +94,20 @@ impl EventReader {
         self.panics.binary_search_by_key(&n, |(n, _)| *n).is_ok()
     }
 
-    /// Keeps the last panics, and the ones that `health` cites.
-    pub(super) fn drop_old_panics(&mut self, health: &Health) {
+    /// Returns true if the backtrace of event `n` is kept, and is from the location of `event`.
+    fn has_backtrace_for(&self, n: u64, event: &Event) -> bool {
+        let kept = self.panics.iter().find(|(number, _)| *number == n);
+        let location = kept.and_then(|(_, panic)| panic.location());
+        location.is_some_and(|it| event.location == Some(bounded(it, TEXT_BYTES)))
+    }
+
+    /// Keeps the last panics of the frames in `history`, and the ones that `health` cites.
+    pub(super) fn drop_old_panics(&mut self, history: &History, health: &Health) {
+        let oldest = history.since(0).find_map(|moment| moment.events.first());
         let mut later = self.panics.len();
         self.panics.retain(|(n, _)| {
             later -= 1;
-            later < BACKTRACES || health.cites(*n)
+            (later < BACKTRACES && oldest.is_some_and(|event| event.n <= *n)) || health.cites(*n)
         });
     }
 
@@ -129,8 +141,9 @@ impl EventReader {
                     if let Some(index) = position(actors, crash.actor().id().get()) {
                         actors[index].track.progress_at = tick.now;
                     }
-                } else if incidents::count_crash(kinds, actors, crash, tick) {
-                    draft.example_of = Some(crash.actor().protocol());
+                } else {
+                    draft.crash_of = Some(crash.actor().protocol());
+                    draft.is_example = incidents::count_crash(kinds, actors, crash, tick);
                 }
             }
             drafts.extend(draft);
@@ -187,9 +200,9 @@ impl EventReader {
         let Some(who) = &event.actor else {
             return event;
         };
-        // Not every panic has a backtrace: an earlier one with it tells more.
+        // Not every panic has a backtrace: an earlier one of the same location tells more.
         let remember = |crash: &mut Option<u64>| {
-            if event.has_backtrace || !crash.is_some_and(|n| self.has_backtrace(n)) {
+            if event.has_backtrace || !crash.is_some_and(|n| self.has_backtrace_for(n, &event)) {
                 *crash = Some(event.n);
             }
         };
@@ -200,12 +213,11 @@ impl EventReader {
                 _ => {}
             }
         }
-        if let Some(kind) = draft
-            .example_of
-            .and_then(|protocol| kinds.get_mut(protocol))
-            && let Some(example) = &mut kind.crashes.example
-        {
-            remember(&mut example.event);
+        if let Some(kind) = draft.crash_of.and_then(|protocol| kinds.get_mut(protocol)) {
+            remember(&mut kind.crashes.last);
+            if let Some(example) = kind.crashes.example.as_mut().filter(|_| draft.is_example) {
+                remember(&mut example.event);
+            }
         }
         if let Some(occurrence) = draft.incident {
             let incidents = &mut self.incidents;

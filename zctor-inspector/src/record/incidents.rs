@@ -100,11 +100,11 @@ fn crash_clause(actors: &[Actor], reason: &ExitReason) -> Option<(ActorLabel, St
     Some((crash.actor().clone(), clause))
 }
 
-/// Looks up the last crash of an actor. One that lived only between two frames has no row, so a
-/// crash of its kind stands for it.
+/// Looks up the last crash of an actor. One that lived only between two frames has no row, so the
+/// last crash of its kind stands for it.
 fn crashed(actors: &[Actor], kinds: &Kinds, label: &ActorLabel) -> Crashed {
     let own = find(actors, label.id().get()).and_then(|row| row.track.crash);
-    let of_kind = || kinds.get(label.protocol())?.crashes.example.as_ref()?.event;
+    let of_kind = || kinds.get(label.protocol())?.crashes.last;
     Crashed {
         who: reference(actors, label),
         protocol: label.protocol(),

@@ -236,7 +236,8 @@ impl Recorder {
             events,
         };
         self.history.push(moment, &self.frame.health);
-        self.events.drop_old_panics(&self.frame.health);
+        self.events
+            .drop_old_panics(&self.history, &self.frame.health);
         self.history
             .forget_backtraces(|n| self.events.has_backtrace(n));
     }

@@ -11,8 +11,8 @@ use std::panic::catch_unwind;
 use std::sync::atomic::Ordering::Relaxed;
 
 use zctor::observe::Observe;
+use zctor::prelude::*;
 use zctor::sim::Sim;
-use zctor::{Spawn, Supervisor};
 
 use self::shop::{Conn, ConnKind, Db, DbKind, POLL, Shop, State};
 use self::trouble::{TROUBLES, Trouble};
@@ -215,6 +215,55 @@ fn dead_tree_leads_to_its_crash_for_as_long_as_it_stands() {
     shop.state.switch.set(None);
     assert!((0..30).any(|_| shop.next().problems.is_empty()));
     assert_eq!(shop.event(problem.event), None);
+}
+
+#[actor]
+enum Till {
+    Jam,
+    Fail,
+}
+
+#[supervisor(max_restarts = 2, within = "5s")]
+enum Kiosk {
+    #[child]
+    Till(Till),
+}
+
+struct Worn;
+
+impl KioskChildren for Worn {
+    fn till(&mut self, _: &KioskHandle) -> Child<Till> {
+        Till::child(Worn)
+    }
+}
+
+#[handlers]
+impl TillActor for Worn {
+    fn jam(&mut self) {
+        panic!("the drawer is jammed");
+    }
+
+    fn fail(&mut self) -> Result<(), std::io::Error> {
+        Err(std::io::Error::other("out of paper"))
+    }
+}
+
+#[test]
+fn tree_that_dies_of_errors_leads_to_an_error_and_not_to_an_earlier_panic() {
+    // Without a pause, the tree dies before its child has a row.
+    for (pause, backtraces) in [(0, 0), (20, 1), (FRAMES + 1, 0)] {
+        let mut shop = Watched::idle(0);
+        let kiosk = shop.sim.block_on(Kiosk::start(shop.sim.system(), Worn));
+        let kiosk = kiosk.unwrap().unwrap();
+        kiosk.till().jam().unwrap();
+        (0..pause).for_each(|_| _ = shop.next());
+        assert_eq!(shop.recorder.panics().count(), backtraces);
+        (0..3).for_each(|_| kiosk.till().fail().unwrap());
+        (0..FRAMES + 10).for_each(|_| _ = shop.next());
+        let cited = shop.next().problems[0].event;
+        let crash = shop.event(cited).unwrap();
+        assert!(crash.text.contains("out of paper") && crash.kind == Kind::Crashed);
+    }
 }
 
 #[test]
